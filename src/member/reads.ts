@@ -18,7 +18,8 @@ interface Read {
 }
 
 interface Round {
-  readonly context: Uint8Array
+  /** One for each time that the question was put. An answer to any of them counts. */
+  readonly contexts: Uint8Array[]
   readonly reads: Read[]
   /** When the question was last put to the leader; it is repeated each READ_RETRY_MS. */
   askedMs: number
@@ -82,7 +83,7 @@ export class Reads {
     }
     const context = requestIds.nextBytes()
     const askedMs = clock.monotonicMs()
-    this.#asking = { context, reads: this.#queued, askedMs, index: undefined }
+    this.#asking = { contexts: [context], reads: this.#queued, askedMs, index: undefined }
     this.#queued = []
     node.readIndex(context)
   }
@@ -90,7 +91,7 @@ export class Reads {
   /** The leader's answer. Answers to questions given up are ignored. */
   onAnswer(context: Uint8Array, index: LogIndex): void {
     const round = this.#asking
-    if (round === undefined || !equal(round.context, context)) return
+    if (round === undefined || !round.contexts.some((asked) => equal(asked, context))) return
     round.index = index
     this.#asking = undefined
     this.#answered.push(round)
@@ -126,7 +127,11 @@ export class Reads {
       this.#member.log.warn('waiting for ReadIndex response took too long, retrying', {
         'retry-timeout': goDuration(READ_RETRY_MS),
       })
-      this.#member.node.readIndex(round.context)
+      // A leader of an older etcd takes late confirmations of a context for those of its repetition,
+      // and may then answer other reads after it was deposed (etcd issue 20418).
+      const context = this.#member.requestIds.nextBytes()
+      round.contexts.push(context)
+      this.#member.node.readIndex(context)
       this.#member.loop.poke()
     }
     this.#queued = this.#expire(this.#queued, nowMs, 'TIMEOUT')

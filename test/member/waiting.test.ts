@@ -218,8 +218,8 @@ describe('Reads', () => {
     expect([asked, ended]).toEqual([[1], []])
   })
 
-  test('ask again each half second', () => {
-    const { reads, asked, add, submit } = setup()
+  test('ask again each half second under another context, and take a late answer', () => {
+    const { reads, asked, ended, add, submit } = setup()
     add('a')
     submit()
     reads.tick(499)
@@ -227,7 +227,10 @@ describe('Reads', () => {
     reads.tick(500)
     reads.tick(999)
     reads.tick(1000)
-    expect([asked, reads.slowCount]).toEqual([[1, 1, 1], 2])
+    expect([asked, reads.slowCount]).toEqual([[1, 2, 3], 2])
+    reads.onAnswer(context(2), logIndex(5))
+    reads.onApplied(logIndex(5))
+    expect(ended).toEqual(['a ok'])
   })
 
   test('fail at their deadline wherever they wait, with the reason', () => {

@@ -34,13 +34,10 @@ export function releasePostponedReads(raft: Raft): void {
 function confirmRead(raft: Raft, request: RaftMessage): void {
   const { readOnlyOption } = raft.config
   switch (readOnlyOption) {
-    case 'safe': {
-      const context = contextOf(request)
-      raft.readOnly.add(request, raft.log.committed)
-      raft.readOnly.acknowledge(raft.id, context)
-      broadcastHeartbeat(raft, context)
+    case 'safe':
+      raft.readOnly.add(request, raft.log.committed, raft.id)
+      broadcastHeartbeat(raft, raft.readOnly.lastPendingContext())
       return
-    }
     case 'lease-based':
       answerRead(raft, request, raft.log.committed)
       return

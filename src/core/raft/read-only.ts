@@ -6,6 +6,7 @@ import { NO_BYTES, type RaftMessage } from './message.js'
  * readers ask again.
  */
 export const PENDING_READS_MAX = 65_536
+const ROUND_BYTES = 6
 
 /** A read that waits for a quorum to confirm the leader (thesis 6.4). */
 export interface PendingRead {
@@ -17,51 +18,55 @@ export interface PendingRead {
 }
 
 /**
- * The reads of a leader in state 'safe', oldest first. One confirmation answers all before it too.
+ * The reads of a leader in one term, oldest first. One confirmation answers all before it too.
+ *
+ * Each read begins a round, and heartbeats carry the round's number. They must not carry the
+ * reader's context: that comes again when a question is repeated, and a late answer to the first
+ * heartbeat would then confirm reads that began after it was sent.
  */
 export class ReadOnlyQueue {
-  /** By context; a Map keeps the order of arrival. */
-  readonly #pending = new Map<string, PendingRead>()
-  #lastContext: Uint8Array = NO_BYTES
+  /** By round; a Map keeps the order of arrival. */
+  readonly #pending = new Map<number, PendingRead>()
+  #lastRound = 0
 
-  /** Takes a read in; a context that waits already, or one too many, changes nothing. */
-  add(request: RaftMessage, index: LogIndex): void {
-    const context = contextOf(request)
-    const key = keyOf(context)
-    if (this.#pending.has(key) || this.#pending.size >= PENDING_READS_MAX) return
-    this.#pending.set(key, { request, index, acks: new Map() })
-    this.#lastContext = context
+  /** Takes a read in, which `leader` confirms itself. One too many changes nothing. */
+  add(request: RaftMessage, index: LogIndex, leader: MemberId): void {
+    if (this.#pending.size >= PENDING_READS_MAX) return
+    const acks = new Map<MemberId, boolean>().set(leader, true)
+    this.#pending.set(++this.#lastRound, { request, index, acks })
   }
 
   /**
-   * Notes that `id` still followed us when the read with `context` was made. Returns all that did;
-   * undefined when no such read waits.
+   * Notes that `id` answered the heartbeat with `context`. Returns all members that did; undefined
+   * when no read waits for that round.
    */
   acknowledge(id: MemberId, context: Uint8Array): ReadonlyMap<MemberId, boolean> | undefined {
-    const read = this.#pending.get(keyOf(context))
-    if (read === undefined) return undefined
-    read.acks.set(id, true)
-    return read.acks
+    return this.#pending.get(roundOf(context))?.acks.set(id, true)
   }
 
-  /** Takes out the read with `context` and all that came before it. */
+  /** Takes out the read of the round that `context` names, and all that came before it. */
   takeUpTo(context: Uint8Array): readonly PendingRead[] {
-    const last = keyOf(context)
+    const last = roundOf(context)
     if (!this.#pending.has(last)) return []
     const taken: PendingRead[] = []
-    for (const [key, read] of this.#pending) {
+    for (const [round, read] of this.#pending) {
+      if (round > last) break
       taken.push(read)
-      this.#pending.delete(key)
-      if (key === last) break
+      this.#pending.delete(round)
     }
     return taken
   }
 
-  /**
-   * What heartbeats carry, so that a lost confirmation round is repeated; empty when no read waits.
-   */
+  /** What heartbeats carry to have all waiting reads confirmed; empty when none waits. */
   lastPendingContext(): Uint8Array {
-    return this.#pending.size === 0 ? NO_BYTES : this.#lastContext
+    if (this.#pending.size === 0) return NO_BYTES
+    const context = new Uint8Array(ROUND_BYTES)
+    let rest = this.#lastRound
+    for (let at = ROUND_BYTES - 1; at >= 0; at--) {
+      context[at] = rest % 256
+      rest = Math.floor(rest / 256)
+    }
+    return context
   }
 }
 
@@ -70,8 +75,10 @@ export function contextOf(request: RaftMessage): Uint8Array {
   return request.entries[0]?.data ?? NO_BYTES
 }
 
-function keyOf(context: Uint8Array): string {
-  let key = ''
-  for (const byte of context) key += String.fromCharCode(byte)
-  return key
+/** The round that the context of a heartbeat names, from 1; 0 = none. */
+function roundOf(context: Uint8Array): number {
+  if (context.length !== ROUND_BYTES) return 0
+  let round = 0
+  for (let at = 0; at < ROUND_BYTES; at++) round = round * 256 + (context[at] ?? 0)
+  return round
 }

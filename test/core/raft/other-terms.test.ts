@@ -162,23 +162,28 @@ describe('reads that wait for a round of heartbeats', () => {
       entries: [{ type: 'EntryNormal', term: term(0), index: logIndex(0), data: bytes(context) }],
     })
 
-  test('are taken out up to the one that was confirmed, with the index of their first request', () => {
+  const add = (queue: ReadOnlyQueue, index: number): Uint8Array => {
+    queue.add(read('same'), logIndex(index), ONE)
+    return queue.lastPendingContext()
+  }
+
+  test('are taken out up to the one whose round was confirmed', () => {
     const queue = new ReadOnlyQueue()
-    for (const [at, context] of ['a', 'b', 'a', 'c'].entries())
-      queue.add(read(context), logIndex(at + 1))
-    expect(queue.lastPendingContext()).toEqual(bytes('c'))
-    expect(queue.acknowledge(TWO, bytes('none'))).toBeUndefined()
-    expect([...(queue.acknowledge(TWO, bytes('b')) ?? [])]).toEqual([[TWO, true]])
-    expect(queue.takeUpTo(bytes('b')).map(({ index }) => index)).toEqual([1, 2])
-    expect(queue.takeUpTo(bytes('b'))).toEqual([])
-    expect(queue.takeUpTo(bytes('c')).map(({ index }) => index)).toEqual([4])
+    const [, second, third] = [1, 2, 3].map((index) => add(queue, index))
+    expect(queue.acknowledge(TWO, bytes('same'))).toBeUndefined()
+    expect(queue.acknowledge(TWO, Uint8Array.of(...second, 0))).toBeUndefined()
+    expect([...queue.acknowledge(TWO, second).keys()]).toEqual([ONE, TWO])
+    expect(queue.takeUpTo(second).map(({ index }) => index)).toEqual([1, 2])
+    expect(queue.takeUpTo(second)).toEqual([])
+    expect(queue.takeUpTo(third).map(({ index }) => index)).toEqual([3])
     expect(queue.lastPendingContext()).toEqual(bytes(''))
+    expect(add(queue, 4)).not.toEqual(third)
   })
 
   test('are bounded', () => {
     const queue = new ReadOnlyQueue()
-    for (let at = 0; at <= PENDING_READS_MAX; at++) queue.add(read(`${at}`), logIndex(1))
-    expect(queue.acknowledge(TWO, bytes(`${PENDING_READS_MAX}`))).toBeUndefined()
-    expect(queue.takeUpTo(bytes(`${PENDING_READS_MAX - 1}`))).toHaveLength(PENDING_READS_MAX)
+    for (let at = 0; at < PENDING_READS_MAX; at++) add(queue, 1)
+    expect(queue.takeUpTo(add(queue, 2)).map(({ index }) => index)).not.toContain(2)
+    expect(queue.lastPendingContext()).toEqual(bytes(''))
   })
 })

@@ -320,18 +320,18 @@ describe('a leader of three', () => {
     expect(core.basicStatus().leadTransferee).toBe(0n)
   })
 
-  test('a read that waits already is not taken twice, and stale confirmations do nothing', () => {
+  test('a confirmation that comes twice answers its read once', () => {
     const { core, storage } = leaderOfThree()
     answer(core, TWO, 2)
     run(core, storage)
     core.readIndex(bytes('x'))
-    core.readIndex(bytes('x'))
+    const [heartbeat] = core.takeMessages()
     const confirmation = createMessage({
       type: 'MsgHeartbeatResp',
       from: TWO,
       to: ONE,
       term: term(1),
-      context: bytes('x'),
+      context: heartbeat.context,
     })
     core.step(confirmation)
     core.step(confirmation)

@@ -1,0 +1,75 @@
+/** Cores whose messages a test takes and delivers by hand, in any order. */
+import type { MemberId } from '../../../src/base/ids.js'
+import type { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
+import { type RaftConfig, type RaftMessage, RawNode } from '../../../src/core/raft/raw-node.js'
+import { configOf, ONE, storageWith } from './one-core.js'
+
+interface Shape {
+  readonly voters: readonly MemberId[]
+  readonly learners?: readonly MemberId[]
+  readonly options?: Partial<RaftConfig>
+}
+
+export class HandGroup {
+  readonly #members = new Map<
+    MemberId,
+    { core: RawNode; storage: MemoryStorage; reads: string[] }
+  >()
+
+  /** Member 1 leads, and all know that its first entry, at index 2, is committed. */
+  static led({ voters, learners = [], options = {} }: Shape): HandGroup {
+    const group = new HandGroup()
+    for (const id of [...voters, ...learners]) {
+      const storage = storageWith(voters, learners)
+      const core = new RawNode(configOf(storage, { ...options, id }))
+      group.#members.set(id, { core, storage, reads: [] })
+    }
+    group.elect(ONE)
+    return group
+  }
+
+  core(id: MemberId): RawNode {
+    return this.#members.get(id).core
+  }
+
+  /** The reads that a member may serve, as `context at index`. */
+  reads(id: MemberId): readonly string[] {
+    return this.#members.get(id).reads
+  }
+
+  /** Does what a member asks for, and returns its messages undelivered. */
+  take(id: MemberId): RaftMessage[] {
+    const { core, storage, reads } = this.#members.get(id)
+    const messages = []
+    while (core.hasReady()) {
+      const ready = core.ready()
+      if (ready.hardState !== undefined) storage.setHardState(ready.hardState)
+      storage.append(ready.entries)
+      for (const { context, index } of ready.readStates)
+        reads.push(`${new TextDecoder().decode(context)} at ${index}`)
+      messages.push(...ready.messages)
+      core.advance()
+    }
+    return messages
+  }
+
+  deliver(messages: readonly RaftMessage[]): void {
+    for (const message of messages) this.core(message.to).step(message)
+  }
+
+  /** Carries messages among these members until none is left; those to others are lost. */
+  settle(among: readonly MemberId[] = [...this.#members.keys()]): RaftMessage[] {
+    const carried = []
+    for (;;) {
+      const messages = among.flatMap((id) => this.take(id)).filter(({ to }) => among.includes(to))
+      if (messages.length === 0) return carried
+      carried.push(...messages)
+      this.deliver(messages)
+    }
+  }
+
+  elect(id: MemberId, among?: readonly MemberId[]): void {
+    this.core(id).campaign()
+    this.settle(among)
+  }
+}
