@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream'
 import { joinHostPort } from '../../base/host-port.js'
 import { InvariantViolation } from '../../base/invariant.js'
 import { plainAddress } from '../../base/plain-address.js'
+import { BandwidthProbe } from './bandwidth-probe.js'
 import { ConnectionClock } from './connection-clock.js'
 import { ControlFrames, DRAIN_PING } from './control-frames.js'
 import { FloodGuard } from './flood-guard.js'
@@ -98,6 +99,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
   readonly #streams: StreamTable
   readonly #requests: RequestFrames<Head>
   readonly #control: ControlFrames
+  readonly #probe: BandwidthProbe
   readonly #unfinished: TimeLimit
   readonly #stall: TimeLimit
 
@@ -137,8 +139,9 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     this.#turns = new ReadTurns(socket)
     const { application } = options
     this.#requests = new RequestFrames({ limits, application, sender, streams, flood, host: this })
+    this.#probe = new BandwidthProbe(sender)
     this.#control = new ControlFrames({
-      ...{ limits, clock, sender, streams, flood },
+      ...{ limits, clock, sender, streams, flood, probe: this.#probe },
       onGoAway: () => this.drain(),
       onDrainSeen: () => {
         if (this.#state === 'draining') this.#finishDrain()
@@ -246,6 +249,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     if (this.#streams.size > 0) this.#idleSinceMs = nowMs
     else if (idleTimeoutMs > 0 && nowMs - this.#idleSinceMs > idleTimeoutMs) this.drain()
     this.#keepAlive(nowMs)
+    if (this.#probe.isWaiting) this.#probe.answer()
   }
 
   onFrame(
@@ -311,6 +315,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
 
   beforeFlush(): void {
     this.#streams.resetAnswered()
+    if (this.#probe.isWaiting) this.#probe.maybeAnswer()
   }
 
   onBacklog(isOver: boolean): void {

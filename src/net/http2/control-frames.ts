@@ -1,3 +1,4 @@
+import { type BandwidthProbe, PROBE_PING } from './bandwidth-probe.js'
 import type { ConnectionClock } from './connection-clock.js'
 import type { FloodGuard } from './flood-guard.js'
 import { readStreamId } from './frame-reader.js'
@@ -30,6 +31,7 @@ export interface ControlFramesOptions {
   readonly sender: Sender
   readonly streams: StreamTable
   readonly flood: FloodGuard
+  readonly probe: BandwidthProbe
   /** The client opens no more streams; what is under way goes on, then it or we close. */
   readonly onGoAway: () => void
   /** The client has answered DRAIN_PING. */
@@ -135,7 +137,8 @@ export class ControlFrames {
       return
     }
     this.#flood.count('ping')
-    this.#sender.frame(FRAME.PING, FLAG.ACK, 0, 8).raw(bytes.subarray(start, end))
+    if (isSame(bytes, start, PROBE_PING)) this.#options.probe.onPing()
+    else this.#sender.frame(FRAME.PING, FLAG.ACK, 0, 8).raw(bytes.subarray(start, end))
     const framesSent = this.#traffic.dataFramesSent + this.#traffic.headerFramesSent
     const hasSentSince = framesSent !== this.#framesAtPing
     this.#framesAtPing = framesSent

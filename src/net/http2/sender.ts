@@ -278,6 +278,7 @@ export class Sender implements Flushable {
     else socket.write(Buffer.from(writer.view()))
     const isCopied = !this.#isDirect && !hadParts
     this.#release(isCopied || (this.#isDirect && socket.writableLength === 0))
+    this.traffic.bytesSent += pendingBytes
     this.#turns.onWritten(pendingBytes)
     this.isBlocked = this.#turns.isOver || socket.writableNeedDrain
     this.#checkBacklog()

@@ -10,4 +10,6 @@ export class Traffic {
   headerFramesSent = 0
   /** DATA frames with data that we sent. */
   dataFramesSent = 0
+  /** Bytes of all frames that we gave to the socket. */
+  bytesSent = 0
 }
