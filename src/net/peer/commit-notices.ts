@@ -4,8 +4,8 @@ import type { Message } from '../../wire/raftpb.js'
 
 /** How long a notice may be kept back, ms. */
 export const NOTICE_HOLD_MS = 3
-/** For so long after a follower asked for something, ms, its notices leave at once. */
-export const NOTICE_PROMPT_MS = 1000
+/** After a notice was kept back in vain, so many leave at once: a client may wait for each. */
+export const PROMPT_NOTICES = 100
 
 export interface CommitNoticesOptions {
   readonly clock: Clock
@@ -20,8 +20,8 @@ export interface CommitNoticesOptions {
  * kept back until that append replaces it, for NOTICE_HOLD_MS at most. Raft allows for it: a notice
  * that is replaced is a message that was lost (Raft §5.3: appends carry the commit index).
  *
- * A follower whose clients wait for a commit to arrive there (it forwarded a proposal or a read
- * within NOTICE_PROMPT_MS) gets its notices at once.
+ * A follower that forwarded a proposal gets its notices at once, until all that it was sent since is
+ * committed. The answer to a read goes behind the notice like every other message.
  *
  * States: empty ↔ holding one notice. Order per peer is kept: whatever does not replace the notice
  * is sent behind it.
@@ -34,7 +34,9 @@ export class CommitNotices {
   /** Whether the latest notice was followed closely by an append that says the same. */
   #isSteady = false
   #noticedAtMs = Number.NEGATIVE_INFINITY
-  #promptUntilMs = Number.NEGATIVE_INFINITY
+  #promptCount = 0
+  /** How far the last proposal of the follower has come. */
+  #proposal: 'arrived' | 'sent' | 'committed' = 'committed'
 
   constructor(options: CommitNoticesOptions) {
     this.#options = options
@@ -48,11 +50,14 @@ export class CommitNotices {
     this.#held = undefined
     if (message.entries.length > 0) {
       this.#isSteady = nowMs - this.#noticedAtMs <= NOTICE_HOLD_MS
+      if (this.#proposal === 'arrived') this.#proposal = 'sent'
       this.#options.send(message, nowMs)
       return
     }
     this.#noticedAtMs = nowMs
-    if (!this.#isSteady || nowMs < this.#promptUntilMs) {
+    if (!this.#isSteady || this.#proposal !== 'committed' || this.#promptCount > 0) {
+      if (this.#promptCount > 0) this.#promptCount--
+      if (this.#proposal === 'sent' && message.commit >= message.index) this.#proposal = 'committed'
       this.#options.send(message, nowMs)
       return
     }
@@ -61,10 +66,9 @@ export class CommitNotices {
     this.#timer ??= setTimeout(() => this.#onTimer(), NOTICE_HOLD_MS)
   }
 
-  /** The follower's clients wait for what is committed. */
-  hurry(): void {
-    this.#promptUntilMs = this.#options.clock.monotonicMs() + NOTICE_PROMPT_MS
-    this.flush()
+  /** The follower forwarded a proposal, whose client waits until it is committed there. */
+  onProposal(): void {
+    this.#proposal = 'arrived'
   }
 
   /** Sends the notice that is kept back: something else is about to be sent. */
@@ -90,7 +94,7 @@ export class CommitNotices {
       this.#timer = setTimeout(() => this.#onTimer(), leftMs)
       return
     }
-    this.#isSteady = false
+    this.#promptCount = PROMPT_NOTICES
     this.flush()
   }
 }

@@ -109,9 +109,7 @@ export class PeerTransport implements PeerNetwork {
   }
 
   readonly #deliver = (message: Message): void => {
-    // The sender's clients wait for what they asked for to be committed there.
-    const isRequest = message.type === 'MsgProp' || message.type === 'MsgReadIndex'
-    if (isRequest) this.#peers.get(message.from)?.hurry()
+    if (message.type === 'MsgProp') this.#peers.get(message.from)?.onProposal()
     try {
       this.#context.events.deliver(message)
     } catch (error) {

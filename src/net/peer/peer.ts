@@ -134,9 +134,9 @@ export class Peer {
     }
   }
 
-  /** The peer's clients wait for commits: see CommitNotices. */
-  hurry(): void {
-    this.#notices.hurry()
+  /** The peer forwarded a proposal: see CommitNotices. */
+  onProposal(): void {
+    this.#notices.onProposal()
   }
 
   #append(stream: OutgoingStream, message: Message, startMs: number): void {

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
   CommitNotices,
   NOTICE_HOLD_MS,
-  NOTICE_PROMPT_MS,
+  PROMPT_NOTICES,
 } from '../../../src/net/peer/commit-notices.js'
 import type { Message } from '../../../src/wire/raftpb.js'
 import { append, entries } from './messages.js'
@@ -110,18 +110,35 @@ describe('notices of commits', () => {
     expect(sent).toEqual(['2+0 commit 3'])
   })
 
-  test('leave at once to a follower whose clients wait', () => {
+  test('are kept back again only after many that were not', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
-    notices.hurry()
-    expect(sent).toEqual(['2+0 commit 2'])
+    vi.advanceTimersByTime(NOTICE_HOLD_MS)
+    sent = []
+    for (let index = 2; index < 2 * PROMPT_NOTICES; index++) {
+      notices.offer(write(index, index), performance.now())
+      notices.offer(notice(index + 1, index + 1), performance.now())
+    }
+    expect(sent.filter((text) => text.includes('+0'))).toHaveLength(PROMPT_NOTICES)
+  })
+
+  test('leave at once to a follower until what it proposed is committed', () => {
+    becomeSteady()
+    notices.onProposal()
+    notices.offer(notice(2, 2), performance.now())
     notices.offer(write(2, 2), performance.now())
-    notices.offer(notice(3, 3), performance.now())
-    expect(sent).toEqual(['2+0 commit 2', '2+1 commit 2', '3+0 commit 3'])
-    vi.advanceTimersByTime(NOTICE_PROMPT_MS)
-    becomeSteady()
-    notices.offer(notice(2, 2), performance.now())
-    expect(sent).toEqual([])
+    notices.offer(write(3, 2), performance.now())
+    notices.offer(notice(4, 3), performance.now())
+    notices.offer(notice(4, 4), performance.now())
+    expect(sent.filter((text) => text.includes('+0'))).toEqual([
+      '2+0 commit 2',
+      '4+0 commit 3',
+      '4+0 commit 4',
+    ])
+    sent = []
+    notices.offer(write(4, 4), performance.now())
+    notices.offer(notice(5, 5), performance.now())
+    expect(sent).toEqual(['4+1 commit 4'])
   })
 
   test('leave when the peer is given up', () => {
