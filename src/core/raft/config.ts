@@ -76,6 +76,16 @@ export interface RaftConfig {
    * Default 'safe': a round of heartbeats. 'lease-based' needs checkQuorum and trusts the clocks.
    */
   readonly readOnlyOption?: ReadOnlyOption
+  /**
+   * A follower that asks for a read counts as one who confirmed the leader, so that three voters
+   * need no heartbeats for it. Default false.
+   */
+  readonly askerConfirmsRead?: boolean
+  /**
+   * A follower answers an append that has nothing but a newer commit index. Default true, as in
+   * etcd; the answer says what the one before said.
+   */
+  readonly answersCommitOnly?: boolean
   /** Default: lines are dropped. */
   readonly logger?: RaftLogger
   /** Followers drop proposals instead of forwarding them to the leader. Default false. */
@@ -115,6 +125,8 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     joiningChecksMax: config.joiningChecksMax ?? 0,
     preVote: config.preVote ?? false,
     readOnlyOption: config.readOnlyOption ?? 'safe',
+    askerConfirmsRead: config.askerConfirmsRead ?? false,
+    answersCommitOnly: config.answersCommitOnly ?? true,
     logger: config.logger ?? silentLogger,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,

@@ -116,8 +116,13 @@ export function acceptAppend(raft: Raft, message: RaftMessage): void {
     raft.send({ type: 'MsgAppResp', to: from, index: log.committed })
     return
   }
+  const committedBefore = log.committed
   const last = log.maybeAppend({ previous: { term: logTerm, index }, entries }, commit)
   if (last !== undefined) {
+    // To the leader this is a lost answer. If it needs one, it sends the append again behind its
+    // next heartbeat, and then the commit index is no news.
+    const isCommitOnly = entries.length === 0 && log.committed > committedBefore
+    if (isCommitOnly && !raft.config.answersCommitOnly) return
     raft.send({ type: 'MsgAppResp', to: from, index: last })
     return
   }

@@ -1,5 +1,5 @@
 /** How a leader answers reads (thesis 6.4). */
-import { type LogIndex, NO_MEMBER } from '../../base/ids.js'
+import { type LogIndex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
 import type { RaftMessage } from './message.js'
 import { jointVoteResult } from './quorum/joint.js'
@@ -18,8 +18,20 @@ export function takeRead(raft: Raft, request: RaftMessage): void {
     if (raft.postponedReads.length < PENDING_READS_MAX) raft.postponedReads.push(request)
     return
   }
-  if (raft.tracker.isSingleton()) answerRead(raft, request, raft.log.committed)
-  else confirmRead(raft, request)
+  if (raft.tracker.isSingleton() || isQuorumWithAsker(raft, request)) {
+    answerRead(raft, request, raft.log.committed)
+  } else confirmRead(raft, request)
+}
+
+/**
+ * The answer to a heartbeat proves that its sender was in no later term after the read began. The
+ * asker proves the same to itself: it drops an answer of an earlier term than its own. That holds
+ * for its own read only.
+ */
+function isQuorumWithAsker(raft: Raft, { from }: RaftMessage): boolean {
+  if (!raft.config.askerConfirmsRead || from === NO_MEMBER || from === raft.id) return false
+  const both = new Map<MemberId, boolean>().set(raft.id, true).set(from, true)
+  return jointVoteResult(raft.tracker.config, both) === 'won'
 }
 
 /** The first commit of the term is there: takes up what waited for it. */

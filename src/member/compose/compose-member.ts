@@ -228,6 +228,8 @@ function createNode(options: MemberComposition<PeerNetwork>): RawNode {
     checkQuorum: true,
     joiningChecksMax: Math.ceil(JOINING_PATIENCE_MS / settings.electionTimeoutMs),
     preVote: settings.preVote,
+    askerConfirmsRead: true,
+    answersCommitOnly: false,
     maxInflightMessages: INFLIGHT_MESSAGES_MAX,
     maxInflightBytes: INFLIGHT_BYTES_MAX,
     randomBelow: (bound) => ports.entropy.below(bound),

@@ -1,8 +1,12 @@
 // Goal: a leader answers a read only when a quorum has followed it since the read began, whatever arrives late or twice.
 // Method: cores whose messages are carried by hand.
 import { describe, expect, test } from 'vitest'
+import { memberId } from '../../../src/base/ids.js'
 import { HandGroup } from './hand-group.js'
 import { bytes, ONE, THREE, TWO } from './one-core.js'
+
+const FOUR = memberId(4n)
+const FIVE = memberId(5n)
 
 describe('a question that is asked again', () => {
   test('lets no late answer to its first round confirm a newer read', () => {
@@ -29,5 +33,50 @@ describe('a question that is asked again', () => {
     group.core(ONE).readIndex(bytes('read'))
     group.settle()
     expect(group.reads(ONE)).toContain('read at 2')
+  })
+})
+
+describe('a follower that asks counts as a confirmation', () => {
+  const options = { askerConfirmsRead: true }
+  const typesAfterQuestion = (group, asker) => {
+    group.core(asker).readIndex(bytes('read'))
+    group.deliver(group.take(asker))
+    return [...new Set(group.take(ONE).map(({ type }) => type))]
+  }
+
+  test('among three voters: the answer leaves at once', () => {
+    const group = HandGroup.led({ voters: [ONE, TWO, THREE], options })
+    expect(typesAfterQuestion(group, TWO)).toEqual(['MsgReadIndexResp'])
+  })
+
+  test('not where two are no quorum, nor as a learner, nor as the leader itself', () => {
+    const five = HandGroup.led({ voters: [ONE, TWO, THREE, FOUR, FIVE], options })
+    expect(typesAfterQuestion(five, TWO)).toEqual(['MsgHeartbeat'])
+    const three = HandGroup.led({ voters: [ONE, TWO, THREE], learners: [FOUR], options })
+    expect(typesAfterQuestion(three, FOUR)).toEqual(['MsgHeartbeat'])
+    three.core(ONE).readIndex(bytes('own'))
+    expect(three.take(ONE).map(({ type }) => type)).toEqual(Array(3).fill('MsgHeartbeat'))
+    expect(three.reads(ONE)).toEqual([])
+  })
+
+  test('of its own read only', () => {
+    const group = HandGroup.led({ voters: [ONE, TWO, THREE], options })
+    group.core(ONE).readIndex(bytes('own'))
+    group.take(ONE)
+    typesAfterQuestion(group, TWO)
+    expect(group.reads(ONE)).toEqual([])
+  })
+
+  test('and takes no answer of a leader that it has helped to depose', () => {
+    const group = HandGroup.led({ voters: [ONE, TWO, THREE], options })
+    group.core(TWO).readIndex(bytes('read'))
+    const question = group.take(TWO)
+    group.elect(THREE, [TWO, THREE])
+    group.deliver(question)
+    const answer = group.take(ONE)
+    expect(answer).toMatchObject([{ type: 'MsgReadIndexResp' }])
+    group.deliver(answer)
+    group.take(TWO)
+    expect(group.reads(TWO)).toEqual([])
   })
 })

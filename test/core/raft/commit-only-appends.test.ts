@@ -1,0 +1,46 @@
+// Goal: a follower saves the answer to an append that only names a commit, and a leader that needs one still gets it.
+// Method: cores whose messages are carried by hand.
+import { expect, test } from 'vitest'
+import { HandGroup } from './hand-group.js'
+import { bytes, ONE, THREE, TWO } from './one-core.js'
+
+const led = (answersCommitOnly: boolean): HandGroup =>
+  HandGroup.led({ voters: [ONE, TWO, THREE], options: { answersCommitOnly } })
+
+test.each([
+  [true, 4],
+  [false, 2],
+])('with answersCommitOnly %s a write takes %i answers', (answersCommitOnly, count) => {
+  const group = led(answersCommitOnly)
+  group.core(ONE).propose([bytes('a')])
+  expect(group.settle().filter(({ type }) => type === 'MsgAppResp')).toHaveLength(count)
+  expect([ONE, TWO, THREE].map((id) => group.core(id).committed)).toEqual([3, 3, 3])
+})
+
+test('an acknowledgement that was lost comes again behind the next heartbeat', () => {
+  const group = led(false)
+  group.core(ONE).propose([bytes('a')])
+  group.deliver(group.take(ONE))
+  group.take(THREE)
+  group.settle()
+  const matchOfThree = (): number => group.core(ONE).status().progress.get(THREE).match
+  expect([matchOfThree(), group.core(THREE).committed]).toEqual([2, 3])
+  group.core(ONE).tick()
+  group.settle()
+  expect(matchOfThree()).toBe(3)
+})
+
+test('a follower that is probed while commits go on is found again', () => {
+  const group = led(false)
+  group.core(ONE).propose([bytes('a')])
+  group.deliver(group.take(ONE))
+  group.deliver(group.take(THREE))
+  group.core(ONE).reportUnreachable(THREE)
+  group.settle()
+  group.core(ONE).tick()
+  group.settle()
+  expect(group.core(ONE).status().progress.get(THREE)).toMatchObject({
+    state: 'replicate',
+    match: 3,
+  })
+})
