@@ -69,6 +69,8 @@ export class RaftLoop {
   #acknowledged: RaftMessage | undefined
   /** The last entry that was applied. */
   appliedIndex: LogIndex
+  /** Payload of the entries that were applied since the start. */
+  appliedBytes = 0
 
   constructor(member: MemberAssembly) {
     this.#member = member
@@ -363,6 +365,7 @@ export class RaftLoop {
         applier.apply(entry)
         onEntryApplied?.(entry)
         this.appliedIndex = entry.index
+        this.appliedBytes += entry.data.length
         if (this.#isStopped) return true
         if (work.next < work.entries.length && buggify('member/apply-one')) return this.#cutOff()
       }

@@ -8,11 +8,16 @@ import type { MemberAssembly } from './member-assembly.js'
 const NOTHING = new Uint8Array(0)
 /** What the log in memory may take while the member rests: small entries all fit. */
 const REST_BYTES_MAX = 4 * 1024 ** 2
+/** Payload after which a snapshot is saved: a start reads all behind the last one into memory. */
+export const UNSAVED_BYTES_MAX = 32 * 1024 ** 2
+/** With many v2 keys snapshots are large: the log grows to so many times their size. */
+const LOG_PER_SNAPSHOT = 4
 
 /**
- * Decides when the log is replaced by a snapshot: on disk every `snapshotCount` entries, in memory
- * as soon as more entries than a slow follower may need are kept. The backend is made durable
- * before a snapshot is, so the log is never cut above what the backend has.
+ * Decides when the log is replaced by a snapshot: on disk every `snapshotCount` entries, or sooner
+ * when they are large; in memory as soon as more entries than a slow follower may need are kept.
+ * The backend is made durable before a snapshot is, so the log is never cut above what the backend
+ * has.
  */
 export class SnapshotKeeper {
   readonly #member: MemberAssembly
@@ -24,13 +29,14 @@ export class SnapshotKeeper {
   #cutThrough: LogIndex | undefined
   /** The log on disk is to begin anew too. */
   #isSaveDue = false
-  /** Bytes of entries that were let go of for their size since the last snapshot on disk. */
-  #bytesSinceSaved = 0
+  /** The loop's `appliedBytes` beyond which the next snapshot is due. */
+  #dueAtBytes: number
 
   constructor(member: MemberAssembly) {
     this.#member = member
     this.catchingUp = new CatchingUp(member)
     this.savedIndex = member.snapshotIndex
+    this.#dueAtBytes = this.#bytesBehind(0)
     if (member.state.membership.downgrade.isEnabled) this.cutThrough(member.storage.lastIndex())
   }
 
@@ -46,11 +52,11 @@ export class SnapshotKeeper {
   maybeSave(applied: LogIndex, isForced: boolean): void {
     if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#isSaveDue = true
     this.#cut(applied)
-    const { logBytesMax = Number.POSITIVE_INFINITY, snapshotCount } = this.#member.settings
+    const { loop, settings } = this.#member
     const isDue =
       this.#isSaveDue ||
-      applied - this.savedIndex > snapshotCount ||
-      this.#bytesSinceSaved > logBytesMax ||
+      applied - this.savedIndex > settings.snapshotCount ||
+      loop.appliedBytes > this.#dueAtBytes ||
       buggify('member/snapshot-early')
     if (this.#isSaving || applied <= this.savedIndex || !(isDue || isForced)) return
     this.#save(applied)
@@ -93,10 +99,8 @@ export class SnapshotKeeper {
   #cutToBytes(applied: LogIndex): void {
     const { storage, settings, confState } = this.#member
     const cut = logIndex(Math.min(applied, storage.cutFor((settings.logBytesMax ?? 0) / 2)))
-    const { payloadBytes } = storage
     storage.createSnapshot({ index: applied, data: NOTHING, confState })
     storage.compact(cut)
-    this.#bytesSinceSaved += payloadBytes - storage.payloadBytes
   }
 
   /**
@@ -112,12 +116,18 @@ export class SnapshotKeeper {
     storage.compact(cut)
   }
 
+  /** How much payload may follow a snapshot of this size. */
+  #bytesBehind(snapshotBytes: number): number {
+    const { logBytesMax = Number.POSITIVE_INFINITY } = this.#member.settings
+    return Math.min(logBytesMax, Math.max(UNSAVED_BYTES_MAX, LOG_PER_SNAPSHOT * snapshotBytes))
+  }
+
   #save(applied: LogIndex): void {
     const { log, loop, reactions, state, storage, wal } = this.#member
     const snapshot = this.current(applied)
     this.#isSaving = true
     this.#isSaveDue = false
-    this.#bytesSinceSaved = 0
+    this.#dueAtBytes = loop.appliedBytes + this.#bytesBehind(snapshot.data.length)
     log.info('triggering snapshot', {
       'local-member-applied-index': applied,
       'local-member-snapshot-index': this.savedIndex,

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { type LogIndex, logIndex, memberId, term } from '../../src/base/ids.js'
 import { MemoryStorage } from '../../src/core/raft/memory-storage.js'
-import { SnapshotKeeper } from '../../src/member/snapshot-keeper.js'
+import { SnapshotKeeper, UNSAVED_BYTES_MAX } from '../../src/member/snapshot-keeper.js'
 import { ConfState, type Entry } from '../../src/wire/raftpb.js'
 import { memberWith } from './member-with.js'
 
@@ -12,16 +12,17 @@ interface Options {
   readonly logBytesMax?: number
 }
 
-function setup(options: Options) {
+function setup(options: Options, v2Bytes = 2) {
   const storage = new MemoryStorage()
   const story: string[] = []
   const flushes: ((failure?: Error) => void)[] = []
   const saves: ((failure?: Error) => void)[] = []
+  const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
   const member = memberWith({
     ...{ settings: options, storage, snapshotIndex: logIndex(0), confState: ConfState.create() },
     state: {
       membership: { downgrade: { isEnabled: false } },
-      v2: { saveNoCopy: () => new TextEncoder().encode('{}') },
+      v2: { saveNoCopy: () => new Uint8Array(v2Bytes) },
       backend: {
         flush: (sync, done) => {
           story.push(sync ? 'flush and sync' : 'flush')
@@ -36,7 +37,7 @@ function setup(options: Options) {
       },
     },
     log: { info: () => undefined },
-    loop: { writeDeferred: () => story.push('write commit') },
+    loop,
     reactions: { onFatal: (message) => story.push(`fatal: ${message}`) },
   })
   const keeper = new SnapshotKeeper(member)
@@ -51,6 +52,7 @@ function setup(options: Options) {
       })
     }
     storage.append(entries)
+    loop.appliedBytes += entries.length * bytes
     return logIndex(to)
   }
   return { storage, story, flushes, saves, keeper, grow }
@@ -107,6 +109,7 @@ describe('a member that was sent a snapshot', () => {
       state: { membership: { downgrade: { isEnabled: false } } },
       node: { status: () => ({ progress }) as never },
       clock: { monotonicMs: () => nowMs },
+      loop: { appliedBytes: 0 },
     })
     const keeper = new SnapshotKeeper(member)
     keeper.catchingUp.add(memberId(7n), logIndex(500))
@@ -142,6 +145,23 @@ describe('SnapshotKeeper', () => {
     saves[0]?.()
     keeper.maybeSave(grow(30), false)
     expect(story.slice(3)).toEqual(['flush and sync'])
+  })
+
+  test.each([
+    [2, 32],
+    [UNSAVED_BYTES_MAX / 2, 64],
+  ])('behind one of %i bytes saves the next after %i entries of 1 MiB', (v2Bytes, count) => {
+    const options = { snapshotCount: 1_000_000, catchUpEntries: 5 }
+    const { keeper, flushes, saves, grow } = setup(options, v2Bytes)
+    keeper.maybeSave(grow(32, 1024 ** 2), false)
+    expect(flushes).toHaveLength(0)
+    keeper.maybeSave(grow(33, 1024 ** 2), false)
+    flushes[0]()
+    saves[0]()
+    keeper.maybeSave(grow(33 + count, 1024 ** 2), false)
+    expect(flushes).toHaveLength(1)
+    keeper.maybeSave(grow(34 + count, 1), false)
+    expect(flushes).toHaveLength(2)
   })
 
   test('saves one when it must, but not twice of the same state', () => {
@@ -195,11 +215,9 @@ describe('SnapshotKeeper', () => {
     const options = { snapshotCount: 1_000_000, catchUpEntries: 1_000_000, logBytesMax: 1000 }
     const { keeper, storage, story, flushes, saves, grow } = setup(options)
     keeper.maybeSave(grow(10, 100), false)
-    expect(storage.firstIndex()).toBe(1)
+    expect([storage.firstIndex(), story]).toEqual([1, []])
     keeper.maybeSave(grow(11, 100), false)
-    expect([storage.firstIndex(), storage.payloadBytes, story]).toEqual([7, 500, []])
-    keeper.maybeSave(grow(20, 100), false)
-    expect([storage.firstIndex(), storage.payloadBytes]).toEqual([16, 500])
+    expect([storage.firstIndex(), storage.payloadBytes]).toEqual([7, 500])
     expect(story).toEqual(['flush and sync'])
     flushes[0]?.()
     saves[0]?.()

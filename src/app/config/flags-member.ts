@@ -32,7 +32,7 @@ export const memberFlags = [
     // time, and no member needs less memory or starts sooner.
     differs:
       'etcd 3.6 and 3.7 take one every 10000, to save memory. Here that saves none, and each ' +
-      'snapshot writes all keys of the v2 API.',
+      'snapshot writes all keys of the v2 API. Large entries bring one sooner, after 32 MiB.',
     help: 'Committed entries after which a snapshot goes to disk.',
   },
   {
