@@ -18,7 +18,9 @@ export function takeRead(raft: Raft, request: RaftMessage): void {
     if (raft.postponedReads.length < PENDING_READS_MAX) raft.postponedReads.push(request)
     return
   }
-  if (raft.tracker.isSingleton() || isQuorumWithAsker(raft, request)) {
+  // A leader that has removed itself leads on, and the one voter may have succeeded it.
+  const isOnlyVoter = raft.tracker.isSingleton() && raft.tracker.isVoter(raft.id)
+  if (isOnlyVoter || isQuorumWithAsker(raft, request)) {
     answerRead(raft, request, raft.log.committed)
   } else confirmRead(raft, request)
 }

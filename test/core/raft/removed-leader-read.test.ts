@@ -1,0 +1,18 @@
+// Goal: a leader that has removed itself is no quorum, even where one voter is. Method: cores whose messages are carried by
+// hand.
+import { expect, test } from 'vitest'
+import { ConfChange } from '../../../src/wire/raftpb.js'
+import { HandGroup } from './hand-group.js'
+import { bytes, ONE, TWO } from './one-core.js'
+
+test('a leader that has removed itself answers no read without the voter that stays', () => {
+  const group = HandGroup.led({ voters: [ONE, TWO] })
+  const removal = ConfChange.create({ type: 'ConfChangeRemoveNode', nodeId: ONE })
+  for (const id of [ONE, TWO]) group.core(id).applyConfChange(removal)
+  group.core(ONE).readIndex(bytes('in time'))
+  group.settle()
+  group.elect(TWO, [TWO])
+  group.core(ONE).readIndex(bytes('late'))
+  group.settle()
+  expect(group.reads(ONE)).toEqual(['in time at 2'])
+})
