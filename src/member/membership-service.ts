@@ -139,9 +139,7 @@ export class MembershipService {
     done({ kind: 'failed', code: refusal })
   }
 
-  /**
-   * A learner stays a learner: every member takes `isLearner` from the context when it applies it.
-   */
+  /** A learner stays a learner. Members of etcd before 3.5.31 take that from the context. */
   update(id: MemberId, peerUrls: readonly string[], done: MembershipDone): void {
     const isLearner = this.#member.state.membership.member(id)?.isLearner ?? false
     const context = encodeMember({ id, peerUrls, isLearner, name: '', clientUrls: [] })

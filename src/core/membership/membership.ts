@@ -58,7 +58,7 @@ export type MembershipChange =
   | { readonly kind: 'add'; readonly member: ClusterMember }
   | { readonly kind: 'promote'; readonly id: MemberId }
   | { readonly kind: 'remove'; readonly id: MemberId }
-  | { readonly kind: 'update'; readonly id: MemberId; readonly attributes: RaftAttributes }
+  | { readonly kind: 'update'; readonly id: MemberId; readonly peerUrls: readonly string[] }
 
 export type Verdict =
   | { readonly kind: 'valid'; readonly change: MembershipChange }
@@ -267,8 +267,8 @@ export class Membership {
     if (member === undefined) return unreadable('failed to unmarshal member')
     if (member.id !== id) return unreadable('got different member ID')
     if (this.#isUsedByOther(id, member.peerUrls)) return refused('PEER_URL_EXISTS')
-    const { peerUrls, isLearner } = member
-    return valid({ kind: 'update', id, attributes: { peerUrls, isLearner } })
+    // `isLearner` does not count here: etcd always writes false, and raft does not follow it.
+    return valid({ kind: 'update', id, peerUrls: member.peerUrls })
   }
 
   #isUsedByOther(id: MemberId, urls: readonly string[]): boolean {
@@ -291,7 +291,7 @@ export class Membership {
         this.#setRaftAttributes(change.id, { isLearner: false }, sinks)
         return
       case 'update':
-        this.#setRaftAttributes(change.id, change.attributes, sinks)
+        this.#setRaftAttributes(change.id, { peerUrls: change.peerUrls }, sinks)
         return
       case 'remove':
         this.#members.delete(change.id)

@@ -186,6 +186,15 @@ describe('tree and rows', () => {
     expect(tree.index).toBe(8)
   })
 
+  test('an update changes peer URLs only: it makes neither a voter nor a learner', () => {
+    const all = setUp()
+    all.apply(update(member(B, { peerUrls: ['http://elsewhere:2380'] })))
+    all.apply(update(member(A, { isLearner: true })))
+    expect(all.membership.confState()).toEqual({ voters: [A], learners: [B] })
+    expect(all.membership.member(B)?.peerUrls).toEqual(['http://elsewhere:2380'])
+    expectInStep(all)
+  })
+
   test('learner and peer URLs are in raftAttributes', () => {
     const { tree } = setUp()
     const path = '/0/members/2/raftAttributes'
