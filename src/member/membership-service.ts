@@ -108,6 +108,9 @@ export class MembershipService {
 
   #refusalToRemove(id: MemberId): ErrorCode | undefined {
     const membership = this.#member.state.membership
+    // Raft cannot apply that: each member would end at the entry, and again at every start.
+    const voters = membership.votingMemberIds()
+    if (voters.length === 1 && voters[0] === id) return 'NOT_ENOUGH_STARTED_MEMBERS'
     const isChecked =
       this.#member.settings.strictReconfigCheck && membership.member(id) !== undefined
     return isChecked ? checkRemove(membership.members(), id, this.#connections()) : undefined
@@ -184,8 +187,10 @@ export class MembershipService {
   #promotionRefusal(member: ClusterMember): ErrorCode | undefined {
     if (!member.isLearner) return 'MEMBER_NOT_LEARNER'
     const { progress } = this.#member.node.status()
-    const learnerMatch = progress.get(member.id)?.match ?? 0
-    const leaderMatch = progress.get(this.#member.id)?.match ?? 0
+    const learnerMatch = progress.get(member.id)?.match
+    const leaderMatch = progress.get(this.#member.id)?.match
+    // Deposed in this very turn, raft knows of no progress and would pass the change on.
+    if (learnerMatch === undefined || leaderMatch === undefined) return 'LEARNER_NOT_READY'
     const members = this.#member.state.membership.members()
     const refusal = checkPromote(members, { learnerMatch, leaderMatch })
     if (refusal === 'LEARNER_NOT_READY') return refusal
