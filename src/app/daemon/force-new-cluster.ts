@@ -1,18 +1,27 @@
 import { logIndex, type MemberId, NO_MEMBER } from '../../base/ids.js'
-import { encodeMember, parseConfChangeContext } from '../../core/membership/cluster-member.js'
+import {
+  encodeMember,
+  encodePromoteContext,
+  parseConfChangeContext,
+} from '../../core/membership/cluster-member.js'
 import { MemoryStorage } from '../../core/raft/memory-storage.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Log } from '../../ports/log.js'
 import { ConfChange, type Entry, type HardState } from '../../wire/raftpb.js'
 
-/** Who is in the configuration after the whole log. */
-function membersAfter(start: StartPoint, entries: readonly Entry[]): Set<MemberId> {
+type Role = 'voter' | 'learner'
+
+/** Who is in the configuration after the whole log, and as what. */
+function membersAfter(start: StartPoint, entries: readonly Entry[]): Map<MemberId, Role> {
   const confState = start.snapshot?.metadata.confState
-  const members = new Set<MemberId>([...(confState?.voters ?? []), ...(confState?.learners ?? [])])
+  const members = new Map<MemberId, Role>()
+  for (const id of confState?.voters ?? []) members.set(id, 'voter')
+  for (const id of confState?.learners ?? []) members.set(id, 'learner')
   for (const entry of entries) {
     if (entry.type !== 'EntryConfChange') continue
     const { type, nodeId } = ConfChange.decode(entry.data)
-    if (type === 'ConfChangeAddNode' || type === 'ConfChangeAddLearnerNode') members.add(nodeId)
+    if (type === 'ConfChangeAddNode') members.set(nodeId, 'voter')
+    if (type === 'ConfChangeAddLearnerNode' && !members.has(nodeId)) members.set(nodeId, 'learner')
     if (type === 'ConfChangeRemoveNode') members.delete(nodeId)
   }
   return members
@@ -33,8 +42,8 @@ function ownUrls(start: StartPoint, entries: readonly Entry[]): readonly string[
 
 /**
  * Makes this member the only one of its cluster, with its data: changes of
- * membership are appended that add it when it is unknown and remove all others, and all of it
- * counts as committed.
+ * membership are appended that add it when it is unknown, promote it when it is a learner, and
+ * remove all others, and all of it counts as committed.
  *
  * Unlike in etcd the whole log stays, as it would if this member were elected. A commit index of
  * ours is written with the next entries only (ARCHITECTURE.md, rules of durability 3), so the
@@ -67,15 +76,17 @@ export async function forceNewCluster(
     })
   }
   const members = membersAfter(start, known)
-  // Added first: a configuration without members is none (a backup has another
-  // id).
+  // A voter first: a configuration without voters is none. A backup has another id.
   if (!members.has(start.id)) {
     const peerUrls = ownUrls(start, known)
     const member = { id: start.id, peerUrls, isLearner: false, name: '', clientUrls: [] }
     const context = new TextEncoder().encode(encodeMember(member))
     append({ id: 0n, type: 'ConfChangeAddNode', nodeId: start.id, context })
+  } else if (members.get(start.id) === 'learner') {
+    const context = new TextEncoder().encode(encodePromoteContext(start.id))
+    append({ id: 0n, type: 'ConfChangeAddNode', nodeId: start.id, context })
   }
-  for (const nodeId of [...members].sort((a, b) => (a < b ? -1 : 1))) {
+  for (const nodeId of [...members.keys()].sort((a, b) => (a < b ? -1 : 1))) {
     if (nodeId !== start.id) append({ id: 0n, type: 'ConfChangeRemoveNode', nodeId })
   }
   const commit = logIndex(last + changes.length)
