@@ -45,6 +45,10 @@ export class LeaseKeeper {
   readonly #awaiting = new Map<LeaseId, Awaiting>()
   #nextPassMs = 0
   #tickedMs = Number.NEGATIVE_INFINITY
+  /** When this member last went on after it had stood still as the leader. */
+  #resumedMs = Number.NEGATIVE_INFINITY
+  /** When the last question was put to which a quorum said that this member leads. */
+  #confirmedMs = Number.NEGATIVE_INFINITY
   /** Revokes that were proposed and have not ended. */
   #underWay = 0
   /** The last pass took as many leases as it may. */
@@ -59,7 +63,11 @@ export class LeaseKeeper {
   }
 
   tick(nowMs = this.#member.clock.monotonicMs()): void {
-    const { lessor } = this.#member.state
+    const { leadership, settings, state } = this.#member
+    const { lessor } = state
+    // After a pause timers run before sockets are read: the tick must not make it forgotten.
+    const isLate = nowMs - this.#tickedMs > STALLED_TICKS * settings.tickMs
+    if (isLate && leadership.isLeader && Number.isFinite(this.#tickedMs)) this.#resumedMs = nowMs
     this.#tickedMs = nowMs
     if (this.#awaiting.size > 0) this.#expireAwaiting(nowMs)
     if (!lessor.isPrimary || nowMs < this.#nextPassMs) return
@@ -103,10 +111,29 @@ export class LeaseKeeper {
     intake.proposeAsLeader(operation, encoded, done, caller)
   }
 
-  /** Asks a quorum whether this member leads still. */
-  #confirmLeadership(done: (isLeading: boolean) => void): void {
-    const { leadership, reads } = this.#member
-    reads.linearize((failure) => done(failure === undefined && leadership.isLeader))
+  /**
+   * Whether this member leads, but must not speak for leases before `confirmLeadership`: it has not
+   * applied the first entry of its term, or it stood still and may have a successor.
+   */
+  get isUnconfirmed(): boolean {
+    const { clock, leadership, settings, state } = this.#member
+    if (!leadership.isLeader) return false
+    if (!state.lessor.isPrimary || this.#confirmedMs < this.#resumedMs) return true
+    return clock.monotonicMs() - this.#tickedMs > STALLED_TICKS * settings.tickMs
+  }
+
+  /**
+   * Asks a quorum whether this member leads still, and waits until what is committed is applied.
+   * `done` gets undefined = it leads, NOT_LEADER = it does not, or why that is not known.
+   */
+  confirmLeadership(done: (failure: ErrorCode | undefined) => void): void {
+    const { clock, leadership, reads } = this.#member
+    const askedMs = clock.monotonicMs()
+    reads.linearize((failure) => {
+      const outcome = leadership.isLeader ? failure : 'NOT_LEADER'
+      if (outcome === undefined) this.#confirmedMs = askedMs
+      done(outcome)
+    })
   }
 
   /**
@@ -117,9 +144,9 @@ export class LeaseKeeper {
   #revoke(ended: readonly LeaseId[]): void {
     if (ended.length === 0) return
     const demotions = this.#demotions
-    this.#confirmLeadership((isLeading) => {
+    this.confirmLeadership((failure) => {
       const isSameLeadership = demotions === this.#demotions
-      if (!isLeading || !isSameLeadership || !this.#member.state.lessor.isPrimary) return
+      if (failure !== undefined || !isSameLeadership || !this.#member.state.lessor.isPrimary) return
       mark('member/leader-confirmed')
       for (const ID of ended) {
         this.expiredCount++
@@ -131,15 +158,14 @@ export class LeaseKeeper {
 
   /** Renews here when this member leads, else at the leader. */
   renew(id: LeaseId, done: Renewed): void {
-    const { clock, leaseQuestions, settings, state } = this.#member
-    const isStalled = clock.monotonicMs() - this.#tickedMs > STALLED_TICKS * settings.tickMs
-    if (!isStalled || !state.lessor.isPrimary) {
+    if (!this.isUnconfirmed) {
       this.#renew(id, done)
       return
     }
-    this.#confirmLeadership((isLeading) => {
-      if (isLeading) this.#renew(id, done)
-      else leaseQuestions.forwardKeepAlive(id, done)
+    this.confirmLeadership((failure) => {
+      if (failure === undefined) this.#renew(id, done)
+      else if (failure === 'NOT_LEADER') this.#member.leaseQuestions.forwardKeepAlive(id, done)
+      else done({ kind: 'failed', code: failure })
     })
   }
 
@@ -170,12 +196,9 @@ export class LeaseKeeper {
       case 'renewed':
         done({ kind: 'renewed', ttlSeconds: lessor.ttlOf(id) ?? 0 })
         return
-      case 'renewed-uncheckpoint': {
-        const checkpoints = [{ ID: id, remaining_TTL: 0 }]
-        this.#propose('leaseCheckpoint', LeaseCheckpointRequest.encode({ checkpoints }))
-        done({ kind: 'renewed', ttlSeconds: lessor.ttlOf(id) ?? 0 })
+      case 'renewed-uncheckpoint':
+        this.#uncheckpoint(id, done)
         return
-      }
       case 'awaiting-revoke': {
         mark('member/lease-awaits-revoke')
         this.#await(id, done)
@@ -191,6 +214,22 @@ export class LeaseKeeper {
       default:
         exhaustive(outcome)
     }
+  }
+
+  /**
+   * The next leader gives a lease what its last checkpoint says. So a renewal holds only once the
+   * log says that the lease is full again; a revoke may come before that.
+   */
+  #uncheckpoint(id: LeaseId, done: Renewed): void {
+    const checkpoints = [{ ID: id, remaining_TTL: 0 }]
+    this.#propose('leaseCheckpoint', LeaseCheckpointRequest.encode({ checkpoints }), (outcome) => {
+      const ttlSeconds = this.#member.state.lessor.ttlOf(id)
+      if (outcome.kind === 'failed') {
+        const code = outcome.code === 'NOT_LEADER' ? 'NOT_PRIMARY_LESSOR' : outcome.code
+        done({ kind: 'failed', code })
+      } else if (ttlSeconds === undefined) done({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
+      else done({ kind: 'renewed', ttlSeconds })
+    })
   }
 
   /** A revoke was applied. */

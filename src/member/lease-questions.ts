@@ -15,7 +15,22 @@ export class LeaseQuestions {
     this.#member = member
   }
 
+  /** A leader applies what is committed first: another member may have reported it as done. */
   timeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
+    const { leadership, leases, loop, node } = this.#member
+    const mustWait =
+      leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
+    if (!mustWait) {
+      this.#timeToLiveNow(id, withKeys, done)
+      return
+    }
+    leases.confirmLeadership((failure) => {
+      if (failure === undefined || failure === 'NOT_LEADER') this.#timeToLiveNow(id, withKeys, done)
+      else done({ kind: 'failed', code: failure })
+    })
+  }
+
+  #timeToLiveNow(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
     const { clock, leaderCalls, state } = this.#member
     const { lessor } = state
     if (!lessor.isPrimary) {

@@ -53,10 +53,13 @@ export class Reactions {
     loop.poke()
   }
 
-  /** Once the first entry of its own term is applied, a leader answers for leases. */
+  /**
+   * Once the first entry of its own term is applied, a leader answers for leases. Later entries are
+   * empty too where raft refused a change of membership: these give leases no more time.
+   */
   onNewTerm(entry: Entry): void {
     const { clock, leadership, node, settings, state, supervisor } = this.#member
-    if (!leadership.isLeader || entry.term !== node.term) return
+    if (!leadership.isLeader || entry.term !== node.term || state.lessor.isPrimary) return
     state.lessor.promote(settings.electionTimeoutMs, clock.monotonicMs())
     supervisor.decideNow()
   }

@@ -138,3 +138,43 @@ test('with FastLeaseKeepAlive=false every renewal waits for what is committed', 
   questions.shift()?.(undefined)
   expect([answers, questions]).toEqual([['renewed'], []])
 })
+
+test('a tick that comes before the renewal does not hide that the member stood still', () => {
+  const { keeper, clock, questions, answer } = setup()
+  const answers: string[] = []
+  const renew = (): void => keeper.renew(leaseId(7n), ({ kind }) => answers.push(kind))
+  clock.nowMs = 1900
+  keeper.tick()
+  renew()
+  expect(answers).toEqual([])
+  answer(true)
+  renew()
+  expect([answers, questions]).toEqual([['renewed', 'renewed'], []])
+})
+
+test('a new leader renews once it answers for leases, and does not ask itself', () => {
+  const { lessor, keeper, forwarded, answer } = setup()
+  const answers: string[] = []
+  lessor.demote()
+  keeper.renew(leaseId(7n), ({ kind }) => answers.push(kind))
+  lessor.promote(0, 0)
+  answer(true)
+  expect([answers, forwarded]).toEqual([['renewed'], []])
+})
+
+test('a renewal is reported only when the next leader would not go by an older checkpoint', () => {
+  const { lessor, keeper, dones } = setup()
+  const answers: string[] = []
+  lessor.checkpoint(leaseId(7n), 1, 0)
+  for (let count = 0; count < 3; count++)
+    keeper.renew(leaseId(7n), (answer) =>
+      answers.push(answer.kind === 'failed' ? answer.code : answer.kind),
+    )
+  expect(answers).toEqual([])
+  const applied = { kind: 'applied', response: {}, revision: revision(1) } as const
+  dones.shift()?.({ kind: 'failed', code: 'TIMEOUT' })
+  dones.shift()?.(applied)
+  lessor.revoke(leaseId(7n))
+  dones.shift()?.(applied)
+  expect(answers).toEqual(['TIMEOUT', 'renewed', 'LEASE_NOT_FOUND'])
+})

@@ -434,7 +434,7 @@ describe('LeaseKeeper', () => {
     lessor.checkpoint(id, 700, clock.nowMs)
     renew()
     expect(proposed.at(-1)).toBe('leaseCheckpoint 7:0')
-    expect(answers).toEqual(['1000 s'])
+    expect(answers, 'not before it is applied').toEqual([])
   })
 
   test('lets a renewal wait for a revoke that never comes no longer than for a proposal', () => {

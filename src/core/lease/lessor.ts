@@ -29,8 +29,8 @@ export type GrantOutcome =
 /**
  * What a keep-alive met:
  * - `renewed`: the lease is full again; answer with `ttlOf`.
- * - `renewed-uncheckpoint`: the same, and a checkpoint with remaining 0 should be proposed, so that
- *   the next leader does not start from the old remaining time.
+ * - `renewed-uncheckpoint`: the same, but answer once a checkpoint with remaining 0 is applied, so
+ *   that the next leader does not start from the old remaining time.
  * - `awaiting-revoke`: it ended and its revoke is under way. Answer `not-found` once the revoke is
  *   applied, or `not-primary` once this member is demoted, whichever comes first.
  * - `not-found`: answered with TTL 0.

@@ -1,0 +1,81 @@
+// Goal: what a leader says of the time of a lease is not out of date, and only a new leadership gives leases more time.
+// Method: the parts that deal with leases, over a lessor and a quorum that answers when the test says so.
+import { expect, test } from 'vitest'
+import type { ErrorCode } from '../../src/base/errors.js'
+import { leaseId, logIndex, memberId, term } from '../../src/base/ids.js'
+import { Lessor } from '../../src/core/lease/lessor.js'
+import { LeaseKeeper } from '../../src/member/lease-keeper.js'
+import { LeaseQuestions } from '../../src/member/lease-questions.js'
+import { Reactions } from '../../src/member/reactions.js'
+import { Entry } from '../../src/wire/raftpb.js'
+import { memberWith } from './member-with.js'
+
+const LEASE = leaseId(7n)
+
+function setup() {
+  const lessor = new Lessor({ minimumTtl: 2 })
+  const clock = { nowMs: 0 }
+  const node = { committed: logIndex(1), term: term(2) }
+  const leadership = { isLeader: true, leaderId: memberId(1n) }
+  const questions: ((failure: ErrorCode | undefined) => void)[] = []
+  const answers: (number | string)[] = []
+  const member = memberWith({
+    ...{ leadership, node, loop: { appliedIndex: logIndex(1) } },
+    clock: { monotonicMs: () => clock.nowMs },
+    settings: { tickMs: 100, electionTimeoutMs: 1000 },
+    state: { lessor, membership: { member: (id) => ({ peerUrls: [`http://${id}`] }) } },
+    reads: { linearize: (done) => questions.push(done) },
+    leaderCalls: { timeToLive: (urls) => answers.push(`asks ${urls}`) },
+    supervisor: { decideNow: () => undefined },
+  })
+  const leases = new LeaseKeeper(member)
+  Object.assign(member, { leases })
+  lessor.promote(0, 0)
+  leases.tick()
+  const ask = (): void =>
+    new LeaseQuestions(member).timeToLive(LEASE, false, (answer) =>
+      answers.push(answer.kind === 'found' ? answer.ttlSeconds : answer.code),
+    )
+  return { member, lessor, clock, node, leadership, questions, answers, ask }
+}
+
+test('a lease whose grant is committed is found, although the leader has yet to apply it', () => {
+  const { lessor, node, questions, answers, ask } = setup()
+  ask()
+  node.committed = logIndex(2)
+  ask()
+  ask()
+  lessor.grant(LEASE, 5, 0)
+  questions.shift()?.(undefined)
+  questions.shift()?.('TIMEOUT_WAIT_APPLIED')
+  expect(answers).toEqual(['LEASE_NOT_FOUND', 5, 'TIMEOUT_WAIT_APPLIED'])
+})
+
+test('a leader that stood still leaves the answer to its successor', () => {
+  const { lessor, clock, leadership, questions, answers, ask } = setup()
+  clock.nowMs = 5000
+  ask()
+  Object.assign(leadership, { isLeader: false, leaderId: memberId(2n) })
+  lessor.demote()
+  questions.shift()?.('LEADER_CHANGED')
+  expect(answers).toEqual(['asks http://2'])
+})
+
+test('a new leader answers once it answers for leases, and does not ask itself', () => {
+  const { lessor, questions, answers, ask } = setup()
+  lessor.grant(LEASE, 5, 0)
+  lessor.demote()
+  ask()
+  lessor.promote(0, 0)
+  questions.shift()?.(undefined)
+  expect(answers).toEqual([5])
+})
+
+test('a later empty entry of the term does not revive a lease whose revoke is under way', () => {
+  const { member, lessor, clock } = setup()
+  lessor.grant(LEASE, 5, 0)
+  clock.nowMs = 6000
+  expect(lessor.expired(clock.nowMs)).toEqual([LEASE])
+  new Reactions(member).onNewTerm(Entry.create({ term: term(2) }))
+  expect(lessor.renew(LEASE, clock.nowMs)).toBe('awaiting-revoke')
+})
