@@ -127,8 +127,8 @@ export class Reads {
       this.#member.log.warn('waiting for ReadIndex response took too long, retrying', {
         'retry-timeout': goDuration(READ_RETRY_MS),
       })
-      // A leader of an older etcd takes late confirmations of a context for those of its repetition,
-      // and may then answer other reads after it was deposed (etcd issue 20418).
+      // A leader of an older etcd takes a late confirmation of a context for one of its repetition.
+      // It may then answer other reads after it was deposed (etcd issue 20418).
       const context = this.#member.requestIds.nextBytes()
       round.contexts.push(context)
       this.#member.node.readIndex(context)

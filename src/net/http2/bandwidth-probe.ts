@@ -7,9 +7,9 @@ export const PROBE_PING = Uint8Array.of(2, 4, 16, 16, 9, 14, 7, 7)
 export const PROBED_BYTES_MIN = 16 * 1024
 
 /**
- * Answers grpc-go's probes when they can show something. That client sends one behind each response,
- * unless the last is unanswered. For a caller with small requests this doubles the reads, writes
- * and wake-ups of both sides, to learn that the window is wide enough. So the answer waits until
+ * Answers grpc-go's probes when they can show something. That client sends one behind each
+ * response, unless the last is unanswered. With small requests this doubles the reads, writes and
+ * wake-ups of both sides, to learn that the window is wide enough. So the answer waits until
  * PROBED_BYTES_MIN were sent since the last one, or for the connection's next tick.
  */
 export class BandwidthProbe {

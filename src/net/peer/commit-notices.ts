@@ -20,8 +20,8 @@ export interface CommitNoticesOptions {
  * kept back until that append replaces it, for NOTICE_HOLD_MS at most. Raft allows for it: a notice
  * that is replaced is a message that was lost (Raft §5.3: appends carry the commit index).
  *
- * A follower that forwarded a proposal gets its notices at once, until all that it was sent since is
- * committed. The answer to a read goes behind the notice like every other message.
+ * A follower that forwarded a proposal gets its notices at once, until all that it was sent since
+ * is committed. The answer to a read goes behind the notice like every other message.
  *
  * States: empty ↔ holding one notice. Order per peer is kept: whatever does not replace the notice
  * is sent behind it.

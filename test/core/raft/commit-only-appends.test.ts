@@ -23,7 +23,7 @@ test('an acknowledgement that was lost comes again behind the next heartbeat', (
   group.deliver(group.take(ONE))
   group.take(THREE)
   group.settle()
-  const matchOfThree = (): number => group.core(ONE).status().progress.get(THREE).match
+  const matchOfThree = () => group.core(ONE).status().progress.get(THREE)?.match
   expect([matchOfThree(), group.core(THREE).committed]).toEqual([2, 3])
   group.core(ONE).tick()
   group.settle()

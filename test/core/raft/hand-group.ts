@@ -10,11 +10,14 @@ interface Shape {
   readonly options?: Partial<RaftConfig>
 }
 
+interface HandMember {
+  readonly core: RawNode
+  readonly storage: MemoryStorage
+  readonly reads: string[]
+}
+
 export class HandGroup {
-  readonly #members = new Map<
-    MemberId,
-    { core: RawNode; storage: MemoryStorage; reads: string[] }
-  >()
+  readonly #members = new Map<MemberId, HandMember>()
 
   /** Member 1 leads, and all know that its first entry, at index 2, is committed. */
   static led({ voters, learners = [], options = {} }: Shape): HandGroup {
@@ -28,18 +31,22 @@ export class HandGroup {
     return group
   }
 
+  #member(id: MemberId): HandMember {
+    return this.#members.get(id) as HandMember
+  }
+
   core(id: MemberId): RawNode {
-    return this.#members.get(id).core
+    return this.#member(id).core
   }
 
   /** The reads that a member may serve, as `context at index`. */
   reads(id: MemberId): readonly string[] {
-    return this.#members.get(id).reads
+    return this.#member(id).reads
   }
 
   /** Does what a member asks for, and returns its messages undelivered. */
   take(id: MemberId): RaftMessage[] {
-    const { core, storage, reads } = this.#members.get(id)
+    const { core, storage, reads } = this.#member(id)
     const messages = []
     while (core.hasReady()) {
       const ready = core.ready()

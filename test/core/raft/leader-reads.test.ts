@@ -1,7 +1,7 @@
 // Goal: a leader answers a read only when a quorum has followed it since the read began, whatever arrives late or twice.
 // Method: cores whose messages are carried by hand.
 import { describe, expect, test } from 'vitest'
-import { memberId } from '../../../src/base/ids.js'
+import { type MemberId, memberId } from '../../../src/base/ids.js'
 import { HandGroup } from './hand-group.js'
 import { bytes, ONE, THREE, TWO } from './one-core.js'
 
@@ -12,8 +12,8 @@ describe('a question that is asked again', () => {
   test('lets no late answer to its first round confirm a newer read', () => {
     const group = HandGroup.led({ voters: [ONE, TWO, THREE] })
     group.core(TWO).readIndex(bytes('old'))
-    const [question] = group.take(TWO)
-    group.deliver([question])
+    const question = group.take(TWO)
+    group.deliver(question)
     group.deliver(group.take(ONE))
     const late = group.take(THREE)
     group.deliver(group.take(TWO))
@@ -21,7 +21,7 @@ describe('a question that is asked again', () => {
 
     group.elect(TWO, [TWO, THREE])
     group.core(ONE).readIndex(bytes('new'))
-    group.deliver([question, ...late])
+    group.deliver([...question, ...late])
     group.take(ONE)
     expect(group.reads(ONE)).toEqual([])
   })
@@ -38,7 +38,7 @@ describe('a question that is asked again', () => {
 
 describe('a follower that asks counts as a confirmation', () => {
   const options = { askerConfirmsRead: true }
-  const typesAfterQuestion = (group, asker) => {
+  const typesAfterQuestion = (group: HandGroup, asker: MemberId) => {
     group.core(asker).readIndex(bytes('read'))
     group.deliver(group.take(asker))
     return [...new Set(group.take(ONE).map(({ type }) => type))]

@@ -169,10 +169,10 @@ describe('reads that wait for a round of heartbeats', () => {
 
   test('are taken out up to the one whose round was confirmed', () => {
     const queue = new ReadOnlyQueue()
-    const [, second, third] = [1, 2, 3].map((index) => add(queue, index))
+    const [, second, third] = [add(queue, 1), add(queue, 2), add(queue, 3)]
     expect(queue.acknowledge(TWO, bytes('same'))).toBeUndefined()
     expect(queue.acknowledge(TWO, Uint8Array.of(...second, 0))).toBeUndefined()
-    expect([...queue.acknowledge(TWO, second).keys()]).toEqual([ONE, TWO])
+    expect([...(queue.acknowledge(TWO, second)?.keys() ?? [])]).toEqual([ONE, TWO])
     expect(queue.takeUpTo(second).map(({ index }) => index)).toEqual([1, 2])
     expect(queue.takeUpTo(second)).toEqual([])
     expect(queue.takeUpTo(third).map(({ index }) => index)).toEqual([3])

@@ -331,7 +331,7 @@ describe('a leader of three', () => {
       from: TWO,
       to: ONE,
       term: term(1),
-      context: heartbeat.context,
+      context: heartbeat?.context ?? bytes(''),
     })
     core.step(confirmation)
     core.step(confirmation)

@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { PROBE_PING, PROBED_BYTES_MIN } from '../../../src/net/http2/bandwidth-probe.js'
 import { type HelloServer, startHelloServer } from './hello-server.js'
-import { END, FRAME, frame, headers, RawClient, request } from './raw-client.js'
+import { END, FRAME, type Frame, frame, headers, RawClient, request } from './raw-client.js'
 
 const PROBE = frame(FRAME.PING, 0, 0, Buffer.from(PROBE_PING).toString('hex'))
 let server: HelloServer
@@ -22,7 +22,7 @@ afterEach(async () => {
 /** Behind another ping, which is answered at once. */
 async function answerCount(): Promise<number> {
   expect(await client.sync()).toBe(true)
-  const isAnswer = ({ type, payload }): boolean => type === FRAME.PING && payload.equals(PROBE_PING)
+  const isAnswer = ({ type, payload }: Frame) => type === FRAME.PING && payload.equals(PROBE_PING)
   return client.frames.filter(isAnswer).length
 }
 
