@@ -1,6 +1,7 @@
 /** Campaigns and votes (Raft §5.2, §5.4.1; pre-vote: thesis 9.6; leases: thesis 4.2.3, 6.4.1). */
 import { idToHex, NO_MEMBER, nextIndex, nextTerm } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import { maxIndex } from './log-position.js'
 import type { RaftMessage } from './message.js'
 import { NO_BYTES } from './message.js'
 import type { VoteResult } from './quorum/majority.js'
@@ -42,7 +43,8 @@ export function startElection(raft: Raft, kind: CampaignKind): void {
 function hasUnappliedConfChanges(raft: Raft): boolean {
   const { log } = raft
   const end = nextIndex(log.committed)
-  let low = nextIndex(log.applied)
+  // Applied entries are reported by the batch, and the log may be cut in the middle of one.
+  let low = maxIndex(nextIndex(log.applied), log.firstIndex())
   while (low < end) {
     const page = log.slice(low, end, log.applyingBytesMax)
     invariant(page !== 'compacted', 'unapplied entries must be readable')

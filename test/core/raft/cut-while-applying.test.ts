@@ -1,0 +1,22 @@
+// Goal: a member may cut its log behind an entry that it applied, before it has reported the whole batch to the core.
+// Found by the simulator (seed 9000005).
+import { expect, test } from 'vitest'
+import { logIndex, NO_MEMBER, term } from '../../../src/base/ids.js'
+import { RawNode } from '../../../src/core/raft/raw-node.js'
+import { Entry } from '../../../src/wire/raftpb.js'
+import { configOf, ONE, storageWith, TWO } from './one-core.js'
+
+test.each([
+  ['EntryNormal', 'candidate'],
+  ['EntryConfChange', 'follower'],
+] as const)('with an unapplied %s behind the cut a campaign leaves a %s', (type, role) => {
+  const storage = storageWith([ONE, TWO])
+  const entries = [2, 3, 4].map((index) => Entry.create({ term: term(1), index: logIndex(index) }))
+  storage.append([...entries, Entry.create({ type, term: term(1), index: logIndex(5) })])
+  storage.setHardState({ term: term(1), vote: NO_MEMBER, commit: logIndex(5) })
+  const core = new RawNode(configOf(storage, { asyncStorageWrites: true }))
+  core.ready()
+  storage.compact(logIndex(3))
+  core.campaign()
+  expect(core.basicStatus().softState.role).toBe(role)
+})
