@@ -38,7 +38,12 @@ export interface LeaderCalls {
     request: { readonly id: bigint; readonly keys: boolean },
     done: (outcome: TimeToLiveAnswer) => void,
   ): void
-  promote(urls: readonly string[], id: MemberId, done: (outcome: PromoteAnswer) => void): void
+  promote(
+    urls: readonly string[],
+    id: MemberId,
+    done: (outcome: PromoteAnswer) => void,
+    token?: string,
+  ): void
   /** `/version` of every other member; undefined for those that did not answer. */
   versions(
     members: readonly { readonly id: MemberId; readonly peerUrls: readonly string[] }[],

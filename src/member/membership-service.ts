@@ -149,13 +149,13 @@ export class MembershipService {
     this.#propose({ type: 'ConfChangeUpdateNode', nodeId: id, context }, done)
   }
 
-  /** Only the leader knows how far a learner has come; others ask it. */
-  promote(id: MemberId, done: MembershipDone): void {
+  /** Only the leader knows how far a learner has come; others ask it, with the caller's token. */
+  promote(id: MemberId, done: MembershipDone, token?: string): void {
     const { leaderCalls, leadership, state } = this.#member
     if (!leadership.isLeader) {
       const urls = state.membership.member(leadership.leaderId)?.peerUrls
       if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
-      else leaderCalls.promote(urls, id, done)
+      else leaderCalls.promote(urls, id, done, token)
       return
     }
     const end: MembershipDone = (outcome) => {

@@ -3,6 +3,7 @@ import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { RpcMethod, UnaryCall } from '../../ports/rpc.js'
 import type { Encodable } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
+import { tokenOf } from './identity.js'
 import { addInvited, inviteOfCaller, refusalOfRemoval } from './invited-joins.js'
 import { failureOf, type ServiceContext, unary } from './method.js'
 import { arePeerUrls } from './peer-urls.js'
@@ -89,6 +90,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
         member.members.promote(
           request.ID as MemberId,
           answer<Encodable<typeof rpc.MemberPromoteResponse>>(call, () => allOf(member)),
+          tokenOf(call),
         ),
     ),
     unary(

@@ -23,7 +23,7 @@ const fingerprint = (token: string): string =>
   createHash('sha256').update(token).digest('hex').slice(0, 12)
 
 /** As on etcd, `authorization` counts without a `token`, and either may begin with `Bearer`. */
-function tokenOf(call: CallContext): string | undefined {
+export function tokenOf(call: CallContext): string | undefined {
   const given = call.metadata('token') ?? call.metadata('authorization')
   return given?.startsWith(SCHEME) === true ? given.slice(SCHEME.length) : given
 }

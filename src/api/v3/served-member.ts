@@ -161,7 +161,7 @@ export interface ServedMember {
     add(member: ClusterMember, done: MembershipDone): void
     remove(id: MemberId, done: MembershipDone): void
     update(id: MemberId, peerUrls: readonly string[], done: MembershipDone): void
-    promote(id: MemberId, done: MembershipDone): void
+    promote(id: MemberId, done: MembershipDone, token?: string): void
   }
   moveLeader(target: MemberId, done: Done): void
   /** The way to the minor version below. */

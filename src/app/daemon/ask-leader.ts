@@ -56,8 +56,8 @@ export function createLeaderCalls(
         (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
       )
     },
-    promote(urls, id, done) {
-      postPromote(urls, id, options()).then(
+    promote(urls, id, done, token) {
+      postPromote(urls, id, { ...options(), token }).then(
         () => done({ kind: 'changed' }),
         (error: unknown) => done({ kind: 'failed', code: codeAmong(error, PROMOTE_CODES) }),
       )

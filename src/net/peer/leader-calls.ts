@@ -137,13 +137,13 @@ export async function postLeaseTimeToLive(
 
 /**
  * Asks the leader to promote a learner; the members afterwards, as JSON text (their ids exceed what
- * a number holds). Throws MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, LEARNER_NOT_READY, TIMEOUT,
- * INTERNAL.
+ * a number holds). With authentication on, a leader of etcd wants the caller's `token`. Throws
+ * MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, LEARNER_NOT_READY, TIMEOUT, INTERNAL.
  */
 export async function postPromote(
   urls: readonly string[],
   id: MemberId,
-  options: CallOptions,
+  options: CallOptions & { readonly token?: string | undefined },
 ): Promise<string> {
   const errorOf: ErrorOf = (status, text) => {
     if (status === 404) return 'MEMBER_NOT_FOUND'
@@ -153,7 +153,8 @@ export async function postPromote(
     }
     return text.includes('can only promote a learner member') ? 'MEMBER_NOT_LEARNER' : undefined
   }
-  const request = { method: 'POST', path: `/members/promote/${id}` } as const
+  const headers = options.token === undefined ? {} : { Authorization: options.token }
+  const request = { method: 'POST', path: `/members/promote/${id}`, headers } as const
   return (await ask(urls, request, options, errorOf)).toString('utf8')
 }
 

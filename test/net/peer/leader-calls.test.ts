@@ -161,6 +161,13 @@ describe('a promotion at the leader', () => {
     respond = text(200, '[{"id":14553190815069698650}]')
     expect(await postPromote([url], learner, options)).toBe('[{"id":14553190815069698650}]')
     expect(seen?.request.url).toBe('/members/promote/14553190815069698650')
+    expect(seen?.request.headers).not.toHaveProperty('authorization')
+  })
+
+  test('brings the token of the caller', async () => {
+    respond = text(200, '[]')
+    await postPromote([url], learner, { ...options, token: 'abc.7' })
+    expect(seen?.request.headers.authorization).toBe('abc.7')
   })
 
   test.each([
