@@ -28,9 +28,11 @@ class BucketGrowth {
   take(): { readonly count: number; readonly p99Micros: number | undefined } {
     const series = this.#read()
     const bounds = series[0]?.histogram.bounds ?? []
-    const now = Array.from({ length: bounds.length + 1 }, (_, at) =>
-      series.reduce((sum, { histogram }) => sum + (histogram.counts[at] ?? 0), 0),
-    )
+    // Loops, not callbacks: an idle member does this too, for each bucket of each series.
+    const now = new Array<number>(bounds.length + 1).fill(0)
+    for (const { histogram } of series) {
+      for (let at = 0; at < now.length; at++) now[at] = (now[at] ?? 0) + (histogram.counts[at] ?? 0)
+    }
     const grown = now.map((count, at) => count - (this.#before[at] ?? 0))
     this.#before = now
     const seconds = bucketQuantile(bounds, grown, P99)
