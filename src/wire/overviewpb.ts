@@ -39,6 +39,24 @@ export const HistoryResponse = define('overviewpb.HistoryResponse', {
 })
 export type HistoryResponse = Decoded<typeof HistoryResponse>
 
+export const RevisionsRequest = define('overviewpb.RevisionsRequest', {
+  /** 0 = the member that is asked. */
+  memberId: id<MemberId>(1),
+})
+
+export const RevisionMark = define('overviewpb.RevisionMark', {
+  /** Up to a second too small, and never too large. */
+  ageMs: counter(1),
+  revision: counter(2),
+})
+export type RevisionMark = Decoded<typeof RevisionMark>
+
+export const RevisionsResponse = define('overviewpb.RevisionsResponse', {
+  outcome: enumeration(1, OUTCOMES),
+  /** The oldest first. */
+  marks: repeated(message(2, () => RevisionMark)),
+})
+
 export const SpaceRequest = define('overviewpb.SpaceRequest', {
   prefix: bytes(1),
   /** `next` of the answer before; empty at first. */

@@ -65,6 +65,7 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'overviewpb.Overview': {
     'overview/history': 'History',
+    'overview/revisions': 'Revisions',
     'overview/space': 'Space',
     'overview/slow-requests': 'SlowRequests',
   },

@@ -33,6 +33,7 @@ const PACKAGE = '/etcdserverpb.'
 const OWN: Readonly<Record<string, GuardedRequest>> = {
   '/capturepb.Capture/Calls': ANY_ADMIN,
   '/overviewpb.Overview/History': ANY_USER,
+  '/overviewpb.Overview/Revisions': ANY_USER,
   '/overviewpb.Overview/SlowRequests': ANY_ADMIN,
 }
 

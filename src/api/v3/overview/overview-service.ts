@@ -3,6 +3,9 @@ import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import {
   HistoryRequest,
   HistoryResponse,
+  type RevisionMark,
+  RevisionsRequest,
+  RevisionsResponse,
   type SlowRequest,
   SlowRequestsRequest,
   SlowRequestsResponse,
@@ -21,11 +24,12 @@ const REASONS = {
 /** What another member answered for itself, encoded, or why it did not. */
 export type PeerOverview = Uint8Array | keyof typeof REASONS | 'not-a-member'
 /** What members show each other. */
-export type OverviewPart = 'history' | 'slow-requests'
+export type OverviewPart = 'history' | 'revisions' | 'slow-requests'
 
 /** What this member knows of itself, and the way to the others. */
 export interface OverviewSource {
   history(): Samples
+  revisions(): readonly RevisionMark[]
   slowRequests(): readonly SlowRequest[]
   /** `done` always comes, after seconds at most. */
   ask(member: MemberId, part: OverviewPart, done: (answer: PeerOverview) => void): void
@@ -46,6 +50,16 @@ export function overviewMethods(
       ({ memberId }, call) => {
         if (isOwn(memberId)) call.reply(source.history())
         else source.ask(memberId, 'history', relay(call, HistoryResponse))
+      },
+      'allowed-on-learner',
+    ),
+    unary(
+      context,
+      '/overviewpb.Overview/Revisions',
+      { request: RevisionsRequest, response: RevisionsResponse },
+      ({ memberId }, call) => {
+        if (isOwn(memberId)) call.reply({ marks: source.revisions() })
+        else source.ask(memberId, 'revisions', relay(call, RevisionsResponse))
       },
       'allowed-on-learner',
     ),

@@ -5,6 +5,7 @@ import type {
   OverviewSource,
   PeerOverview,
 } from '../../../api/v3/overview/overview-service.js'
+import { RevisionHistory, type RevisionSample } from '../../../api/v3/overview/revision-history.js'
 import type { SlowestRequests } from '../../../api/v3/overview/slowest-requests.js'
 import type { MemberId } from '../../../base/ids.js'
 import type { Member } from '../../../member/member.js'
@@ -12,7 +13,12 @@ import type { CallOptions } from '../../../net/peer/cluster-discovery.js'
 import { callPeer } from '../../../net/peer/peer-request.js'
 import type { PeerTransport } from '../../../net/peer/peer-transport.js'
 import type { Clock } from '../../../ports/clock.js'
-import { HistoryResponse, SlowRequestsResponse } from '../../../wire/overviewpb.js'
+import {
+  HistoryResponse,
+  type RevisionMark,
+  RevisionsResponse,
+  SlowRequestsResponse,
+} from '../../../wire/overviewpb.js'
 import type { OwnTimers } from '../own-timers.js'
 import { HistorySampler } from './history-sampler.js'
 
@@ -36,6 +42,7 @@ export interface MemberOverviewOptions {
 export class MemberOverview implements OverviewSource {
   readonly #options: MemberOverviewOptions
   readonly #history = new MemberHistory()
+  readonly #revisions = new RevisionHistory()
 
   constructor(options: MemberOverviewOptions) {
     const { metrics, clock, timers } = options
@@ -45,11 +52,17 @@ export class MemberOverview implements OverviewSource {
       options.slowRequests.look()
       const nowMs = clock.monotonicMs()
       this.#history.add(sampler.take(nowMs), nowMs)
+      // Without a leader the member does not know what the others have applied.
+      if (options.member.leaderId !== 0n) this.#revisions.add(this.#revisionNow())
     })
   }
 
   history(): ReturnType<MemberHistory['samples']> {
     return this.#history.samples(this.#options.clock.monotonicMs())
+  }
+
+  revisions(): RevisionMark[] {
+    return this.#revisions.marks(this.#revisionNow())
   }
 
   slowRequests(): ReturnType<SlowestRequests['list']> {
@@ -64,6 +77,8 @@ export class MemberOverview implements OverviewSource {
     switch (path) {
       case `${PEER_PATH}history`:
         return HistoryResponse.encode(this.history())
+      case `${PEER_PATH}revisions`:
+        return RevisionsResponse.encode({ marks: this.revisions() })
       case `${PEER_PATH}slow-requests`:
         if (this.#options.member.auth.isEnabled && !isProven) return 'refused'
         return SlowRequestsResponse.encode({ requests: this.slowRequests() })
@@ -76,6 +91,12 @@ export class MemberOverview implements OverviewSource {
     const found = this.#options.member.membership.members().find((one) => one.id === id)
     if (found === undefined) done('not-a-member')
     else void this.#ask(found.peerUrls, `${PEER_PATH}${part}`).then(done)
+  }
+
+  #revisionNow(): RevisionSample {
+    const { member, clock } = this.#options
+    const revision = member.currentRevision
+    return { revision, monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() }
   }
 
   async #ask(urls: readonly string[], path: string): Promise<PeerOverview> {

@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { METHODS } from '../../../../src/client/methods.js'
 import { Etcd } from '../../../../src/index.js'
-import { HistoryResponse } from '../../../../src/wire/overviewpb.js'
+import { HistoryResponse, RevisionsResponse } from '../../../../src/wire/overviewpb.js'
 
 let folder = ''
 let etcd: Etcd
@@ -110,6 +110,17 @@ test('says what keys take, a folder at a time and as far as one answer goes', as
   expect(rest.next).toBeUndefined()
 })
 
+test('passes on which revisions another member had when, and shows members its own', async () => {
+  const ofOther = () => ask('overview/revisions', { member_id: String(otherId) })
+  answer = { status: 200, body: RevisionsResponse.encode({ marks: [{ ageMs: 7, revision: 5 }] }) }
+  expect(await ofOther()).toEqual({ marks: [{ age_ms: '7', revision: '5' }] })
+  expect(asked.at(-1)).toBe('/members/overview/revisions')
+  answer = { status: 404, body: new Uint8Array(0) }
+  expect(await ofOther()).toEqual({ outcome: 'NOT_OFFERED' })
+  const own = await fetch(`http://${etcd.peerAddresses[0]}/members/overview/revisions`)
+  expect(RevisionsResponse.decode(new Uint8Array(await own.arrayBuffer())).outcome).toBe('ANSWERED')
+})
+
 test('shows its slowest requests to root alone, and passes them on where that is safe', async () => {
   const { requests } = await ask('overview/slow-requests', {})
   const keys = (requests as { type: string; key: string }[]).map(({ type, key }) => [type, key])
@@ -125,6 +136,8 @@ test('shows its slowest requests to root alone, and passes them on where that is
   const [root, eve] = [await tokenOf('root'), await tokenOf('eve')]
   expect(await ask('overview/history', {})).toMatchObject({ code: 3 })
   expect(await ask('overview/history', {}, eve)).toMatchObject({ interval_ms: 10_000 })
+  expect(await ask('overview/revisions', {})).toMatchObject({ code: 3 })
+  expect(await ask('overview/revisions', {}, eve)).not.toHaveProperty('code')
   expect(await ask('overview/slow-requests', {}, eve)).toMatchObject({ code: 7 })
   expect(await ask('overview/space', {}, eve)).toMatchObject({ code: 7 })
   expect(await ask('overview/slow-requests', {}, root)).toHaveProperty('requests')

@@ -1,0 +1,122 @@
+import { invariant } from '../../../base/invariant.js'
+import type { RevisionMark } from '../../../wire/overviewpb.js'
+
+const SECOND_MS = 1000
+const MINUTE_MS = 60_000
+/** A day, and the minutes in which it begins and ends. */
+const MINUTES_MAX = 24 * 60 + 2
+/** A quarter of an hour, with a sample every 10 s. */
+const RECENT_MAX = 90
+/** A mark this close to the end of a minute may seem to be behind it, after rounding and the network. */
+const MINUTE_MARGIN_MS = 2000
+/** If the wall clock gains more on the monotonic one, the machine may have slept. */
+const CLOCK_GAIN_MS_MAX = 5000
+const GAP_SECONDS_MAX = 0xffff
+const GROWTH_MAX = 0xffff_ffff
+
+/** What a member's two clocks show, and the revision that it has applied. */
+export interface RevisionSample {
+  readonly monotonicMs: number
+  readonly wallMs: number
+  readonly revision: number
+}
+
+interface Mark {
+  /** Monotonic seconds, rounded up: a revision never seems older than it is. */
+  readonly second: number
+  readonly revision: number
+}
+
+/** The last marks, in six bytes each: their distances to the one before. */
+class MarkRing {
+  readonly #gapsSeconds: Uint16Array
+  readonly #growths: Uint32Array
+  #at = 0
+  #count = 0
+  #newest: Mark = { second: 0, revision: 0 }
+
+  constructor(marksMax: number) {
+    this.#gapsSeconds = new Uint16Array(marksMax)
+    this.#growths = new Uint32Array(marksMax)
+  }
+
+  /** The oldest mark gives way. All do if the distance to this one does not fit. */
+  add(mark: Mark): void {
+    const gapSeconds = mark.second - this.#newest.second
+    const growth = mark.revision - this.#newest.revision
+    if (gapSeconds > GAP_SECONDS_MAX || growth < 0 || growth > GROWTH_MAX) this.#count = 0
+    this.#at = (this.#at + 1) % this.#growths.length
+    this.#gapsSeconds[this.#at] = gapSeconds
+    this.#growths[this.#at] = growth
+    this.#count = Math.min(this.#count + 1, this.#growths.length)
+    this.#newest = mark
+  }
+
+  clear(): void {
+    this.#count = 0
+  }
+
+  /** The oldest first. */
+  marks(): Mark[] {
+    const marks: Mark[] = []
+    const { length } = this.#growths
+    let { second, revision } = this.#newest
+    for (let back = 0; back < this.#count; back++) {
+      marks.push({ second, revision })
+      const at = (this.#at - back + length) % length
+      second -= this.#gapsSeconds[at] ?? 0
+      revision -= this.#growths[at] ?? 0
+    }
+    return marks.reverse()
+  }
+}
+
+/**
+ * Which revision a member had when, for the last day, in 9 KB.
+ * It keeps every sample of the last quarter of an hour, and the last one of each minute: people ask
+ * for whole minutes. Ages are monotonic, so a clock that is wrong or set back changes none.
+ */
+export class RevisionHistory {
+  readonly #recent = new MarkRing(RECENT_MAX)
+  readonly #minutes = new MarkRing(MINUTES_MAX)
+  #last: RevisionSample | undefined
+
+  add(sample: RevisionSample): void {
+    const last = this.#last
+    this.#last = sample
+    if (last !== undefined) {
+      invariant(sample.monotonicMs >= last.monotonicMs, 'time does not go back')
+      if (isBreak(last, sample)) {
+        this.#recent.clear()
+        this.#minutes.clear()
+      } else if (minuteOf(sample) !== minuteOf(last)) this.#minutes.add(markOf(last))
+    }
+    this.#recent.add(markOf(sample))
+  }
+
+  /** The oldest first. An age is up to a second too small, and never too large. */
+  marks(now: RevisionSample): RevisionMark[] {
+    if (this.#last === undefined || isBreak(this.#last, now)) return []
+    const recent = this.#recent.marks()
+    const firstSecond = recent[0]?.second ?? 0
+    const older = this.#minutes.marks().filter(({ second }) => second < firstSecond)
+    return [...older, ...recent].map(({ second, revision }) => ({
+      ageMs: Math.max(0, Math.floor(now.monotonicMs - second * SECOND_MS)),
+      revision,
+    }))
+  }
+}
+
+const minuteOf = ({ wallMs }: RevisionSample): number =>
+  Math.floor((wallMs + MINUTE_MARGIN_MS) / MINUTE_MS)
+
+const markOf = ({ monotonicMs, revision }: RevisionSample): Mark => ({
+  second: Math.ceil(monotonicMs / SECOND_MS),
+  revision,
+})
+
+/** Whether older marks say nothing true any more: monotonic time stands still during sleep. */
+function isBreak(before: RevisionSample, after: RevisionSample): boolean {
+  const gainMs = after.wallMs - before.wallMs - (after.monotonicMs - before.monotonicMs)
+  return gainMs > CLOCK_GAIN_MS_MAX || after.revision < before.revision
+}

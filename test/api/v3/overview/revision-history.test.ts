@@ -1,0 +1,81 @@
+// Goal: a member knows for a day which revision it had when, and no revision seems older than it is. Method: samples of made-up
+// clocks, whose revision is a known function of time.
+import { expect, test } from 'vitest'
+import {
+  RevisionHistory,
+  type RevisionSample,
+} from '../../../../src/api/v3/overview/revision-history.js'
+
+const MINUTE = 60_000
+const DAY = 24 * 60 * MINUTE
+const START_WALL_MS = 1000 * DAY
+/** Revisions beyond 32 bits, one for each millisecond. */
+const FIRST_REVISION = 2 ** 40
+
+const sampleAt = (monotonicMs: number, wallShiftMs = 0): RevisionSample => ({
+  monotonicMs,
+  wallMs: START_WALL_MS + monotonicMs + wallShiftMs,
+  revision: FIRST_REVISION + monotonicMs,
+})
+
+function sampled({ fromMs, toMs }: Readonly<{ fromMs: number; toMs: number }>): RevisionHistory {
+  const history = new RevisionHistory()
+  for (let at = fromMs; at <= toMs; at += 10_000) history.add(sampleAt(at))
+  return history
+}
+
+test('knows nothing before the first sample', () => {
+  expect(new RevisionHistory().marks(sampleAt(5))).toEqual([])
+})
+
+test.each([
+  0, 3, 7999, 8000, 9500,
+])('has a mark shortly before each minute of a day: %i', (fromMs) => {
+  const nowMs = 2 * DAY + 30_000
+  const marks = sampled({ fromMs, toMs: nowMs }).marks(sampleAt(nowMs))
+  expect(marks.length).toBeLessThan(1540)
+  const shownMs = marks.map(({ ageMs }) => nowMs - ageMs)
+  const lateMs = marks.map(({ revision }, at) => (shownMs[at] ?? 0) - (revision - FIRST_REVISION))
+  expect(Math.min(...lateMs)).toBeGreaterThanOrEqual(0)
+  expect(Math.max(...lateMs)).toBeLessThan(1000)
+  expect(shownMs).toEqual([...new Set(shownMs)].sort((left, right) => left - right))
+  const earlyMs = Array.from({ length: 24 * 60 + 1 }, (_, minute) => {
+    const askedMs = DAY + minute * MINUTE
+    return askedMs - (shownMs.findLast((ms) => ms < askedMs - 1000) ?? 0)
+  })
+  expect(Math.max(...earlyMs)).toBeLessThanOrEqual(12_000)
+})
+
+test('keeps every sample of the last quarter of an hour', () => {
+  const marks = sampled({ fromMs: 0, toMs: 60 * MINUTE }).marks(sampleAt(60 * MINUTE))
+  expect(marks.filter(({ ageMs }) => ageMs < 15 * MINUTE)).toHaveLength(90)
+})
+
+test('a clock that is set back changes no age', () => {
+  const history = sampled({ fromMs: 0, toMs: 10_000 })
+  history.add(sampleAt(20_000, -DAY))
+  const ages = history.marks(sampleAt(25_000, -DAY)).map(({ ageMs }) => ageMs)
+  expect(ages).toEqual([25_000, 15_000, 5000])
+})
+
+test('forgets what was before a sleep of the machine, or before a store with fewer revisions', () => {
+  const nowMs = 30 * MINUTE
+  for (const next of [sampleAt(nowMs, MINUTE), { ...sampleAt(nowMs), revision: 1 }]) {
+    const history = sampled({ fromMs: 0, toMs: nowMs - 10_000 })
+    expect(history.marks(next)).toEqual([])
+    history.add(next)
+    expect(history.marks(next)).toEqual([{ ageMs: 0, revision: next.revision }])
+  }
+})
+
+test('gives no wrong mark behind a distance that it cannot keep', () => {
+  const late = { ...sampleAt(DAY), revision: FIRST_REVISION }
+  const grown = { ...sampleAt(10_000), revision: FIRST_REVISION + 2 ** 32 }
+  for (const next of [late, grown]) {
+    const history = sampled({ fromMs: 0, toMs: 0 })
+    history.add(next)
+    const first = { ageMs: next.monotonicMs, revision: FIRST_REVISION }
+    const last = { ageMs: 0, revision: next.revision }
+    expect([[last], [first, last]]).toContainEqual(history.marks(next))
+  }
+})
