@@ -1,4 +1,5 @@
 import type { KeyStorage } from './kept-keys.js'
+import type { Sighting } from './past-revision.js'
 
 /** A moment, in milliseconds since 1970, and the revision that the cluster had then. */
 type Sample = readonly [timeMs: number, revision: number]
@@ -11,8 +12,8 @@ const SAMPLE_EVERY_MS = 60_000
 const SAMPLES_MAX = 2880
 
 /**
- * Which revision the cluster had when. etcd keeps no times: the page notes them while it is open, in
- * this browser only.
+ * Which revision the cluster had when, as the page saw it while it was open in this browser.
+ * Members know it better, but forget it when they stop.
  */
 export class RevisionTimes {
   readonly #storage: KeyStorage
@@ -51,21 +52,24 @@ export class RevisionTimes {
     }
   }
 
-  /** The revisions that were noted last before this time and first after it. */
-  around(timeMs: number): Readonly<{ before?: Sample; after?: Sample }> {
-    const samples = this.#read()
-    const before = samples.findLast(([time]) => time <= timeMs)
-    const after = samples.find(([time]) => time > timeMs)
-    return { ...(before && { before }), ...(after && { after }) }
+  /** What was noted, the oldest first. */
+  sightings(): Sighting[] {
+    return this.#read().map(([timeMs, revision]) => ({
+      earliestMs: timeMs,
+      latestMs: timeMs,
+      revision,
+    }))
   }
 }
 
-/** The last moment at which a clock showed `14:05`; undefined = the text is no time of day. */
+const TIME_OF_DAY = /^\s*([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?\s*$/
+
+/** The last moment at which a clock showed `14:05` or `14:05:30`; undefined = the text is no time of day. */
 export function lastTimeOfDay(text: string, nowMs: number): number | undefined {
-  const [, hours, minutes] = /^\s*([01]?\d|2[0-3]):([0-5]\d)\s*$/.exec(text) ?? []
+  const [, hours, minutes, seconds = '0'] = TIME_OF_DAY.exec(text) ?? []
   if (hours === undefined) return undefined
   const time = new Date(nowMs)
-  time.setHours(Number(hours), Number(minutes), 0, 0)
+  time.setHours(Number(hours), Number(minutes), Number(seconds), 0)
   if (time.getTime() > nowMs) time.setDate(time.getDate() - 1)
   return time.getTime()
 }

@@ -1,14 +1,50 @@
 /** What members answer for themselves. The one that serves the console asks the others. */
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import type { HistoryAnswer } from '../data/history.js'
+import type { Sighting } from '../data/past-revision.js'
 import type { SpacePart } from '../data/space-sum.js'
 import type { MemberCalls } from './member-calls.js'
+import type { MemberListAnswer } from './messages.js'
 
 export const readHistory = (
   calls: MemberCalls,
   id: string,
   signal: AbortSignal,
 ): Promise<HistoryAnswer> => calls.call('overview/history', { member_id: id }, signal)
+
+interface RevisionsAnswer {
+  readonly marks?: readonly Readonly<{ age_ms?: string; revision?: string }>[]
+}
+
+/** By so much the age of a mark may be too small. */
+const AGE_ROUNDING_MS = 1000
+
+/**
+ * Which revisions each member had when. One that is down, or runs etcd, has none.
+ * Members give ages, so their clocks need not agree with that of the browser.
+ */
+export async function readSightings(
+  calls: MemberCalls,
+  signal: AbortSignal,
+): Promise<Sighting[][]> {
+  const list = { linearizable: false }
+  const { members = [] } = await calls.call<MemberListAnswer>('cluster/member/list', list, signal)
+  const read = async (id: string): Promise<Sighting[]> => {
+    const askedMs = Date.now()
+    const answer = await calls.call<RevisionsAnswer>(
+      'overview/revisions',
+      { member_id: id },
+      signal,
+    )
+    const answeredMs = Date.now()
+    return (answer.marks ?? []).map(({ age_ms = '0', revision }) => ({
+      earliestMs: askedMs - Number(age_ms) - AGE_ROUNDING_MS,
+      latestMs: answeredMs - Number(age_ms),
+      revision: Number(revision),
+    }))
+  }
+  return Promise.all(members.map(({ ID }) => read(ID)))
+}
 
 export interface SlowRequest {
   readonly type: string

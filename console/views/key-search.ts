@@ -64,7 +64,7 @@ export function placeForm({ onShow, suggest }: PlaceFormOptions): {
   const rev = h('input', {
     ...PLAIN,
     ...{ id: 'revision', size: 8, placeholder: 'now' },
-    title: 'A revision, or a time such as 14:05 while the console was open',
+    title: 'A revision, or a time such as 14:05',
   })
   let timer: ReturnType<typeof setTimeout> | undefined
   prefix.addEventListener('input', () => {

@@ -12,7 +12,13 @@ import { KeyResults } from './key-results.js'
 import { type KeyPlace, type KeySearch, placeForm, searchForm } from './key-search.js'
 import { KeyTree } from './key-tree.js'
 import { prefixActions } from './prefix-actions.js'
-import { addressOfPlace, NO_SEPARATOR, SEPARATOR } from './typed-place.js'
+import {
+  addressOfPlace,
+  NO_SEPARATOR,
+  revisionOfTime,
+  SEPARATOR,
+  type TimedRevision,
+} from './typed-place.js'
 
 const SUGGESTIONS = 20
 
@@ -36,6 +42,9 @@ export function createKeysView(options: ViewOptions): View {
   /** What the tree was made for. */
   let treeOf = ''
   let openFolders = new Set<ByteString>()
+  /** What the time that was typed last led to. */
+  let timed: TimedRevision | undefined
+  const timeNote = h('div', { role: 'status' })
   const left = h('div')
   const detail = h('div', { class: 'detail' })
 
@@ -127,8 +136,11 @@ export function createKeysView(options: ViewOptions): View {
     showTree()
     page.go(writeAddress('keys', { ...shown, rev: undefined, key }))
   }
+  const exactness = (): string | undefined =>
+    timed?.revision === shown.rev ? timed?.exactness : undefined
   const goTo = async (wanted: KeyPlace): Promise<void> => {
-    page.go(await addressOfPlace(options, wanted))
+    timed = await revisionOfTime(options, wanted.rev)
+    page.go(await addressOfPlace(options, { ...wanted, rev: timed?.revision ?? wanted.rev }))
   }
   const place = placeForm({
     onShow: (wanted) => void goTo(wanted),
@@ -153,6 +165,7 @@ export function createKeysView(options: ViewOptions): View {
   const actions = prefixActions({
     ...options,
     shown: () => shown,
+    exactness,
     onChanged: () => {
       showTree()
       showKey()
@@ -165,6 +178,7 @@ export function createKeysView(options: ViewOptions): View {
     place.form,
     search.form,
     h('div', { class: 'bar' }, newKey, ...actions.buttons),
+    timeNote,
     actions.undo,
     h(
       'div',
@@ -183,6 +197,8 @@ export function createKeysView(options: ViewOptions): View {
       const wantedSearch = searchIn(parameters)
       place.fill({ prefix, separator: separator(), rev })
       search.fill(wantedSearch ?? { text: '', searched: 'names', order: 'name' })
+      const note = exactness()
+      timeNote.replaceChildren(note === undefined ? '' : h('p', { class: 'state weak' }, note))
       newKey.disabled = rev !== ''
       const wanted = JSON.stringify([prefix, separator(), rev, own, wantedSearch])
       const isNew = wanted !== treeOf

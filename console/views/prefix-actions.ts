@@ -9,6 +9,8 @@ import { copyKeys, restoreKeys } from './prefix-dialogs.js'
 export interface PrefixActionsOptions extends ViewOptions {
   /** The address that the actions are for. */
   readonly shown: () => Parameters
+  /** How exact the revision is that is shown; undefined = it does not stand for a time. */
+  readonly exactness: () => string | undefined
   readonly onChanged: () => void
 }
 
@@ -29,7 +31,8 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
     onChanged()
   }
   const restore = async (prefix: ByteString, revision: string): Promise<void> => {
-    if (!(await restoreKeys(options, prefix, revision))) return
+    const exactness = options.exactness()
+    if (!(await restoreKeys(options, { prefix, revision, exactness }))) return
     if (shown().rev === undefined) done()
     else page.go(writeAddress('keys', { ...shown(), rev: undefined }))
   }

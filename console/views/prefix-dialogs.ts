@@ -42,11 +42,17 @@ export async function copyKeys(
   return target
 }
 
+interface PastKeys {
+  readonly prefix: ByteString
+  readonly revision: string
+  /** Of a revision that stands for a time: how exact it is. */
+  readonly exactness: string | undefined
+}
+
 /** Makes the keys with a prefix what they were at a revision. Gives whether it was done. */
 export async function restoreKeys(
   { page, signal }: ViewOptions,
-  prefix: ByteString,
-  revision: string,
+  { prefix, revision, exactness }: PastKeys,
 ): Promise<boolean> {
   const place = { calls: page.calls, signal, prefix }
   const difference = await differenceSince(place, revision)
@@ -61,6 +67,7 @@ export async function restoreKeys(
     title,
     text: [
       prefix !== '' && h('p', { class: 'key-name' }, nameOfKey(prefix)),
+      exactness !== undefined && h('p', {}, exactness),
       h(
         'ul',
         {},

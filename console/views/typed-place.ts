@@ -1,6 +1,8 @@
 import { writeAddress } from '../data/address.js'
+import { exactnessText, momentText, revisionAt } from '../data/past-revision.js'
 import { lastTimeOfDay, RevisionTimes } from '../data/revision-times.js'
 import { KeyReader } from '../member/key-reader.js'
+import { readSightings } from '../member/overview-reader.js'
 import type { ViewOptions } from '../page/view.js'
 import { storage } from './kept-keys-box.js'
 import type { KeyPlace } from './key-search.js'
@@ -11,23 +13,33 @@ export const NO_SEPARATOR = 'none'
 
 export const revisionTimes = new RevisionTimes(storage, location.pathname)
 
-const clock = (timeMs: number): string => new Date(timeMs).toTimeString().slice(0, 5)
+/** A revision that stands for a time of day. */
+export interface TimedRevision {
+  readonly revision: string
+  /** Sentences that say how exact it is. */
+  readonly exactness: string
+}
 
-/** The revision that is typed, or that of a time of day; '' = now. Throws why there is none. */
-function revisionOf(text: string, notify: (text: string) => void): string {
-  const digits = text.replace(/[\s,]/g, '')
-  if (/^\d*$/.test(digits)) return digits
-  const timeMs = lastTimeOfDay(text, Date.now())
+/** The revision of a time of day; undefined = a number or nothing is typed. Rejects with why not. */
+export async function revisionOfTime(
+  { page, signal }: ViewOptions,
+  typed: string,
+): Promise<TimedRevision | undefined> {
+  if (/^[\d\s,]*$/.test(typed)) return undefined
+  const nowMs = Date.now()
+  const timeMs = lastTimeOfDay(typed, nowMs)
   if (timeMs === undefined) throw new Error('A revision is a number, or a time such as 14:05.')
-  const { before, after } = revisionTimes.around(timeMs)
-  if (before === undefined) {
-    throw new Error(`This browser noted no revision before ${text}: the console was not open.`)
+  const members = await readSightings(page.calls, signal)
+  const found = revisionAt(timeMs, members) ?? revisionAt(timeMs, [revisionTimes.sightings()])
+  if (found !== undefined) {
+    const exactness = exactnessText(found, { timeMs, nowMs })
+    return { revision: String(found.before.revision), exactness }
   }
-  const [noted, revision] = before
-  const isOpen = after !== undefined && after[1] !== revision
-  const later = isOpen ? ` The next one is ${after[1]}, noted at ${clock(after[0])}.` : ''
-  notify(`Revision ${revision} was noted at ${clock(noted)}.${later}`)
-  return String(revision)
+  const firstMs = Math.min(...members.map(([first]) => first?.latestMs ?? nowMs))
+  const known = firstMs < nowMs ? ` The first is of ${momentText(firstMs + 1000, nowMs)}.` : ''
+  throw new Error(
+    `No revision is known for ${momentText(timeMs, nowMs)}: members note them from their start on.${known}`,
+  )
 }
 
 /** The address that shows all keys with a prefix, and the key of this name if there is one. */
@@ -36,7 +48,7 @@ export async function addressOfPlace(
   { prefix, separator, rev: typed }: KeyPlace,
 ): Promise<string> {
   const by = separator === SEPARATOR ? undefined : separator === '' ? NO_SEPARATOR : separator
-  const rev = revisionOf(typed, page.notify)
+  const rev = typed.replace(/[\s,]/g, '')
   const reader = new KeyReader({ calls: page.calls, signal, revision: rev || undefined })
   // The tree says why it cannot be read.
   const found = prefix === '' ? undefined : await reader.get(prefix).catch(() => undefined)

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from './support/browser.js'
 import { Cluster } from './support/cluster.js'
 import { describeWith } from './support/requirements.js'
+import { until } from './support/until.js'
 
 const HOSTILE = '<img src=x onerror="window.hit=1">'
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
@@ -95,6 +96,47 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await page.getByRole('heading', { name: 'Space', exact: true }).waitFor()
     await page.keyboard.press('8')
     await page.getByRole('heading', { name: 'Charts of the last hour' }).waitFor()
+  })
+
+  test('a browser that was not open then restores keys as they were at a time', async () => {
+    const key = '/registry/pods/space-0/1'
+    const revision = String(Math.max(...(await cluster.status()).map((row) => row.revision)))
+    await until(
+      'the member has noted the revision',
+      async () => {
+        const answer = await fetch(`${url()}/v3/overview/revisions`, { method: 'POST', body: '{}' })
+        const { marks = [] } = (await answer.json()) as { marks?: Record<string, string>[] }
+        return marks.some((mark) => mark.revision === revision && Number(mark.age_ms) > 1000)
+      },
+      60_000,
+    )
+    const timeMs = Math.ceil(Date.now() / 1000) * 1000
+    await until('that second has passed', () => Date.now() > timeMs)
+    await call('kv/put', { key: base64(key), value: base64('later') })
+    const other = await browser.newPage()
+    await other.goto(`${url()}/console/#/keys?prefix=/registry/pods/space-0/`)
+    const show = async (ms: number): Promise<void> => {
+      await other.getByLabel('At revision').fill(new Date(ms).toTimeString().slice(0, 8))
+      await other.keyboard.press('Enter')
+    }
+    await show(timeMs - 3_600_000)
+    await other.getByText(/^No revision is known for .* The first is of/).waitFor()
+    // A slow answer makes the mark too uncertain to count: the user then asks again.
+    await until(
+      'the time leads to the revision',
+      async () => {
+        await show(timeMs)
+        await other.getByText(`Revision ${revision} is the state`).waitFor({ timeout: 5000 })
+        return true
+      },
+      60_000,
+    )
+    await other.getByRole('button', { name: 'Restore…' }).click()
+    await other.getByRole('dialog').getByText(`Revision ${revision} is the state`).waitFor()
+    await other.getByRole('button', { name: 'Restore', exact: true }).click()
+    await other.getByText('1 key restored.').waitFor()
+    expect(await cluster.ctl(['get', '--print-value-only', key])).toBe('x'.repeat(500))
+    await other.close()
   })
 
   test('the line of a member that is down ends, and its neighbours go on', async () => {

@@ -13,27 +13,32 @@ test('revisions are noted once a minute and found by their time', () => {
     },
   }
   const times = new RevisionTimes(storage, '/')
-  expect(times.around(0)).toEqual({})
+  const noted = () =>
+    times.sightings().map(({ latestMs, revision }) => [latestMs / MINUTE, revision])
+  expect(noted()).toEqual([])
   times.note(10 * MINUTE, 5)
   times.note(10 * MINUTE + 10, 6)
   times.note(12 * MINUTE, 9)
-  expect(times.around(11 * MINUTE)).toEqual({ before: [10 * MINUTE, 5], after: [12 * MINUTE, 9] })
-  expect(times.around(9 * MINUTE)).toEqual({ after: [10 * MINUTE, 5] })
+  expect(noted()).toEqual([
+    [10, 5],
+    [12, 9],
+  ])
   // A cluster that was made anew begins at 1.
   times.note(14 * MINUTE, 1)
-  expect(times.around(20 * MINUTE)).toEqual({ before: [14 * MINUTE, 1] })
+  expect(noted()).toEqual([[14, 1]])
   stored = JSON.stringify(Array.from({ length: 2880 }, (_, at) => [at * MINUTE, at]))
   times.note(2880 * MINUTE, 2880)
   expect(JSON.parse(stored ?? '')).toHaveLength(2880)
   stored = '{"a":[[1]]}'
-  expect(times.around(0)).toEqual({})
+  expect(noted()).toEqual([])
 })
 
 test('a time of day is the last one that a clock showed', () => {
   const now = new Date(2024, 5, 10, 14, 0, 0).getTime()
   expect(lastTimeOfDay('13:59', now)).toBe(new Date(2024, 5, 10, 13, 59).getTime())
   expect(lastTimeOfDay(' 14:05 ', now)).toBe(new Date(2024, 5, 9, 14, 5).getTime())
-  for (const text of ['', '24:00', '14', '14:60', 'now']) {
+  expect(lastTimeOfDay('9:05:30', now)).toBe(new Date(2024, 5, 10, 9, 5, 30).getTime())
+  for (const text of ['', '14:05:60', '24:00', '14', '14:60', 'now']) {
     expect(lastTimeOfDay(text, now)).toBeUndefined()
   }
 })
