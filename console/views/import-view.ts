@@ -3,6 +3,7 @@ import { type ByteString, startOf, toText } from '../data/byte-string.js'
 import { countOf, countText, sizeText } from '../data/figures.js'
 import { textOfFile } from '../data/file-text.js'
 import {
+  type ImportFile,
   JSON_ENCODINGS,
   type JsonEncoding,
   movedEntries,
@@ -13,10 +14,12 @@ import { readKubernetes } from '../data/kubernetes-object.js'
 import { type ImportPlan, planImport, runImport, type ShownChange } from '../member/key-import.js'
 import { button, h, labelled, link, row, table } from '../page/elements.js'
 import { emptyBox, failureBox, isAborted, type View, type ViewOptions } from '../page/view.js'
+import { isMeantAsSnapshot, readSnapshotKeys } from '../snapshot/snapshot-keys.js'
 
-/** A page holds the file and its text at a time. A snapshot is the way for more. */
+/** What the page holds at a time: a file of text, or the chosen keys of a snapshot of any size. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024
 const PREVIEW_BYTES = 200
+const STEP_NAMES = { checking: 'Checking the snapshot', reading: 'Reading its keys' } as const
 const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
   file: 'as etcdctl and the console write it',
   text: 'text',
@@ -28,7 +31,7 @@ export function createImportView(options: ViewOptions): View {
   const { page, signal } = options
   const { calls } = page
   const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
-  const file = h('input', { type: 'file', accept: '.csv,.json,.txt,.tsv', required: true })
+  const file = h('input', { type: 'file', required: true })
   const prefix = h('input', { ...plain, placeholder: 'all keys' })
   const target = h('input', { ...plain, placeholder: 'the same' })
   const encoding = h(
@@ -39,46 +42,47 @@ export function createImportView(options: ViewOptions): View {
   const state = h('p', { class: 'note', role: 'status' })
   const result = h('div')
   const look = h('button', { class: 'primary' }, 'Look at the changes')
-  const say = (text: string): void => state.replaceChildren(text)
+  const say = (text: string): void => {
+    if (state.textContent !== text) state.replaceChildren(text)
+  }
+  /** Ends the look that is under way: a large snapshot takes minutes. */
+  let looking = new AbortController()
 
-  /** One of both at a time, with what goes wrong shown in place of the result. */
-  const run = async (work: () => Promise<void>): Promise<void> => {
-    look.disabled = true
-    try {
-      await work()
-    } catch (error) {
-      if (signal.aborted || isAborted(error)) return
-      say('')
-      result.replaceChildren(failureBox(error))
-    } finally {
-      look.disabled = false
-    }
+  /** Shows what goes wrong in place of the result. */
+  const showFailure = (error: unknown): void => {
+    if (signal.aborted || isAborted(error)) return
+    say('')
+    result.replaceChildren(failureBox(error))
   }
   const showPlan = async (): Promise<void> => {
     result.replaceChildren()
     const [chosen] = file.files ?? []
     if (chosen === undefined) return
-    if (chosen.size > FILE_BYTES_MAX) {
-      throw new Error(`The file has more than ${sizeText(FILE_BYTES_MAX)}. Split it.`)
-    }
-    say('Reading the file…')
-    const text = textOfFile(new Uint8Array(await chosen.arrayBuffer()))
-    const { entries, notes } = readImport(text, encoding.value as JsonEncoding)
+    looking.abort()
+    looking = new AbortController()
+    const until = AbortSignal.any([signal, looking.signal])
     const from = keyOfName(prefix.value)
+    const { entries, notes } = await readChosen(chosen, {
+      ...{ prefix: from, encoding: encoding.value as JsonEncoding, signal: until, say },
+    })
     const to = target.value === '' ? from : keyOfName(target.value)
     const wanted = movedEntries(entries, { prefix: from, target: to })
     const onProgress = (done: number): void =>
       say(`${countText(done)} of ${countOf(wanted.length, 'key')} compared…`)
-    const plan = await planImport(wanted, { calls, signal, onProgress })
+    const plan = await planImport(wanted, { calls, signal: until, onProgress })
+    until.throwIfAborted()
     say(summaryOf(plan, entries.length - wanted.length))
     result.replaceChildren(...notes.map((note) => h('p', { class: 'state weak' }, note)))
     if (plan.changes.length === 0) {
-      result.append(emptyBox('There is nothing to write.'))
+      const isAbsent = wanted.length === 0 && from !== ''
+      result.append(
+        emptyBox(isAbsent ? 'No key of the file has this prefix.' : 'There is nothing to write.'),
+      )
       return
     }
     const write = button(
       `Write ${countOf(plan.changes.length, 'key')}`,
-      () => run(() => writePlan(plan, to)),
+      () => writePlan(plan, to).catch(showFailure),
       { class: 'primary' },
     )
     result.append(h('div', { class: 'bar' }, write), ...changesTable(plan))
@@ -87,16 +91,20 @@ export function createImportView(options: ViewOptions): View {
     result.replaceChildren()
     const total = countText(plan.changes.length)
     const onProgress = (done: number): void => say(`${countText(done)} of ${total} keys written…`)
-    await runImport(plan, { calls, signal, onProgress })
+    look.disabled = true
+    await runImport(plan, { calls, signal, onProgress }).finally(() => {
+      look.disabled = false
+    })
     say(`${countOf(plan.changes.length, 'key')} written.`)
     result.replaceChildren(link('Show the keys', writeAddress('keys', { prefix: to })))
   }
   const submit = (event: Event): void => {
     event.preventDefault()
-    void run(showPlan)
+    showPlan().catch(showFailure)
   }
   // What was planned is not what the fields say any more.
   const forget = (): void => {
+    looking.abort()
     say('')
     result.replaceChildren()
   }
@@ -113,7 +121,7 @@ export function createImportView(options: ViewOptions): View {
     ),
   )
   const about =
-    'CSV with the columns key and value, or JSON as the console and “etcdctl get -w json” write it. Nothing is written before you have seen what changes. Leases are not imported.'
+    'A snapshot of “etcdctl snapshot save”, CSV with the columns key and value, or JSON as the console and “etcdctl get -w json” write it. Nothing is written before you have seen what changes. Leases are not imported.'
   return {
     element: h('div', {}, h('h1', {}, 'Import keys'), h('p', {}, about), form, state, result),
     show({ prefix: given = '' }) {
@@ -121,6 +129,29 @@ export function createImportView(options: ViewOptions): View {
       prefix.value = nameOfKey(given)
     },
   }
+}
+
+interface ReadOptions {
+  readonly prefix: ByteString
+  readonly encoding: JsonEncoding
+  readonly signal: AbortSignal
+  readonly say: (text: string) => void
+}
+
+/** The keys in a file of any kind. Of a snapshot, only those with the prefix. */
+async function readChosen(file: File, options: ReadOptions): Promise<ImportFile> {
+  const { prefix, encoding, signal, say } = options
+  say('Reading the file…')
+  if (await isMeantAsSnapshot(file)) {
+    return readSnapshotKeys(file, {
+      ...{ prefix, signal, bytesMax: FILE_BYTES_MAX },
+      onProgress: (step, share) => say(`${STEP_NAMES[step]}: ${Math.floor(share * 100)} %…`),
+    })
+  }
+  if (file.size > FILE_BYTES_MAX) {
+    throw new Error(`The file has more than ${sizeText(FILE_BYTES_MAX)}. Split it.`)
+  }
+  return readImport(textOfFile(new Uint8Array(await file.arrayBuffer())), encoding)
 }
 
 function summaryOf({ created, changed, same }: ImportPlan, leftOut: number): string {

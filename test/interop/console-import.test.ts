@@ -6,9 +6,10 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from './support/browser.js'
 import { Cluster } from './support/cluster.js'
+import { putMany } from './support/many-keys.js'
 import { describeWith } from './support/requirements.js'
 
-describeWith(['daemon', 'chromium', 'etcdctl'], 'the import of the console', () => {
+describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the console', () => {
   let cluster: Cluster
   let browser: Browser
   let page: Page
@@ -73,5 +74,47 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the import of the console', () 
     await press('Write 2 keys')
     await see('0 of 2 keys were written before.')
     expect([await storedAt('new/1'), await storedAt('new/2')]).toEqual(['value 1', 'theirs'])
+  })
+
+  test('a new look takes the place of one that is under way', async () => {
+    // The first comparison is never answered.
+    await page.route('**/v3/kv/txn', () => undefined, { times: 1 })
+    const asked = page.waitForRequest('**/v3/kv/txn')
+    await press('Look at the changes')
+    await asked
+    await page.getByLabel('Only keys that begin with').fill('new/1')
+    await page.keyboard.press('Enter')
+    await see('0 new, 1 changed, 0 the same, 1 left out.')
+  })
+
+  test.each(['ours', 'etcd'] as const)('takes a prefix of a snapshot: %s', async (kind) => {
+    const source = await Cluster.start({ name: 'console-snapshot', kinds: [kind] })
+    const file = join(cluster.folder, `${kind}.db`)
+    try {
+      await putMany(source, { prefix: 'app/many/', count: 300 })
+      await source.ctl(['put', 'app/many/00007', 'newest'])
+      await source.ctl(['del', '--prefix', 'app/many/001'])
+      await source.ctl(['put', 'apple', 'has another prefix'])
+      await source.ctl(['snapshot', 'save', file])
+    } finally {
+      await source.destroy()
+    }
+    await page.getByLabel('File').setInputFiles(file)
+    await page.getByLabel('Only keys that begin with').fill('app/')
+    await page.getByLabel('New beginning').fill(`${kind}/`)
+    await press('Look at the changes')
+    await see('200 new, 0 changed, 0 the same.')
+    await press('Write 200 keys')
+    await see('200 keys written.')
+    expect(await storedAt(`${kind}/many/00007`)).toBe('newest')
+
+    const saved = await readFile(file)
+    await choose(saved.subarray(0, 10_000), 'cut.db')
+    await press('Look at the changes')
+    await see('The snapshot is cut off: the file has 10,000 of')
+    saved.write('N', saved.indexOf('newest'))
+    await choose(saved, 'changed.db')
+    await press('Look at the changes')
+    await see('The snapshot is damaged: its content does not match its checksum.')
   })
 })

@@ -1,0 +1,163 @@
+/** The keys in the file of `etcdctl snapshot save`: a bbolt database with its SHA-256 behind it. */
+import { BoltFile } from '../../src/store/bolt/bolt-file.js'
+import { beginsDatabase, DATABASE_HEAD_BYTES } from '../../src/store/bolt/bolt-format.js'
+import { BoltFileError, type BoltPage } from '../../src/store/bolt/bolt-page.js'
+import { WireError } from '../../src/wire/reader.js'
+import { type ByteString, fromBytes } from '../data/byte-string.js'
+import { countOf, countText } from '../data/figures.js'
+import type { ImportFile } from '../data/import-entries.js'
+import { FileSlices, SLICE_BYTES } from './file-slices.js'
+import { NewestRows } from './newest-rows.js'
+import { Sha256 } from './sha256.js'
+
+const CHECKSUM_BYTES = 32
+/** Names of snapshots, and of the archives that they often come in. */
+const SNAPSHOT_NAME = /\.(db|snap|snapshot|gz|tgz|zip|xz|zst|bz2)$/i
+/** No CSV or JSON begins with so many zero bytes in a row, in UTF-16 neither. */
+const NO_TEXT = /^.{0,7}\0\0\0/s
+const FOREIGN =
+  'This file is no snapshot of etcd. Choose a file of “etcdctl snapshot save”, and unpack it if it is packed.'
+
+export interface SnapshotKeysOptions {
+  /** Only keys that begin with it are kept; empty = all. */
+  readonly prefix: ByteString
+  /** What the kept keys and values may take in memory. */
+  readonly bytesMax: number
+  readonly signal: AbortSignal
+  /** `share` is from 0 to 1, for each step by itself. */
+  readonly onProgress: (step: 'checking' | 'reading', share: number) => void
+}
+
+const headOf = async (file: Blob): Promise<Uint8Array> =>
+  new Uint8Array(await file.slice(0, DATABASE_HEAD_BYTES).arrayBuffer())
+
+/** Whether a file is for `readSnapshotKeys`, which says what is wrong with one that is no text. */
+export async function isMeantAsSnapshot(file: File): Promise<boolean> {
+  const head = await headOf(file)
+  return beginsDatabase(head) || SNAPSHOT_NAME.test(file.name) || NO_TEXT.test(fromBytes(head))
+}
+
+/**
+ * The keys with a prefix that lived when the snapshot was saved, with their values then.
+ * Rejects with a sentence for the user if the file is cut, damaged or foreign. Memory: one slice of
+ * the file, the numbers of its pages, and these keys.
+ */
+export async function readSnapshotKeys(
+  file: Blob,
+  options: SnapshotKeysOptions,
+): Promise<ImportFile> {
+  if (file.size === 0) throw new Error('The file is empty.')
+  if (!beginsDatabase(await headOf(file))) throw new Error(FOREIGN)
+  const slices = new FileSlices(file, options.signal)
+  try {
+    const database = await slices.withBytes(() => new BoltFile(slices.readAt, file.size))
+    const hasChecksum = checkLength(database, file.size)
+    if (hasChecksum) await checkSum(slices, file.size - CHECKSUM_BYTES, options)
+    const { entries, leased } = (await readRows({ slices, database }, options)).living()
+    const notes: string[] = []
+    if (!hasChecksum) {
+      notes.push(
+        'This file has no checksum, like a copy from a data directory. Damage inside a value would not be noticed.',
+      )
+    }
+    if (leased > 0) {
+      notes.push(`${countOf(leased, 'key')} had a lease. Keys that are created get none, and stay.`)
+    }
+    return { entries, notes }
+  } catch (error) {
+    if (!(error instanceof BoltFileError)) throw error
+    throw new Error(`The snapshot is damaged: ${error.message}.`, { cause: error })
+  }
+}
+
+/** Throws if the file is cut. Returns whether a checksum follows its pages. */
+function checkLength({ meta }: BoltFile, fileBytes: number): boolean {
+  const pagesBytes = meta.highWater * meta.pageBytes
+  if (fileBytes < pagesBytes) {
+    const [has, needs] = [countText(fileBytes), countText(pagesBytes)]
+    throw new Error(`The snapshot is cut off: the file has ${has} of at least ${needs} bytes.`)
+  }
+  const restBytes = fileBytes % meta.pageBytes
+  if (restBytes === 0 || restBytes === CHECKSUM_BYTES) return restBytes === CHECKSUM_BYTES
+  throw new Error('The snapshot is cut off or damaged: it does not end with a whole checksum.')
+}
+
+/** Pages have no checksums: only that of the file shows a changed byte in a value. */
+async function checkSum(
+  slices: FileSlices,
+  pagesBytes: number,
+  { onProgress }: SnapshotKeysOptions,
+): Promise<void> {
+  const sum = new Sha256()
+  for (let start = 0; start < pagesBytes; start += SLICE_BYTES) {
+    onProgress('checking', start / pagesBytes)
+    sum.add(await slices.read({ start, end: Math.min(start + SLICE_BYTES, pagesBytes) }))
+  }
+  const stored = await slices.read({ start: pagesBytes, end: pagesBytes + CHECKSUM_BYTES })
+  if (fromBytes(stored) !== fromBytes(sum.end())) {
+    throw new BoltFileError('its content does not match its checksum')
+  }
+}
+
+interface OpenFile {
+  readonly slices: FileSlices
+  readonly database: BoltFile
+}
+
+async function readRows(file: OpenFile, options: SnapshotKeysOptions): Promise<NewestRows> {
+  const rows = new NewestRows(options.prefix, options.bytesMax)
+  for await (const { page, share } of leavesOf(file, await rootOfKeys(file))) {
+    options.onProgress('reading', share)
+    // The newest first: older values of a key are then not copied at all.
+    for (let at = page.count - 1; at >= 0; at--) {
+      try {
+        rows.add({ revision: page.key(at), keyValue: page.value(at) })
+      } catch (error) {
+        throw error instanceof WireError ? page.damage(`element ${at} is no key of etcd`) : error
+      }
+    }
+  }
+  return rows
+}
+
+async function rootOfKeys(file: OpenFile): Promise<number | BoltPage> {
+  for await (const { page } of leavesOf(file, file.database.meta.root)) {
+    for (let at = 0; at < page.count; at++) {
+      const isOfKeys = page.isBucket(at) && fromBytes(page.key(at)) === 'key'
+      if (isOfKeys) return file.database.bucketRoot(page, at)
+    }
+  }
+  throw new Error('This file is a bbolt database, but not one of etcd: it has no bucket “key”.')
+}
+
+/**
+ * The leaves of a tree, each with the share of them that came before.
+ * etcd scatters them over the file, so the order of their keys would take a read for each. Level by
+ * level and from the end of the file, a slice is read about once for each level.
+ */
+async function* leavesOf(
+  { slices, database }: OpenFile,
+  root: number | BoltPage,
+): AsyncGenerator<Readonly<{ page: BoltPage; share: number }>> {
+  if (typeof root !== 'number') {
+    yield { page: root, share: 0 }
+    return
+  }
+  const seen = new Set([root])
+  for (let level = [root]; level.length > 0; ) {
+    const below: number[] = []
+    for (const [done, id] of level.entries()) {
+      const page = await slices.withBytes(() => database.page(id))
+      if (!page.isNode) throw page.damage('a branch or leaf should be here')
+      if (page.isLeaf) yield { page, share: done / level.length }
+      for (let at = 0; !page.isLeaf && at < page.count; at++) {
+        const child = page.child(at)
+        if (child >= database.pages) throw page.damage(`page ${child} is out of bounds`)
+        if (seen.has(child)) throw page.damage('the tree has a loop')
+        seen.add(child)
+        below.push(child)
+      }
+    }
+    level = below.sort((left, right) => right - left)
+  }
+}
