@@ -19,6 +19,7 @@ export function votesText({ count, connected }: Voters): string {
   }
   const rule = `${count} members vote, and ${needed} of them must run`
   if (connected < needed) return `${rule}. Only ${connected} would: the cluster stops.`
-  if (connected === needed) return `${rule}. So many are connected: none of these may fail.`
+  if (connected === needed)
+    return `${rule}. No more are connected: one more failure stops the cluster.`
   return `${rule}.`
 }

@@ -14,7 +14,7 @@ test.each([
   [{ count: 2, connected: 2 }, /^2 members vote, and both must run\.$/],
   [{ count: 2, connected: 1 }, /both must run\. Only 1 would: the cluster stops\.$/],
   [{ count: 3, connected: 3 }, /^3 members vote, and 2 of them must run\.$/],
-  [{ count: 3, connected: 2 }, /So many are connected: none of these may fail\.$/],
+  [{ count: 3, connected: 2 }, /No more are connected: one more failure stops the cluster\.$/],
   [{ count: 4, connected: 2 }, /^4 members vote, and 3 of them must run\. Only 2 would/],
 ])('%j: %s', (voters, text) => {
   expect(votesText(voters)).toMatch(text)
