@@ -43,6 +43,7 @@ const apart = [
   'test/crash/**',
   'test/release/**',
   'test/places/**',
+  'test/browsers/**',
   'test/tidy.test.ts',
 ]
 
@@ -115,6 +116,16 @@ export default defineConfig({
           env: {},
           include: ['test/places/**/*.test.ts'],
           testTimeout: 180_000,
+          fileParallelism: false,
+        },
+      },
+      {
+        test: {
+          ...node,
+          name: 'browsers',
+          include: ['test/browsers/**/*.test.ts'],
+          testTimeout: 300_000,
+          hookTimeout: 120_000,
           fileParallelism: false,
         },
       },
