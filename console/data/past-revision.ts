@@ -1,7 +1,7 @@
 /** From a time of day to a revision, and how exact that is. */
 import { countOf, countText, durationText } from './figures.js'
 
-/** A revision that was seen at some moment between two times, ms since 1970 by the browser's clock. */
+/** A revision that was seen between two times, in ms since 1970 by the browser's clock. */
 export interface Sighting {
   readonly earliestMs: number
   readonly latestMs: number

@@ -64,7 +64,7 @@ export class RevisionTimes {
 
 const TIME_OF_DAY = /^\s*([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?\s*$/
 
-/** The last moment at which a clock showed `14:05` or `14:05:30`; undefined = the text is no time of day. */
+/** The last moment at which a clock showed `14:05` or `14:05:30`; undefined = no such text. */
 export function lastTimeOfDay(text: string, nowMs: number): number | undefined {
   const [, hours, minutes, seconds = '0'] = TIME_OF_DAY.exec(text) ?? []
   if (hours === undefined) return undefined

@@ -20,8 +20,8 @@ class MissingBytes extends Error {
 
 /**
  * A file of any size, of which one slice is in memory.
- * The reader of databases takes its bytes at once, but a browser gives them later. So a read outside
- * the slice throws, and `withBytes` fetches that part and runs the work again.
+ * The reader of databases takes its bytes at once, but a browser gives them later. So a read
+ * outside the slice throws, and `withBytes` fetches that part and runs the work again.
  */
 export class FileSlices {
   readonly #file: Blob

@@ -20,7 +20,7 @@ export interface TimedRevision {
   readonly exactness: string
 }
 
-/** The revision of a time of day; undefined = a number or nothing is typed. Rejects with why not. */
+/** The revision of a time of day; undefined = no time is typed. Rejects if none is known. */
 export async function revisionOfTime(
   { page, signal }: ViewOptions,
   typed: string,

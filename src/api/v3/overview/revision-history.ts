@@ -7,7 +7,7 @@ const MINUTE_MS = 60_000
 const MINUTES_MAX = 24 * 60 + 2
 /** A quarter of an hour, with a sample every 10 s. */
 const RECENT_MAX = 90
-/** A mark this close to the end of a minute may seem to be behind it, after rounding and the network. */
+/** Rounding and the network may make a mark this close to the end of a minute seem behind it. */
 const MINUTE_MARGIN_MS = 2000
 /** If the wall clock gains more on the monotonic one, the machine may have slept. */
 const CLOCK_GAIN_MS_MAX = 5000
