@@ -8,6 +8,7 @@ import { rolldown } from 'rolldown'
 
 const source = resolve(import.meta.dirname, '..', 'console')
 const target = resolve(import.meta.dirname, '..', 'dist', 'console')
+const HASHES_LICENCE = resolve(import.meta.dirname, '../node_modules/@noble/hashes/LICENSE')
 const STYLE_LINK = '<link rel="stylesheet" href="style.css">'
 
 const bundle = await rolldown({ input: join(source, 'main.ts'), platform: 'browser' })
@@ -16,6 +17,8 @@ await bundle.write({
   entryFileNames: 'console.js',
   format: 'esm',
   minify: true,
+  // The licence asks that its text goes with the code.
+  postBanner: `/*! @noble/hashes\n${readFileSync(HASHES_LICENCE, 'utf8')}*/`,
   cleanDir: true,
 })
 await bundle.close()

@@ -1,4 +1,6 @@
 /** The keys in the file of `etcdctl snapshot save`: a bbolt database with its SHA-256 behind it. */
+
+import { sha256 } from '@noble/hashes/sha2.js'
 import { BoltFile } from '../../src/store/bolt/bolt-file.js'
 import { beginsDatabase, DATABASE_HEAD_BYTES } from '../../src/store/bolt/bolt-format.js'
 import { BoltFileError, type BoltPage } from '../../src/store/bolt/bolt-page.js'
@@ -8,7 +10,6 @@ import { countOf, countText } from '../data/figures.js'
 import type { ImportFile } from '../data/import-entries.js'
 import { FileSlices, SLICE_BYTES } from './file-slices.js'
 import { NewestRows } from './newest-rows.js'
-import { Sha256 } from './sha256.js'
 
 const CHECKSUM_BYTES = 32
 /** Names of snapshots, and of the archives that they often come in. */
@@ -88,13 +89,14 @@ async function checkSum(
   pagesBytes: number,
   { onProgress }: SnapshotKeysOptions,
 ): Promise<void> {
-  const sum = new Sha256()
+  // The browser's own SHA-256 takes no pieces, and pages without TLS have none.
+  const sum = sha256.create()
   for (let start = 0; start < pagesBytes; start += SLICE_BYTES) {
     onProgress('checking', start / pagesBytes)
-    sum.add(await slices.read({ start, end: Math.min(start + SLICE_BYTES, pagesBytes) }))
+    sum.update(await slices.read({ start, end: Math.min(start + SLICE_BYTES, pagesBytes) }))
   }
   const stored = await slices.read({ start: pagesBytes, end: pagesBytes + CHECKSUM_BYTES })
-  if (fromBytes(stored) !== fromBytes(sum.end())) {
+  if (fromBytes(stored) !== fromBytes(sum.digest())) {
     throw new BoltFileError('its content does not match its checksum')
   }
 }
