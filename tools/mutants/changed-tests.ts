@@ -9,6 +9,8 @@ import { type RunnerTestCase, type RunnerTestFile, TestRunner } from 'vitest'
 /** How often a change may run through its code, for each time that the test does so without it. */
 const HITS_MAX = 100
 const FEW_HITS = 1000
+/** A process whose event loop was busy for more than this share of a test was slow, not waiting. */
+const WAITING_BUSY_SHARE_MAX = 0.5
 
 type Hits = Record<string, number>
 /** What the changed sources read and write. */
@@ -34,8 +36,11 @@ const journal = process.env.MUTANTS_JOURNAL ?? ''
 const noticed = new Set<string>()
 appendFileSync(journal, `process ${process.pid}\n`)
 
-function note(outcome: string, change: string, test: string): void {
-  appendFileSync(journal, `${outcome} ${change} ${test}\n`)
+/** How a test failed. `slow` says nothing about the change: a busy machine does the same. */
+type Failure = 'failed' | 'endless' | 'waiting' | 'slow'
+
+function note(outcome: string, change: string, test: string, failure: Failure | '' = ''): void {
+  appendFileSync(journal, `${outcome} ${change} ${test} ${failure}\n`)
 }
 
 export default class ChangedTests extends TestRunner {
@@ -44,7 +49,9 @@ export default class ChangedTests extends TestRunner {
   #active: string | undefined
   /** The test failed with it. The next repetition shows whether it still passes without. */
   #suspect: string | undefined
+  #failure: Failure = 'failed'
   #started = 0
+  #loopBefore = performance.eventLoopUtilization()
 
   override async onBeforeRunTask(test: RunnerTestCase): Promise<void> {
     await super.onBeforeRunTask(test)
@@ -71,6 +78,7 @@ export default class ChangedTests extends TestRunner {
     const next = this.#suspect === undefined ? this.#left.pop() : undefined
     this.#active = next?.change
     switches.activeMutant = next?.change
+    this.#loopBefore = performance.eventLoopUtilization()
     switches.hitCount = 0
     switches.hitLimit = (next?.hits ?? 0) * HITS_MAX + FEW_HITS
     if (next !== undefined) note('run', next.change, test.id)
@@ -84,18 +92,31 @@ export default class ChangedTests extends TestRunner {
     }
     switches.activeMutant = undefined
     const hasFailed = test.result?.state === 'fail'
+    const failure = hasFailed ? this.#failureOf(test) : undefined
     Object.assign(test, { result: { ...test.result, state: 'pass', errors: undefined } })
     if (this.#active === undefined) this.#endProof(test, hasFailed)
-    else if (hasFailed) this.#suspect = this.#active
-    else note('passed', this.#active, test.id)
-    if (hasFailed && this.#active === plan.again) note('noticed', plan.again ?? '', test.id)
+    else if (failure === undefined || failure === 'slow') {
+      note('passed', this.#active, test.id, failure)
+    } else {
+      this.#suspect = this.#active
+      this.#failure = failure
+      if (this.#active === plan.again) note('noticed', this.#active, test.id, failure)
+    }
+  }
+
+  #failureOf(test: RunnerTestCase): Failure {
+    const messages = (test.result?.errors ?? []).map(({ message }) => String(message))
+    if (messages.some((message) => message.includes('Hit count limit reached'))) return 'endless'
+    if (!/^(Test|Hook) timed out/.test(messages[0] ?? '')) return 'failed'
+    const { utilization } = performance.eventLoopUtilization(this.#loopBefore)
+    return utilization > WAITING_BUSY_SHARE_MAX ? 'slow' : 'waiting'
   }
 
   #endProof(test: RunnerTestCase, hasFailed: boolean): void {
     const suspect = this.#suspect ?? ''
     this.#suspect = undefined
     noticed.add(suspect)
-    note(hasFailed ? 'spoilt' : 'noticed', suspect, test.id)
+    note(hasFailed ? 'spoilt' : 'noticed', suspect, test.id, this.#failure)
     // Some change has left a state in which the test always fails: on with a new process.
     if (hasFailed) process.kill(process.pid, 'SIGKILL')
   }

@@ -52,21 +52,30 @@ async function measure(folder) {
   // What a module sets when it is loaded is done before any test.
   const all = changes.filter(({ id }) => covered.has(id) || !coverage.loaded.has(id))
   const drawn = words.sample === undefined ? all : draw(all, words.sample, words.seed)
-  const noticed = await trial.noticed(drawn, coverage)
+  const { noticed, slow } = await trial.noticed(drawn, coverage)
   const missed = drawn
     .filter(({ id }) => !noticed.has(id))
     .map((change) => `${describe(change)}${covered.has(change.id) ? '' : ' (no test comes here)'}`)
   writeFileSync(`${scratch}.txt`, `${missed.sort().join('\n')}\n`)
-  return { all: all.length, drawn: drawn.length, noticed: noticed.size, list: `${scratch}.txt` }
+  const indirect = drawn.filter(({ id }) => noticed.has(id) && noticed.get(id) !== 'failed')
+  const lines = indirect.map((change) => `${noticed.get(change.id)} ${describe(change)}\n`)
+  writeFileSync(`${scratch}-indirect.txt`, lines.sort().join(''))
+  const count = (way) => indirect.filter(({ id }) => noticed.get(id) === way).length
+  const ways =
+    `${count('endless')} by an endless loop, ${count('waiting')} by an endless wait, ` +
+    `${count('ended')} by the end of the process; ${slow.size} timeouts of slow tests not counted`
+  const list = `${scratch}.txt`
+  return { all: all.length, drawn: drawn.length, noticed: noticed.size, ways, list }
 }
 
 mkdirSync(REPORTS, { recursive: true })
 const rows = []
 for (const folder of words._.length > 0 ? words._ : FOLDERS) {
-  const { all, drawn, noticed, list } = await measure(folder)
+  const { all, drawn, noticed, ways, list } = await measure(folder)
   const percent = (100 * noticed) / drawn
   const verdict = percent < GOALS[folder] ? `below ${GOALS[folder]} %` : 'enough'
   console.log(`${folder}: ${noticed} of ${drawn} noticed, ${verdict}; the rest: ${list}`)
+  console.log(`  ${ways}`)
   rows.push(
     `| \`${folder}\` | ${all} | ${drawn === all ? 'all' : drawn} | ${Math.floor(percent)} % |`,
   )

@@ -48,22 +48,23 @@ export class Trial {
     return { tests, tookMs, loaded: new Set(Object.keys(loaded)) }
   }
 
-  /** The ids of `changes` that a test noticed. */
+  /** How a test noticed each of `changes`, by id; and the ids with which a test ran out of time while it computed. */
   async noticed(changes, { tests, tookMs }) {
     const wanted = new Set(changes.map(({ id }) => id))
-    const noticed = new Set()
+    const noticed = new Map()
+    const slow = new Set()
     const tried = new Set()
     for (const msMax of [30, 300, Infinity]) {
       const batch = tests.filter(([test]) => tookMs.get(test) <= msMax)
       const slowestMs = Math.max(0, ...batch.map(([test]) => tookMs.get(test)))
       const testMsMax = TEST_MS_MAX + slowestMs * TIMES_SLOWER_MAX
-      await this.#tryOn(batch, { wanted, noticed, tried, testMsMax })
+      await this.#tryOn(batch, { wanted, noticed, slow, tried, testMsMax })
     }
-    return noticed
+    return { noticed, slow }
   }
 
   /** Runs what is left of a batch of tests until nothing is: a process may end, or be ended, before. */
-  async #tryOn(batch, { wanted, noticed, tried, testMsMax }) {
+  async #tryOn(batch, { wanted, noticed, slow, tried, testMsMax }) {
     let again
     for (;;) {
       const plan = {}
@@ -80,14 +81,15 @@ export class Trial {
       const outcomes = this.#journal()
       if (outcomes.length === 0) throw new Error(`no test of ${this.#folder} ran`)
       again = undefined
-      for (const [outcome, change, test] of outcomes) {
-        if (outcome === 'noticed') noticed.add(change)
+      for (const [outcome, change, test, failure] of outcomes) {
+        if (failure === 'slow') slow.add(change)
+        if (outcome === 'noticed') noticed.set(change, failure)
         else if (outcome === 'passed') tried.add(`${change} ${test}`)
         else if (outcome === 'spoilt' && !noticed.has(change)) again = change
       }
       // What ran last and has no outcome has ended the process, or would never have ended itself.
       const [outcome, change] = outcomes.at(-1)
-      if (outcome === 'run') noticed.add(change)
+      if (outcome === 'run') noticed.set(change, 'ended')
     }
   }
 
