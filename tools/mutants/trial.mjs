@@ -13,6 +13,7 @@ const TIMES_SLOWER_MAX = 20
 const HOUR_MS = 3_600_000
 /** The kernel counts a process' time in hundredths of a second. */
 const TICK_MS = 10
+const INTERRUPTS = ['SIGINT', 'SIGTERM']
 const VITEST = 'node_modules/vitest/vitest.mjs'
 
 /** One folder's tests with its changes in place. */
@@ -134,7 +135,14 @@ export class Trial {
       // The whole group: the tests run in a child of its own.
       if (nowMs - sinceMs > SILENT_MS_MAX) process.kill(-child.pid, 'SIGKILL')
     }, LOOK_MS)
+    // The tests have a group of their own, which a signal to this one does not reach.
+    const interrupt = (signal) => {
+      process.kill(-child.pid, 'SIGKILL')
+      process.kill(process.pid, signal)
+    }
+    for (const signal of INTERRUPTS) process.once(signal, interrupt)
     const [code] = await once(child, 'exit')
+    for (const signal of INTERRUPTS) process.off(signal, interrupt)
     clearInterval(watch)
     return { code, output }
   }

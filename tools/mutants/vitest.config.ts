@@ -32,6 +32,8 @@ export default defineConfig({
     env: { EXAMPLES: 'few' },
     isolate: false,
     maxWorkers: 1,
+    // One trial starts many processes. The sandbox is made anew for each trial, and this with it.
+    experimental: { fsModuleCache: true, fsModuleCachePath: join(sandbox, 'transformed') },
     runner: fileURLToPath(new URL('changed-tests.ts', import.meta.url)),
     include: [`test/${process.env.MUTANTS_FOLDER}/**/*.test.ts`],
     reporters: [['default', { summary: false }]],
