@@ -14,29 +14,30 @@ import {
   PlainAttachments,
   put,
   remove,
+  text,
 } from '../../store/backend/store-fixture.js'
 
 const ROOM = 1 << 20
 const ALL = { key: '\0', end: '\0' }
 
-/** An answer with the keys of a page; undefined where the store needs rows. */
-function answered(store: MvccStore, more: object): Uint8Array | undefined | string {
+/** An answer with the keys of a page, as text, which is quick to compare; undefined where the store needs rows. */
+function answered(store: MvccStore, more: object): string | undefined {
   const page = store.keysPage({ ...ALL, ...more }, ROOM)
   if (page === undefined) return undefined
   if (page.kind === 'failed') return page.code
   const kvs = preEncodedField<KeyValue>(page.fields)
   const encoded = RangeResponse.encode({ kvs, more: page.count > page.returned, count: page.count })
   expect(RangeResponse.decode(encoded).kvs).toHaveLength(page.returned)
-  return encoded
+  return text(encoded)
 }
 
 /** The same from whole rows. */
-function expected(store: MvccStore, more: { readonly limit: number }): Uint8Array | string {
+function expected(store: MvccStore, more: { readonly limit: number }): string {
   const range = store.range({ ...ALL, ...more })
   if (range.kind === 'failed') return range.code
   const { count } = range
   const kvs = range.kvs.map((kv) => ({ ...KeyValue.decode(kv), value: bytes('') }))
-  return RangeResponse.encode({ kvs, more: more.limit > 0 && count > more.limit, count })
+  return text(RangeResponse.encode({ kvs, more: more.limit > 0 && count > more.limit, count }))
 }
 
 const keys = fc.constantFrom('a', 'b\xff', 'c'.repeat(30), 'd'.repeat(110), 'e'.repeat(16_400))
