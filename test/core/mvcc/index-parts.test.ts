@@ -171,3 +171,47 @@ test('an index whose leases are lost is not written', () => {
   restored.store.finishRestore()
   expect(restored.store.indexParts(1000)).toBeUndefined()
 })
+
+test('a part has the documented bytes: each key without what it shares with the one before', async () => {
+  const { store } = await openFixture()
+  for (const key of ['St', 'Stop', 'Sup'])
+    put(store, key, '', key === 'Sup' ? leaseId(7n) : NO_LEASE)
+  remove(store, 'Stop')
+  expect(partsOf(store, 1000).map((part) => [...part])).toEqual([
+    [
+      ...[0, 2, ...bytes('St'), 2, ...[1, 2, 0], ...[2, 0, 10]],
+      ...[2, 2, ...bytes('op'), 4, ...[0], ...[3, 0, 12], ...[2, 1, 6]],
+      ...[1, 2, ...bytes('up'), 2, ...[1, 4, 1, 7], ...[4, 0, 13]],
+    ],
+  ])
+  expect(partsOf(store, 1)).toHaveLength(4)
+  expect(partsOf((await openFixture()).store, 1)).toEqual([])
+})
+
+/** Key `a` with so many revisions behind; the newest is a put. */
+const living = (count: number) => [0, 1, 97, 2 * count, 1, 2, 0]
+
+test.each([
+  ['nothing wrong', [...living(2), 2, 0, 9, 0, 2, 9], true],
+  ['the highest sub revision', [0, 1, 97, 2, 0, 2, 0xff, 0xff, 0xff, 0xff, 0x0f, 9], true],
+  ['a sub revision beyond it', [...living(1), 2, 0x80, 0x80, 0x80, 0x80, 0x10, 9], false],
+  ['a key without revisions', living(0), false],
+  ['one revision twice', [...living(2), 2, 0, 9, 0, 0, 9], false],
+  ['a tombstone of a key that lives', [...living(1), 2, 1, 9], false],
+  ['a put of a key that is deleted', [0, 1, 97, 2, 0, 2, 0, 9], false],
+  ['a key that shares more than there is', [1, 1, 97, 2, 1, 2, 0, 2, 0, 9], false],
+])('a part with %s is judged by its content', (_, part, isTaken) => {
+  expect(begin().take(Uint8Array.from(part))).toBe(isTaken)
+})
+
+test.each([
+  [2, false],
+  [3, true],
+])('a lone tombstone at revision 2 is left over from a compaction at %i: %s', (at, isBack) => {
+  fixture.store.compact(at)
+  while (fixture.store.compactSome(1000) !== 'done');
+  const { store, take } = begin()
+  take(Uint8Array.from([0, 1, 97, 2, 0, 2, 1, 3]))
+  store.finishRestore()
+  expect(store.isCompacting).toBe(isBack)
+})

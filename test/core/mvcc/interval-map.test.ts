@@ -101,3 +101,33 @@ test('one of several items under a key goes alone', () => {
   expect([map.remove('a', '', 6), map.matches('a')]).toEqual([false, true])
   expect([map.remove('a', '', 5), map.matches('a')]).toEqual([true, false])
 })
+
+test.each([
+  ['rising', (at: number) => at],
+  ['falling', (at: number) => 999 - at],
+])('a key is compared with few of 1,000 intervals that came in %s order, or went', (_, placeOf) => {
+  const map = new IntervalMap<number>()
+  const name = (at: number): string => `k${1000 + at}`
+  const places = Array.from({ length: 1000 }, (_, at) => placeOf(at))
+  /** The most comparisons for a key that is in no interval. */
+  const comparisons = (): number => {
+    const counts = [-1, 123, 500, 777, 999].map((at) => {
+      let count = 0
+      const text = (): string => {
+        count++
+        return `${name(at)}z`
+      }
+      const key = { toString: text } as string
+      map.forEachMatch(key, () => expect.unreachable())
+      expect(map.matches(key)).toBe(false)
+      return count
+    })
+    return Math.max(...counts)
+  }
+  for (const at of places) map.add(name(at), `${name(at)}m`, at)
+  expect(comparisons()).toBeLessThan(100)
+  // Wide intervals that have gone keep no part of the tree in the search.
+  for (const at of places) map.add(name(at), at % 2 === 0 ? 'z' : '\0', at)
+  for (const at of places) map.remove(name(at), at % 2 === 0 ? 'z' : '\0', at)
+  expect(comparisons()).toBeLessThan(100)
+})

@@ -52,3 +52,20 @@ test('before a change, also where one transaction changes a key twice', () => {
     ['PUT', 'b', 0],
   ])
 })
+
+test('before a change of a key that one transaction writes again and again', () => {
+  const before = rowBytes('e')
+  const transaction = store.begin()
+  for (const value of ['1', '22', '333']) transaction.put(bytes('e'), bytes(value), NO_LEASE)
+  const events = [...transaction.end().events]
+  const expected = [before, ...events.slice(0, 2).map(({ kv }) => kv.length)]
+  expect(events.map((event) => store.liveBytes.before(event))).toEqual(expected)
+  put(store, 'e', 'later')
+  expect(events.map((event) => store.liveBytes.before(event))).toEqual(expected)
+})
+
+test('nothing was there before a key came back', () => {
+  const transaction = store.begin()
+  transaction.put(bytes('c'), bytes('back'), NO_LEASE)
+  expect([...transaction.end().events].map((event) => store.liveBytes.before(event))).toEqual([0])
+})

@@ -47,3 +47,31 @@ test('grows to many keys and shrinks to none', () => {
   expect(keys.every((key) => table.get(key) === -1)).toBe(true)
   expect(() => table.delete('some/key/0')).toThrow('present')
 })
+
+/** With this seed each pair has one HalfSipHash-1-3. */
+const SEED = { low: 0x0102_0304, high: 0x0506_0708 }
+
+test.each([
+  ['22f27297', '4f0130868f'],
+  ['0eca2718a', '851d07bcc08'],
+])('%s and %s collide under one seed only, and are told apart', (one, other) => {
+  /** Keys are compared only where their hashes are equal. */
+  const collide = (seed: typeof SEED): boolean => {
+    const keys = [one, other]
+    const table = new SlotTable(keys, seed)
+    table.add(0)
+    expect(table.get(other)).toBe(-1)
+    keys[0] = other
+    return table.get(other) === 0
+  }
+  expect([SEED, { ...SEED, low: 1 }, { ...SEED, high: 1 }].map(collide)).toEqual([
+    true,
+    false,
+    false,
+  ])
+  const table = new SlotTable([one, other], SEED)
+  for (const slot of [0, 1]) table.add(slot)
+  expect([table.get(one), table.get(other)]).toEqual([0, 1])
+  table.delete(one)
+  expect([table.get(one), table.get(other)]).toEqual([-1, 1])
+})

@@ -25,3 +25,19 @@ test('sorts keys of which each begins the next one, and keys that share much', (
   check([])
   check([''])
 })
+
+test('looks at each key a few times, however much the keys share', () => {
+  const keys = Array.from(
+    { length: 2000 },
+    (_, at) => `${'x'.repeat(90)}${1000 + ((at * 7) % 2000)}`,
+  )
+  let looks = 0
+  const counted = new Proxy(keys, {
+    get: (all, place) => {
+      looks++
+      return Reflect.get(all, place)
+    },
+  })
+  sortedSlots(counted)
+  expect(looks / keys.length).toBeLessThan(10)
+})
