@@ -39,7 +39,6 @@ export function hashRows(
   const key = encodeRowKey(0, 0, true)
   const isHashed = (row: Row): boolean => {
     if (row.main > compactRevision) return true
-    if (row.main === compactRevision && row.isTombstone) return false
     return isSeen(state, row, skipsUnseen ? revision : compactRevision)
   }
   const onRows = (rows: readonly Row[]): void => {
@@ -61,7 +60,7 @@ export function hashRows(
   cursor.next(ROWS_PER_SLICE, onRows)
 }
 
-/** Whether a reader at `revision` sees this very row. */
+/** Whether a reader at `revision` sees this very row. No reader sees a tombstone. */
 function isSeen(state: StoreState, row: Row, revision: number): boolean {
   if (row.isTombstone) return false
   const { index } = state
