@@ -1,13 +1,14 @@
 // Goal: zeros in front of the log never keep a write waiting for long. Method: a file whose fills end when the test says so.
 import { expect, test } from 'vitest'
-import type { DiskFile } from '../../../src/ports/disk.js'
+import type { DiskDone, DiskError, DiskFile } from '../../../src/ports/disk.js'
 import { ZeroAhead } from '../../../src/store/wal/zero-ahead.js'
+import { diskError } from './memory-disk.js'
 
 const MIB = 1024 * 1024
 
 function setup(limit = 64 * MIB) {
   let bytes = MIB
-  let pending: { end: number; done: () => void } | undefined
+  let pending: { end: number; done: DiskDone } | undefined
   const pieces: number[] = []
   const file: Partial<DiskFile> = {
     get bytes() {
@@ -16,15 +17,15 @@ function setup(limit = 64 * MIB) {
     fillZeros: (start, end, done) => {
       expect(start).toBeGreaterThanOrEqual(bytes)
       pieces.push(end - start)
-      pending = { end, done: () => done(undefined) }
+      pending = { end, done }
     },
   }
   const ahead = new ZeroAhead(file as DiskFile, limit, () => undefined)
-  const endPiece = (): void => {
+  const endPiece = (failure?: DiskError): void => {
     const piece = pending
     pending = undefined
     bytes = piece?.end ?? bytes
-    piece?.done()
+    piece?.done(failure)
   }
   return { ahead, pieces, endPiece, bytes: () => bytes }
 }
@@ -57,4 +58,27 @@ test('no piece ends inside a frame or behind the limit', () => {
     expect(bytes() % 4096).toBe(0)
   }
   expect(bytes()).toBe(2 * MIB + 4096)
+})
+
+test('steps grow to 16 MiB and stay there; a step begins when less than half of the last is left', () => {
+  const { ahead, endPiece, bytes } = setup()
+  const ends: number[] = []
+  for (const lastMib of [1, 1, 4, 16]) {
+    const half = bytes() - (lastMib * MIB) / 2
+    expect(ahead.maybeFill(half)).toBe(false)
+    while (ahead.maybeFill(half + 1)) endPiece()
+    ends.push(bytes() / MIB)
+  }
+  expect(ends).toEqual([2, 6, 22, 38])
+})
+
+test('one piece is under way at a time, and none follows one that failed', () => {
+  const { ahead, pieces, endPiece } = setup()
+  expect([ahead.maybeFill(MIB), ahead.maybeFill(MIB), ahead.isFilling]).toEqual([true, false, true])
+  endPiece(diskError('NO_SPACE', 'wal'))
+  expect([ahead.maybeFill(2 * MIB), ahead.isFilling, pieces.length]).toEqual([false, false, 1])
+})
+
+test('a file that has reached its limit gets no zeros', () => {
+  expect(setup(MIB).ahead.maybeFill(MIB)).toBe(false)
 })

@@ -1,0 +1,143 @@
+// Goal: zeros that make room never land on records, and a segment is whole before it has its name. Method: a log on a disk
+// whose writes and fills end when the test says so.
+import { expect, test } from 'vitest'
+import { InvariantViolation } from '../../../src/base/invariant.js'
+import { readWal } from '../../../src/store/wal/replay.js'
+import type { WalOptions } from '../../../src/store/wal/wal-options.js'
+import { diskError, MemoryDisk } from './memory-disk.js'
+import { stepsOn } from './steps-on.js'
+import { BEGINNING, createWal, DIRECTORY, entryAt } from './wal-under-test.js'
+
+const KIB = 1024
+
+function setup(options: Partial<WalOptions> = {}) {
+  const disk = new MemoryDisk()
+  disk.isHolding = true
+  const fills: (() => void)[] = []
+  const open = disk.open.bind(disk)
+  disk.open = (path, how) => {
+    const file = open(path, how)
+    file.fillZeros = (start, end, done) => {
+      fills.push(() => {
+        file.writeSync(new Uint8Array(end - start), start)
+        done(undefined)
+      })
+    }
+    return file
+  }
+  const steps = stepsOn(disk)
+  const { wal } = createWal(options, disk)
+  steps.length = 0
+  const ends: unknown[] = []
+  const writeOf = (bytes: number) => {
+    const entry = { ...entryAt(wal.lastIndex + 1), data: new Uint8Array(bytes).fill(1) }
+    return { hardState: undefined, entries: [entry], mustSync: true }
+  }
+  return {
+    ...{ disk, wal, fills, steps, ends },
+    save: (bytes: number) => wal.save(writeOf(bytes), (error) => ends.push(error?.code ?? 'saved')),
+    saveSync: (bytes: number) => wal.maybeSaveSync(writeOf(bytes)),
+    close: () => wal.close((error) => ends.push(`closed ${error?.code ?? 'well'}`)),
+    endFill: () => fills.shift()?.(),
+  }
+}
+
+test('a write that would reach zeros under way waits for them; one in front of them does not', () => {
+  const { disk, wal, fills, ends, save, saveSync, endFill } = setup()
+  expect([saveSync(600 * KIB), fills.length]).toEqual([true, 1])
+  expect([saveSync(KIB), saveSync(500 * KIB)]).toEqual([true, false])
+  save(500 * KIB)
+  expect(disk.held).toHaveLength(0)
+  endFill()
+  disk.release()
+  while (fills.length > 0) endFill()
+  expect([ends, wal.writeCount, wal.queuedBytes]).toEqual([['saved'], 3, 0])
+  expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).entries).toHaveLength(3)
+})
+
+test('a close waits for zeros under way, and no more of them follow', () => {
+  const { wal, fills, ends, saveSync, close, endFill } = setup()
+  saveSync(600 * KIB)
+  expect(wal.isClosing).toBe(false)
+  close()
+  expect([ends, wal.isClosing]).toEqual([[], true])
+  endFill()
+  expect([ends, fills]).toEqual([['closed well'], []])
+})
+
+test('no zeros follow a write that failed', () => {
+  const { disk, fills, ends, save, saveSync, endFill } = setup()
+  saveSync(600 * KIB)
+  save(1)
+  disk.failure = diskError('IO', DIRECTORY)
+  disk.release()
+  disk.failure = undefined
+  endFill()
+  expect([ends, fills]).toEqual([['WRITE_FAILED'], []])
+})
+
+test.each([
+  [false, ' durable'],
+  [true, ''],
+])('a segment gets its name after its first write, then the one before is cut (unsafe: %s)', (unsafeNoFsync, how) => {
+  const { disk, steps, ends, save, saveSync } = setup({ segmentBytes: 100, unsafeNoFsync })
+  saveSync(100)
+  const { offset = 0, bytes = 0 } = disk.writes.at(-1) ?? {}
+  steps.length = 0
+  save(1)
+  expect(steps.splice(0)).toEqual([
+    `create ${DIRECTORY}/1.tmp${how}`,
+    expect.stringMatching(/^write \d+ at 0$/),
+  ])
+  disk.release()
+  expect(steps.slice(0, 3)).toEqual([
+    `rename ${DIRECTORY}/1.tmp ${DIRECTORY}/0000000000000001-0000000000000002.wal`,
+    `sync ${DIRECTORY}`,
+    `truncate ${offset + bytes}`,
+  ])
+  expect(ends).toEqual(['saved'])
+})
+
+test('a segment is not left while its zeros are under way', () => {
+  const { disk, fills, ends, save, saveSync, endFill } = setup({ segmentBytes: 100 })
+  saveSync(100)
+  expect([saveSync(100), fills.length]).toEqual([true, 1])
+  save(100)
+  expect(disk.held).toHaveLength(0)
+  endFill()
+  disk.release()
+  expect(ends).toEqual(['saved'])
+})
+
+test('a segment whose first write fails is closed, and never gets its name', () => {
+  const { disk, steps, ends, save, saveSync, close } = setup({ segmentBytes: 100 })
+  saveSync(100)
+  save(1)
+  steps.length = 0
+  disk.failure = diskError('NO_SPACE', DIRECTORY)
+  disk.release()
+  expect(steps).toEqual(['close'])
+  close()
+  expect(ends).toEqual(['WRITE_FAILED', 'closed WRITE_FAILED'])
+})
+
+test('a segment that cannot get its name fails its saves, with the reason', () => {
+  const { disk, ends, save, saveSync } = setup({ segmentBytes: 100 })
+  saveSync(100)
+  save(1)
+  disk.rename = () => {
+    throw diskError('DENIED', 'here')
+  }
+  disk.release()
+  expect(ends).toEqual(['WRITE_FAILED'])
+  expect(() => saveSync(1)).toThrow('wal: write failed: DENIED here')
+})
+
+test('a contradiction in the program is not reported as a failure of the disk', () => {
+  const { disk, saveSync } = setup({ segmentBytes: 100 })
+  saveSync(100)
+  disk.rename = () => {
+    throw new InvariantViolation('contradiction')
+  }
+  expect(() => saveSync(1)).toThrow(InvariantViolation)
+})
