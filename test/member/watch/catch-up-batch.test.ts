@@ -1,0 +1,94 @@
+// Goal: watchers that want the same share one response, which ends between revisions when it is full. Method: a batch that
+// is given the events of a model of the store.
+import { expect, test } from 'vitest'
+import { CatchUpBatch } from '../../../src/member/watch/catch-up-batch.js'
+import { SharedEvent } from '../../../src/member/watch/shared-event.js'
+import {
+  Watcher,
+  type WatcherSettings,
+  type WatcherStream,
+} from '../../../src/member/watch/watcher.js'
+import { ModelStore } from './model-store.js'
+
+const PLAIN = {
+  noPut: false,
+  noDelete: false,
+  wantsPrevious: false,
+  wantsFragments: false,
+  wantsProgress: false,
+}
+
+const watcherOf = (key: string, end = '', nextRevision = 2, more: Partial<WatcherSettings> = {}) =>
+  new Watcher(
+    { stream: {} as WatcherStream, id: 0, key, end, startRevision: 0, nextRevision },
+    { ...PLAIN, ...more },
+  )
+
+/** Revisions 2 to 5. */
+const store = new ModelStore()
+for (const keys of ['a', 'ab', 'b', 'a'])
+  store.commit([...keys].map((key) => ({ key, value: 'v' })))
+const EVENTS = store.all.map((event) => new SharedEvent(event))
+
+/** An event takes 10 bytes, and 30 with the value before it. */
+function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 999) {
+  const fieldOf = ({ event }: SharedEvent, wantsPrevious: boolean) =>
+    new Uint8Array(wantsPrevious ? 30 : 10).fill(event.modRevision)
+  const batch = new CatchUpBatch(watchers, { revisionsMax, bytesMax, fieldOf })
+  /** For each group the revisions of its events, and where it goes on. */
+  const shown = () =>
+    [...batch.groups].map(
+      (group) => `${group.fields.map(([at]) => at).join('')}>${batch.nextOf(group)}`,
+    )
+  return { batch, shown }
+}
+
+test('only watchers with the same place, range and form of events are one group', () => {
+  const forms = Array.from({ length: 16 }, (_, bits) => {
+    const [noPut = false, noDelete = false, wantsPrevious = false, wantsFragments = false] = [
+      1, 2, 4, 8,
+    ].map((bit) => (bits & bit) !== 0)
+    return watcherOf('a', 'bc', 2, { noPut, noDelete, wantsPrevious, wantsFragments })
+  })
+  const others = [
+    watcherOf('ab', 'c'),
+    watcherOf('a', 'bc', 3),
+    watcherOf('a', 'bc', 2, { wantsProgress: true }),
+  ]
+  const { batch } = batchOf([...forms, ...others])
+  expect([...batch.groups].map(({ watchers }) => watchers.length)).toEqual([
+    2,
+    ...Array(17).fill(1),
+  ])
+})
+
+test('each group gets what it wants from its own place on, and nothing twice', () => {
+  const watchers = [
+    watcherOf('a'),
+    watcherOf('a', 'z', 3),
+    watcherOf('a', '', 9),
+    watcherOf('a', '', 2, { noPut: true }),
+  ]
+  const { batch, shown } = batchOf(watchers)
+  expect([batch.take(EVENTS.slice(0, 3), 4), batch.take(EVENTS, 6)]).toEqual([true, true])
+  expect(shown()).toEqual(['235>6', '3345>6', '>9', '>6'])
+})
+
+test('a group is full at so many revisions, and the batch when all groups are', () => {
+  const { batch, shown } = batchOf([watcherOf('a', 'z'), watcherOf('b')], 2)
+  expect([batch.take(EVENTS.slice(0, 3), 4), batch.take(EVENTS, 6)]).toEqual([true, false])
+  expect(shown()).toEqual(['233>4', '34>6'])
+})
+
+test.each([
+  [30, false, '2>3'],
+  [31, false, '233>4'],
+  [150, false, '23345>6'],
+  [151, true, '23345>6'],
+])('with room for %i bytes an event counts once, in its larger form', (bytesMax, hasRoom, taken) => {
+  const forms = [false, true, false].map((wantsPrevious, at) =>
+    watcherOf('a', `z${at}`, 2, { wantsPrevious }),
+  )
+  const { batch, shown } = batchOf(forms, 9, bytesMax)
+  expect([batch.take(EVENTS, 6), shown()]).toEqual([hasRoom, [taken, taken, taken]])
+})

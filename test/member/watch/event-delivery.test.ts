@@ -1,0 +1,137 @@
+// Goal: events are encoded once for all who get the same, cut where etcd cuts them, and counted. Method: clients of a hub
+// over a model of the store; the parts of their responses.
+import { expect, test, vi } from 'vitest'
+import { term } from '../../../src/base/ids.js'
+import { contentOfFields } from '../../../src/member/watch/event-delivery.js'
+import { WatchResponse } from '../../../src/wire/rpc.js'
+import { setUp } from './setup.js'
+import { type CreateOptions, TestClient } from './test-client.js'
+
+type Hub = ReturnType<typeof setUp>['hub']
+
+function watching(hub: Hub, options: Partial<CreateOptions> = {}): TestClient {
+  const client = new TestClient(hub)
+  client.create({ key: 'a', end: 'z', ...options })
+  client.take()
+  return client
+}
+
+const changes = (keys: string) => [...keys].map((key) => ({ key, value: 'v'.repeat(20) }))
+
+test('fields are joined into one part unless there is one only, or more than a mebibyte', () => {
+  const [one, two] = [Uint8Array.of(1), Uint8Array.of(2, 3)]
+  expect(contentOfFields([one, two])).toEqual({
+    fields: [one, two],
+    parts: [Uint8Array.of(1, 2, 3)],
+    bytes: 3,
+  })
+  expect(contentOfFields([two]).parts[0]).toBe(two)
+  const large = new Uint8Array(1024 * 1024 - 1)
+  expect([one, two].map((more) => contentOfFields([large, more]).parts.length)).toEqual([1, 2])
+})
+
+test.each([
+  [0, true],
+  [63, true],
+  [64, false],
+  [-5, false],
+])('watches with the id %i get their own form of an event; whole responses are shared: %s', (id, isShared) => {
+  const { hub, put, store } = setUp()
+  put('a', '1')
+  const clients = [false, false, true, true].map((prevKv) => watching(hub, { id, prevKv }))
+  const reads = vi.spyOn(store, 'prevKv')
+  put('a', '2')
+  const seen = clients.map((client) =>
+    client.take().map(({ watchId, events }) => [watchId, events[0]?.prevKv?.modRevision]),
+  )
+  expect(seen).toEqual([[[id, undefined]], [[id, undefined]], [[id, 2]], [[id, 2]]])
+  const [first, second, third, fourth] = clients.map(({ parts }) => parts.at(-1))
+  expect([first === second, third === fourth]).toEqual([isShared, isShared])
+  expect([first?.[1] === second?.[1], third?.[1] === fourth?.[1]]).toEqual([true, true])
+  // One read serves all, and a new key has no value before.
+  put('b', '1')
+  expect(reads).toHaveBeenCalledOnce()
+})
+
+test('watchers of a whole transaction share its bytes, and others get their part', () => {
+  const { hub, commit } = setUp()
+  commit(...changes('ab'))
+  const clients = [{ end: '' }, {}, {}, { prevKv: true }, { key: 'b' }].map((options) =>
+    watching(hub, options),
+  )
+  commit(...changes('ab'))
+  const seen = clients.map((client) =>
+    client.take()[0]?.events.map(({ prevKv }) => prevKv !== undefined),
+  )
+  expect(seen).toEqual([[false], [false, false], [false, false], [true, true], [false]])
+  expect(clients[1]?.parts.at(-1)?.[1]).toBe(clients[2]?.parts.at(-1)?.[1])
+})
+
+test('a response is cut from exactly the size on, into fragments that stay below it', () => {
+  const responses = (fragmentBytes: number, keys: string) => {
+    const { hub, commit } = setUp({ fragmentBytes })
+    const client = watching(hub, { fragment: true, id: 5 })
+    commit(...changes(keys))
+    return client.take()
+  }
+  const cut = (bytes: number, keys: string) =>
+    responses(bytes, keys).map(({ events }) => events.length)
+  const two = WatchResponse.encode(responses(9999, 'ab')[0] ?? {}).length
+  expect([cut(two + 1, 'ab'), cut(two, 'ab')]).toEqual([[2], [1, 1]])
+  // A fragment takes two bytes to say that it is one.
+  expect([cut(two + 3, 'abcde'), cut(two + 2, 'abc')]).toEqual([
+    [2, 2, 1],
+    [1, 1, 1],
+  ])
+})
+
+test('a header follows the term, also at the same revision', () => {
+  let now = term(3)
+  const client = watching(setUp({ term: () => now }).hub)
+  client.askProgress()
+  now = term(4)
+  client.askProgress()
+  expect(client.take().map(({ header }) => [header?.revision, header?.raftTerm])).toEqual([
+    [1, 3],
+    [1, 4],
+  ])
+})
+
+test('the observer gets how many responses and events were sent, and how long that took', () => {
+  const observed: string[] = []
+  const note =
+    (what: string) =>
+    (...given: number[]) =>
+      void observed.push(`${what} ${given}`)
+  let nowMs = 100
+  const observer = {
+    watchersServed: note('served'),
+    watchAnswered: note('answered'),
+    progressTold: note('progress'),
+  }
+  const { hub, put, commit, settle } = setUp({
+    times: { clock: { monotonicMs: () => ++nowMs }, observer },
+  })
+  watching(hub)
+  watching(hub, { end: '', progress: true })
+  expect(observed.splice(0)).toEqual(['answered 1', 'answered 1'])
+  put('a', '1')
+  commit(...changes('abc'))
+  put('z', 'watched by no one')
+  settle()
+  settle()
+  expect(observed).toEqual(['served 2,2,1', 'served 2,4,1', 'progress 1'])
+})
+
+test('events that wait for a client are counted until it has read them', () => {
+  const { hub, put, commit } = setUp({ fragmentBytes: 1 })
+  const client = watching(hub, { fragment: true })
+  client.isSlow = true
+  for (let round = 0; round < 2; round++) {
+    put('a', '1')
+    commit(...changes('abc'))
+    expect(hub.pendingEventCount).toBe(4)
+    client.read()
+    expect(hub.pendingEventCount).toBe(0)
+  }
+})
