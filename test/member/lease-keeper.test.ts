@@ -178,3 +178,38 @@ test('a renewal is reported only when the next leader would not go by an older c
   dones.shift()?.(applied)
   expect(answers).toEqual(['TIMEOUT', 'renewed', 'LEASE_NOT_FOUND'])
 })
+
+test('a thousand renewals wait for a revoke, for seven seconds; one more is refused', () => {
+  const { keeper, clock } = setup()
+  clock.nowMs = 5000
+  keeper.tick()
+  const codes: string[] = []
+  for (let at = 0; at <= 1000; at++)
+    keeper.renew(leaseId(7n), (outcome) => codes.push('code' in outcome ? outcome.code : 'renewed'))
+  keeper.onRevoked(leaseId(8n))
+  keeper.tick(11_999)
+  expect(codes.splice(0)).toEqual(['TOO_MANY_REQUESTS'])
+  keeper.tick(12_000)
+  keeper.onRevoked(leaseId(7n))
+  expect(codes).toEqual(Array(1000).fill('TIMEOUT'))
+})
+
+test.each([
+  [300, 0],
+  [301, 1],
+])('after %i ms without a tick a renewal asks %i times whether this member leads', (ms, count) => {
+  const { keeper, clock, questions } = setup()
+  clock.nowMs = ms
+  keeper.renew(leaseId(7n), () => undefined)
+  expect(questions).toHaveLength(count)
+})
+
+test('a question that fails confirms no leadership, and fails a renewal that waited for it', () => {
+  const { keeper, clock, proposed, questions } = setup()
+  const outcomes: unknown[] = []
+  keeper.renew(leaseId(8n), (outcome) => outcomes.push(outcome))
+  clock.nowMs = 5000
+  keeper.tick()
+  for (const done of questions.splice(0)) done('TIMEOUT')
+  expect([outcomes, proposed]).toEqual([[{ kind: 'failed', code: 'TIMEOUT' }], []])
+})

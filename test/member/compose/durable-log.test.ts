@@ -95,3 +95,47 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
   isCrowded = false
   expect(await waitedFor(20)).toBe(0)
 })
+
+/** A log whose writes in the background never end: one that completes has blocked the thread. */
+function heldLog() {
+  const { wal, disk } = createWal()
+  disk.isHolding = true
+  const steps: string[] = []
+  const log = new DurableLog({
+    ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
+    snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    beforeBlocking: () => steps.push('blocking'),
+  })
+  const save = (count: number, bytes: number): void => {
+    const entries = Array.from({ length: count }, (_, at) =>
+      entryAt(wal.lastIndex + at + 1, 'x'.repeat(bytes)),
+    )
+    log.save({ hardState: stateOf(0), entries, mustSync: true }, (failure) =>
+      steps.push(failure?.message ?? 'saved'),
+    )
+  }
+  return { log, steps, save }
+}
+
+test.each([
+  [0, 0, false],
+  [8, 1, true],
+  [9, 1, false],
+  [2, 65_536, true],
+  [2, 65_537, false],
+])('a write of %i entries of %i bytes blocks the thread: %s', (count, bytes, isBlocking) => {
+  const { log, steps, save } = heldLog()
+  save(count, bytes)
+  expect([steps, log.queuedBytes === 0]).toEqual([
+    isBlocking ? ['blocking', 'saved'] : [],
+    isBlocking,
+  ])
+})
+
+test('a small write does not overtake one that is under way', () => {
+  const { steps, save } = heldLog()
+  save(9, 1)
+  save(1, 1)
+  expect(steps).not.toContain('saved')
+})

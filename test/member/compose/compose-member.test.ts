@@ -1,0 +1,130 @@
+// Goal: the parts of a member work together: snapshots that it saves, sends and takes over, its files, and its watchers.
+// Method: whole members in memory, with a clock that the test moves.
+import { expect, test } from 'vitest'
+import type { MembershipOutcome } from '../../../src/member/membership-service.js'
+import { linesOf, MemberGroup, observedOf } from '../member-group.js'
+import { TestClient } from '../watch/test-client.js'
+
+const revisionsOf = (client: TestClient) =>
+  client.take().flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision))
+
+test('a member that is far behind takes over the state, the members and the events that it missed', async () => {
+  const group = await MemberGroup.start(3, { settings: { catchUpEntries: 1 } })
+  const [leader, behind] = [group.seat(0), group.seat(2)]
+  const { members } = leader.member
+  const change = (begin: (done: (outcome: MembershipOutcome) => void) => void) =>
+    group.outcome(begin)
+  const [gone, come] = ['http://gone:1', 'http://come:1'].map((url) =>
+    members.newMember([url], true),
+  )
+  if (gone === undefined || come === undefined) throw new Error('there are two')
+  await change((done) => members.add(gone, done))
+  await group.put(0, 'a')
+  const client = new TestClient(behind.member.hub)
+  client.create({ key: 'a', end: 'z' })
+  behind.isCutOff = true
+  await change((done) => members.remove(gone.id, done))
+  await change((done) => members.add(come, done))
+  for (const key of 'bcd') await group.put(0, key)
+  const index = leader.member.appliedIndex
+  behind.isCutOff = false
+  await group.advance(200)
+  expect(behind.member).toMatchObject({ appliedIndex: index, currentRevision: 5, isServing: true })
+  expect([...behind.peers.keys()].sort()).toEqual(
+    [leader.member.id, group.seat(1).member.id, come.id].sort(),
+  )
+  expect(behind.member.snapshot().metadata.confState.learners).toEqual([come.id])
+  expect([revisionsOf(client), behind.member.store.counts.puts]).toEqual([[3, 4, 5], 1])
+  const incoming = { 'incoming-leader-snapshot-index': index, 'incoming-leader-snapshot-term': 2 }
+  expect(linesOf(behind, 'applied snapshot')).toEqual([
+    { ...incoming, 'current-snapshot-index': index, 'current-applied-index': index },
+  ])
+  expect(observedOf(behind, 'worked').map(([work]) => work)).toEqual([
+    'received-snapshot-sync',
+    'received-snapshot',
+  ])
+  expect(observedOf(leader, 'worked')).toEqual([['store-snapshot', 0]])
+  expect(await group.put(2, 'e')).toBe('applied')
+  const restarted = await group.restart(2)
+  expect(linesOf(restarted, 'recovered v2 store from snapshot')).toMatchObject([
+    { 'snapshot-index': index },
+  ])
+  expect(restarted.member.currentRevision).toBe(6)
+})
+
+test('a restart replays the log, and changes nothing twice', async () => {
+  const group = await MemberGroup.start(1)
+  const { members } = group.seat(0).member
+  for (const key of 'aa') await group.put(0, key)
+  for (const url of ['http://x:1', 'http://y:1'])
+    await group.outcome((done) => members.add(members.newMember([url], true), done))
+  const refused = 'Validation on configuration change failed'
+  expect(linesOf(group.seat(0), refused)).toHaveLength(1)
+  const seat = await group.restart(0)
+  expect(seat.member).toMatchObject({ isLeader: true, term: 3, currentRevision: 3 })
+  expect(seat.member.membership.members()).toHaveLength(2)
+  expect([linesOf(seat, refused), linesOf(seat, 'recovered v2 store from snapshot')]).toEqual([
+    [],
+    [],
+  ])
+})
+
+test('files beyond their number are removed each half minute', async () => {
+  const settings = { snapshotCount: 2, walFilesMax: 2, snapshotFilesMax: 1 }
+  const group = await MemberGroup.start(1, { settings })
+  for (let at = 0; at < 12; at++) await group.put(0, 'a', { value: new Uint8Array(9000) })
+  const counts = () =>
+    ['wal', 'snap'].map((name) => group.seat(0).disk.list(`member/${name}`).length)
+  group.nowMs = 29_800
+  await group.advance(100)
+  expect(Math.min(...counts())).toBeGreaterThan(2)
+  await group.advance(100)
+  expect(counts()).toEqual([2, 1])
+})
+
+test('watchers catch up at once, get previous values, and progress when it is due', async () => {
+  const group = await MemberGroup.start(1, { settings: { progressIntervalMs: 300 } })
+  const seat = group.seat(0)
+  const { member } = seat
+  for (const key of 'aa') await group.put(0, key)
+  const client = new TestClient(member.hub)
+  client.create({ key: 'a', from: 3, prevKv: true, progress: true })
+  await group.settle()
+  expect(client.take().at(-1)).toMatchObject({
+    header: member.header(member.currentRevision),
+    events: [{ kv: { modRevision: 3 }, prevKv: { modRevision: 2 } }],
+  })
+  await group.advance(500)
+  expect(client.take()).toEqual([])
+  await group.advance(100)
+  expect(client.take()).toMatchObject([{ events: [], header: { revision: 3 } }])
+  expect(observedOf(seat, 'watchAnswered')).toEqual([[0]])
+})
+
+test('what the Raft core says is in the log under its name, its details only when wanted', async () => {
+  const lines: string[] = []
+  const writer =
+    (level: string) =>
+    (message: string, fields: { logger?: unknown } = {}) => {
+      if (fields.logger === 'raft') lines.push(`${level} ${message}`)
+    }
+  const log = {
+    debug: writer('debug'),
+    info: writer('info'),
+    warn: writer('warn'),
+    error: writer('error'),
+  }
+  for (const isDebugEnabled of [false, true]) {
+    lines.length = 0
+    const group = await MemberGroup.start(2, { ports: { log: { ...log, isDebugEnabled } } })
+    group.seat(0).events.unreachable(group.seat(1).member.id)
+    group.seat(1).isCutOff = true
+    await group.advance(2000)
+    expect(lines).toContainEqual(expect.stringMatching(/^info \w+ became leader at term 2/))
+    expect(lines).toContainEqual(expect.stringMatching(/^info raft.node: \w+ lost leader/))
+    expect(lines).toContainEqual(expect.stringMatching(/^warn \w+ stepped down to follower/))
+    expect(lines.some((line) => /^debug \w+ failed to send message/.test(line))).toBe(
+      isDebugEnabled,
+    )
+  }
+})

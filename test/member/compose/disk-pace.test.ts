@@ -1,0 +1,31 @@
+// Goal: the thread waits for a disk only while most writes are quick, and tries a slow one again now and then. Method:
+// writes with given times.
+import { expect, test } from 'vitest'
+import { DiskPace } from '../../../src/member/compose/disk-pace.js'
+
+function after(...timesMs: readonly number[]): DiskPace {
+  const pace = new DiskPace(1)
+  for (const tookMs of timesMs) pace.onWritten(tookMs)
+  return pace
+}
+
+const times = (count: number, ms: number): number[] => Array(count).fill(ms)
+
+test.each([
+  ['a hundred writes at the limit', times(100, 1), true],
+  ['six slow writes', times(6, 9), true],
+  ['seven slow writes', times(7, 9), false],
+  ['seven slow writes and a quick one', [...times(7, 9), 0], true],
+])('after %s', (_, timesMs, isQuick) => {
+  expect(after(...timesMs).isQuick()).toBe(isQuick)
+})
+
+test('each thousandth write tries a slow disk, and one quick write brings it back', () => {
+  const pace = after(...times(100, 9))
+  for (const tookMs of [9, 0]) {
+    expect(times(2000, 0).findIndex(() => pace.isQuick())).toBe(999)
+    expect(pace.isQuick()).toBe(true)
+    pace.onWritten(tookMs)
+  }
+  expect(pace.isQuick()).toBe(true)
+})

@@ -1,0 +1,454 @@
+// Goal: a member says what it is, refuses what it cannot take, and reports what it did. Method: whole members in memory, with
+// a clock that the test moves.
+import { describe, expect, test } from 'vitest'
+import { idToHex, leaseId, memberId, revision } from '../../src/base/ids.js'
+import { CLUSTER_VERSION_PATH, memberAttributesPath } from '../../src/base/v2-paths.js'
+import type { MembershipOutcome } from '../../src/member/membership-service.js'
+import type { ProposalOutcome } from '../../src/member/proposals.js'
+import { ClusterVersionSetRequest } from '../../src/wire/raft-request.js'
+import * as rpc from '../../src/wire/rpc.js'
+import { V2Request } from '../../src/wire/v2-request.js'
+import { diskError } from '../store/wal/memory-disk.js'
+import { linesOf, MemberGroup, observedOf, wordOf } from './member-group.js'
+
+const grant = (id: bigint, TTL = 5) => rpc.LeaseGrantRequest.encode({ ID: leaseId(id), TTL })
+const proposeV2 = async (group: MemberGroup, request: Partial<V2Request>, at = 0) =>
+  wordOf(
+    await group.outcome<ProposalOutcome>((done) =>
+      group.seat(at).member.proposeV2(V2Request.create(request), done),
+    ),
+  )
+
+/** Begins a put at the first member, and lets nothing run. The list gets its outcome. */
+function putting(group: MemberGroup, key: string, value = new Uint8Array(0)): string[] {
+  const outcomes: string[] = []
+  const encoded = rpc.PutRequest.encode({ key: Buffer.from(key), value })
+  group.seat(0).member.propose('put', encoded, (outcome) => outcomes.push(wordOf(outcome)))
+  return outcomes
+}
+
+test('a member says who it is, who leads, and how far it has come', async () => {
+  const group = await MemberGroup.start(2)
+  const [leader, { member }] = [group.seat(0).member, group.seat(1)]
+  await group.advance(300)
+  await group.put(1, 'a')
+  const { lastIndex } = leader
+  expect(lastIndex).toBeGreaterThan(4)
+  expect(member).toMatchObject({
+    ...{ leaderId: leader.id, isLeader: false, isLearner: false, leaderElectedMs: 0, term: 2 },
+    ...{ lastIndex, committedIndex: lastIndex, appliedIndex: lastIndex, currentRevision: 2 },
+    ...{ isServing: true, isInstallingSnapshot: false, isAmongItsOwn: true },
+    ...{ pendingProposalCount: 0, tenants: [], auth: { isEnabled: false } },
+  })
+  const header = { clusterId: leader.clusterId, memberId: member.id, raftTerm: 2 }
+  expect(member.header(revision(7))).toEqual({ ...header, revision: 7 })
+  expect(member.header(undefined)).toEqual({ ...header, revision: 0 })
+  expect([member.nowMs(), leader.raftStatus.progress.size]).toEqual([300, 2])
+  expect(member.snapshot().metadata).toMatchObject({ index: lastIndex, term: 2 })
+  expect(member.counts).toEqual({
+    ...{ slowApplies: 0, slowReads: 0, readsFailed: 0, leaderChanges: 1, proposalsFailed: 0 },
+    ...{ lateHeartbeats: 0, expiredLeases: 0, deadMembers: 0, deadMembersRemoved: 0 },
+  })
+  expect([...member.silenceReport().silences.keys()]).toEqual([leader.id])
+  expect(await group.outcome((done) => member.askOthers(done))).toMatchObject([
+    { version: { major: 3, minor: 7 }, isOfThisProgram: true },
+  ])
+  const ids = [member.newLeaseId(), member.newLeaseId()]
+  expect(new Set(ids.filter((id) => id > 0n && id < 2n ** 63n)).size).toBe(2)
+})
+
+describe('a request is refused', () => {
+  test('while memory is short, if it adds data', async () => {
+    const asked: number[] = []
+    let isShort = false
+    const isShortOfMemory = (bytes: number) => asked.push(bytes) > 0 && isShort
+    const group = await MemberGroup.start(1, { ports: { isShortOfMemory } })
+    const key = Buffer.from('a')
+    const all = async () => [
+      await group.propose(0, 'put', rpc.PutRequest.encode({ key })),
+      await group.propose(0, 'txn', rpc.TxnRequest.encode({})),
+      await group.propose(0, 'leaseGrant', grant(1n)),
+      await proposeV2(group, { Method: 'PUT', Path: '/1/a', Val: 'value' }),
+      await proposeV2(group, { Method: 'POST', Path: '/1/b' }),
+      await group.propose(0, 'deleteRange', rpc.DeleteRangeRequest.encode({ key })),
+      await proposeV2(group, { Method: 'DELETE', Path: '/1/a' }),
+      await proposeV2(group, { Method: 'PUT', Path: '/2/1' }),
+    ]
+    expect(await all()).toEqual(Array(8).fill('applied'))
+    expect(asked).toEqual([3, 0, 4, 5, 0])
+    isShort = true
+    expect(await all()).toEqual([
+      ...Array(5).fill('TOO_MANY_REQUESTS'),
+      ...Array(3).fill('applied'),
+    ])
+  })
+
+  test('when more waits than the log may keep in memory', async () => {
+    const group = await MemberGroup.start(1, { settings: { logBytesMax: 2000 } })
+    const value = new Uint8Array(1500)
+    const outcomes = ['a', 'b', 'c'].map((key) => putting(group, key, value))
+    await group.settle()
+    expect(outcomes.flat().sort()).toEqual(['TOO_MANY_REQUESTS', 'applied', 'applied'])
+  })
+
+  test('from the byte on that makes its entry too large', async () => {
+    const sizes: number[] = []
+    const onEntryApplied = ({ data }: { data: Uint8Array }) => sizes.push(data.length)
+    const group = await MemberGroup.start(1, { ports: { onEntryApplied } })
+    const put = (bytes: number) => group.put(0, 'a', { value: new Uint8Array(bytes) })
+    await put(9000)
+    const most = 9000 + 10_000 - (sizes.at(-1) ?? 0)
+    expect([await put(most), await put(most + 1)]).toEqual(['applied', 'REQUEST_TOO_LARGE'])
+  })
+
+  test('beyond the quota, which raises the alarm once', async () => {
+    const group = await MemberGroup.start(1, { settings: { quotaBytes: 5000 } })
+    const { member } = group.seat(0)
+    const room = 5000 - member.backend.sizeBytes
+    expect([member.hasRoomFor(room - 1), member.hasRoomFor(room)]).toEqual([true, false])
+    expect([await group.put(0, 'a'), member.alarms.isActive('NOSPACE')]).toEqual(['applied', false])
+    const value = new Uint8Array(6000)
+    for (const key of 'bc') expect(await group.put(0, key, { value })).toBe('NO_SPACE')
+    expect(linesOf(group.seat(0), 'alarm raised')).toHaveLength(1)
+    const disarm = { action: 'DEACTIVATE', memberID: member.id, alarm: 'NOSPACE' } as const
+    await group.propose(0, 'alarm', rpc.AlarmRequest.encode(disarm))
+    expect((await group.restart(0)).member.alarms.isActive('NOSPACE')).toBe(false)
+    await group.put(0, 'd', { value })
+    expect((await group.restart(0)).member.alarms.isActive('NOSPACE')).toBe(true)
+  })
+})
+
+test('without a quorum requests end in time, and are counted', async () => {
+  const group = await MemberGroup.start(2)
+  const { member } = group.seat(0)
+  group.seat(1).isCutOff = true
+  const read: unknown[] = []
+  member.linearize((failure) => read.push(failure))
+  await group.advance(3000)
+  expect([read, member.isLeader]).toEqual([['LEADER_CHANGED'], false])
+  member.linearize((failure) => read.push(failure))
+  const startedMs = group.nowMs
+  expect([await group.put(0, 'a', {}, 9000), group.nowMs - startedMs]).toEqual(['TIMEOUT', 7000])
+  expect(read).toEqual(['LEADER_CHANGED', 'TIMEOUT'])
+  expect(member.counts).toMatchObject({ proposalsFailed: 1, readsFailed: 1, leaderChanges: 1 })
+  expect(member.counts.slowReads).toBeGreaterThan(0)
+  expect(
+    linesOf(group.seat(0), 'waiting for ReadIndex response took too long, retrying')[0],
+  ).toEqual({
+    'retry-timeout': '500ms',
+  })
+  // What timed out is not made later, and what waits for a leader is.
+  const waiting = group.put(0, 'b', {}, 5000)
+  group.seat(1).isCutOff = false
+  expect([await waiting, member.store.countNow('a', 'z')]).toEqual(['applied', 1])
+})
+
+test('a leader that stood still is late with its heartbeats', async () => {
+  const group = await MemberGroup.start(2)
+  await group.advance(100)
+  group.nowMs += 500
+  await group.advance(200)
+  expect(group.seat(0).member.counts.lateHeartbeats).toBe(1)
+})
+
+test('the observer gets each request with how it ended', async () => {
+  const group = await MemberGroup.start(1)
+  const seat = group.seat(0)
+  seat.observed.length = 0
+  await group.put(0, 'a')
+  await group.put(0, 'a', { lease: leaseId(9n) })
+  const Path = '/1/a'
+  for (const Method of ['PUT', 'DELETE', 'DELETE', 'OTHER'])
+    await proposeV2(group, { Method, Path })
+  const puts = [
+    ['put', true, 0],
+    ['put', false, 0],
+  ]
+  expect([observedOf(seat, 'appliedV3'), observedOf(seat, 'proposalEnded')]).toEqual([puts, puts])
+  expect(observedOf(seat, 'appliedV2').map((given) => given.join(' '))).toEqual([
+    ...['PUT true 0', 'DELETE true 0', 'DELETE false 0', 'OTHER false 0'],
+  ])
+  seat.observed.length = 0
+  const ended = seat.member.beginWork('hash')
+  group.nowMs += 50
+  ended()
+  seat.member.readEnded('range', false, 20)
+  const reply = { header: undefined, kvs: [], more: false, count: 0 }
+  seat.member.rangeServed(rpc.RangeRequest.create(), { key: 'a' }, 10, { reply, revision: 1 })
+  expect(seat.observed).toEqual([
+    ['worked', 'hash', 50],
+    ['readEnded', 'range', false, 30],
+    ['rangeServed', 40],
+  ])
+})
+
+test('a tracer follows a write through the log to its answer, and a read', async () => {
+  const steps: string[] = []
+  const around =
+    <Outcome>(name: string, done: (outcome: Outcome) => void) =>
+    (outcome: Outcome) => {
+      steps.push(name)
+      done(outcome)
+    }
+  const group = await MemberGroup.start(1, {
+    ports: {
+      tracer: {
+        proposed: (_id, done) => around('answered', done),
+        writing: () => () => steps.push('written'),
+        applying: () => steps.push('applying'),
+        reading: (done) => around('read', done),
+      },
+    },
+  })
+  steps.length = 0
+  await group.put(0, 'a')
+  await group.outcome((done) => group.seat(0).member.linearize(done))
+  expect(steps).toEqual(['written', 'applying', 'answered', 'read'])
+})
+
+describe('a member ends', () => {
+  test('once when its log cannot be written, and takes nothing more', async () => {
+    const group = await MemberGroup.start(1)
+    const { disk, endings, member } = group.seat(0)
+    disk.failure = diskError('IO', 'wal')
+    expect([await group.put(0, 'a'), await group.put(0, 'b')]).toEqual(['waiting', 'STOPPED'])
+    await group.advance(200)
+    expect([endings, member.isServing]).toEqual([
+      ['failed: failed to save Raft hard state and entries'],
+      false,
+    ])
+  })
+
+  test('when its store cannot be written', async () => {
+    const group = await MemberGroup.start(1)
+    group.seat(0).engines.failsNextWrite = true
+    await group.put(0, 'a')
+    await group.advance(100)
+    expect(group.seat(0).endings).toEqual(['failed: failed to write the backend'])
+  })
+
+  test('when the cluster goes to a version above its own', async () => {
+    const group = await MemberGroup.start(1)
+    await group.propose(0, 'clusterVersionSet', ClusterVersionSetRequest.encode({ ver: '3.99.0' }))
+    expect(group.seat(0).endings).toEqual([expect.stringMatching(/^failed: invalid downgrade/)])
+  })
+
+  test('when it is removed, and the others forget its address', async () => {
+    const group = await MemberGroup.start(3)
+    const [leader, gone] = [group.seat(0), group.seat(2)]
+    const { id } = leader.member
+    const removal = await group.outcome<MembershipOutcome>((done) =>
+      leader.member.members.remove(id, done),
+    )
+    expect([wordOf(removal), leader.member.isLearner]).toEqual(['changed', false])
+    const removed = ['removed: the member has been permanently removed from the cluster']
+    expect([leader.endings, gone.endings]).toEqual([removed, []])
+    expect([...gone.peers.keys()]).toEqual([group.seat(1).member.id])
+    expect(
+      [id, gone.member.id].map((one) => [gone.events.isRemoved(one), gone.events.isMember(one)]),
+    ).toEqual([
+      [true, false],
+      [false, true],
+    ])
+    gone.events.removedFromCluster()
+    expect(gone.endings).toEqual(removed)
+  })
+})
+
+test('the network follows members that come and move, except the member itself', async () => {
+  const group = await MemberGroup.start(1)
+  const { member, peers } = group.seat(0)
+  const change = (begin: (done: (outcome: MembershipOutcome) => void) => void) =>
+    group.outcome(begin)
+  const learner = member.members.newMember(['http://z:1', 'http://y:1'], true)
+  await change((done) => member.members.add(learner, done))
+  expect([[...peers], member.isAmongItsOwn]).toEqual([
+    [[learner.id, ['http://y:1', 'http://z:1']]],
+    false,
+  ])
+  await change((done) => member.members.update(learner.id, ['http://x:1'], done))
+  await change((done) => member.members.update(member.id, ['http://w:1'], done))
+  expect([...peers]).toEqual([[learner.id, ['http://x:1']]])
+  expect(member.membership.member(learner.id)?.isLearner).toBe(true)
+  const unknown = await change((done) => member.members.update(memberId(7n), ['http://v:1'], done))
+  expect(wordOf(unknown)).toBe('MEMBER_NOT_FOUND')
+  member.snapshotNow()
+  await group.settle()
+  expect([...(await group.restart(0)).peers]).toEqual([[learner.id, ['http://x:1']]])
+})
+
+test('versions and names that come by the v2 API are taken, unless they cannot be read', async () => {
+  const group = await MemberGroup.start(1)
+  const seat = group.seat(0)
+  const { membership, id, clusterId } = seat.member
+  const own = { 'cluster-id': idToHex(clusterId), 'local-member-id': idToHex(id) }
+  expect(linesOf(seat, 'setting up initial cluster version using v3 API')).toEqual([
+    { 'cluster-version': '3.7' },
+  ])
+  expect(linesOf(seat, 'set initial cluster version')).toEqual([
+    { ...own, 'cluster-version': '3.7' },
+  ])
+  for (const Val of ['nonsense', '3.7.0', '3.6.0'])
+    await proposeV2(group, { Method: 'PUT', Path: CLUSTER_VERSION_PATH, Val })
+  expect(linesOf(seat, 'updated cluster version')).toEqual([{ ...own, from: '3.7', to: '3.6' }])
+  expect(linesOf(seat, 'enabled capabilities for version')).toHaveLength(2)
+  expect(linesOf(seat, 'The server is ready to downgrade')).toEqual([])
+  for (const Val of ['{"name":"new"}', 'nonsense'])
+    await proposeV2(group, { Method: 'PUT', Path: memberAttributesPath(id), Val })
+  expect([membership.member(id)?.name, seat.endings]).toEqual(['new', []])
+  await group.advance(4000)
+  expect(membership.version?.minor).toBe(7)
+  // What is replayed after a restart lowers nothing anew.
+  const lowered = 'Cluster version downgrade detected, forcing snapshot'
+  expect([linesOf(seat, lowered).length, linesOf(await group.restart(0), lowered).length]).toEqual([
+    1, 0,
+  ])
+})
+
+test('a compaction frees rows with pauses, and is reported once it is on disk', async () => {
+  const group = await MemberGroup.start(1, { settings: { compactionBatchLimit: 2 } })
+  const seat = group.seat(0)
+  const { member } = seat
+  for (const key of 'aabb') await group.put(0, key)
+  const at = member.currentRevision
+  const compaction = rpc.CompactionRequest.encode({ revision: at })
+  await group.propose(0, 'compaction', compaction)
+  await group.outcome<void>((done) => member.whenCompacted(at, done), 1000)
+  expect([group.nowMs, member.backend.isDirty]).toEqual([300, false])
+  expect(observedOf(seat, 'compactionPaused')).toEqual([
+    [0, 1],
+    [0, 1],
+    [0, 0],
+  ])
+  expect(observedOf(seat, 'compactionFinished')).toEqual([[200]])
+  const hash = member.store.compactionHashes()[0]?.hash
+  expect(linesOf(seat, 'finished scheduled compaction')).toMatchObject([
+    { 'compact-revision': at, took: '200ms', hash },
+  ])
+  expect(await group.outcome<void>((done) => member.whenCompacted(at, done))).toBeUndefined()
+  expect(await group.propose(0, 'compaction', compaction)).toBe('COMPACTED')
+  expect(linesOf(seat, 'compact tree index')).toEqual([{ revision: at }])
+  await group.outcome((done) => member.defragment(done))
+  expect(observedOf(seat, 'worked')).toEqual([['defragmentation', 0]])
+})
+
+test('a compaction that a stop cut off goes on after the start', async () => {
+  const group = await MemberGroup.start(1)
+  for (const key of 'aa') await group.put(0, key)
+  await group.propose(0, 'compaction', rpc.CompactionRequest.encode({ revision: revision(3) }))
+  const { member } = await group.restart(0)
+  expect(member.store.finishedCompactRevision).toBe(-1)
+  await group.advance(100)
+  expect(member.store.finishedCompactRevision).toBe(3)
+})
+
+describe('a lease', () => {
+  const id = leaseId(1n)
+
+  test('is renewed through any member, and ends with its keys', async () => {
+    const group = await MemberGroup.start(2)
+    const [leader, { member }] = [group.seat(0).member, group.seat(1)]
+    await group.propose(1, 'leaseGrant', grant(id, 2))
+    await group.put(1, 'a', { lease: id })
+    await group.advance(1500)
+    const renewal = () => group.outcome((done) => member.renewLease(id, done))
+    expect([await renewal(), member.leaseIds()]).toEqual([{ kind: 'renewed', ttlSeconds: 2 }, [id]])
+    await group.advance(1500)
+    expect(member.store.liveKeyCount).toBe(1)
+    await group.advance(1100)
+    expect([member.store.liveKeyCount, member.leaseIds()]).toEqual([0, []])
+    expect([leader.counts.expiredLeases, member.counts.expiredLeases]).toEqual([1, 0])
+    expect(await renewal()).toEqual({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
+    expect((await group.restart(1)).member.leaseIds()).toEqual([])
+  })
+
+  test('is kept by the next leader, with its whole time', async () => {
+    const group = await MemberGroup.start(2)
+    const [old, next] = [group.seat(0).member, group.seat(1).member]
+    await group.propose(0, 'leaseGrant', grant(id))
+    await group.advance(2000)
+    expect(await group.outcome((done) => old.moveLeader(next.id, done))).toBeUndefined()
+    expect([old.state.lessor.isPrimary, next.state.lessor.isPrimary]).toEqual([false, true])
+    const left = await group.outcome((done) => old.leaseTimeToLive(id, false, done))
+    expect(left).toMatchObject({ kind: 'found', ttlSeconds: 6 })
+    const own = { 'local-member-id': idToHex(old.id) }
+    expect(linesOf(group.seat(0), 'leadership transfer starting')).toEqual([
+      {
+        ...own,
+        'current-leader-member-id': idToHex(old.id),
+        'transferee-member-id': idToHex(next.id),
+      },
+    ])
+    expect(linesOf(group.seat(0), 'leadership transfer finished')).toEqual([
+      {
+        ...own,
+        'old-leader-member-id': idToHex(old.id),
+        'new-leader-member-id': idToHex(next.id),
+        took: '0s',
+      },
+    ])
+    expect(await group.outcome((done) => old.moveLeader(next.id, done))).toBe('NOT_LEADER')
+  })
+
+  test('ends while authentication is on, and users outlive a restart', async () => {
+    const seen: string[] = []
+    const note = (what: string) => () => void seen.push(what)
+    const authObserver = {
+      ...{ authenticated: note('token'), userChanged: note('user') },
+      ...{ enabled: note('on'), disabled: note('off') },
+    }
+    const group = await MemberGroup.start(1, { ports: { authObserver } })
+    await group.propose(0, 'leaseGrant', grant(id, 2))
+    await group.put(0, 'a', { lease: id })
+    for (const name of ['root', 'gone']) {
+      await group.propose(
+        0,
+        'authUserAdd',
+        rpc.AuthUserAddRequest.encode({ name, options: { noPassword: true } }),
+      )
+    }
+    await group.propose(0, 'authUserDelete', rpc.AuthUserDeleteRequest.encode({ name: 'gone' }))
+    await group.propose(
+      0,
+      'authUserGrantRole',
+      rpc.AuthUserGrantRoleRequest.encode({ user: 'root', role: 'root' }),
+    )
+    expect(await group.propose(0, 'authEnable', new Uint8Array(0))).toBe('applied')
+    const { member } = await group.restart(0)
+    expect([seen, member.auth.isEnabled]).toEqual([['user', 'on'], true])
+    const put = {
+      operation: 'put',
+      request: rpc.PutRequest.create({ key: Buffer.from('a') }),
+    } as const
+    const refusalOf = (username: string) =>
+      member.authorise({ username, authRevision: member.auth.revision }, put)
+    expect(['root', 'gone'].map(refusalOf)).toEqual([undefined, 'PERMISSION_DENIED'])
+    await group.advance(4000)
+    expect(member.store.liveKeyCount).toBe(0)
+  })
+})
+
+test('a transfer to a member that is not reached ends in time', async () => {
+  const group = await MemberGroup.start(3)
+  const { member } = group.seat(0)
+  group.seat(2).isCutOff = true
+  const outcome = await group.outcome(
+    (done) => member.moveLeader(group.seat(2).member.id, done, 500),
+    900,
+  )
+  expect([outcome, group.nowMs]).toEqual(['TIMEOUT_LEADER_TRANSFER', 500])
+})
+
+test('a leader that stops hands over, and answers what it was asked for', async () => {
+  const group = await MemberGroup.start(3)
+  const { member } = group.seat(0)
+  const put = putting(group, 'a')
+  expect(await group.outcome<void>((done) => member.life.stop(done), 3000)).toBeUndefined()
+  expect([put, group.nowMs, member.isLeader, member.isServing]).toEqual([
+    ['applied'],
+    100,
+    false,
+    false,
+  ])
+  expect(await group.put(1, 'b')).toBe('applied')
+})
