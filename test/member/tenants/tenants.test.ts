@@ -1,14 +1,18 @@
 // Goal: tenants are held to their limits whatever a request looks like, and what they use is what their keys take.
 // Method: a whole member in memory; tenants are made as `etcdctl tenant` makes them.
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { bytesFromText } from '../../../src/base/byte-text.js'
 import { leaseId } from '../../../src/base/ids.js'
 import { prefixEnd } from '../../../src/base/prefix-end.js'
 import { type Tenant, tenantChange, tenantRole } from '../../../src/core/auth/tenant-role.js'
 import type { TenantFigures } from '../../../src/member/tenants/tenants.js'
 import * as rpc from '../../../src/wire/rpc.js'
-import { called, type LocalMember, startLocalMember } from '../../api/v3/local-member.js'
-import { until } from '../../interop/support/until.js'
+import {
+  called,
+  type LocalMember,
+  startLocalMember,
+  worksUntil,
+} from '../../api/v3/local-member.js'
 
 const put = called('KV/Put', rpc.PutRequest, rpc.PutResponse)
 const txn = called('KV/Txn', rpc.TxnRequest, rpc.TxnResponse)
@@ -29,11 +33,11 @@ const roleForbid = called(
 )
 
 let local: LocalMember
-beforeAll(async () => {
+beforeEach(async () => {
   local = await startLocalMember()
-  await until('the member leads', () => local.member.isLeader)
+  await worksUntil('the member leads', () => local.member.isLeader)
 })
-afterAll(() => local.stop())
+afterEach(() => local.stop())
 
 const bytes = bytesFromText
 const NONE = new Uint8Array(0)
@@ -77,7 +81,7 @@ const refused = (name: string, limit: string) =>
 test('bytes: a new value counts with what it replaces, and other keys are free', async () => {
   await write('/a/old', 500)
   await setTenant('a', '/a/', { maxBytes: 2000 })
-  await until('what was there is counted', () => figures('a').bytes === counted('/a/').bytes)
+  await worksUntil('what was there is counted', () => figures('a').bytes === counted('/a/').bytes)
   await write('/a/big', 1200)
   await expect(write('/a/more', 400)).rejects.toEqual(refused('a', '2000 bytes'))
   await write('/a/big', 1200)
@@ -207,8 +211,8 @@ test('watches are counted while they are open', async () => {
 })
 
 test('without a tenant nothing is counted', async () => {
-  for (const { tenant } of local.member.tenants)
-    await local.channel.unary(roleDelete, { role: tenantRole(tenant.name) })
+  await setTenant('a', '/a/', { maxBytes: 2000 })
+  await local.channel.unary(roleDelete, { role: tenantRole('a') })
   expect(local.member.tenants).toEqual([])
   await write('/a/more', 4000)
 })
