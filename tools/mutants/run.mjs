@@ -63,7 +63,8 @@ async function measure(folder) {
   const count = (way) => indirect.filter(({ id }) => noticed.get(id) === way).length
   const ways =
     `${count('endless')} by an endless loop, ${count('waiting')} by an endless wait, ` +
-    `${count('ended')} by the end of the process; ${slow.size} timeouts of slow tests not counted`
+    `${count('ended')} by the end of the process, ${count('spoilt')} by a test that fails from then on; ` +
+    `${slow.size} timeouts of slow tests not counted`
   const list = `${scratch}.txt`
   return { all: all.length, drawn: drawn.length, noticed: noticed.size, ways, list }
 }

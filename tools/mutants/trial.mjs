@@ -87,6 +87,7 @@ export class Trial {
         if (outcome === 'noticed') noticed.set(change, failure)
         else if (outcome === 'passed') tried.add(`${change} ${test}`)
         else if (outcome === 'spoilt' && !noticed.has(change)) again = change
+        else if (outcome === 'spoilt') noticed.set(change, 'spoilt')
       }
       // What ran last and has no outcome has ended the process, or would never have ended itself.
       const [outcome, change] = outcomes.at(-1)
