@@ -180,9 +180,10 @@ test('a renewal is reported only when the next leader would not go by an older c
 })
 
 test('a thousand renewals wait for a revoke, for seven seconds; one more is refused', () => {
-  const { keeper, clock } = setup()
+  const { keeper, clock, answer } = setup()
   clock.nowMs = 5000
   keeper.tick()
+  answer(true)
   const codes: string[] = []
   for (let at = 0; at <= 1000; at++)
     keeper.renew(leaseId(7n), (outcome) => codes.push('code' in outcome ? outcome.code : 'renewed'))
