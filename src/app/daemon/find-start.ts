@@ -26,7 +26,7 @@ import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
-import { isBacked } from '../../store/wal/valid-snapshots.js'
+import { snapshotRecord } from '../../store/wal/valid-snapshots.js'
 import { Wal } from '../../store/wal/wal.js'
 import { WalError } from '../../store/wal/wal-error.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
@@ -359,7 +359,13 @@ export function joinCluster(
 export function restart(place: LogPlace): StartPoint {
   const { disk, walOptions, snapshots, log } = place
   const { directory } = walOptions
-  const snapshot = snapshots.loadNewest((metadata) => isBacked({ disk, directory }, metadata))
+  let hadStore = false
+  const snapshot = snapshots.loadNewest((metadata) => {
+    const record = snapshotRecord({ disk, directory }, metadata)
+    // Records have the configuration from etcd 3.5 on, and in all logs of this program.
+    hadStore = record?.confState !== undefined
+    return record !== undefined
+  })
   const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
   const { wal, metadata, hardState, entries } = Wal.open({ ...walOptions, from })
   place.onOpened?.(wal)
@@ -393,6 +399,7 @@ export function restart(place: LogPlace): StartPoint {
     wal,
     storage,
     snapshot,
+    hadStore,
     remotes: [],
     isNew: false,
     isAlone: (snapshot?.metadata.confState.voters.length ?? 0) === 1,

@@ -6,11 +6,18 @@ import { asConfChangeV2, decodeConfChange } from '../../core/raft/confchange/con
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Disk } from '../../ports/disk.js'
 import { LIVE } from '../../store/backend/engine-names.js'
+import { validSnapshots } from '../../store/wal/valid-snapshots.js'
+import { WalError } from '../../store/wal/wal-error.js'
 
 /** The segment of the log that begins with the first entry. */
 const FIRST_SEGMENT = /-0{16}\.wal$/
 /** Beginnings of failures that are the store's: the log is whole. */
 const OF_THE_STORE = /^(?:store:|database file )/
+/** Of the snapshot that a restore leaves. No member ever leads in it. */
+const RESTORE_TERM = 1
+const BACKUP = 'no other member has the data: restore a backup (etcdutl snapshot restore)'
+
+type DataPlace = Readonly<{ disk: Disk; dataDir: string; walDir: string }>
 
 /** Whether no other member has the data, as far as the snapshot and the log know. */
 function isOnlyVoter({ id, snapshot, storage }: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>) {
@@ -27,6 +34,17 @@ function isOnlyVoter({ id, snapshot, storage }: Pick<StartPoint, 'id' | 'snapsho
   return voters.size === 1 && voters.has(id)
 }
 
+/** Not after a restore: what the backup held was never in the log. */
+function hasEveryChange(disk: Disk, directory: string): boolean {
+  if (!disk.list(directory).some((name) => FIRST_SEGMENT.test(name))) return false
+  try {
+    return validSnapshots({ disk, directory }).every(({ term }) => term !== RESTORE_TERM)
+  } catch (error) {
+    if (error instanceof WalError) return false
+    throw error
+  }
+}
+
 /**
  * A start that fails says to replace the member. Where there is no other one, nothing can take it
  * out of the cluster or give it its data: the cure is another then.
@@ -34,17 +52,27 @@ function isOnlyVoter({ id, snapshot, storage }: Pick<StartPoint, 'id' | 'snapsho
 export function withCureForOne(
   error: unknown,
   start: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>,
-  place: { readonly disk: Disk; readonly dataDir: string; readonly walDir: string },
+  place: DataPlace,
 ): unknown {
   const text = failureText(error)
   if (!text.includes(REPLACE_MEMBER) || !isOnlyVoter(start)) return error
-  const { disk, dataDir, walDir } = place
-  const isWhole = disk.list(walDir).some((name) => FIRST_SEGMENT.test(name))
-  const [store, snaps] = [LIVE, 'snap'].map((name) => join(dataDir, 'member', name))
-  const cure =
-    isWhole && OF_THE_STORE.test(text)
-      ? `the log has every entry: move ${store} and the files in ${snaps} away and start ` +
-        'again; the store is made anew from the log'
-      : 'no other member has the data: restore a backup (etcdutl snapshot restore)'
+  const cure = (OF_THE_STORE.test(text) ? wayToNewStore(start, place) : undefined) ?? BACKUP
   return new Error(text.replace(REPLACE_MEMBER, cure), { cause: error })
+}
+
+/** How the operator has the store made anew without a loss; undefined = that is not possible. */
+function wayToNewStore(
+  { snapshot }: Pick<StartPoint, 'snapshot'>,
+  { disk, dataDir, walDir }: DataPlace,
+): string | undefined {
+  const store = join(dataDir, 'member', LIVE)
+  const snaps = join(dataDir, 'member', 'snap')
+  const restored = join(snaps, 'db')
+  if (snapshot?.metadata.term === RESTORE_TERM && disk.stat(restored) !== undefined)
+    return `move ${store} away and start again; it is made anew from ${restored} and the log`
+  if (!hasEveryChange(disk, walDir)) return undefined
+  return (
+    `the log has every entry: move ${store} and the files in ${snaps} away and start ` +
+    'again; the store is made anew from the log'
+  )
 }

@@ -12,6 +12,8 @@ export interface StartPoint {
   readonly storage: MemoryStorage
   /** The snapshot that the log goes on from. */
   readonly snapshot: Snapshot | undefined
+  /** Whether a program that keeps a store is known to have saved that snapshot. Default false. */
+  readonly hadStore?: boolean
   /**
    * Members of a running cluster that we join: they are needed before the log, which names them
    * too, has arrived.

@@ -20,13 +20,14 @@ interface StoreState {
  * of etcd 2.x had no store. Throws with a text for the operator, which begins with etcd's.
  */
 export function assertStoreFitsLog(
-  { snapshot, storage }: Pick<StartPoint, 'snapshot' | 'storage'>,
+  { snapshot, storage, hadStore = false }: Pick<StartPoint, 'snapshot' | 'storage' | 'hadStore'>,
   { backend, membership, wasCut = false }: StoreState,
 ): void {
   const storeIndex = backend.consistentIndex
   const from = snapshot?.metadata.index ?? ZERO_INDEX
-  const isOfEtcd2 =
-    membership.version === undefined ? storeIndex === 0 && !wasCut : membership.version.major < 3
+  // The snapshot of a restore has no version either, nor has one from a cluster's first moments.
+  const neverHadStore = storeIndex === 0 && !wasCut && !hadStore
+  const isOfEtcd2 = membership.version === undefined ? neverHadStore : membership.version.major < 3
   if (storeIndex < from && !isOfEtcd2) {
     throw new Error(
       `database file (leveldb index ${storeIndex}) does not match with snapshot (index ${from}): ` +

@@ -18,6 +18,8 @@ import { WalError } from './wal-error.js'
 
 const NOTHING = new Uint8Array(0)
 
+type LogFolder = Readonly<{ disk: Disk; directory: string }>
+
 /**
  * The snapshots that a log has records of and that are committed, oldest first: only those may be
  * restarted from.
@@ -48,16 +50,20 @@ export function validSnapshots(options: {
 }
 
 /**
- * Whether the log has a record of this snapshot, so that a start may go on from it. Reads only the
+ * The log's record of this snapshot; without one a start may not go on from it. Reads only the
  * segments that can have one.
  */
-export function isBacked(
-  log: { readonly disk: Disk; readonly directory: string },
+export function snapshotRecord(
+  log: LogFolder,
   { index, term }: WalPosition,
-): boolean {
+): WalSnapshot | undefined {
   const recorded = validSnapshots({ ...log, from: index })
-  return recorded.some((one) => one.index === index && one.term === term)
+  return recorded.find((one) => one.index === index && one.term === term)
 }
+
+/** Whether the log has a record of this snapshot. */
+export const isBacked = (log: LogFolder, position: WalPosition): boolean =>
+  snapshotRecord(log, position) !== undefined
 
 class SnapshotScan {
   readonly snapshots: WalSnapshot[] = []

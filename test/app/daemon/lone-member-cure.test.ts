@@ -20,7 +20,11 @@ function textFor(
     ),
   )
   const name = `0000000000000000-${String(first).padStart(16, '0')}.wal`
-  const disk = { list: () => [name] } as unknown as Disk
+  const disk = {
+    list: () => [name],
+    stat: () => ({ kind: 'directory' }),
+    read: () => new Uint8Array(0),
+  } as unknown as Disk
   const place = { disk, dataDir: 'd', walDir: 'd/member/wal' }
   const error = new Error(`${problem}; ${REPLACE_MEMBER}`)
   const cured = withCureForOne(error, { id: memberId(1n), snapshot: undefined, storage }, place)

@@ -72,6 +72,8 @@ test('a cluster of no known version may have no store, but not an old one', () =
   // Nothing is left of a store that was damaged from its beginning on.
   const cut = { ...at(0), wasCut: true }
   expect(() => assertStoreFitsLog(logOf(5, 9), cut)).toThrow('does not match')
+  const saved = { ...logOf(5, 9), hadStore: true }
+  expect(() => assertStoreFitsLog(saved, at(0))).toThrow('does not match')
 })
 
 test.each([
