@@ -47,7 +47,9 @@ export function memberOfFlags(
   { name, initialAdvertisePeerUrls }: Flags,
 ): ClusterMember | undefined {
   const urls = urlTexts(initialAdvertisePeerUrls)
-  return members.find((one) => one.id !== id && one.name === name && shareUrl(one.peerUrls, urls))
+  const named = members.filter((one) => one.name === name && shareUrl(one.peerUrls, urls))
+  // A restore by etcd 3.4 leaves the rows of the old cluster, with the same names and URLs.
+  return named.some((one) => one.id === id) ? undefined : named[0]
 }
 
 /**

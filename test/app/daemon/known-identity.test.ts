@@ -48,6 +48,13 @@ test('a directory is refused to the flags of another member', async () => {
   expect(text).toContain('is that of member m1 (1), and the flags are those of m2 (2)')
 })
 
+test('a row that an old restore left with the same name and URL is not another member', async () => {
+  const own = memberOf(2n, 'http://127.0.0.1:2')
+  const members = [{ ...own, id: memberId(1n) }, own]
+  const flags = { name: 'm2', dataDir: 'd', initialAdvertisePeerUrls: urlsOf('http://127.0.0.1:2') }
+  expect(await refusalOfDirectory({ id: own.id, members }, flags, calls)).toBeUndefined()
+})
+
 test('a copy is refused while the member runs that it was made of, and only then', async () => {
   expect(await refusal('copy', 'http://127.0.0.1:3')).toContain(`which runs at ${place.url}`)
   place.id = '2'
