@@ -2,7 +2,10 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** With options, whatever they say, the V8 of Node.js 20 takes only what was made lately. */
-type Collect = (options?: { type: 'minor' }) => void
+type Collect = (options?: { type: 'minor' | 'major'; flavor?: 'last-resort' }) => void
+
+/** From Node.js 22 on V8 keeps emptied pages for later, except in a collection of last resort. */
+const KEEPS_PAGES = Number.parseInt(process.versions.v8, 10) >= 12
 
 let collect: Collect | undefined
 
@@ -20,6 +23,10 @@ export function collectGarbage(type: 'minor' | 'major' | 'compact'): void {
   }
   if (type === 'minor') {
     collect({ type })
+    return
+  }
+  if (type === 'compact' && KEEPS_PAGES) {
+    collect({ type: 'major', flavor: 'last-resort' })
     return
   }
   if (type === 'compact') setFlagsFromString('--compact-on-every-full-gc')
