@@ -12,8 +12,8 @@ let collect: Collect | undefined
 /**
  * Frees what nothing refers to: `minor` what was made lately, in a few milliseconds; `major` all,
  * in about a millisecond a megabyte. `compact` also moves what is left together, which returns
- * twice as much to the system and takes twice as long. V8 by itself lets 64 MB of buffers become
- * garbage.
+ * twice as much to the system and takes twice as long, from Node.js 22 on four times. V8 by itself
+ * lets 64 MB of buffers become garbage.
  */
 export function collectGarbage(type: 'minor' | 'major' | 'compact'): void {
   if (collect === undefined) {
