@@ -12,6 +12,8 @@ const REST_BYTES_MAX = 4 * 1024 ** 2
 export const UNSAVED_BYTES_MAX = 32 * 1024 ** 2
 /** With many v2 keys snapshots are large: the log grows to so many times their size. */
 const LOG_PER_SNAPSHOT = 4
+/** With little memory: so many times `logBytesMax`. Making a snapshot takes memory too. */
+const UNSAVED_SHARE = 1.5
 
 /**
  * Decides when the log is replaced by a snapshot: on disk every `snapshotCount` entries, or sooner
@@ -119,7 +121,8 @@ export class SnapshotKeeper {
   /** How much payload may follow a snapshot of this size. */
   #bytesBehind(snapshotBytes: number): number {
     const { logBytesMax = Number.POSITIVE_INFINITY } = this.#member.settings
-    return Math.min(logBytesMax, Math.max(UNSAVED_BYTES_MAX, LOG_PER_SNAPSHOT * snapshotBytes))
+    const usualBytes = Math.max(UNSAVED_BYTES_MAX, LOG_PER_SNAPSHOT * snapshotBytes)
+    return Math.min(usualBytes, UNSAVED_SHARE * logBytesMax)
   }
 
   #save(applied: LogIndex): void {
