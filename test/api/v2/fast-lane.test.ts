@@ -299,6 +299,8 @@ describe('the fast lane', () => {
       await new Promise((resolve) => setTimeout(resolve, 5))
     }
     current.set({ path: '/1/w', nowMs: 0, value, isDirectory: false })
+    // Node.js 24 makes one chunk of what is written in one turn.
+    await new Promise((resolve) => setTimeout(resolve, 5))
     current.set({ path: '/1/w', nowMs: 0, value: 'last', isDirectory: false })
     await new Promise((resolve) => setTimeout(resolve, 50))
     for (let turn = 0; turn < 400 && normal(texts[0]) !== normal(texts[1]); turn++)
