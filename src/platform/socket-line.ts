@@ -21,6 +21,7 @@ interface Handle {
   pendingHandle?: Handle | null
   onread: (bytes: ArrayBuffer | undefined) => void
   open(fd: number): number
+  readStart(): number
   readStop(): number
   close(): void
   writeLatin1String(request: WriteRequest, text: string, handle?: Handle): number
@@ -33,6 +34,12 @@ interface WriteRequest {
 
 const handleOf = (socket: Socket): Handle | undefined =>
   (Reflect.get(socket, '_handle') as Handle | null) ?? undefined
+
+/** Has the system keep what arrives for a socket that reads, until the result is called. */
+export function holdSocket(socket: Socket): () => void {
+  handleOf(socket)?.readStop()
+  return () => void handleOf(socket)?.readStart()
+}
 
 /** Where the other thread finds the line; only who knows the secret gets it. */
 export interface SocketLineAddress {

@@ -1,35 +1,39 @@
 // Goal: clients notice nothing of `--client-threads`, in plain text or over TLS, with gRPC or pages. Method: members with
-// two such threads and without; the same requests to both.
+// two such threads, with threads on demand, and without; the same requests to both.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from './support/certificates.js'
 import { temporaryFolder } from './support/cluster.js'
 import { etcdctl, PATIENCE } from './support/etcdctl.js'
-import { MemberProcess } from './support/member-process.js'
+import { MANY_PROCESSORS, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
 import { until } from './support/until.js'
 
 const SCHEMES = ['http', 'https'] as const
+const THREADS = [0, 2, 'default'] as const
+type Threads = (typeof THREADS)[number]
 const LARGE = 'x'.repeat(120_000)
 
-describeWith(['daemon', 'etcdctl'], 'a member with client threads', () => {
+describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', () => {
   const folder = temporaryFolder('client-threads')
   const members = new Map<string, MemberProcess>()
   let caFile: string
 
-  async function start(scheme: string, threads: number, files: CertificateFiles): Promise<void> {
+  async function start(scheme: string, threads: Threads, files: CertificateFiles): Promise<void> {
     const peerUrl = `http://127.0.0.1:${await freePort()}`
     const tls = ['--cert-file', files.certFile, '--key-file', files.keyFile]
     const member = new MemberProcess({
       ...{ kind: 'ours', name: 'n', peerUrl, folder: join(folder, `${scheme}-${threads}`) },
       clientUrl: `${scheme}://127.0.0.1:${await freePort()}`,
       flags: [
-        ...['--initial-cluster', `n=${peerUrl}`, `--client-threads=${threads}`, '--enable-v2'],
+        ...['--initial-cluster', `n=${peerUrl}`, '--enable-v2'],
+        ...(threads === 'default' ? [] : [`--client-threads=${threads}`]),
         ...(scheme === 'http' ? [] : tls),
       ],
+      environment: MANY_PROCESSORS,
     })
     members.set(`${scheme} ${threads}`, member)
     member.start()
@@ -41,7 +45,7 @@ describeWith(['daemon', 'etcdctl'], 'a member with client threads', () => {
     const authority = await Authority.create(join(folder, 'ca'))
     caFile = authority.caFile
     const files = await authority.issue('member')
-    for (const scheme of SCHEMES) for (const threads of [0, 2]) await start(scheme, threads, files)
+    for (const scheme of SCHEMES) for (const threads of THREADS) await start(scheme, threads, files)
   })
   afterAll(async () => {
     await Promise.all([...members.values()].map((member) => member.kill()))
@@ -97,11 +101,30 @@ describeWith(['daemon', 'etcdctl'], 'a member with client threads', () => {
     )
   }
 
+  const threadsOf = ({ pid }: MemberProcess): number => readdirSync(`/proc/${pid}/task`).length
+
   test('has as many threads more', () => {
-    const [without = 0, withThreads = 0] = ['http 0', 'http 2'].map(
-      (name) => readdirSync(`/proc/${memberOf(name).pid}/task`).length,
+    expect(threadsOf(memberOf('http 2'))).toBeGreaterThanOrEqual(threadsOf(memberOf('http 0')) + 2)
+  })
+
+  test.each(SCHEMES)('by default starts threads for many connections over %s', (scheme) => {
+    const member = memberOf(`${scheme} default`)
+    const before = threadsOf(member)
+    // A gRPC message that puts key `k`.
+    const file = join(folder, 'put.bin')
+    writeFileSync(file, Buffer.from([0, 0, 0, 0, 3, 0x0a, 1, 0x6b]))
+    const { stdout } = spawnSync(
+      'h2load',
+      [
+        ...['-n', '4000', '-c', '100', '-d', file, '-H', 'content-type: application/grpc'],
+        `${member.clientUrl}/etcdserverpb.KV/Put`,
+      ],
+      { encoding: 'utf8' },
     )
-    expect(withThreads).toBeGreaterThanOrEqual(without + 2)
+    expect(stdout).toContain('4000 succeeded')
+    expect(threadsOf(member)).toBeGreaterThan(before)
+    expect(curl(member, '/metrics')).toMatch(/grpc_server_handled_total\{.*"OK".*"Put".* 4000\n/)
+    expect(member.log()).not.toContain('a client thread failed')
   })
 
   test.each(SCHEMES)('answers over %s as one without', async (scheme) => {

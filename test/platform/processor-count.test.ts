@@ -1,6 +1,5 @@
 // The processors of a container are those that its control group lets it use, in either version of the kernel's files.
 import { expect, test } from 'vitest'
-import { threadCount } from '../../src/app/threads/thread-count.js'
 import { processorCount } from '../../src/platform/processor-count.js'
 
 const files = (texts: Record<string, string>) => (path: string) =>
@@ -14,11 +13,4 @@ test('the smaller of machine and container counts', () => {
   const old = { 'cpu.cfs_quota_us': '300000', 'cpu.cfs_period_us': '100000' }
   expect(processorCount(8, files(old))).toBe(3)
   expect(processorCount(8, files({ ...old, 'cpu.cfs_quota_us': '-1' }))).toBe(8)
-})
-
-test('client threads: none below four processors, then one for two', () => {
-  expect([1, 2, 3.9, 4, 7, 16, 64].map((count) => threadCount(-1, count))).toEqual([
-    ...[0, 0, 0, 2, 3, 8, 8],
-  ])
-  expect([threadCount(0, 64), threadCount(3, 1)]).toEqual([0, 3])
 })

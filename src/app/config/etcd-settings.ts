@@ -40,8 +40,8 @@ export interface EtcdSettings {
   readonly memoryLimit?: number | undefined
   /**
    * Threads that serve the connections of clients (0: none; -1: none below four processors,
-   * else one for every two, eight at most). They pay with TLS.
-   * Default `0`.
+   * else up to one for every two, started when there are more than eight connections).
+   * Default `-1`.
    */
   readonly clientThreads?: number | undefined
   /**

@@ -114,10 +114,10 @@ export const memberFlags = [
     name: 'client-threads',
     kind: 'integer',
     own: '0.5.0',
-    default: '0',
+    default: '-1',
     help:
       'Threads that serve the connections of clients (0: none; -1: none below four processors,\n' +
-      'else one for every two, eight at most). They pay with TLS.',
+      'else up to one for every two, started when there are more than eight connections).',
   },
   {
     name: 'quota-backend-bytes',

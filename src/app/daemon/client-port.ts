@@ -28,7 +28,7 @@ import { gateStates } from '../config/feature-gates.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { isSecure, type ServerUrl, urlTexts } from '../config/server-url.js'
 import type { ClientThreads } from '../threads/client-threads.js'
-import { threadCount } from '../threads/thread-count.js'
+import { PROTOCOL } from '../threads/frame-kinds.js'
 import type { AppendTraffic } from './append-traffic.js'
 import type { AuditLog } from './audit-log.js'
 import { type ClientPages, createClientPages } from './client-pages.js'
@@ -43,7 +43,7 @@ import { feedMetrics, RpcCounts } from './metrics-feed.js'
 import { createOpsSource } from './ops-source.js'
 import { GRPC_OVERHEAD_BYTES } from './settings-for-member.js'
 import type { ConnectionLimits } from './share-descriptors.js'
-import { threadService } from './threads-at-port.js'
+import { createClientThreads, threadService } from './threads-at-port.js'
 import type { Tracing } from './tracing/start-tracing.js'
 import { UrlListeners } from './url-listeners.js'
 import { keyFigures } from './v2-figures.js'
@@ -117,7 +117,7 @@ export class ClientPort {
   async bind(limits: ConnectionLimits): Promise<void> {
     const { config, log } = this.#options
     this.#limits = limits
-    await this.#startThreads()
+    this.#threads = await createClientThreads(config, log)
     log.info('configuring client listeners', {
       'listen-client-urls': urlTexts(config.listenClientUrls),
     })
@@ -127,15 +127,6 @@ export class ClientPort {
     await this.#httpOnly.bind(config.listenClientHttpUrls, options)
     const { metrics: limit } = limits
     await this.#metricsOnly.bind(config.listenMetricsUrls, { ...options, limit })
-  }
-
-  /** They load their program while the member finds its data. */
-  async #startThreads(): Promise<void> {
-    const { config, log } = this.#options
-    const count = threadCount(config.clientThreads)
-    if (count === 0) return
-    const { ClientThreads } = await import('../threads/client-threads.js')
-    this.#threads = new ClientThreads({ count, log })
   }
 
   /** Serves the gRPC API, on other ports too; undefined before `serve`. */
@@ -198,7 +189,9 @@ export class ClientPort {
       counts.include(await threads.serve(threadService(parts), counts.durationBounds))
     }
     const plainGrpc = (socket: Socket, head: Uint8Array): void => {
-      if (threads?.takePlain(socket, head) !== true) grpc.handleConnection(socket, head)
+      const serveHere = (): void => grpc.handleConnection(socket, head)
+      if (threads === undefined) serveHere()
+      else threads.take({ socket, head, protocol: PROTOCOL.HTTP2, serveHere })
     }
     // As etcd: over TLS everything but gRPC is for the HTTP handlers, in plain text nothing is.
     const secureHttp2 = (socket: Socket, head: Uint8Array): void => {
@@ -210,7 +203,9 @@ export class ClientPort {
     const grpcOnly = this.#services(service, { http2: plainGrpc })
     const { plain, secure } = isSplit ? grpcOnly : both
     const handOver =
-      threads && ((socket: Socket, head: Uint8Array) => threads.takeSecure(socket, head))
+      threads &&
+      ((socket: Socket, head: Uint8Array, serveHere: () => void) =>
+        threads.take({ socket, head, protocol: PROTOCOL.TLS, serveHere }))
     this.#main.serve({ plain, secure: secure && { ...secure, handOver } })
     this.#httpOnly.serve(this.#services(service, { http1 }))
     this.preparePasswords()

@@ -27,8 +27,10 @@ export interface SecureService {
   readonly targets: ConnectionTargets
   /** Looks at an accepted TLS client; a text refuses it. */
   readonly admit?: ((socket: TLSSocket) => Promise<string | undefined>) | undefined
-  /** Takes a connection that begins a handshake, with its first bytes; false = serve it here. */
-  readonly handOver?: ((socket: Socket, head: Uint8Array) => boolean) | undefined
+  /** Takes a connection that begins a handshake, with its first bytes, or calls `serveHere`. */
+  readonly handOver?:
+    | ((socket: Socket, head: Uint8Array, serveHere: () => void) => void)
+    | undefined
 }
 
 /** What one address serves. With both, the first byte of a connection says which it wants. */
@@ -99,10 +101,13 @@ export class Listener {
           return
         }
         const isTls = plain === undefined || head[0] === TLS_HANDSHAKE
-        if (isTls && secure.handOver?.(socket, head) === true) return
-        socket.unshift(head)
-        if (isTls) tls.emit('connection', socket)
-        else this.#firstBytes.sniff(socket, plain)
+        const serveHere = (): void => {
+          socket.unshift(head)
+          if (isTls) tls.emit('connection', socket)
+          else this.#firstBytes.sniff(socket, plain)
+        }
+        if (isTls && secure.handOver !== undefined) secure.handOver(socket, head, serveHere)
+        else serveHere()
       }
       this.#begin = (socket) => {
         const isAny = (): boolean => true

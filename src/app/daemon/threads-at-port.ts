@@ -1,14 +1,21 @@
-/** What the client threads of the client port serve, and where what they report goes. */
+/** Which client threads the client port has, what they serve, and where their reports go. */
 import type { Socket } from 'node:net'
+import { totalmem } from 'node:os'
 import type { Duplex } from 'node:stream'
 import type { Http2Limits } from '../../net/http2/http2-limits.js'
+import { openFilesMax } from '../../platform/open-files.js'
+import { processorCount } from '../../platform/processor-count.js'
 import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
+import type { ServerConfig } from '../config/server-config.js'
 import type { ThreadService } from '../threads/client-thread-handle.js'
+import type { ClientThreads } from '../threads/client-threads.js'
+import { automaticThreadCount } from '../threads/thread-count.js'
 import type { FromThread } from '../threads/thread-messages.js'
 import type { ConnectionLimit } from './connection-limit.js'
 import type { Identities } from './daemon-tls.js'
 import { warnOfLimits } from './limit-warning.js'
+import { memoryLimit } from './memory-budget.js'
 import { RejectionLog } from './rejection-log.js'
 
 export interface ThreadsAtPort {
@@ -29,6 +36,28 @@ export interface ThreadsAtPort {
         readonly exchange: (socket: Duplex) => void
       }
     | undefined
+}
+
+/** The threads that `--client-threads` stands for; undefined = none. */
+export async function createClientThreads(
+  config: ServerConfig,
+  log: Log,
+): Promise<ClientThreads | undefined> {
+  const isOnDemand = config.clientThreads < 0
+  const count = isOnDemand ? threadsThatFit(config) : config.clientThreads
+  if (count === 0) return undefined
+  const { ClientThreads } = await import('../threads/client-threads.js')
+  return new ClientThreads({ count, isOnDemand, log })
+}
+
+function threadsThatFit({ memoryLimitBytes }: ServerConfig): number {
+  // Sockets are handed to threads in a way that was tried on Linux only.
+  if (process.platform !== 'linux') return 0
+  return automaticThreadCount({
+    processors: processorCount(),
+    memoryBytes: memoryLimit(memoryLimitBytes) ?? totalmem(),
+    files: openFilesMax(),
+  })
 }
 
 export function threadService(port: ThreadsAtPort): ThreadService {

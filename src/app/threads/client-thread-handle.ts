@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { MessageChannel, Worker } from 'node:worker_threads'
-import { SocketLine } from '../../platform/socket-line.js'
+import { holdSocket, SocketLine } from '../../platform/socket-line.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import type { ConnectionLimit } from '../daemon/connection-limit.js'
 import { RingReader, RingWriter, ringMemory } from './byte-ring.js'
@@ -33,6 +33,16 @@ export interface ThreadService {
   readonly onError: (error: unknown) => void
 }
 
+/** A connection whose first bytes were read. */
+export interface Arrival {
+  readonly socket: Socket
+  readonly head: Uint8Array
+  /** One of PROTOCOL. */
+  readonly protocol: number
+  /** Serves it in the member's thread. */
+  readonly serveHere: () => void
+}
+
 /** One client thread, as the main thread sees it. States: starting → serving → ended. */
 export class ClientThreadHandle {
   /** Resolves once the thread takes connections, or has ended. */
@@ -51,9 +61,11 @@ export class ClientThreadHandle {
   #state: 'starting' | 'serving' | 'ended' = 'starting'
   #nextId = 0
   #connections = 0
+  /** Connections that came while it starts, each with what lets it read again. */
+  readonly #held: Readonly<{ arrival: Arrival; letGo: () => void }>[] = []
   #drained: (() => void) | undefined
 
-  /** `onEnd` is called once, with why the thread ended, unless it was closed. */
+  /** `onEnd` is called once, with why the thread ended, unless it was closed. May throw. */
   constructor(program: URL, onEnd: (reason: unknown) => void) {
     this.#onEnd = onEnd
     this.settled = new Promise((resolve) => {
@@ -66,13 +78,19 @@ export class ClientThreadHandle {
     this.#sockets = new SocketLine(
       () => {
         if (this.#state === 'starting') this.#state = 'serving'
+        this.#passHeld()
         this.#settle()
       },
       (error) => this.#end(error),
     )
     const { port2: bell } = this.#bell
     const places: ThreadPlaces = { toMember, toThread, bell, sockets: this.#sockets.address }
-    this.#worker = new Worker(program, { workerData: places, transferList: [bell] })
+    try {
+      this.#worker = new Worker(program, { workerData: places, transferList: [bell] })
+    } catch (error) {
+      this.#release()
+      throw error
+    }
     this.#worker.on('message', (message: FromThread) => {
       if (message.kind === 'drained') this.#drained?.()
       else this.#service?.onReport(message)
@@ -81,13 +99,14 @@ export class ClientThreadHandle {
     this.#worker.once('exit', (code) => this.#end(new Error(`it ended with code ${code}`)))
   }
 
-  /** Connections that the thread has. */
+  /** Connections that the thread has, or that wait for it. */
   get connectionCount(): number {
-    return this.#connections
+    return this.#connections + this.#held.length
   }
 
-  get isServing(): boolean {
-    return this.#state === 'serving'
+  /** Connections that it was given so far. */
+  get takenCount(): number {
+    return this.#nextId
   }
 
   /** `counts` is where it counts; only this thread does. */
@@ -117,13 +136,16 @@ export class ClientThreadHandle {
     link.start()
   }
 
-  /** Gives the thread a connection, with what was read from it. False = it takes none. */
-  take(socket: Socket, head: Uint8Array, protocol: number): boolean {
-    if (this.#state !== 'serving' || !this.#sockets.send(socket)) return false
-    this.#connections++
-    this.#service?.limit?.add()
-    this.#link?.send(TO_THREAD.CONNECTION, this.#nextId++, head, 0, protocol)
-    return true
+  /** Gives the thread a connection, once it has started. If it never does, see `serveHere`. */
+  take(arrival: Arrival): void {
+    const { socket, head, protocol } = arrival
+    if (this.#state === 'starting') this.#held.push({ arrival, letGo: holdSocket(socket) })
+    else if (this.#state === 'ended') arrival.serveHere()
+    else if (this.#sockets.send(socket)) {
+      this.#connections++
+      this.#service?.limit?.add()
+      this.#link?.send(TO_THREAD.CONNECTION, this.#nextId++, head, 0, protocol)
+    } else socket.destroy()
   }
 
   refuseNew(): void {
@@ -149,6 +171,14 @@ export class ClientThreadHandle {
     this.#worker.postMessage(message)
   }
 
+  #passHeld(): void {
+    for (const { arrival, letGo } of this.#held.splice(0)) {
+      if (arrival.socket.destroyed) continue
+      letGo()
+      this.take(arrival)
+    }
+  }
+
   #onClosed(): void {
     this.#connections--
     this.#service?.limit?.remove()
@@ -171,6 +201,7 @@ export class ClientThreadHandle {
     this.#dispatcher?.cancelAll()
     this.#tunnels?.destroyAll()
     while (this.#connections > 0) this.#onClosed()
+    this.#passHeld()
     this.#drained?.()
     this.#settle()
   }

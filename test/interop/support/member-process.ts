@@ -17,12 +17,18 @@ export const OURS: readonly [string, ...string[]] =
     ? [process.execPath, join(ROOT, 'bin/etcd')]
     : [process.env.INTEROP_OURS]
 
+/** The environment in which a member of ours sees eight processors. */
+export const MANY_PROCESSORS = {
+  NODE_OPTIONS: `--require ${JSON.stringify(join(ROOT, 'test/interop/support/many-processors.cjs'))}`,
+}
+
 /**
- * INTEROP_CLIENT_THREADS=2 has members of ours serve their clients in so many threads; programs of others pass over the
- * variable that says so.
+ * INTEROP_CLIENT_THREADS=2 has members of ours serve their clients in so many threads, and `on-demand` as by default on a
+ * large machine. Programs of others pass over the variables that say so.
  */
 const THREADS = process.env.INTEROP_CLIENT_THREADS
-const threadsEnvironment = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: THREADS }
+const fixedThreads = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: THREADS }
+const threadsEnvironment = THREADS === 'on-demand' ? MANY_PROCESSORS : fixedThreads
 
 /** Where a program lies on the path; '' when it is not there. */
 export function onPath(name: string): string {

@@ -40,6 +40,7 @@ const places = {
   'firefox-esr': onPath('firefox-esr'),
   'webkit2gtk-driver': onPath('WebKitWebDriver'),
   xvfb: onPath('Xvfb'),
+  h2load: onPath('h2load'),
   promtool: onPath('promtool'),
   go: onPath('go'),
   'go-client': onPath('go-client'),

@@ -1,0 +1,135 @@
+// Goal: threads that start on demand lose no connection, and end when they have none. Method: real threads behind a port
+// of the echo service, and clients with a connection each.
+import { type AddressInfo, createServer } from 'node:net'
+import { afterEach, expect, test, vi } from 'vitest'
+import { FirstBytes } from '../../../src/app/daemon/first-bytes.js'
+import {
+  ClientThreads,
+  type ClientThreadsOptions,
+  CONNECTIONS_EACH,
+} from '../../../src/app/threads/client-threads.js'
+import { PROTOCOL } from '../../../src/app/threads/frame-kinds.js'
+import { parseEndpoint } from '../../../src/client/endpoint.js'
+import { NetworkChannel } from '../../../src/client/network-channel.js'
+import { GrpcServer } from '../../../src/net/grpc/server.js'
+import type { Codec } from '../../../src/wire/codec.js'
+import { EchoState, echoMethods, Note, type NoteValue } from '../../net/grpc/echo-service.js'
+
+const BUILT = new URL('../../../dist/bundle/client-thread.mjs', import.meta.url)
+const UNARY = {
+  path: '/test.Echo/Unary',
+  request: Note as Codec<unknown, NoteValue>,
+  response: Note as unknown as Codec<NoteValue, never>,
+}
+const PATIENCE = { timeout: 30_000 }
+
+const closers: (() => unknown)[] = []
+afterEach(async () => {
+  for (const close of closers.splice(0).reverse()) await close()
+})
+
+async function startPort(options: Partial<ClientThreadsOptions> = {}) {
+  const nothing = () => undefined
+  const logged: string[] = []
+  const error = (message: string) => void logged.push(message)
+  const log = { isDebugEnabled: false, debug: nothing, info: nothing, warn: error, error }
+  const threads = new ClientThreads({ count: 2, isOnDemand: true, log, program: BUILT, ...options })
+  const methods = echoMethods(new EchoState())
+  const settings = {
+    methods: methods.map(({ path, kind }) => ({ path, kind })),
+    ...{ receiveBytesMax: 1 << 24, http2Limits: {}, tls: undefined, hasPages: false, slowMs: 1e9 },
+  }
+  const unused = { onTunnel: nothing, onReport: nothing, onSlow: nothing, onError: nothing }
+  await threads.serve({ settings, methods, limit: undefined, ...unused }, [])
+  const grpc = new GrpcServer({ methods, onError: nothing })
+  const here = new Set<unknown>()
+  const server = createServer({ pauseOnConnect: true }, (accepted) => {
+    new FirstBytes({}).sniff(accepted, {
+      http2: (socket, head) => {
+        const serveHere = () => {
+          here.add(socket.once('close', () => here.delete(socket)))
+          grpc.handleConnection(socket, head)
+        }
+        threads.take({ socket, head, protocol: PROTOCOL.HTTP2, serveHere })
+      },
+    })
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  closers.push(() => {
+    server.close()
+    grpc.close()
+    return threads.close()
+  })
+
+  /** Connects so many clients at once. Each sends more than the first read of a socket takes. */
+  async function connect(count: number): Promise<NetworkChannel[]> {
+    const endpoint = parseEndpoint(`127.0.0.1:${(server.address() as AddressInfo).port}`)
+    const one = async (at: number) => {
+      const channel = new NetworkChannel([endpoint], {
+        connectionTo: () => ({
+          ...{ tls: undefined, attemptTimeoutMs: 30_000 },
+          ...{ keepAliveTimeMs: 0, keepAliveWhenIdle: false, keepAliveTimeoutMs: 0 },
+        }),
+        ...{ requestBytesMax: 1 << 24, responseBytesMax: 1 << 24 },
+      })
+      closers.push(() => channel.close())
+      const answer = await channel.unary(UNARY, { count: at, blob: new Uint8Array(100_000) }, {})
+      expect([answer.count, answer.blob?.length]).toEqual([at, 100_000])
+      return channel
+    }
+    return Promise.all(Array.from({ length: count }, (_, at) => one(at)))
+  }
+
+  /** Connections of the member's thread, and of each other. */
+  const shares = () => [here.size, ...threads.running.map((one) => one.connectionCount)]
+  return { connect, shares, logged }
+}
+
+test('few connections start no thread, and one that closes makes room for the next', async () => {
+  const { connect, shares } = await startPort()
+  const [first] = await connect(CONNECTIONS_EACH)
+  expect(shares()).toEqual([CONNECTIONS_EACH])
+  first?.close()
+  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_EACH - 1]), PATIENCE)
+  await connect(1)
+  expect(shares()).toEqual([CONNECTIONS_EACH])
+  await connect(2)
+  expect(shares()).toEqual([CONNECTIONS_EACH, 2])
+})
+
+test('many connections at once wait for the threads, and are shared among them', async () => {
+  const { connect, shares, logged } = await startPort()
+  await connect(5 * CONNECTIONS_EACH)
+  expect(shares()).toEqual([CONNECTIONS_EACH, 2 * CONNECTIONS_EACH, 2 * CONNECTIONS_EACH])
+  expect(logged).toEqual([])
+})
+
+test('a thread without connections ends, and starts again when it is needed', async () => {
+  const { connect, shares, logged } = await startPort({ unusedMs: 20 })
+  await connect(CONNECTIONS_EACH)
+  const [last] = await connect(1)
+  await new Promise((resolve) => setTimeout(resolve, 100))
+  expect(await last?.unary(UNARY, { count: 7 }, {})).toMatchObject({ count: 7 })
+  last?.close()
+  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_EACH]), PATIENCE)
+  await connect(1)
+  expect(shares()).toEqual([CONNECTIONS_EACH, 1])
+  expect(logged).toEqual([])
+})
+
+test.each([
+  ['fails while it loads', 'data:text/javascript,throw new Error("broken")'],
+  ['cannot be started', 'unknown:program'],
+])("the member's thread serves who waited for a thread that %s", async (_, address) => {
+  const { connect, shares, logged } = await startPort({ program: new URL(address) })
+  await connect(CONNECTIONS_EACH + 3)
+  expect(shares()).toEqual([CONNECTIONS_EACH + 3])
+  expect(logged).toContain('a client thread failed; its connections are closed')
+})
+
+test('threads of a fixed number run from the start and take every connection', async () => {
+  const { connect, shares } = await startPort({ isOnDemand: false })
+  expect(shares()).toEqual([0, 0, 0])
+  await connect(2)
+  expect(shares()).toEqual([0, 1, 1])
+})
