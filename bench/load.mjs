@@ -175,8 +175,11 @@ export async function leaderPort(cluster) {
   throw new Error('no member says that it leads')
 }
 
-/** `watchers` watches of one key on ten connections, then `puts` puts: events delivered a second. */
-export async function watchLoad({ port, pids, watchers = 1000, puts = 300 }) {
+/**
+ * `watchers` watches of one key on ten connections, then `puts` puts: events delivered a second. `onWatching` is called
+ * between the two.
+ */
+export async function watchLoad({ port, pids, watchers = 1000, puts = 300, onWatching }) {
   const key = 'bench/watched'
   const connections = Array.from({ length: 10 }, () => new RawStreams(port))
   const until = async (count) => {
@@ -196,6 +199,7 @@ export async function watchLoad({ port, pids, watchers = 1000, puts = 300 }) {
     connection.open('/etcdserverpb.Watch/Watch', watchCreateRequest(key))
   }
   await until(watchers)
+  onWatching?.()
   const writer = openSession(port)
   const cpuBefore = pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
   const startedMs = performance.now()
@@ -207,7 +211,8 @@ export async function watchLoad({ port, pids, watchers = 1000, puts = 300 }) {
   writer.destroy()
   for (const connection of connections) connection.close()
   const events = watchers * puts
-  return { perSecond: events / seconds, cpuMicros: ((cpuAfter - cpuBefore) * 1e6) / events }
+  const cpuSpent = cpuAfter - cpuBefore
+  return { perSecond: events / seconds, cpuSpent, cpuMicros: (cpuSpent * 1e6) / events }
 }
 
 /** Holds `count` connections with one watch each while `work` runs. */

@@ -53,16 +53,24 @@ const gateway = (path, fields) => async (work, count) => {
 }
 
 const WATCHERS = 1000
-/** Each put makes an event for each watcher; an event counts as a request. */
-const events = async (work, count) => {
-  const puts = Math.ceil(count / WATCHERS)
-  const { cpuMicros } = await watchLoad({ ...work, watchers: WATCHERS, puts })
-  return { requests: puts * WATCHERS, cpuMicros }
+/** Requests of the other loads that take as long as a put with its events. */
+const REQUESTS_A_PUT = 20
+/**
+ * Each put makes an event for each watcher; an event counts as a request, with its share of the put. Making the watches does
+ * not count. Without watchers that share is all.
+ */
+const events = (watchers) => async (work, count) => {
+  const puts = Math.ceil(count / REQUESTS_A_PUT)
+  const { begin: onWatching } = work
+  const { cpuSpent } = await watchLoad({ ...work, watchers, puts, onWatching })
+  const requests = puts * WATCHERS
+  return { requests, cpuMicros: (cpuSpent * 1e6) / requests }
 }
 
 /** Lists of keys that `fill` makes; a tenth of the requests, with fewer at once, as each is a hundred times as large. */
 const list = (options) => async (work, count) => {
   await fill({ port: work.port, keys: 10_000 })
+  work.begin?.()
   const message = rangeRequest('bench/', { end: 'bench0', ...options })
   return grpcLoad({
     ...work,
@@ -81,7 +89,8 @@ const LOADS = [
   { name: 'range', run: range },
   { name: 'put over TLS', run: put, tls: true },
   { name: 'range over TLS', run: range, tls: true },
-  { name: 'event', run: events },
+  { name: 'event with its share of the put', run: events(WATCHERS) },
+  { name: 'event: that share alone', run: events(0) },
   { name: 'page of 500 keys', run: list({ limit: 500, keysOnly: true }) },
   { name: 'list of 500 values', run: list({ limit: 500 }) },
   { name: 'gateway put', run: gateway('/v3/kv/put', { key, value }) },
@@ -170,9 +179,14 @@ async function profile({ name, run, tls = false }) {
     const work = { port: cluster.port, pids: [child.pid], tls, ...clients }
     await LOADS[0].run(work, WARM_UP_PUTS)
     await run(work, WARM_UP_PUTS)
-    window.push(profileClock())
-    const before = mainThreadMicros(child.pid)
-    load = await run(work, requests)
+    let before
+    // A load that has to prepare something calls it again.
+    const begin = () => {
+      window[0] = profileClock()
+      before = mainThreadMicros(child.pid)
+    }
+    begin()
+    load = await run({ ...work, begin }, requests)
     mainMicros = (mainThreadMicros(child.pid) - before) / load.requests
     window.push(profileClock())
   } finally {

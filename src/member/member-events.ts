@@ -6,6 +6,7 @@ import { bytesFromLatin1 } from '../base/latin1.js'
 import { SERVER_VERSION } from '../base/version.js'
 import type { ApplyOutcome } from '../core/apply/outcome.js'
 import { formatVersion, shortVersion, type Version } from '../core/membership/cluster-version.js'
+import type { RangeOptions } from '../core/mvcc/range-order.js'
 import type { Log, LogFields } from '../ports/log.js'
 import { compactText } from '../wire/compact-text.js'
 import type { V3Request } from '../wire/raft-envelope.js'
@@ -108,7 +109,7 @@ export class MemberEvents {
   }
 
   slowRange(
-    request: RangeRequest,
+    request: RangeOptions,
     { key, end = '' }: Readonly<{ key: string; end?: string }>,
     tookMs: number,
     response: string,

@@ -16,13 +16,14 @@ import type { SilenceReport } from '../core/membership/dead-members.js'
 import type { OtherServer } from '../core/membership/downgrade.js'
 import type { Membership } from '../core/membership/membership.js'
 import type { MvccStore } from '../core/mvcc/mvcc-store.js'
+import type { RangeOptions } from '../core/mvcc/range-order.js'
 import type { Status } from '../core/raft/raw-node.js'
 import type { PeerEvents } from '../ports/peer-network.js'
 import type { CallerPlace } from '../ports/rpc.js'
 import type { Backend } from '../store/backend/backend.js'
 import type { Operation } from '../wire/raft-envelope.js'
 import type { Snapshot } from '../wire/raftpb.js'
-import type { PutRequest, RangeRequest, ResponseHeader, TxnRequest } from '../wire/rpc.js'
+import type { PutRequest, ResponseHeader, TxnRequest } from '../wire/rpc.js'
 import { type V2Operation, V2Request } from '../wire/v2-request.js'
 import { askOthers } from './ask-others.js'
 import { connectedReport } from './dead-member-removal.js'
@@ -275,8 +276,8 @@ export class Member {
   }
 
   /** Runs `done` once the state here is at least as new as now anywhere in the cluster. */
-  linearize(done: (failure: ErrorCode | undefined) => void): void {
-    this.#parts.reads.linearize(done)
+  linearize(done: (failure: ErrorCode | undefined) => void, nowMs?: number): void {
+    this.#parts.reads.linearize(done, nowMs)
   }
 
   /** Milliseconds of a clock that never goes back. */
@@ -289,7 +290,7 @@ export class Member {
    * long. The keys are taken from `query`, since the request's own bytes may be gone.
    */
   rangeServed(
-    request: RangeRequest,
+    request: RangeOptions,
     query: Readonly<{ key: string; end?: string }>,
     startedMs: number,
     answer: RangeAnswer,

@@ -59,13 +59,13 @@ export class Reads {
   }
 
   /** Runs `done` once the state here is at least as new as now anywhere in the cluster. */
-  linearize(done: ReadDone): void {
+  linearize(done: ReadDone, nowMs?: number): void {
     const { clock, isStopped, loop, settings, tracer } = this.#member
     if (isStopped) {
       done('STOPPED')
       return
     }
-    const deadlineMs = clock.monotonicMs() + requestTimeoutMs(settings)
+    const deadlineMs = (nowMs ?? clock.monotonicMs()) + requestTimeoutMs(settings)
     this.#queued.push({ done: tracer === undefined ? done : tracer.reading(done), deadlineMs })
     this.areWaiting = true
     this.#member.hasInput = true

@@ -1,7 +1,8 @@
 import { bytesFromLatin1 } from '../base/latin1.js'
 import type { ApplyOutcome } from '../core/apply/outcome.js'
+import type { RangeOptions } from '../core/mvcc/range-order.js'
 import { openEntry, type V3Request } from '../wire/raft-envelope.js'
-import type { RangeRequest, TxnRequest } from '../wire/rpc.js'
+import type { TxnRequest } from '../wire/rpc.js'
 import type { MemberAssembly } from './member-assembly.js'
 import type { LongWork } from './member-observer.js'
 import type { Proposal, ProposalOutcome } from './proposals.js'
@@ -26,7 +27,7 @@ export class WorkTimes {
 
   /** A range that came at `startedMs` was answered. */
   rangeServed(
-    request: RangeRequest,
+    request: RangeOptions,
     query: Readonly<{ key: string; end?: string }>,
     startedMs: number,
     answer: RangeAnswer,

@@ -1,6 +1,6 @@
 import type { Revision } from '../../base/ids.js'
 import { putCost, txnCost } from '../../core/apply/request-cost.js'
-import { checkRangeRequest } from '../../core/mvcc/range-request.js'
+import { checkRangeRequest, queryOf } from '../../core/mvcc/range-request.js'
 import {
   checkDeleteRangeRequest,
   checkPutRequest,
@@ -47,16 +47,13 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
           call.fail(failureOf('LEARNER_RPC_NOT_SUPPORTED'))
           return
         }
-        const startedMs = member.nowMs()
-        // The request's bytes live until this returns only; a read that waits keeps a copy of its
-        // keys.
-        if (request.serializable) answerRange(context, request, call, startedMs)
+        const asked = { request, query: queryOf(request), call, startedMs: member.nowMs() }
+        if (request.serializable) answerRange(context, asked)
         else {
-          const kept = { ...request, key: request.key.slice(), rangeEnd: request.rangeEnd.slice() }
           member.linearize((failure) => {
-            if (failure === undefined) answerRange(context, kept, call, startedMs)
-            else failRange(context, call, failureOf(failure), startedMs)
-          })
+            if (failure === undefined) answerRange(context, asked)
+            else failRange(context, asked, failureOf(failure))
+          }, asked.startedMs)
         }
       },
       'allowed-on-learner',

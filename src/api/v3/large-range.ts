@@ -25,14 +25,14 @@ const KEY_VALUE_TAG = 2 * 8 + 2
 export function rangeInParts(
   response: Encodable<typeof RangeResponse>,
 ): readonly Uint8Array[] | undefined {
-  const { header, kvs = [], ...rest } = response
-  if (kvs instanceof Uint8Array) {
-    if (kvs.length < REFERENCED_BYTES_MIN) return undefined
-    return [RangeResponse.encode({ header }), kvs, RangeResponse.encode(rest)]
-  }
-  if (preEncodedBytes(kvs) < LARGE_BYTES_MIN) return undefined
-  const encoded = kvs as readonly unknown[] as readonly Uint8Array[]
-  return [RangeResponse.encode({ header }), ...keyValueParts(encoded), RangeResponse.encode(rest)]
+  const { header, kvs = [], more, count } = response
+  const isJoined = kvs instanceof Uint8Array
+  const isSmall = isJoined
+    ? kvs.length < REFERENCED_BYTES_MIN
+    : preEncodedBytes(kvs) < LARGE_BYTES_MIN
+  if (isSmall) return undefined
+  const parts = isJoined ? [kvs] : keyValueParts(kvs as readonly unknown[] as readonly Uint8Array[])
+  return [RangeResponse.encode({ header }), ...parts, RangeResponse.encode({ more, count })]
 }
 
 /**

@@ -3,23 +3,16 @@
  * are served in between, and sent as their clients take them.
  */
 import { revision } from '../../base/ids.js'
-import type { KeysPage, RangeQuery, RevisionFailure } from '../../core/mvcc/range-query.js'
-import {
-  evaluateRange,
-  isInKeyOrder,
-  queryOf,
-  type RangeReply,
-} from '../../core/mvcc/range-request.js'
-import type { RpcFailure, UnaryCall } from '../../ports/rpc.js'
-import { type Encodable, preEncodedBytes, preEncodedField } from '../../wire/codec.js'
-import type * as rpc from '../../wire/rpc.js'
+import type { KeysPage, RevisionFailure } from '../../core/mvcc/range-query.js'
+import { evaluationOf, isInKeyOrder, type RangeReply } from '../../core/mvcc/range-request.js'
+import type { RpcFailure } from '../../ports/rpc.js'
+import { preEncodedBytes, preEncodedField } from '../../wire/codec.js'
+import type { AskedRange } from './asked-range.js'
 import { heldKeyValues } from './key-value-sources.js'
 import { framedBytes, PIECED_BYTES_MIN, RangeInPieces } from './large-range.js'
 import { failureOf, type ServiceContext } from './method.js'
 import { clientOf, refusalNow } from './permission.js'
 import { SlicedRange } from './sliced-range.js'
-
-type RangeCall = UnaryCall<Encodable<typeof rpc.RangeResponse>>
 
 /** Key-values that are read at once, where there is memory for as many of the largest. */
 const DIRECT_LIMIT_MAX = 1000
@@ -27,44 +20,33 @@ const DIRECT_LIMIT_MAX = 1000
 const FEW_KEYS_MAX = 100
 
 /** Answers a range: small ones at once, lists when it is their client's turn. */
-export function answerRange(
-  context: ServiceContext,
-  request: rpc.RangeRequest,
-  call: RangeCall,
-  startedMs: number,
-): void {
+export function answerRange(context: ServiceContext, asked: AskedRange): void {
   const { member, answers } = context
-  const isList = request.limit > FEW_KEYS_MAX && request.rangeEnd.length > 0
+  const { request, query, call } = asked
+  const isList = request.limit > FEW_KEYS_MAX && query.end !== ''
   if (!isList || answers.turns.isFree) {
-    readRange(context, request, call, startedMs)
+    readRange(context, asked)
     return
   }
-  // The request's bytes live until this returns only.
-  const kept = { ...request, key: request.key.slice(), rangeEnd: request.rangeEnd.slice() }
   const read = (): void => {
     if (call.isCancelled) return
-    if (member.isServing) readRange(context, kept, call, startedMs)
-    else failRange(context, call, failureOf('STOPPED'), startedMs)
+    if (member.isServing) readRange(context, asked)
+    else failRange(context, asked, failureOf('STOPPED'))
   }
   answers.turns.add(read, clientOf(context, call))
 }
 
 /** Reads at once when the answer is small for sure, in slices otherwise. */
-function readRange(
-  context: ServiceContext,
-  request: rpc.RangeRequest,
-  call: RangeCall,
-  startedMs: number,
-): void {
+function readRange(context: ServiceContext, asked: AskedRange): void {
   const { member, answers, requestBytesMax } = context
-  const refusal = refusalNow(context, call, { operation: 'range', request })
+  const { request, query, call, startedMs } = asked
+  const refusal = refusalNow(context, call, { operation: 'query', key: query.key, end: query.end })
   if (refusal !== undefined) {
-    failRange(context, call, failureOf(refusal), startedMs)
+    failRange(context, asked, failureOf(refusal))
     return
   }
   const { store } = member
   store.counts.ranges++
-  const query = queryOf(request)
   const limit = query.limit ?? 0
   const isSmall =
     query.end === '' ||
@@ -74,44 +56,37 @@ function readRange(
   if (isPage && isInKeyOrder(request)) {
     const page = store.keysPage({ ...query, limit: request.limit }, PIECED_BYTES_MIN)
     if (page !== undefined) {
-      answerKeys(context, { request, call, startedMs, query }, page)
+      answerKeys(context, asked, page)
       return
     }
   }
   if (isSmall) {
-    const evaluation = evaluateRange(request, (wanted) => store.range(wanted), query)
-    if (evaluation.kind === 'failed') {
-      failRange(context, call, failureOf(evaluation.code), startedMs)
-    } else {
+    const evaluation = evaluationOf(request, store.range(query))
+    if (evaluation.kind === 'failed') failRange(context, asked, failureOf(evaluation.code))
+    else {
       replyRange(context, call, evaluation.reply, evaluation.revision)
       member.rangeServed(request, query, startedMs, evaluation)
     }
     return
   }
   const cursor = store.openRange(query)
-  if ('kind' in cursor) failRange(context, call, failureOf(cursor.code), startedMs)
+  if ('kind' in cursor) failRange(context, asked, failureOf(cursor.code))
   else {
-    const fail = (failure: RpcFailure): void => failRange(context, call, failure, startedMs)
-    new SlicedRange({ context, request, call, startedMs, query, cursor, fail }).read()
+    const fail = (failure: RpcFailure): void => failRange(context, asked, failure)
+    new SlicedRange({ ...asked, context, cursor, fail }).read()
   }
-}
-
-interface AskedRange {
-  readonly request: rpc.RangeRequest
-  readonly call: RangeCall
-  readonly startedMs: number
-  readonly query: RangeQuery
 }
 
 /** Answers with keys that need no look at their values, and that are encoded as they leave. */
 function answerKeys(
   context: ServiceContext,
-  { request, call, startedMs, query }: AskedRange,
+  asked: AskedRange,
   page: KeysPage | RevisionFailure,
 ): void {
   const { member } = context
+  const { request, call, startedMs, query } = asked
   if (page.kind === 'failed') {
-    failRange(context, call, failureOf(page.code), startedMs)
+    failRange(context, asked, failureOf(page.code))
     return
   }
   const { fields, returned, count, revision: at } = page
@@ -125,22 +100,26 @@ function answerKeys(
   })
 }
 
-/** Ends a range that came at `startedMs` with its failure. */
+/** Ends a range with its failure. */
 export function failRange(
   { member }: ServiceContext,
-  call: RangeCall,
+  { call, startedMs }: AskedRange,
   failure: RpcFailure,
-  startedMs: number,
 ): void {
   call.fail(failure)
   member.readEnded('range', false, startedMs)
 }
 
-function replyRange(context: ServiceContext, call: RangeCall, reply: RangeReply, at: number): void {
+function replyRange(
+  context: ServiceContext,
+  call: AskedRange['call'],
+  reply: RangeReply,
+  at: number,
+): void {
   const header = context.member.header(revision(at))
   const bytes = preEncodedBytes(reply.kvs)
   if (bytes < PIECED_BYTES_MIN) {
-    call.reply({ ...reply, header })
+    call.reply({ header, kvs: reply.kvs, more: reply.more, count: reply.count })
     return
   }
   const { answers } = context

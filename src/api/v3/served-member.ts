@@ -1,4 +1,5 @@
 /** What the v3 API needs of the member that it speaks for. Types only; the member has all of it. */
+
 import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.js'
 import type { Alarms } from '../../core/apply/alarms.js'
@@ -8,17 +9,12 @@ import type { V3AuthState } from '../../core/auth/v3-auth-state.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { DowngradeInfo, Version } from '../../core/membership/cluster-version.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
+import type { RangeOptions } from '../../core/mvcc/range-order.js'
 import type { RangeReply } from '../../core/mvcc/range-request.js'
 import type { CallerPlace } from '../../ports/rpc.js'
 import type { Backend } from '../../store/backend/backend.js'
 import type { Operation } from '../../wire/raft-envelope.js'
-import type {
-  PutRequest,
-  RangeRequest,
-  ResponseHeader,
-  TxnRequest,
-  WatchRequest,
-} from '../../wire/rpc.js'
+import type { PutRequest, ResponseHeader, TxnRequest, WatchRequest } from '../../wire/rpc.js'
 
 type Failed = { readonly kind: 'failed'; readonly code: ErrorCode; readonly message?: string }
 
@@ -93,8 +89,11 @@ export interface ServedMember {
   // Keys.
   /** For reading; another object after the member took over a snapshot. */
   readonly store: MvccStore
-  /** Runs `done` once what is read here is at least as new as now anywhere in the cluster. */
-  linearize(done: Done): void
+  /**
+   * Runs `done` once what is read here is at least as new as now anywhere in the cluster. A caller
+   * that has just asked for `nowMs` spares a look at the clock by giving it.
+   */
+  linearize(done: Done, nowMs?: number): void
   /**
    * Puts one encoded request through the log; `done` comes once, within the request timeout. `put`:
    * what the bytes of a put were decoded to. With a `place` the requests that wait there take turns
@@ -118,7 +117,7 @@ export interface ServedMember {
   nowMs(): number
   /** A range that came at `startedMs` was answered. */
   rangeServed(
-    request: RangeRequest,
+    request: RangeOptions,
     query: Readonly<{ key: string; end?: string }>,
     startedMs: number,
     answer: Readonly<{

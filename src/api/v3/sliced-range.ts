@@ -1,13 +1,11 @@
 import { revision } from '../../base/ids.js'
 import type { RangeCursor, RangeSlice } from '../../core/mvcc/range-cursor.js'
 import { RangeOrder } from '../../core/mvcc/range-order.js'
-import type { RangeQuery } from '../../core/mvcc/range-query.js'
 import { isInKeyOrder } from '../../core/mvcc/range-request.js'
 import { asKeyValues } from '../../core/mvcc/stored-key-value.js'
-import type { RpcFailure, UnaryCall } from '../../ports/rpc.js'
-import type { Encodable } from '../../wire/codec.js'
-import type * as rpc from '../../wire/rpc.js'
+import type { RpcFailure } from '../../ports/rpc.js'
 import type { PieceTurns } from './answer-turns.js'
+import type { AskedRange } from './asked-range.js'
 import { heldKeyValues, nextSliceSize, storedKeyValues } from './key-value-sources.js'
 import { framedBytes, PIECED_BYTES_MIN, RangeInPieces, TOO_LARGE } from './large-range.js'
 import { failureOf, type ServiceContext } from './method.js'
@@ -18,12 +16,8 @@ const ORDERED_PER_TURN = 1000
 /** So few key-values are not worth a turn of their own. */
 const AT_ONCE_MAX = 100
 
-interface SlicedRangeOptions {
+interface SlicedRangeOptions extends AskedRange {
   readonly context: ServiceContext
-  readonly request: rpc.RangeRequest
-  readonly call: UnaryCall<Encodable<typeof rpc.RangeResponse>>
-  readonly startedMs: number
-  readonly query: RangeQuery
   readonly cursor: RangeCursor
   readonly fail: (failure: RpcFailure) => void
 }

@@ -13,14 +13,19 @@ export function ringMemory(bytes: number): SharedArrayBuffer {
   return new SharedArrayBuffer(CONTROL_BYTES + bytes)
 }
 
+/** `set` copies shared memory byte by byte; `fill` copies it as any other. */
+function copy(source: Uint8Array, target: Buffer, at: number): void {
+  target.fill(source, at, at + source.length)
+}
+
 /** What both ends see: counters of bytes that go round at 2^32. */
 class RingEnd {
   protected readonly control: Int32Array
-  protected readonly bytes: Uint8Array
+  protected readonly bytes: Buffer
 
   constructor(memory: SharedArrayBuffer) {
     this.control = new Int32Array(memory, 0, CONTROL_BYTES / 4)
-    this.bytes = new Uint8Array(memory, CONTROL_BYTES)
+    this.bytes = Buffer.from(memory, CONTROL_BYTES)
   }
 
   /** Bytes written and not yet read. */
@@ -39,8 +44,8 @@ export class RingWriter extends RingEnd {
     const written = Atomics.load(control, WRITTEN)
     const at = written & (bytes.length - 1)
     const first = Math.min(count, bytes.length - at)
-    bytes.set(source.subarray(start, start + first), at)
-    if (first < count) bytes.set(source.subarray(start + first, start + count), 0)
+    copy(source.subarray(start, start + first), bytes, at)
+    if (first < count) copy(source.subarray(start + first, start + count), bytes, 0)
     Atomics.store(control, WRITTEN, written + count)
     return count
   }
@@ -72,8 +77,8 @@ export class RingReader extends RingEnd {
     const first = Math.min(count, bytes.length - at)
     // No view of shared memory leaves this class: the writer goes on, and not all of Node takes it.
     const taken = Buffer.allocUnsafeSlow(count)
-    taken.set(bytes.subarray(at, at + first))
-    if (first < count) taken.set(bytes.subarray(0, count - first), first)
+    copy(bytes.subarray(at, at + first), taken, 0)
+    if (first < count) copy(bytes.subarray(0, count - first), taken, first)
     Atomics.store(control, READ, read + count)
     return taken
   }

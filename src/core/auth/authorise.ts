@@ -35,6 +35,8 @@ export type GuardedRequest =
       readonly operation: 'watch'
       readonly request: Pick<WatchCreateRequest, 'key' | 'rangeEnd'>
     }
+  /** A range whose keys are latin1 strings already; `end` '' = the key alone. */
+  | { readonly operation: 'query'; readonly key: string; readonly end: string }
   | { readonly operation: 'leaseKeepAlive'; readonly request: { readonly ID: LeaseId } }
   | {
       readonly operation: 'leaseTimeToLive'
@@ -57,6 +59,8 @@ export function authorise(
   switch (asked.operation) {
     case 'range':
       return onKeys(auth, caller, asked.request, 'read')
+    case 'query':
+      return onRange(auth, caller, asked, 'read')
     case 'watch': {
       const { key, rangeEnd } = asked.request
       return onKeys(auth, caller, { key: key.length === 0 ? FIRST_KEY : key, rangeEnd }, 'read')
@@ -159,11 +163,25 @@ function onKeys(
   right: KeyRight,
 ): ErrorCode | undefined {
   if (rangeEnd.length === 0) return onKey(auth, caller, key, right)
+  const range = { key: latin1FromBytes(key), end: latin1FromBytes(rangeEnd) }
+  return onRange(auth, caller, range, right)
+}
+
+function onRange(
+  auth: V3AuthState,
+  caller: Caller,
+  { key, end }: { readonly key: string; readonly end: string },
+  right: KeyRight,
+): ErrorCode | undefined {
   const refusal = withoutStanding(auth, caller)
   if (refusal !== undefined) return refusal
-  if (auth.isAdmin(caller.username)) return undefined
-  const range = keyRange(latin1FromBytes(key), latin1FromBytes(rangeEnd))
-  return auth.mayTouchRange(caller.username, range, right) ? undefined : 'PERMISSION_DENIED'
+  const { username } = caller
+  if (auth.isAdmin(username)) return undefined
+  const isOpen =
+    end === ''
+      ? auth.mayTouchKey(username, key, right)
+      : auth.mayTouchRange(username, keyRange(key, end), right)
+  return isOpen ? undefined : 'PERMISSION_DENIED'
 }
 
 function onKey(

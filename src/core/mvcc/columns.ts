@@ -18,10 +18,11 @@ export class CounterColumn {
   /** The numbers at many places. Written out: pages ask for hundreds, and each call costs. */
   getAll(indexes: readonly number[]): number[] {
     const chunks = this.#chunks
-    const values: number[] = []
-    for (const index of indexes) {
+    const values = new Array<number>(indexes.length)
+    for (let at = 0; at < indexes.length; at++) {
+      const index = indexes[at] as number
       const chunk = chunks[index >>> CHUNK_BITS]
-      values.push(chunk === undefined ? 0 : (chunk[index & CHUNK_MASK] as number))
+      values[at] = chunk === undefined ? 0 : (chunk[index & CHUNK_MASK] as number)
     }
     return values
   }
@@ -46,10 +47,11 @@ export class WordColumn {
   /** The numbers at many places. Written out: pages ask for hundreds, and each call costs. */
   getAll(indexes: readonly number[]): number[] {
     const chunks = this.#chunks
-    const values: number[] = []
-    for (const index of indexes) {
+    const values = new Array<number>(indexes.length)
+    for (let at = 0; at < indexes.length; at++) {
+      const index = indexes[at] as number
       const chunk = chunks[index >>> CHUNK_BITS]
-      values.push(chunk === undefined ? 0 : (chunk[index & CHUNK_MASK] as number))
+      values[at] = chunk === undefined ? 0 : (chunk[index & CHUNK_MASK] as number)
     }
     return values
   }

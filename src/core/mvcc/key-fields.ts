@@ -40,8 +40,8 @@ export function keyFields(
   const { index, attachments } = state
   const { created, versions } = index.livesOf(slots)
   const { mains } = index.chains.revisionsOf(links)
-  const keyBytes: number[] = []
-  const sizes: number[] = []
+  const keyBytes = new Array<number>(slots.length)
+  const sizes = new Array<number>(slots.length)
   let text = ''
   let gap = 0
   leases.reset()
@@ -65,8 +65,8 @@ export function keyFields(
     const size = 1 + lengthBytes + length + behind
     text += GAPS[gap + 1 + counterBytes(size) + 1 + lengthBytes]
     text += key
-    keyBytes.push(length)
-    sizes.push(size)
+    keyBytes[at] = length
+    sizes[at] = size
     gap = behind
   }
   text += GAPS[gap]

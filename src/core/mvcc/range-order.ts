@@ -24,8 +24,11 @@ interface Run {
   next: number
 }
 
+/** What a range asks for beside its keys. */
+export type RangeOptions = Omit<RangeRequest, 'key' | 'rangeEnd'>
+
 /** Whether the request drops some of the key-values that it read. */
-export function isFiltered(request: RangeRequest): boolean {
+export function isFiltered(request: RangeOptions): boolean {
   return (
     request.minModRevision !== 0 ||
     request.maxModRevision !== 0 ||
@@ -34,7 +37,7 @@ export function isFiltered(request: RangeRequest): boolean {
   )
 }
 
-export const isSortedByValue = ({ sortOrder, sortTarget }: RangeRequest): boolean =>
+export const isSortedByValue = ({ sortOrder, sortTarget }: RangeOptions): boolean =>
   sortTarget === 'VALUE' && sortOrder !== 'UNKNOWN'
 
 /**
@@ -43,17 +46,17 @@ export const isSortedByValue = ({ sortOrder, sortTarget }: RangeRequest): boolea
  * a larger answer. Equal ones keep the order of keys; etcd leaves them in any order.
  */
 export class RangeOrder {
-  readonly #request: RangeRequest
+  readonly #request: RangeOptions
   readonly #limit: number
   readonly #isDescending: boolean
-  readonly #target: RangeRequest['sortTarget']
+  readonly #target: RangeOptions['sortTarget']
   /** A heap from the first `next` on: the run whose next entry is the first of all is in front. */
   readonly #runs: Run[] = []
   #isHeap = false
   #given = 0
   #passed = 0
 
-  constructor(request: RangeRequest) {
+  constructor(request: RangeOptions) {
     this.#request = request
     this.#limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY
     this.#isDescending = request.sortOrder === 'DESCEND'
@@ -140,7 +143,7 @@ export class RangeOrder {
   }
 }
 
-function passes(request: RangeRequest, { modRevision, createRevision }: KeyValue): boolean {
+function passes(request: RangeOptions, { modRevision, createRevision }: KeyValue): boolean {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
   if (maxModRevision !== 0 && modRevision > maxModRevision) return false
   if (minModRevision !== 0 && modRevision < minModRevision) return false
@@ -148,7 +151,7 @@ function passes(request: RangeRequest, { modRevision, createRevision }: KeyValue
   return minCreateRevision === 0 || createRevision >= minCreateRevision
 }
 
-function markOf(target: RangeRequest['sortTarget'], keyValue: KeyValue): number {
+function markOf(target: RangeOptions['sortTarget'], keyValue: KeyValue): number {
   switch (target) {
     case 'KEY':
     case 'UNKNOWN':

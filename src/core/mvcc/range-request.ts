@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../base/errors.js'
 import { latin1FromBytes } from '../../base/latin1.js'
 import type { RangeRequest, RangeResponse } from '../../wire/rpc.js'
-import { isFiltered, isSortedByValue, RangeOrder } from './range-order.js'
+import { isFiltered, isSortedByValue, type RangeOptions, RangeOrder } from './range-order.js'
 import type { RangeOutcome, RangeQuery, RangeResult, RevisionFailure } from './range-query.js'
 import { asKeyValues } from './stored-key-value.js'
 
@@ -23,7 +23,7 @@ export function checkRangeRequest(request: RangeRequest): ErrorCode | undefined 
 }
 
 /** Whether the answer is what is read, in the order in which it is read. */
-export function isInKeyOrder(request: RangeRequest): boolean {
+export function isInKeyOrder(request: RangeOptions): boolean {
   const { sortOrder, sortTarget } = request
   const isUnsorted = sortOrder === 'UNKNOWN' || (sortTarget === 'KEY' && sortOrder !== 'DESCEND')
   return isUnsorted && !isFiltered(request)
@@ -50,15 +50,18 @@ export function queryOf(request: RangeRequest): RangeQuery {
 export function evaluateRange(
   request: RangeRequest,
   read: (query: RangeQuery) => RangeOutcome,
-  query = queryOf(request),
 ): RangeEvaluation {
-  const outcome = read(query)
+  return evaluationOf(request, read(queryOf(request)))
+}
+
+/** What a request comes to, given what its query has read. */
+export function evaluationOf(request: RangeOptions, outcome: RangeOutcome): RangeEvaluation {
   if (outcome.kind === 'failed') return outcome
   return { kind: 'done', revision: outcome.revision, reply: shapeRange(request, outcome) }
 }
 
 /** Filters, sorts and cuts what its query read for the request. */
-export function shapeRange(request: RangeRequest, result: RangeResult): RangeReply {
+export function shapeRange(request: RangeOptions, result: RangeResult): RangeReply {
   const { kvs, count } = result
   if (isInKeyOrder(request)) {
     const more = request.limit > 0 && kvs.length > request.limit

@@ -56,13 +56,14 @@ export class RevisionChains {
 
   /** Main and sub revisions of many links, without a call for each. */
   revisionsOf(links: readonly number[]): { readonly mains: number[]; readonly subs: number[] } {
-    const mains: number[] = []
-    const subs: number[] = []
-    for (const link of links) {
+    const mains = new Array<number>(links.length)
+    const subs = new Array<number>(links.length)
+    for (let place = 0; place < links.length; place++) {
+      const link = links[place] as number
       const chunk = this.#chunks[link >>> CHUNK_BITS] as Uint32Array
       const at = (link & CHUNK_MASK) * WORDS
-      mains.push((chunk[at + HIGH] as number) * HIGH_UNIT + (chunk[at] as number))
-      subs.push((chunk[at + SUB] as number) & SUB_MAX)
+      mains[place] = (chunk[at + HIGH] as number) * HIGH_UNIT + (chunk[at] as number)
+      subs[place] = (chunk[at + SUB] as number) & SUB_MAX
     }
     return { mains, subs }
   }
