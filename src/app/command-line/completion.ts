@@ -1,6 +1,7 @@
 /** What a shell can offer while a command line is typed, for any tree of commands. */
 import { allFlags, type Command, commandAt, findCommand, nameOf, type Place } from './command.js'
 import type { Flag } from './flag.js'
+import { isFlagWord } from './flag-words.js'
 import { isListed, sortedCommands } from './usage.js'
 
 export interface Candidate {
@@ -13,8 +14,6 @@ export type Offer<Run> =
   /** An argument of a command, or the value of one of its flags. */
   | Readonly<{ kind: 'argument'; place: Place<Run>; args: readonly string[]; begun: string }>
   | Readonly<{ kind: 'value'; flag: Flag; begun: string }>
-
-const isFlagWord = (word: string): boolean => word.startsWith('-') && word !== '-'
 
 /** bash takes `--flag=value` apart: three words, the second of which is the sign. */
 function rejoined(words: readonly string[]): readonly string[] {

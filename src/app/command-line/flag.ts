@@ -121,6 +121,14 @@ export class FlagValues {
     this.#values.set(name, grown)
   }
 
+  /** The same for a value as it was typed. Returns the reason if it is refused. */
+  setText({ name, type }: Flag, text: string): string | undefined {
+    const parsed = parseFlagValue(type, text)
+    if (parsed.kind === 'refused') return parsed.reason
+    this.give(name, parsed.value)
+    return undefined
+  }
+
   /** Whether the flag was given, as opposed to its default. */
   isGiven(name: string): boolean {
     return this.#given.has(name)

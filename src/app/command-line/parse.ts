@@ -10,7 +10,8 @@ import {
 } from './command.js'
 import { editDistance } from './edit-distance.js'
 import { FlagValues } from './flag.js'
-import { type ReadWords, readWords, UsageMistake } from './flag-reader.js'
+import { type ReadWords, readWords } from './flag-reader.js'
+import { UsageMistake } from './flag-words.js'
 import { isListed } from './usage.js'
 
 /** What a command line asks for. */

@@ -5,6 +5,7 @@
 import { nameOf } from '../command-line/command.js'
 import type { Console } from '../command-line/console.js'
 import type { Flag } from '../command-line/flag.js'
+import { splitFlag } from '../command-line/flag-words.js'
 import type { Environment } from '../ctl/environment.js'
 import { GLOBAL_FLAGS as V3_FLAGS } from '../ctl/global-flags.js'
 import { etcdctl } from '../ctl/program.js'
@@ -53,7 +54,7 @@ function globalFlag(
   words: readonly string[],
   at: number,
 ): { readonly flag: GivenFlag; readonly next: number } | undefined {
-  const [, name = '', own] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(words[at] ?? '') ?? []
+  const { name = '', attached: own } = splitFlag(words[at] ?? '') ?? {}
   const type = (findFlag(GLOBAL_FLAGS, name) ?? findFlag(V3_FLAGS, name))?.type
   if (type === undefined) return undefined
   if (own !== undefined || type === 'bool') return { flag: { name, value: own }, next: at + 1 }

@@ -2,9 +2,10 @@
 import { SERVER_VERSION } from '../../base/version.js'
 import { type Console, ProcessConsole } from '../command-line/console.js'
 import type { Flag, FlagValues } from '../command-line/flag.js'
+import { UsageMistake } from '../command-line/flag-words.js'
 import type { Environment } from '../ctl/environment.js'
 import { V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
-import { FlagMistake, flagsFirst, readFlags, TwoForms } from './flag-set.js'
+import { flagsFirst, readFlags, TwoForms } from './flag-set.js'
 import { commandHelp, HELP_FLAG, programHelp } from './help-text.js'
 import { etcdctlV2, GLOBAL_FLAGS } from './program.js'
 
@@ -55,22 +56,15 @@ class Run {
     const help = commandHelp(path, command)
     const isGroup = command.commands !== undefined
     const flags = [...(command.flags ?? []), HELP_FLAG]
-    const read = this.read(flags, isGroup ? words : flagsFirst(flags, words), {
+    const read = readOrExplain(this.#console, {
+      flags,
+      words: isGroup ? words : flagsFirst(flags, words),
       help,
       before: isGroup ? 'Incorrect Usage.' : 'Incorrect Usage:',
     })
     if (read.values.isOn('help')) this.#console.out(help)
     else if (isGroup) await this.choose({ path, group: command, help }, read.args)
     else await command.run?.(this.#session(read))
-  }
-
-  /** A mistake shows the help, and ends the program. */
-  read(
-    flags: readonly Flag[],
-    words: readonly string[],
-    mistake: { readonly help: string; readonly before: string },
-  ): ReturnType<typeof readFlags> {
-    return readOrExplain(this.#console, { flags, words, ...mistake })
   }
 
   #session({ values, args }: ReturnType<typeof readFlags>): V2Session {
@@ -81,6 +75,7 @@ class Run {
   }
 }
 
+/** A mistake shows the help, and ends the program. */
 function readOrExplain(
   console: Console,
   asked: {
@@ -94,7 +89,7 @@ function readOrExplain(
   try {
     return readFlags(asked.flags, asked.words)
   } catch (error) {
-    if (!(error instanceof FlagMistake)) throw error
+    if (!(error instanceof UsageMistake)) throw error
     const isPlain = error instanceof TwoForms && asked.isProgram === true
     console.out(
       isPlain

@@ -6,6 +6,7 @@ import { ClientError } from '../../../client/client-error.js'
 import { METHODS } from '../../../client/methods.js'
 import type { AlarmMember, Member, StatusResponse } from '../../../wire/rpc.js'
 import { CommandFailure, EXIT } from '../../command-line/command-failure.js'
+import { splitFlag } from '../../command-line/flag-words.js'
 import { memberPage } from '../metrics-page.js'
 import type { Session } from '../session.js'
 import { isSpaceShort } from './check-space.js'
@@ -176,8 +177,8 @@ const NOTHING_SHOWN: Shown = {
 export function flagsFrom(words: readonly string[]): ShownFlags {
   const flags = new Map<string, string>()
   for (const [at, word] of words.entries()) {
-    const [, name, value] = /^--?([a-z][\w-]*)(?:=(.*))?$/s.exec(word) ?? []
-    if (name !== undefined) flags.set(name, value ?? words[at + 1] ?? '')
+    const flag = splitFlag(word)
+    if (flag !== undefined) flags.set(flag.name, flag.attached ?? words[at + 1] ?? '')
   }
   return flags
 }
