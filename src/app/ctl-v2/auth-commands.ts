@@ -129,52 +129,42 @@ const switchAuth = (isOn: boolean) => async (session: V2Session) => {
 const ROLES: Flag = textsFlag('roles', 'List of roles to grant or revoke')
 
 export const userCommand: V2Command = {
-  name: 'user',
-  usage: 'user add, grant and revoke subcommands',
+  use: 'user',
+  short: 'user add, grant and revoke subcommands',
   commands: [
+    { use: 'add <user>', short: 'add a new user for the etcd cluster', run: addUser },
     {
-      name: 'add',
-      usage: 'add a new user for the etcd cluster',
-      argsUsage: '<user>',
-      run: addUser,
-    },
-    {
-      name: 'get',
-      usage: 'get details for a user',
-      argsUsage: '<user>',
+      use: 'get <user>',
+      short: 'get details for a user',
       run: forUser(async (client, name) => {
         const found = await getUser(client, name)
         return `User: ${found.user}\nRoles: ${roleNamesOf(found).join(' ')}\n`
       }),
     },
-    { name: 'list', usage: 'list all current users', argsUsage: '<user>', run: listAll('users') },
+    { use: 'list <user>', short: 'list all current users', run: listAll('users') },
     {
-      name: 'remove',
-      usage: 'remove a user for the etcd cluster',
-      argsUsage: '<user>',
+      use: 'remove <user>',
+      short: 'remove a user for the etcd cluster',
       run: forUser(async (client, name) => {
         await removeNamed(client, 'users', name)
         return `User ${name} removed\n`
       }),
     },
     {
-      name: 'grant',
-      usage: 'grant roles to an etcd user',
-      argsUsage: '<user>',
+      use: 'grant <user>',
+      short: 'grant roles to an etcd user',
       flags: [ROLES],
       run: changeRoles(true),
     },
     {
-      name: 'revoke',
-      usage: 'revoke roles for an etcd user',
-      argsUsage: '<user>',
+      use: 'revoke <user>',
+      short: 'revoke roles for an etcd user',
       flags: [ROLES],
       run: changeRoles(false),
     },
     {
-      name: 'passwd',
-      usage: 'change password for a user',
-      argsUsage: '<user>',
+      use: 'passwd <user>',
+      short: 'change password for a user',
       run: forUser(async (client, user, session) => {
         await putUser(client, { user, password: await newPassword(session) })
         return 'Password updated\n'
@@ -194,37 +184,29 @@ function permissionFlags(isGrant: boolean): readonly Flag[] {
 }
 
 export const roleCommand: V2Command = {
-  name: 'role',
-  usage: 'role add, grant and revoke subcommands',
+  use: 'role',
+  short: 'role add, grant and revoke subcommands',
   commands: [
+    { use: 'add <role> ', short: 'add a new role for the etcd cluster', run: addRole },
+    { use: 'get <role>', short: 'get details for a role', run: showRole },
+    { use: 'list', short: 'list all roles', run: listAll('roles') },
     {
-      name: 'add',
-      usage: 'add a new role for the etcd cluster',
-      argsUsage: '<role> ',
-      run: addRole,
-    },
-    { name: 'get', usage: 'get details for a role', argsUsage: '<role>', run: showRole },
-    { name: 'list', usage: 'list all roles', argsUsage: ' ', run: listAll('roles') },
-    {
-      name: 'remove',
-      usage: 'remove a role from the etcd cluster',
-      argsUsage: '<role>',
+      use: 'remove <role>',
+      short: 'remove a role from the etcd cluster',
       run: forRole(async (client, name) => {
         await removeNamed(client, 'roles', name)
         return `Role ${name} removed\n`
       }),
     },
     {
-      name: 'grant',
-      usage: 'grant path matches to an etcd role',
-      argsUsage: '<role>',
+      use: 'grant <role>',
+      short: 'grant path matches to an etcd role',
       flags: permissionFlags(true),
       run: changePermissions(true),
     },
     {
-      name: 'revoke',
-      usage: 'revoke path matches for an etcd role',
-      argsUsage: '<role>',
+      use: 'revoke <role>',
+      short: 'revoke path matches for an etcd role',
       flags: permissionFlags(false),
       run: changePermissions(false),
     },
@@ -232,20 +214,10 @@ export const roleCommand: V2Command = {
 }
 
 export const authCommand: V2Command = {
-  name: 'auth',
-  usage: 'overall auth controls',
+  use: 'auth',
+  short: 'overall auth controls',
   commands: [
-    {
-      name: 'enable',
-      usage: 'enable auth access controls',
-      argsUsage: ' ',
-      run: switchAuth(true),
-    },
-    {
-      name: 'disable',
-      usage: 'disable auth access controls',
-      argsUsage: ' ',
-      run: switchAuth(false),
-    },
+    { use: 'enable', short: 'enable auth access controls', run: switchAuth(true) },
+    { use: 'disable', short: 'disable auth access controls', run: switchAuth(false) },
   ],
 }

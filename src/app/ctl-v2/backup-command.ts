@@ -31,9 +31,8 @@ async function backup({ values, console }: V2Session): Promise<void> {
 }
 
 export const backupCommand: V2Command = {
-  name: 'backup',
-  usage: 'backup an etcd directory',
-  argsUsage: ' ',
+  use: 'backup',
+  short: 'backup an etcd directory',
   flags: [
     textFlag('data-dir', 'Path to the etcd data dir'),
     textFlag('wal-dir', 'Path to the etcd wal dir'),

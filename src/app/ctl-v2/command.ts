@@ -1,5 +1,6 @@
+import type { Command } from '../command-line/command.js'
 import type { Console } from '../command-line/console.js'
-import type { Flag, FlagValues } from '../command-line/flag.js'
+import type { FlagValues } from '../command-line/flag.js'
 import type { Environment } from '../ctl/environment.js'
 
 /** What a command is given. */
@@ -12,19 +13,8 @@ export interface V2Session {
   readonly environment: Environment
 }
 
-/** A command, or a group of them. Resolves with nothing when all went well. */
-export interface V2Command {
-  readonly name: string
-  readonly usage: string
-  /** The arguments in the line of usage. */
-  readonly argsUsage?: string
-  readonly description?: string
-  readonly flags?: readonly Flag[]
-  readonly commands?: readonly V2Command[]
-  /** Works, but help does not show it. */
-  readonly isHidden?: boolean
-  readonly run?: (session: V2Session) => Promise<void>
-}
+/** A command, or a group of them. Its `run` resolves with nothing when all went well. */
+export type V2Command = Command<(session: V2Session) => Promise<void>>
 
 /** Ends the program with this code; the text, if any, goes to standard error as it is. */
 export class V2Exit extends Error {

@@ -1,4 +1,5 @@
 /** Help in the form of the library that the v2 API's etcdctl was made with. */
+import { nameOf } from '../command-line/command.js'
 import { type Flag, switchFlag } from '../command-line/flag.js'
 import type { V2Command } from './command.js'
 
@@ -23,14 +24,14 @@ function flagRow(flag: Flag): readonly [string, string] {
 }
 
 const isListed = ({ isHidden }: V2Command): boolean => isHidden !== true
-const commandRow = ({ name, usage }: V2Command): readonly [string, string] => [name, usage]
+const commandRow = (one: V2Command): readonly [string, string] => [nameOf(one), one.short]
 
 /** `etcdctl --help`. */
 export function programHelp(program: V2Command, flags: readonly Flag[], version: string): string {
   const help = ['help, h', 'Shows a list of commands or help for one command'] as const
   return [
-    `NAME:\n   ${program.name} - ${program.usage}`,
-    `USAGE:\n   ${program.name} [global options] command [command options] [arguments...]`,
+    `NAME:\n   ${program.use} - ${program.short}`,
+    `USAGE:\n   ${program.use} [global options] command [command options] [arguments...]`,
     `VERSION:\n   ${version}`,
     `COMMANDS:\n${columns([...(program.commands ?? []).filter(isListed).map(commandRow), help]).join('\n')}`,
     `GLOBAL OPTIONS:\n${columns(flags.map(flagRow)).join('\n')}\n`,
@@ -39,20 +40,22 @@ export function programHelp(program: V2Command, flags: readonly Flag[], version:
 
 /** Help of one command; `path` is how it is called, the program's name first. */
 export function commandHelp(path: string, command: V2Command): string {
-  const { usage, argsUsage = '[arguments...]', description, flags = [], commands } = command
+  const { use, short, long, flags = [], commands } = command
   if (commands !== undefined) {
     return [
-      `NAME:\n   ${path} - ${usage}`,
+      `NAME:\n   ${path} - ${short}`,
       `USAGE:\n   ${path} command [command options] [arguments...]`,
       `COMMANDS:\n${columns(commands.map(commandRow)).join('\n')}`,
       `OPTIONS:\n${columns([flagRow(HELP_FLAG)]).join('\n')}\n   \n`,
     ].join('\n\n')
   }
+  // etcdctl prints a blank where a command has no arguments.
+  const argsUsage = use.slice(nameOf(command).length + 1) || ' '
   const options = flags.length === 0 ? '' : ' [command options]'
   return [
-    `NAME:\n   ${path} - ${usage}`,
-    `USAGE:\n   ${path}${options} ${argsUsage}${flags.length === 0 && description === undefined ? '\n' : ''}`,
-    ...(description === undefined ? [] : [`DESCRIPTION:\n   ${description}`]),
+    `NAME:\n   ${path} - ${short}`,
+    `USAGE:\n   ${path}${options} ${argsUsage}${flags.length === 0 && long === undefined ? '\n' : ''}`,
+    ...(long === undefined ? [] : [`DESCRIPTION:\n   ${long}`]),
     ...(flags.length === 0 ? [] : [`OPTIONS:\n${columns(flags.map(flagRow)).join('\n')}\n   \n`]),
   ].join('\n\n')
 }

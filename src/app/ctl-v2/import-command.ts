@@ -88,8 +88,8 @@ async function importSnapshot(session: V2Session): Promise<void> {
 
 /** etcdctl 2.3 has this command. That of 3.4, whose help this program prints, has not. */
 export const importCommand: V2Command = {
-  name: 'import',
-  usage: 'import a snapshot to a cluster',
+  use: 'import [arguments...]',
+  short: 'import a snapshot to a cluster',
   flags: [
     textFlag('snap', 'Path to the valid etcd 0.4.x snapshot.'),
     textsFlag('hidden', 'Hidden key spaces to import from snapshot'),

@@ -177,23 +177,20 @@ function removeConditions({ values }: V2Session): Readonly<Record<string, string
 
 export const makeCommands: readonly V2Command[] = [
   {
-    name: 'mk',
-    usage: 'make a new key with a given value',
-    argsUsage: '<key> <value>',
+    use: 'mk <key> <value>',
+    short: 'make a new key with a given value',
     flags: [switchFlag('in-order', 'create in-order key under directory <key>'), TTL],
     run: make,
   },
   {
-    name: 'mkdir',
-    usage: 'make a new directory',
-    argsUsage: '<key>',
+    use: 'mkdir <key>',
+    short: 'make a new directory',
     flags: [TTL],
     run: writeDirectory('false'),
   },
   {
-    name: 'rm',
-    usage: 'remove a key or a directory',
-    argsUsage: '<key>',
+    use: 'rm <key>',
+    short: 'remove a key or a directory',
     flags: [
       switchFlag('dir', 'removes the key if it is an empty directory or a key-value pair'),
       switchFlag('recursive, r', 'removes the key and all child keys(if it is a directory)'),
@@ -203,22 +200,19 @@ export const makeCommands: readonly V2Command[] = [
     run: (session) => remove(session, removeConditions(session)),
   },
   {
-    name: 'rmdir',
-    usage: 'removes the key if it is an empty directory or a key-value pair',
-    argsUsage: '<key>',
+    use: 'rmdir <key>',
+    short: 'removes the key if it is an empty directory or a key-value pair',
     run: (session) => remove(session, { dir: 'true' }),
   },
   {
-    name: 'get',
-    usage: 'retrieve the value of a key',
-    argsUsage: '<key>',
+    use: 'get <key>',
+    short: 'retrieve the value of a key',
     flags: [SORT, QUORUM],
     run: get,
   },
   {
-    name: 'ls',
-    usage: 'retrieve a directory',
-    argsUsage: '[key]',
+    use: 'ls [key]',
+    short: 'retrieve a directory',
     flags: [
       SORT,
       switchFlag('recursive, r', 'returns all key names recursively for the given path'),
@@ -228,10 +222,9 @@ export const makeCommands: readonly V2Command[] = [
     run: list,
   },
   {
-    name: 'set',
-    usage: 'set the value of a key',
-    argsUsage: '<key> <value>',
-    description:
+    use: 'set <key> <value>',
+    short: 'set the value of a key',
+    long:
       'Set sets the value of a key.\n\n' +
       "   When <value> begins with '-', <value> is interpreted as a flag.\n" +
       "   Insert '--' for workaround:\n\n   $ set -- <key> <value>",
@@ -243,23 +236,20 @@ export const makeCommands: readonly V2Command[] = [
     run: set,
   },
   {
-    name: 'setdir',
-    usage: 'create a new directory or update an existing directory TTL',
-    argsUsage: '<key>',
+    use: 'setdir <key>',
+    short: 'create a new directory or update an existing directory TTL',
     flags: [TTL],
     run: writeDirectory(undefined),
   },
   {
-    name: 'update',
-    usage: 'update an existing key with a given value',
-    argsUsage: '<key> <value>',
+    use: 'update <key> <value>',
+    short: 'update an existing key with a given value',
     flags: [TTL],
     run: writeValue(() => ({ prevExist: 'true' })),
   },
   {
-    name: 'updatedir',
-    usage: 'update an existing directory',
-    argsUsage: '<key> <value>',
+    use: 'updatedir <key> <value>',
+    short: 'update an existing directory',
     flags: [TTL],
     run: writeDirectory('true'),
   },

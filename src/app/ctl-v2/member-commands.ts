@@ -175,34 +175,26 @@ async function clusterHealth(session: V2Session): Promise<void> {
 }
 
 export const clusterHealthCommand: V2Command = {
-  name: 'cluster-health',
-  usage: 'check the health of the etcd cluster',
-  argsUsage: ' ',
+  use: 'cluster-health',
+  short: 'check the health of the etcd cluster',
   flags: [switchFlag('forever, f', 'forever check the health every 10 second until CTRL+C')],
   run: clusterHealth,
 }
 
 export const memberCommand: V2Command = {
-  name: 'member',
-  usage: 'member add, remove and list subcommands',
+  use: 'member',
+  short: 'member add, remove and list subcommands',
   commands: [
-    { name: 'list', usage: 'enumerate existing cluster members', argsUsage: ' ', run: list },
+    { use: 'list', short: 'enumerate existing cluster members', run: list },
+    { use: 'add <name> <peerURL>', short: 'add a new member to the etcd cluster', run: add },
     {
-      name: 'add',
-      usage: 'add a new member to the etcd cluster',
-      argsUsage: '<name> <peerURL>',
-      run: add,
-    },
-    {
-      name: 'remove',
-      usage: 'remove an existing member from the etcd cluster',
-      argsUsage: '<memberID>',
+      use: 'remove <memberID>',
+      short: 'remove an existing member from the etcd cluster',
       run: remove,
     },
     {
-      name: 'update',
-      usage: 'update an existing member in the etcd cluster',
-      argsUsage: '<memberID> <peerURLs>',
+      use: 'update <memberID> <peerURLs>',
+      short: 'update an existing member in the etcd cluster',
       run: update,
     },
   ],

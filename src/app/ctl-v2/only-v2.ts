@@ -74,7 +74,7 @@ function takeApart(all: readonly string[]): Line {
     if (found === undefined) {
       words.push(word)
       if (words.length === 1) {
-        const command = etcdctlV2.commands?.find(({ name }) => name === word)
+        const command = etcdctlV2.commands?.find((one) => nameOf(one) === word)
         own = [HELP_FLAG, ...(command?.flags ?? [])]
       }
       at += 1
@@ -120,7 +120,7 @@ export async function runOnlyV2(
 ): Promise<number | undefined> {
   const { flags, words } = takeApart(all)
   const topic = words[0] === 'help' ? words[1] : words[0]
-  const isInV2 = etcdctlV2.commands?.some(({ name }) => name === topic) === true
+  const isInV2 = etcdctlV2.commands?.some((command) => nameOf(command) === topic) === true
   const isInV3 = etcdctl.commands?.some((command) => nameOf(command) === topic) === true
   if (!isInV2 || isInV3) return undefined
   return runV2([...frontWords(flags, environment), ...words], variablesOf(environment), console)

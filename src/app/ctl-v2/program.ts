@@ -40,8 +40,8 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
 
 /** `etcdctl` of the v2 API. */
 export const etcdctlV2: V2Command = {
-  name: 'etcdctl',
-  usage: 'A simple command line client for etcd.',
+  use: 'etcdctl',
+  short: 'A simple command line client for etcd.',
   commands: [
     backupCommand,
     clusterHealthCommand,

@@ -1,5 +1,6 @@
 /** `ETCDCTL_API=2 etcdctl`. */
 import { SERVER_VERSION } from '../../base/version.js'
+import { nameOf } from '../command-line/command.js'
 import { type Console, ProcessConsole } from '../command-line/console.js'
 import type { Flag, FlagValues } from '../command-line/flag.js'
 import { UsageMistake } from '../command-line/flag-words.js'
@@ -36,10 +37,10 @@ class Run {
   async choose(place: Place, [name, ...words]: readonly string[]): Promise<void> {
     const { path, group, help } = place
     const find = (wanted: string | undefined): V2Command | undefined =>
-      group.commands?.find((one) => one.name === wanted)
+      group.commands?.find((one) => nameOf(one) === wanted)
     const command = find(name)
     if (command !== undefined) {
-      await this.#enter(`${path} ${command.name}`, command, words)
+      await this.#enter(`${path} ${name}`, command, words)
       return
     }
     const topic = HELP_WORDS.includes(name) ? words[0] : name
@@ -115,7 +116,7 @@ export async function runV2(
       console.out(`etcdctl version: ${SERVER_VERSION}\nAPI version: 2\n`)
     } else {
       const run = new Run(console, environment, values)
-      await run.choose({ path: etcdctlV2.name, group: etcdctlV2, help }, args)
+      await run.choose({ path: etcdctlV2.use, group: etcdctlV2, help }, args)
     }
     return V2_EXIT.ok
   } catch (error) {

@@ -74,9 +74,8 @@ async function execWatch(session: V2Session): Promise<void> {
 
 export const watchCommands: readonly V2Command[] = [
   {
-    name: 'watch',
-    usage: 'watch a key for changes',
-    argsUsage: '<key>',
+    use: 'watch <key>',
+    short: 'watch a key for changes',
     flags: [
       switchFlag('forever, f', 'forever watch a key until CTRL+C'),
       AFTER,
@@ -85,9 +84,8 @@ export const watchCommands: readonly V2Command[] = [
     run: watch,
   },
   {
-    name: 'exec-watch',
-    usage: 'watch a key for changes and exec an executable',
-    argsUsage: '<key> <command> [args...]',
+    use: 'exec-watch <key> <command> [args...]',
+    short: 'watch a key for changes and exec an executable',
     flags: [AFTER, switchFlag('recursive, r', 'watch all values for key and child keys')],
     run: execWatch,
   },
