@@ -17,47 +17,29 @@ const HINT_TIMEOUT_MS = 1000
 /** What may be looked for. */
 type Wanted = Readonly<{ kind: 'key'; key: string }> | Readonly<{ kind: 'user' | 'role' }>
 
-/** The parts of the v2 API's answers that count here. */
-interface V2Page {
-  readonly node?: { readonly dir?: boolean; readonly nodes?: readonly unknown[] }
-  readonly users?: readonly unknown[] | null
-  readonly roles?: readonly unknown[] | null
-}
-
-/** A page of the v2 API; empty when there is none. */
-async function v2Page(settings: Settings, path: string): Promise<V2Page> {
+/** The command that shows what the v2 API has; undefined = nothing. Throws when it cannot ask. */
+async function v2Words(settings: Settings, wanted: Wanted): Promise<string | undefined> {
   const { endpoints, tls, user, password = '' } = settings
   const { ClusterClient } = await import('../../client/v2/cluster-client.js')
   const { usualRoute } = await import('../../client/v2/http-route.js')
   const scheme = tls === undefined ? 'http' : 'https'
-  try {
-    const client = new ClusterClient({
-      endpoints: endpoints
-        .filter((one) => !/^unixs?:/i.test(one))
-        .map((one) => (one.includes('://') ? one : `${scheme}://${one}`)),
-      ...{ timeoutMs: HINT_TIMEOUT_MS, totalTimeoutMs: HINT_TIMEOUT_MS },
-      credentials: user === undefined ? undefined : { username: user, password },
-      route: usualRoute(tlsDialer(tls ?? {}), process.env),
-    })
-    const { status, body } = await client.ask({ method: 'GET', path })
-    return status === 200 ? (JSON.parse(body) as V2Page) : {}
-  } catch {
-    // The command has printed its answer: a hint that fails is left out.
-    return {}
-  }
-}
-
-/** The command that shows what the v2 API has; undefined = nothing. */
-async function v2Words(settings: Settings, wanted: Wanted): Promise<string | undefined> {
+  const client = new ClusterClient({
+    endpoints: endpoints
+      .filter((one) => !/^unixs?:/i.test(one))
+      .map((one) => (one.includes('://') ? one : `${scheme}://${one}`)),
+    ...{ timeoutMs: HINT_TIMEOUT_MS, totalTimeoutMs: HINT_TIMEOUT_MS },
+    credentials: user === undefined ? undefined : { username: user, password },
+    route: usualRoute(tlsDialer(tls ?? {}), process.env),
+  })
   if (wanted.kind !== 'key') {
-    const names = (await v2Page(settings, `/v2/auth/${wanted.kind}s`))[`${wanted.kind}s`] ?? []
+    const { listNames } = await import('../../client/v2/v2-admin.js')
+    const names = await listNames(client, `${wanted.kind}s`)
     return names.length === 0 ? undefined : `${wanted.kind} list`
   }
-  const { keyPath } = await import('../../client/v2/v2-keys.js')
-  const { node } = await v2Page(settings, keyPath(wanted.key))
-  if (node === undefined) return undefined
-  const { dir: isDirectory = false, nodes = [] } = node
-  if (!isDirectory) return `get ${wanted.key}`
+  const { askKey, keyPath } = await import('../../client/v2/v2-keys.js')
+  const { node } = await askKey(client, { method: 'GET', path: keyPath(wanted.key) })
+  const { key, dir: isDirectory = false, nodes = [] } = node
+  if (!isDirectory) return key === undefined ? undefined : `get ${wanted.key}`
   // The root is always there.
   return nodes.length === 0 ? undefined : `ls ${wanted.key || '/'}`
 }
@@ -66,7 +48,8 @@ async function v2Words(settings: Settings, wanted: Wanted): Promise<string | und
 export async function hintAtV2(session: Session, wanted: Wanted): Promise<void> {
   const { console } = session
   if (!console.isTerminal) return
-  const words = await v2Words(await session.settings(), wanted)
+  // The command has printed its answer: a hint that fails is left out.
+  const words = await v2Words(await session.settings(), wanted).catch(() => undefined)
   if (words !== undefined) {
     console.err(`The v2 API has something here: ETCDCTL_API=2 etcdctl ${words}\n`)
   }

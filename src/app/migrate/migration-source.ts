@@ -7,7 +7,13 @@ import {
   type V2Reply,
 } from '../../client/v2/cluster-client.js'
 import { usualRoute } from '../../client/v2/http-route.js'
-import { KEY_NOT_FOUND, type KeyNode, keyPath, readKeys } from '../../client/v2/v2-keys.js'
+import {
+  KEY_NOT_FOUND,
+  type KeyNode,
+  keyPath,
+  readKeys,
+  waitRequest,
+} from '../../client/v2/v2-keys.js'
 import { sleep as pause } from '../../platform/timers.js'
 import type { Credentials } from './options.js'
 import type { V2Users } from './users-script.js'
@@ -74,13 +80,10 @@ export class V2Source {
    */
   async changed(index: number, withinMs: number, signal: AbortSignal): Promise<void> {
     const untilMs = Date.now() + withinMs
-    const query = { wait: 'true', recursive: 'true', waitIndex: String(index + 1) }
+    const wait = waitRequest({ path: keyPath(this.#prefix), index: index + 1, recursive: true })
     const ending = AbortSignal.any([signal, AbortSignal.timeout(withinMs)])
-    const wait = { query, isWait: true, signal: ending }
-    // The member may be gone, the history cleared, or the time over: the next read shows it.
-    const reply = await this.#client
-      .ask({ method: 'GET', path: keyPath(this.#prefix), ...wait })
-      .catch(() => undefined)
+    // The member may be gone, the history cleared, or the wait expired: the next read shows it.
+    const reply = await this.#client.ask({ ...wait, signal: ending }).catch(() => undefined)
     if (reply?.status !== 200) await pause(Math.min(ROUND_PAUSE_MS, untilMs - Date.now()), signal)
   }
 

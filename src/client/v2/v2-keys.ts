@@ -28,8 +28,6 @@ export interface KeyResponse {
 export const KEY_NOT_FOUND = 100
 export const KEY_EXISTS = 105
 
-const NOT_JSON =
-  'client: response is invalid json. The endpoint is probably not valid etcd cluster endpoint'
 /** After a wait that the server ended without an event, ms. */
 const EMPTY_WAIT_PAUSE_MS = 1000
 
@@ -60,6 +58,11 @@ function isNode(json: unknown): json is KeyNode {
   )
 }
 
+function notJson(body: string): V2Refusal {
+  const why = 'The endpoint is probably not valid etcd cluster endpoint'
+  return new V2Refusal(`client: response is invalid json. ${why}`, undefined, { cause: body })
+}
+
 function parse(body: string): Json {
   try {
     const json: unknown = JSON.parse(body)
@@ -67,7 +70,7 @@ function parse(body: string): Json {
   } catch {
     // What answers is no etcd.
   }
-  throw new V2Refusal(NOT_JSON, undefined, { cause: body })
+  throw notJson(body)
 }
 
 /** What an answer about keys says; undefined = nothing. Throws a V2Refusal when it says no. */
@@ -81,8 +84,7 @@ export function readKeys({ status, body, index }: V2Reply): KeyResponse | undefi
   }
   const node = json.node ?? {}
   const prevNode = json.prevNode ?? undefined
-  if (!isNode(node) || (prevNode !== undefined && !isNode(prevNode)))
-    throw new V2Refusal(NOT_JSON, undefined, { cause: body })
+  if (!isNode(node) || (prevNode !== undefined && !isNode(prevNode))) throw notJson(body)
   return { action: String(json.action ?? ''), node, prevNode, index }
 }
 
@@ -101,16 +103,18 @@ export interface KeyWait {
   readonly recursive: boolean
 }
 
-/** The next event of a key; asks again when the server ends a wait without one. */
-export async function nextEvent(
-  client: ClusterClient,
-  { path, index, recursive }: KeyWait,
-): Promise<KeyResponse> {
+/** The request that waits for one event. */
+export function waitRequest({ path, index, recursive }: KeyWait): V2Ask {
   const query = { wait: 'true', waitIndex: String(index), recursive: String(recursive) }
+  return { method: 'GET', path, query, isWait: true }
+}
+
+/** The next event of a key; asks again when the server ends a wait without one. */
+export async function nextEvent(client: ClusterClient, wait: KeyWait): Promise<KeyResponse> {
   for (;;) {
-    const event = readKeys(await client.ask({ method: 'GET', path, query, isWait: true }))
+    const event = readKeys(await client.ask(waitRequest(wait)))
     if (event !== undefined) return event
     // Without an index the events of a pause would be missed.
-    if (index > 0) await sleep(EMPTY_WAIT_PAUSE_MS)
+    if (wait.index > 0) await sleep(EMPTY_WAIT_PAUSE_MS)
   }
 }
