@@ -16,7 +16,7 @@ interface Named {
 export interface FlagSet<Flag extends Named> {
   /** Only `pflag` asks for letters. */
   find(name: string, as: 'name' | 'letter'): Flag | undefined
-  /** Whether the flag means `true` as it stands. If not, its value is `next`, the word behind it. */
+  /** Whether the flag means `true` as it stands. If not, it takes the `next` word as its value. */
   isSwitch(flag: Flag, next?: string): boolean
   /** Stores a value, or returns why it is refused. `name` is the flag as it was typed. */
   set(flag: Flag, text: string, name: string): string | undefined

@@ -31,8 +31,8 @@ async function startMember(flags: ServiceFlags, log: ProcessLog): Promise<EtcdSe
     (path) => readFileSync(path, 'utf8'),
   )
   if (outcome.kind !== 'run') {
-    const told = outcome.kind === 'refuse' ? outcome.notices.at(-1)?.fields.error : outcome.stderr
-    throw new Error(String(told ?? 'the member of the service cannot be set up'))
+    const why = outcome.kind === 'refuse' ? outcome.notices.at(-1)?.fields.error : outcome.stderr
+    throw new Error(String(why ?? 'the member of the service cannot be set up'))
   }
   return EtcdServer.start({
     config: outcome.config,

@@ -1,5 +1,4 @@
 /** Commands about users and roles of the v2 API. */
-import { failureText } from '../../base/failure-text.js'
 import type { ClusterClient } from '../../client/v2/cluster-client.js'
 import {
   getRole,
@@ -15,16 +14,13 @@ import {
 import { cleanMuxPath } from '../../net/http1/go-path.js'
 import { type Flag, switchFlag, textFlag, textsFlag } from '../command-line/flag.js'
 import { askPassword } from '../ctl/password.js'
-import type { V2Command, V2Session } from './command.js'
-import { connect } from './connect.js'
-import { orRefuse, refuse } from './member-commands.js'
+import { orRefuse, refuse, type V2Command, type V2Session } from './command.js'
+import { connect, debugEndpoints } from './connect.js'
 
 /** With --debug etcd's commands about users print the endpoints twice. */
 async function connectForAuth(session: V2Session): Promise<ClusterClient> {
   const client = await connect(session)
-  if (session.global.isOn('debug')) {
-    session.console.err(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`)
-  }
+  debugEndpoints(session, client)
   return client
 }
 
@@ -46,13 +42,8 @@ const forUser = (work: Parameters<typeof withName>[1]) =>
 const forRole = (work: Parameters<typeof withName>[1]) =>
   withName('Please provide a role name', work)
 
-async function newPassword({ console }: V2Session): Promise<string> {
-  try {
-    return await askPassword(console, 'New password: ')
-  } catch (error) {
-    throw refuse(`Error reading password: ${failureText(error)}`)
-  }
-}
+const newPassword = ({ console }: V2Session): Promise<string> =>
+  orRefuse(() => askPassword(console, 'New password: '), 'Error reading password: ')
 
 const addUser = forUser(async (client, given, session) => {
   const colon = given.indexOf(':')

@@ -1,3 +1,4 @@
+import { failureText } from '../../base/failure-text.js'
 import type { Command } from '../command-line/command.js'
 import type { Console } from '../command-line/console.js'
 import type { FlagValues } from '../command-line/flag.js'
@@ -35,3 +36,16 @@ export const V2_EXIT = {
   serverError: 4,
   notHealthy: 5,
 } as const
+
+/** Ends the command with this line and code 1. */
+export const refuse = (text: string): V2Exit => new V2Exit(V2_EXIT.badArguments, `${text}\n`)
+
+/** Runs a step. A failure ends the command with its text behind `before`, without `Error:`. */
+export async function orRefuse<T>(step: () => Promise<T>, before = ''): Promise<T> {
+  try {
+    return await step()
+  } catch (error) {
+    if (error instanceof V2Exit) throw error
+    throw refuse(before + failureText(error))
+  }
+}

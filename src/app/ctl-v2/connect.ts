@@ -8,7 +8,7 @@ import { goQuote } from '../config/go-value.js'
 import { parseGoUrl } from '../config/server-url.js'
 import { discoverEndpoints } from '../ctl/discover-endpoints.js'
 import { askPassword } from '../ctl/password.js'
-import { V2_EXIT, V2Exit, type V2Session } from './command.js'
+import { refuse, V2_EXIT, V2Exit, type V2Session } from './command.js'
 import { cureLine } from './cures.js'
 
 /** `host:port`, which Go takes for a URL without a scheme, and refuses. */
@@ -37,7 +37,7 @@ async function discovered(session: V2Session): Promise<readonly string[]> {
   try {
     return await discoverEndpoints({ domain, name, isInsecure }, console)
   } catch (error) {
-    throw new V2Exit(V2_EXIT.badArguments, `${failureText(error)}\n`)
+    throw refuse(failureText(error))
   }
 }
 
@@ -53,7 +53,7 @@ async function endpointsOf(session: V2Session): Promise<readonly string[]> {
   return all.map((endpoint) => {
     if (BARE_ADDRESS.test(endpoint)) return `${isSecure ? 'https' : 'http'}://${endpoint}`
     const url = parseGoUrl(endpoint)
-    if (url.kind === 'refused') throw new V2Exit(V2_EXIT.badArguments, `${url.reason}\n`)
+    if (url.kind === 'refused') throw refuse(url.reason)
     return endpoint.includes('://') ? endpoint : `http://${endpoint}`
   })
 }
@@ -101,7 +101,7 @@ export async function connectAsGiven(session: V2Session): Promise<ClusterClient>
         : undefined,
     })
   } catch (error) {
-    throw new V2Exit(V2_EXIT.badArguments, `${failureText(error)}\n`)
+    throw refuse(failureText(error))
   }
 }
 
@@ -117,8 +117,13 @@ export async function connect(session: V2Session): Promise<ClusterClient> {
     await synchronize(client, session)
     if (isDebug) console.err(`got endpoints(${client.endpoints.join(',')}) after sync\n`)
   }
-  if (isDebug) console.err(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`)
+  debugEndpoints(session, client)
   return client
+}
+
+/** Prints the endpoints in use, if `--debug` is on. */
+export function debugEndpoints({ global, console }: V2Session, client: ClusterClient): void {
+  if (global.isOn('debug')) console.err(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`)
 }
 
 async function synchronize(client: ClusterClient, { console }: V2Session): Promise<void> {

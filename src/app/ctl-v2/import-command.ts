@@ -4,27 +4,25 @@ import { askKey, keyPath } from '../../client/v2/v2-keys.js'
 import type { TreeNode } from '../../core/v2store/node.js'
 import { parseStore } from '../../core/v2store/store-json.js'
 import { numberFlag, textFlag, textsFlag } from '../command-line/flag.js'
-import { V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, failureLines } from './connect.js'
 
 /** Shorter times to live are raised to this, so that keys outlive the import, seconds. */
 const TTL_S_MIN = 300
 const CLIENTS_MAX = 1000
 
-const refusal = (text: string): V2Exit => new V2Exit(V2_EXIT.badArguments, `${text}\n`)
-
 /** Root of the tree in a snapshot of etcd 0.4 or 2.x. */
 function readTree(path: string): TreeNode {
-  if (path === '') throw refusal('no snapshot file provided (use --snap)')
+  if (path === '') throw refuse('no snapshot file provided (use --snap)')
   let state: Uint8Array
   try {
     state = readFileSync(path)
   } catch (error) {
-    throw refusal(`cannot read snapshot file ${path}: ${failureText(error)}`)
+    throw refuse(`cannot read snapshot file ${path}: ${failureText(error)}`)
   }
   const parsed = parseStore(state)
   if (parsed.kind === 'parsed') return parsed.contents.root
-  throw refusal(`cannot recover the snapshot file: ${parsed.reason}`)
+  throw refuse(`cannot recover the snapshot file: ${parsed.reason}`)
 }
 
 interface Entry {
@@ -56,7 +54,7 @@ function entriesBelow(node: TreeNode, nowMs: number): readonly Entry[] {
 function nodeAt(root: TreeNode, path: string): TreeNode {
   let node: TreeNode | undefined = root
   for (const name of path.split('/').filter((part) => part !== '')) node = node?.children?.get(name)
-  if (node === undefined) throw refusal(`the snapshot has no ${path}`)
+  if (node === undefined) throw refuse(`the snapshot has no ${path}`)
   return node
 }
 

@@ -8,7 +8,7 @@ import {
   keyPath,
 } from '../../client/v2/v2-keys.js'
 import { type Flag, numberFlag, switchFlag, textFlag } from '../command-line/flag.js'
-import { V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, connectAsGiven, failureLines, tlsFilesOf } from './connect.js'
 import { responseJson } from './response-json.js'
 
@@ -44,15 +44,13 @@ export function printResponse({ console, global }: V2Session, response: KeyRespo
 
 export function firstArgument({ args }: V2Session): string {
   const [key] = args
-  if (key === undefined) throw new V2Exit(V2_EXIT.badArguments, 'Error:  key required\n')
+  if (key === undefined) throw refuse('Error:  key required')
   return key
 }
 
 async function valueFor({ args, console }: V2Session): Promise<string> {
   const value = args[1] ?? (await console.readAll())
-  if (args[1] === undefined && value === '') {
-    throw new V2Exit(V2_EXIT.badArguments, 'Error:  value required\n')
-  }
+  if (args[1] === undefined && value === '') throw refuse('Error:  value required')
   return value
 }
 
@@ -89,9 +87,7 @@ const query = (session: V2Session, isRecursive: boolean) => ({
 async function get(session: V2Session): Promise<void> {
   const path = keyPath(firstArgument(session))
   const response = await ask(session, { method: 'GET', path, query: query(session, false) })
-  if (response.node.dir === true) {
-    throw new V2Exit(V2_EXIT.badArguments, `${response.node.key}: is a directory\n`)
-  }
+  if (response.node.dir === true) throw refuse(`${response.node.key}: is a directory`)
   printResponse(session, response)
 }
 
@@ -127,13 +123,14 @@ function writeValue(conditions: (session: V2Session) => Readonly<Record<string, 
   }
 }
 
-const set = writeValue(({ values }) => {
-  const [value, index] = [values.text('swap-with-value'), values.number('swap-with-index')]
+/** The conditions in the flags `PREFIX-value` and `PREFIX-index`. */
+function comparisons({ values }: V2Session, prefix: string): Readonly<Record<string, string>> {
+  const [value, index] = [values.text(`${prefix}-value`), values.number(`${prefix}-index`)]
   return {
     ...(value === '' ? {} : { prevValue: value }),
     ...(index === 0 ? {} : { prevIndex: String(index) }),
   }
-})
+}
 
 async function make(session: V2Session): Promise<void> {
   if (!session.values.isOn('in-order')) {
@@ -165,11 +162,10 @@ async function remove(session: V2Session, conditions: Readonly<Record<string, st
   if (!isSilent) printResponse(session, response)
 }
 
-function removeConditions({ values }: V2Session): Readonly<Record<string, string>> {
-  const [value, index] = [values.text('with-value'), values.number('with-index')]
+function removeConditions(session: V2Session): Readonly<Record<string, string>> {
+  const { values } = session
   return {
-    ...(value === '' ? {} : { prevValue: value }),
-    ...(index === 0 ? {} : { prevIndex: String(index) }),
+    ...comparisons(session, 'with'),
     ...(values.isOn('dir') ? { dir: 'true' } : {}),
     ...(values.isOn('recursive') ? { recursive: 'true' } : {}),
   }
@@ -233,7 +229,7 @@ export const makeCommands: readonly V2Command[] = [
       textFlag('swap-with-value', 'previous value'),
       numberFlag('swap-with-index', 'previous index'),
     ],
-    run: set,
+    run: writeValue((session) => comparisons(session, 'swap-with')),
   },
   {
     use: 'setdir <key>',

@@ -13,24 +13,10 @@ import { sleep } from '../../platform/timers.js'
 import { switchFlag } from '../command-line/flag.js'
 import { goQuote } from '../config/go-value.js'
 import { parseServerUrls } from '../config/server-url.js'
-import { V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
-import { connect, connectAsGiven, failureLines } from './connect.js'
+import { orRefuse, refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { connect, connectAsGiven, debugEndpoints, failureLines } from './connect.js'
 
 const HEALTH_PAUSE_MS = 10_000
-
-export const refuse = (text: string): V2Exit => new V2Exit(V2_EXIT.badArguments, `${text}\n`)
-
-/**
- * Runs a step. A failure ends the command with its text behind `before`, without the word Error.
- */
-export async function orRefuse<T>(step: () => Promise<T>, before = ''): Promise<T> {
-  try {
-    return await step()
-  } catch (error) {
-    if (error instanceof V2Exit) throw error
-    throw refuse(before + failureText(error))
-  }
-}
 
 async function list(session: V2Session): Promise<void> {
   if (session.args.length > 0) throw refuse('No arguments accepted')
@@ -147,11 +133,11 @@ async function isHealthy(
 }
 
 async function clusterHealth(session: V2Session): Promise<void> {
-  const { console, global, values } = session
+  const { console, values } = session
   const isForever = values.isOn('forever')
   if (isForever) process.once('SIGINT', () => process.exit(V2_EXIT.ok))
   const client = await connectAsGiven(session)
-  if (global.isOn('debug')) console.err(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`)
+  debugEndpoints(session, client)
   let members: readonly V2Member[]
   try {
     members = await listMembers(client)

@@ -5,7 +5,7 @@ import { type Console, ProcessConsole } from '../command-line/console.js'
 import type { Flag, FlagValues } from '../command-line/flag.js'
 import { UsageMistake } from '../command-line/flag-words.js'
 import type { Environment } from '../ctl/environment.js'
-import { V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { flagsFirst, readFlags, TwoForms } from './flag-set.js'
 import { commandHelp, HELP_FLAG, programHelp } from './help-text.js'
 import { etcdctlV2, GLOBAL_FLAGS } from './program.js'
@@ -97,7 +97,7 @@ function readOrExplain(
         ? `${error.message}\n${asked.help}`
         : `${asked.before} ${error.message}\n\n${asked.help}`,
     )
-    throw new V2Exit(V2_EXIT.badArguments, `${error.message}\n`)
+    throw refuse(error.message)
   }
 }
 

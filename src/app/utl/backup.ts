@@ -7,16 +7,16 @@ import { type ClusterMember, encodeMember } from '../../core/membership/cluster-
 import { saveAttributes, saveNewMember } from '../../core/membership/membership-tree.js'
 import { clusterRequestOf } from '../../core/v2store/apply-request.js'
 import { V2Store } from '../../core/v2store/store.js'
-import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../platform/disk.js'
 import type { Log } from '../../ports/log.js'
 import { openEntry } from '../../wire/raft-envelope.js'
 import { ConfState, type Entry, type Snapshot } from '../../wire/raftpb.js'
 import { CommandFailure } from '../command-line/command-failure.js'
+import type { FlagValues } from '../command-line/flag.js'
 import type { StoreAccess } from './file-guard.js'
 import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
-import { makeDataDirectory, removeHalfMade } from './new-directory.js'
-import { databasePath, hasOwnStore, openStoreOf, snapPath, walPath } from './open-store.js'
+import { removeHalfMade } from './new-directory.js'
+import { hasOwnStore, openStoreOf, snapPath, walPath } from './open-store.js'
 import {
   type BucketChange,
   changedBuckets,
@@ -26,7 +26,7 @@ import {
   textRow,
   valueAt,
 } from './stored-rows.js'
-import { writeDatabase, writeMemberLog } from './write-files.js'
+import { writeDataDirectory } from './write-files.js'
 
 export interface BackupOptions {
   readonly dataDir: string
@@ -35,6 +35,18 @@ export interface BackupOptions {
   readonly backupWalDir: string
   /** Without it only what the v2 API knows is kept. */
   readonly withV3: boolean
+}
+
+/** The flags of `etcdutl backup`, which etcdctl of the v2 API has too. */
+export function backupOptionsOf(values: FlagValues): BackupOptions {
+  const [dataDir, backupDir] = [values.text('data-dir'), values.text('backup-dir')]
+  return {
+    dataDir,
+    backupDir,
+    walDir: values.text('wal-dir') || walPath(dataDir),
+    backupWalDir: values.text('backup-wal-dir') || walPath(backupDir),
+    withV3: values.isOn('with-v3'),
+  }
 }
 
 /** The only member that a backup names. It never runs: `--force-new-cluster` replaces it. */
@@ -149,20 +161,13 @@ export async function backUp(options: BackupOptions, access: StoreAccess): Promi
       changes.set('meta', { puts })
     }
     makeRoom(backupDir)
-    await makeDataDirectory({ dataDir: backupDir, walDir: backupWalDir }, async (place) => {
-      makeDurableDirectory(nodeDisk, snapPath(place.dataDir))
-      await writeDatabase(databasePath(place.dataDir), changedBuckets(kept, changes))
-      await writeMemberLog(
-        { snapDir: snapPath(place.dataDir), walDir: place.walDir, log },
-        {
-          metadata: read.metadata,
-          entries: translateEntries(read.entries, withV3, log),
-          hardState,
-          snapshot:
-            read.snapshot === undefined ? undefined : translateSnapshot(read.snapshot, member),
-        },
-      )
-    })
+    const place = { dataDir: backupDir, walDir: backupWalDir, log }
+    await writeDataDirectory(place, changedBuckets(kept, changes), () => ({
+      metadata: read.metadata,
+      entries: translateEntries(read.entries, withV3, log),
+      hardState,
+      snapshot: read.snapshot === undefined ? undefined : translateSnapshot(read.snapshot, member),
+    }))
   } finally {
     await store?.close()
   }

@@ -7,7 +7,6 @@ import {
   parseVersion,
   type Version,
 } from '../../core/membership/cluster-version.js'
-import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../platform/disk.js'
 import type { Log } from '../../ports/log.js'
 import { WalMetadata } from '../../wire/disk-messages.js'
@@ -16,7 +15,7 @@ import { checkV2Content } from './check-v2store.js'
 import type { EtcdVersion } from './etcd-versions.js'
 import { LoweredLog } from './lower-version.js'
 import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
-import { makeDataDirectory, removeHalfMade } from './new-directory.js'
+import { removeHalfMade } from './new-directory.js'
 import { databasePath, hasOwnStore, openOwnStore, snapPath } from './open-store.js'
 import { statusOf } from './status.js'
 import { storageVersionChange } from './storage-version.js'
@@ -28,7 +27,7 @@ import {
   textRow,
   valueAt,
 } from './stored-rows.js'
-import { writeDatabase, writeMemberLog } from './write-files.js'
+import { writeDataDirectory } from './write-files.js'
 
 export interface ExportOptions {
   readonly dataDir: string
@@ -96,19 +95,13 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
     const changes = await changesFor(store, own)
     const lowered = new LoweredLog(own)
     const { snapshot } = read
-    await makeDataDirectory({ dataDir: to, walDir: options.toWalDir }, async (place) => {
-      makeDurableDirectory(nodeDisk, snapPath(place.dataDir))
-      await writeDatabase(databasePath(place.dataDir), changedBuckets(store, changes))
-      await writeMemberLog(
-        { snapDir: snapPath(place.dataDir), walDir: place.walDir, log },
-        {
-          metadata: read.metadata,
-          hardState: provenState(read, applied),
-          entries: read.entries.map((entry) => lowered.entry(entry)),
-          snapshot: snapshot === undefined ? undefined : lowered.snapshot(snapshot),
-        },
-      )
-    })
+    const place = { dataDir: to, walDir: options.toWalDir, log }
+    await writeDataDirectory(place, changedBuckets(store, changes), () => ({
+      metadata: read.metadata,
+      hardState: provenState(read, applied),
+      entries: read.entries.map((entry) => lowered.entry(entry)),
+      snapshot: snapshot === undefined ? undefined : lowered.snapshot(snapshot),
+    }))
     const { revision, rows } = await statusOf(store)
     const { NodeID, ClusterID } = WalMetadata.decode(read.metadata)
     return { memberId: idToHex(NodeID), clusterId: idToHex(ClusterID), revision, rows }

@@ -26,6 +26,15 @@ export const databasePath = (dataDir: string): string => join(dataDir, 'member',
 export const snapPath = (dataDir: string): string => join(dataDir, 'member', 'snap')
 export const walPath = (dataDir: string): string => join(dataDir, 'member', 'wal')
 
+/** Refuses a path that does not exist, in Go's words. */
+export function assertThere(path: string): void {
+  try {
+    statSync(path)
+  } catch (error) {
+    throw goFailure('stat', path, error)
+  }
+}
+
 /** Opens a database file; waits for an etcd that has it, unless the caller has the lock already. */
 export async function openDatabase(
   path: string,

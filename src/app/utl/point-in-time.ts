@@ -24,6 +24,7 @@ import { type Reached, type ReplayBase, readingsOf, refuseUnsure, replay } from 
 import { openDatabase, openOwnStore } from './open-store.js'
 import { ReplayedStore } from './replayed-store.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'
+import { afterClose } from './stored-rows.js'
 
 type Goal = Pick<RestoreOptions, 'path' | 'toRevision' | 'toTimeMs'>
 
@@ -182,12 +183,8 @@ export async function openPointInTime(
     if (named !== undefined && !isBehind(named, names, options)) {
       // As a file of this name would be restored.
       const store = await openDatabase(await storeFile(target, named, folder))
-      const close = async (): Promise<void> => {
-        await store.close()
-        remove()
-      }
       const { toRevision } = options
-      return { store: { ...store, close }, v2State: undefined, toRevision }
+      return { store: afterClose(store, remove), v2State: undefined, toRevision }
     }
     const lines = await linesThrough(named, target, names, { location, only })
     const chosen = choose(lines, options)
@@ -199,13 +196,9 @@ export async function openPointInTime(
     const base = { ...chosen, target, snapshot }
     const v2State = await replayInto(folder, base, options, log)
     const store = await openOwnStore(folder, log)
-    const close = async (): Promise<void> => {
-      await store.close()
-      remove()
-    }
     // Where all backups are newer, their own history may reach back.
     return {
-      store: { ...store, close },
+      store: afterClose(store, remove),
       v2State,
       toRevision: isBefore === false ? options.toRevision : 0,
     }

@@ -1,27 +1,20 @@
 /** Commands about the data directory of a member that does not run. */
-import { statSync } from 'node:fs'
-import { CommandFailure, EXIT, goFailure } from '../command-line/command-failure.js'
+import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { ReadWords } from '../command-line/flag-reader.js'
-import { backUp } from './backup.js'
+import { backUp, backupOptionsOf } from './backup.js'
 import { checkV2Content } from './check-v2store.js'
 import { defragment } from './defragment.js'
 import { ETCD_VERSIONS } from './etcd-versions.js'
 import { exportDirectory } from './export.js'
 import { migrate } from './migrate.js'
 import { parseTarget } from './migration-plan.js'
-import { databasePath, hasOwnStore, snapPath, walPath } from './open-store.js'
+import { assertThere, databasePath, hasOwnStore, snapPath, walPath } from './open-store.js'
 import type { Tools } from './tools.js'
 import { verifyDirectory } from './verify.js'
 
 /** Refuses a directory without a store, in etcd's words. */
 export function assertStore(dataDir: string): void {
-  if (hasOwnStore(dataDir)) return
-  const path = databasePath(dataDir)
-  try {
-    statSync(path)
-  } catch (error) {
-    throw goFailure('stat', path, error)
-  }
+  if (!hasOwnStore(dataDir)) assertThere(databasePath(dataDir))
 }
 
 export async function defrag({ values }: ReadWords, tools: Tools): Promise<void> {
@@ -36,18 +29,9 @@ export async function defrag({ values }: ReadWords, tools: Tools): Promise<void>
 }
 
 export async function backup({ values }: ReadWords, tools: Tools): Promise<void> {
-  const [dataDir, backupDir] = [values.text('data-dir'), values.text('backup-dir')]
-  assertStore(dataDir)
-  await backUp(
-    {
-      dataDir,
-      backupDir,
-      walDir: values.text('wal-dir') || walPath(dataDir),
-      backupWalDir: values.text('backup-wal-dir') || walPath(backupDir),
-      withV3: values.isOn('with-v3'),
-    },
-    tools,
-  )
+  const options = backupOptionsOf(values)
+  assertStore(options.dataDir)
+  await backUp(options, tools)
 }
 
 export async function checkV2Store({ values }: ReadWords, { terminal, log }: Tools): Promise<void> {

@@ -1,5 +1,4 @@
 /** Commands about snapshots and other files with a store in them. */
-import { statSync } from 'node:fs'
 import { failureText } from '../../base/failure-text.js'
 import { humanSize } from '../../base/human-size.js'
 import type { HashKvResult } from '../../core/mvcc/mvcc-store.js'
@@ -7,14 +6,14 @@ import { statPath } from '../../platform/stat-path.js'
 import type { Log } from '../../ports/log.js'
 import { isObjectStore, openTarget } from '../backup/open-target.js'
 import { noteRestore } from '../backup/restore-note.js'
-import { CommandFailure, EXIT, goFailure } from '../command-line/command-failure.js'
+import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { ReadWords } from '../command-line/flag-reader.js'
 import { UsageMistake } from '../command-line/flag-words.js'
 import { formOf } from '../command-line/output-forms.js'
 import { type Answer, printAnswer } from '../ctl/answers/answer.js'
 import { fieldLine } from '../ctl/answers/texts.js'
 import { hashOfKeys } from './offline-store.js'
-import { openGiven, walPath } from './open-store.js'
+import { assertThere, openGiven, walPath } from './open-store.js'
 import { isOfBackups, openPointInTime, splitPath } from './point-in-time.js'
 import { restoreSnapshot } from './restore.js'
 import { assertSound, type Status, statusOf } from './status.js'
@@ -27,14 +26,6 @@ function onlyArgument({ args }: ReadWords, command: string): string {
     throw new CommandFailure(`${command} requires exactly one argument`, EXIT.badArguments)
   }
   return path
-}
-
-function assertThere(path: string): void {
-  try {
-    statSync(path)
-  } catch (error) {
-    throw goFailure('stat', path, error)
-  }
 }
 
 export function save(): Promise<void> {

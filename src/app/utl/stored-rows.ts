@@ -15,6 +15,12 @@ export interface StoredRows {
   close(): Promise<void>
 }
 
+/** The same store; `afterwards` runs once it is closed. */
+export const afterClose = (store: StoredRows, afterwards: () => void): StoredRows => ({
+  ...store,
+  close: () => store.close().then(afterwards),
+})
+
 const encoder = new TextEncoder()
 
 /** A row whose key is a text. */

@@ -10,6 +10,8 @@ import { Wal } from '../../store/wal/wal.js'
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { progressLine } from '../ctl/progress-line.js'
+import { type DataPlace, makeDataDirectory } from './new-directory.js'
+import { databasePath, snapPath } from './open-store.js'
 
 /** Writes a database file that must not exist yet; resolves when it is durable. */
 export async function writeDatabase(path: string, buckets: readonly BucketSource[]): Promise<void> {
@@ -69,4 +71,21 @@ export async function writeMemberLog(
   } finally {
     await promisedVoid((done) => wal.close(done))
   }
+}
+
+/**
+ * Writes a data directory in etcd's formats, complete or not at all. `logContent` is called after
+ * the database file is written: a run that fails there converts and logs no entry.
+ */
+export function writeDataDirectory(
+  { log, ...target }: DataPlace & { readonly log: Log },
+  buckets: readonly BucketSource[],
+  logContent: () => MemberLogContent,
+): Promise<void> {
+  return makeDataDirectory(target, async ({ dataDir, walDir }) => {
+    const snapDir = snapPath(dataDir)
+    makeDurableDirectory(nodeDisk, snapDir)
+    await writeDatabase(databasePath(dataDir), buckets)
+    await writeMemberLog({ snapDir, walDir, log }, logContent())
+  })
 }

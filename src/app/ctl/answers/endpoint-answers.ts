@@ -97,16 +97,23 @@ const statusFields = ({ endpoint, response }: Statuses[number], isHex: boolean):
   fieldLine('DowngradeEnabled', response.downgradeInfo?.enabled ?? false) +
   '\n'
 
+/** A list with each endpoint, and its response under `name`. */
+function answersJson(
+  answers: readonly EndpointAnswer<unknown>[],
+  name: string,
+  table: Parameters<typeof structJson>[0],
+): string {
+  const items = answers.map(
+    ({ endpoint, response }) =>
+      `{"Endpoint":${quoteGo(endpoint)},"${name}":${structJson(table, response)}}`,
+  )
+  return `[${items.join(',')}]\n`
+}
+
 export const statusesAnswer = (answers: Statuses): Answer => ({
   simple: () => commaLines(statusTable(answers)),
   fields: (isHex) => answers.map((answer) => statusFields(answer, isHex)).join(''),
-  json: () => {
-    const items = answers.map(
-      ({ endpoint, response }) =>
-        `{"Endpoint":${quoteGo(endpoint)},"Status":${structJson(StatusResponse, response)}}`,
-    )
-    return `[${items.join(',')}]\n`
-  },
+  json: () => answersJson(answers, 'Status', StatusResponse),
   table: () => statusTable(answers),
 })
 
@@ -132,12 +139,6 @@ export const hashesAnswer = (answers: Hashes): Answer => ({
           '\n',
       )
       .join(''),
-  json: () => {
-    const items = answers.map(
-      ({ endpoint, response }) =>
-        `{"Endpoint":${quoteGo(endpoint)},"HashKV":${structJson(HashKVResponse, response)}}`,
-    )
-    return `[${items.join(',')}]\n`
-  },
+  json: () => answersJson(answers, 'HashKV', HashKVResponse),
   table: () => hashTable(answers),
 })

@@ -5,6 +5,7 @@ import type { StoreAccess } from '../file-guard.js'
 import { databasePath, hasOwnStore, openOwnStore } from '../open-store.js'
 import { ReplayedStore } from '../replayed-store.js'
 import type { RestoredContent, RestoreOptions } from '../restore.js'
+import { afterClose } from '../stored-rows.js'
 import { copyOwnStore } from './store-copy.js'
 import type { Survivor } from './survivor.js'
 
@@ -32,11 +33,7 @@ export const openWholeState =
         await replayed.close()
       }
       const store = await openOwnStore(folder, log)
-      const close = async (): Promise<void> => {
-        await store.close()
-        remove()
-      }
-      return { store: { ...store, close }, v2State, toRevision: 0 }
+      return { store: afterClose(store, remove), v2State, toRevision: 0 }
     } catch (error) {
       remove()
       throw error
