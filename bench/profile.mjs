@@ -3,15 +3,17 @@
  * TLS and as JSON: a member under --cpu-prof and load, its own time by layer, or with `--by function` by function.
  * Run after a build: `node bench/profile.mjs [--dist dist] [--requests 100000] [--connections 100] [--streams 10]
  * [--only gateway] [--by function] [--threads 2] [--short]`. `--threads` sets --client-threads. `--short` profiles nothing and
- * prints one line a load: the processor time of the main thread, by the system's own clock. Needs h2load and wrk.
+ * prints one line a load: the processor time of the program's main thread by the system's own clock, the median of five
+ * rounds. Needs h2load and wrk.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { putRequest, rangeRequest } from './grpc-frames.mjs'
-import { fill, grpcLoad, httpLoad, watchLoad } from './load.mjs'
-import { scratchFile, startCluster } from './servers.mjs'
+import { fill, grpcLoad, httpLoad, leaderPort, watchLoad } from './load.mjs'
+import { median } from './medians.mjs'
+import { OURS, scratchFile, startCluster } from './servers.mjs'
 
 const { values } = parseArgs({
   options: {
@@ -27,6 +29,7 @@ const { values } = parseArgs({
 })
 const requests = Number(values.requests)
 const WARM_UP_PUTS = 10_000
+const SHORT_ROUNDS = 5
 const dist = resolve(values.dist)
 const profiles = scratchFile('profiles')
 const clients = { connections: Number(values.connections), streams: Number(values.streams) }
@@ -54,10 +57,10 @@ const gateway = (path, fields) => async (work, count) => {
 
 const WATCHERS = 1000
 /** Requests of the other loads that take as long as a put with its events. */
-const REQUESTS_A_PUT = 20
+const REQUESTS_A_PUT = 50
 /**
- * Each put makes an event for each watcher; an event counts as a request, with its share of the put. Making the watches does
- * not count. Without watchers that share is all.
+ * Each put makes an event for each watcher; an event counts as a request. Making the watches does not count, and `--short`
+ * takes off what the same puts cost without watchers.
  */
 const events = (watchers) => async (work, count) => {
   const puts = Math.ceil(count / REQUESTS_A_PUT)
@@ -89,8 +92,9 @@ const LOADS = [
   { name: 'range', run: range },
   { name: 'put over TLS', run: put, tls: true },
   { name: 'range over TLS', run: range, tls: true },
-  { name: 'event with its share of the put', run: events(WATCHERS) },
-  { name: 'event: that share alone', run: events(0) },
+  { name: 'put at the leader of three', run: put, members: 3 },
+  { name: 'the same, peers over TLS', run: put, members: 3, peerTls: true },
+  { name: 'event', run: events(WATCHERS), less: events(0) },
   { name: 'page of 500 keys', run: list({ limit: 500, keysOnly: true }) },
   { name: 'list of 500 values', run: list({ limit: 500 }) },
   { name: 'gateway put', run: gateway('/v3/kv/put', { key, value }) },
@@ -102,15 +106,13 @@ const daemon = {
   name: 'profiled',
   command: [
     process.execPath,
-    ...(values.short
-      ? []
-      : ['--cpu-prof', '--cpu-prof-interval=200', `--cpu-prof-dir=${profiles}`]),
+    ...['--cpu-prof', '--cpu-prof-interval=200', `--cpu-prof-dir=${profiles}`],
     '--input-type=module',
     '--eval',
     `const { main } = await import('${pathToFileURL(join(dist, 'app', 'daemon', 'etcd-main.js'))}'); main(process.argv.slice(1))`,
     '--',
   ],
-  extra: ['--log-level=error', `--client-threads=${values.threads}`],
+  extra: OURS.extra,
 }
 
 /** The layer of a frame, which is the first two folders of our own code, or its function; else undefined. */
@@ -167,39 +169,60 @@ function native({ id, callFrame }, parents) {
   return caller === 'node:fs' ? 'write to a file' : 'write to a socket'
 }
 
-async function profile({ name, run, tls = false }) {
-  rmSync(profiles, { recursive: true, force: true })
-  mkdirSync(profiles, { recursive: true })
-  const cluster = await startCluster(daemon, 1, { tls })
-  let load
-  let mainMicros
-  const window = []
+/** Runs `work` on a new member that has had some of the load. */
+async function withWarmMember(kind, { run, tls = false, members = 1, peerTls = false }, work) {
+  const flags = [`--client-threads=${values.threads}`]
+  const cluster = await startCluster(kind, members, { tls, peerTls, flags })
   try {
-    const [{ child }] = cluster.members
-    const work = { port: cluster.port, pids: [child.pid], tls, ...clients }
-    await LOADS[0].run(work, WARM_UP_PUTS)
-    await run(work, WARM_UP_PUTS)
-    let before
-    // A load that has to prepare something calls it again.
-    const begin = () => {
-      window[0] = profileClock()
-      before = mainThreadMicros(child.pid)
-    }
-    begin()
-    load = await run({ ...work, begin }, requests)
-    mainMicros = (mainThreadMicros(child.pid) - before) / load.requests
-    window.push(profileClock())
+    const port = await leaderPort(cluster)
+    const { child } = cluster.members.find((member) => member.port === port)
+    const target = { port, pids: [child.pid], tls, ...clients }
+    await put(target, WARM_UP_PUTS)
+    await run(target, WARM_UP_PUTS)
+    return await work(target)
   } finally {
     await cluster.stop()
   }
-  const all = load.cpuMicros.toFixed(2)
-  if (values.short) {
-    process.stdout.write(`${name}: main thread ${mainMicros.toFixed(2)} µs, process ${all} µs\n`)
-    return
+}
+
+/** A load with the time of the main thread for each request, and when it ran. */
+async function timed(run, target, count) {
+  const [pid] = target.pids
+  let [from, before] = [0, 0]
+  // A load that has to prepare something calls it again.
+  const begin = () => {
+    from = profileClock()
+    before = mainThreadMicros(pid)
   }
+  begin()
+  const load = await run({ ...target, begin }, count)
+  const mainMicros = (mainThreadMicros(pid) - before) / load.requests
+  return { ...load, pid, mainMicros, window: [from, profileClock()] }
+}
+
+async function printShort(asked) {
+  const { name, run, less } = asked
+  const [main, all] = [[], []]
+  await withWarmMember(OURS, asked, async (target) => {
+    for (let round = 0; round < SHORT_ROUNDS; round++) {
+      const load = await timed(run, target, requests)
+      const other = less && (await timed(less, target, requests))
+      main.push(load.mainMicros - (other?.mainMicros ?? 0))
+      all.push(load.cpuMicros - (other?.cpuMicros ?? 0))
+    }
+  })
+  const [mainText, allText] = [main, all].map((micros) => median(micros).toFixed(2))
+  process.stdout.write(`${name}: main thread ${mainText} µs, process ${allText} µs\n`)
+}
+
+async function printProfile(asked) {
+  const { name, run } = asked
+  rmSync(profiles, { recursive: true, force: true })
+  mkdirSync(profiles, { recursive: true })
+  const load = await withWarmMember(daemon, asked, (target) => timed(run, target, requests))
   // Each thread leaves one; that of the main thread has number 0.
-  const file = readdirSync(profiles).find((one) => one.split('.')[4] === '0')
-  const micros = byPlace(JSON.parse(readFileSync(join(profiles, file), 'utf8')), window)
+  const file = readdirSync(profiles).find((one) => one.includes(`.${load.pid}.0.`))
+  const micros = byPlace(JSON.parse(readFileSync(join(profiles, file), 'utf8')), load.window)
   const rows = [...micros].map(([label, sum]) => [label, sum / load.requests])
   rows.sort(([, a], [, b]) => b - a)
   const total = rows.reduce((sum, [, amount]) => sum + amount, 0)
@@ -211,4 +234,5 @@ async function profile({ name, run, tls = false }) {
   process.stdout.write(`| main thread | ${total.toFixed(1)} |\n`)
 }
 
-for (const load of LOADS) if (load.name.includes(values.only)) await profile(load)
+const print = values.short ? printShort : printProfile
+for (const load of LOADS) if (load.name.includes(values.only)) await print(load)

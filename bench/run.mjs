@@ -95,6 +95,39 @@ const range = (serializable) => (kind) =>
     return grpcLoad({ ...load, requests: 100_000 * scale })
   })
 
+/** As many bytes whatever the size of the values: the store has to rewrite some of its files. */
+const LARGE_PUTS_BYTES = 256 * 1024 ** 2
+
+const largePut = (valueBytes) => (kind) =>
+  withCluster(kind, 1, (cluster) =>
+    grpcLoad({
+      ...{ port: cluster.port, pids: pidsOf(cluster), connections: 5, streams: 10 },
+      path: '/etcdserverpb.KV/Put',
+      message: putRequest(key, Buffer.alloc(valueBytes, 120)),
+      requests: Math.ceil((LARGE_PUTS_BYTES * scale) / valueBytes),
+    }),
+  )
+
+/** Requests over TLS, which ours serves in so many client threads. */
+const overTls = (method, message, threads) => (kind) => {
+  const flags = kind === OURS ? [`--client-threads=${threads}`] : []
+  const work = async (cluster) => {
+    const load = {
+      port: cluster.port,
+      pids: pidsOf(cluster),
+      connections: 100,
+      streams: 10,
+      tls: true,
+    }
+    const ask = (name, asked, requests) =>
+      grpcLoad({ ...load, path: `/etcdserverpb.KV/${name}`, message: asked, requests })
+    await ask('Put', putRequest(key, value), 1000)
+    await ask(method, message, WARM_UP_PUTS * scale)
+    return ask(method, message, 100_000 * scale)
+  }
+  return withCluster(kind, 1, work, { tls: true, flags })
+}
+
 /** Pages as programs that list keys ask for them. */
 const keysPage = (kind) =>
   withCluster(kind, 1, async (cluster) => {
@@ -282,6 +315,24 @@ const ROWS = [
     name: 'first 2,500 puts of one client, three members',
     goal: 1,
     both: firstPuts,
+    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+  },
+  ...[4, 16, 128].map((kibibytes) => ({
+    name: `Put ${kibibytes} KiB, 50 at once`,
+    goal: 1,
+    run: largePut(kibibytes * 1024),
+    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+  })),
+  {
+    name: 'Put 256 B over TLS, two client threads',
+    goal: 2,
+    run: overTls('Put', putRequest(key, value), 2),
+    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+  },
+  {
+    name: 'Range of one key over TLS, two client threads',
+    goal: 4,
+    run: overTls('Range', rangeRequest(key), 2),
     figures: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {

@@ -70,20 +70,21 @@ async function untilHealthy(port, child) {
 export async function startCluster(
   kind,
   count,
-  { keepData = false, data, flags = [], tls = false } = {},
+  { keepData = false, data, flags = [], tls = false, peerTls = false } = {},
 ) {
   const names = Array.from({ length: count }, (_, at) => `m${at}`)
   const ports = await Promise.all(
     names.map(async () => ({ client: await freePort(), peer: await freePort() })),
   )
-  const cluster = names.map((name, at) => `${name}=http://127.0.0.1:${ports[at].peer}`).join(',')
+  const peerUrl = (at) => `${peerTls ? 'https' : 'http'}://127.0.0.1:${ports[at].peer}`
+  const cluster = names.map((name, at) => `${name}=${peerUrl(at)}`).join(',')
   const startedMs = performance.now()
   const members = names.map((name, at) => {
     const directory = data ?? join(scratch, `${kind.name}-${process.pid}-${ports[at].client}`)
     if (!keepData) rmSync(directory, { recursive: true, force: true })
     mkdirSync(scratch, { recursive: true })
     const client = `http://127.0.0.1:${ports[at].client}`
-    const peer = `http://127.0.0.1:${ports[at].peer}`
+    const peer = peerUrl(at)
     const child = spawn(
       kind.command[0],
       [
@@ -95,6 +96,7 @@ export async function startCluster(
         '--listen-client-urls',
         tls ? `${client},${client.replace('http:', 'https:')}` : client,
         ...(tls ? ['--auto-tls'] : []),
+        ...(peerTls ? ['--peer-auto-tls'] : []),
         '--advertise-client-urls',
         client,
         '--listen-peer-urls',
