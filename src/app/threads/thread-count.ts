@@ -1,8 +1,9 @@
 /** Below it the threads would take from the member what they spare it. */
 const PROCESSORS_MIN = 4
 const AUTOMATIC_MAX = 8
-/** What the process must be allowed for each thread. A busy one takes a tenth of the memory. */
-const MEMORY_BYTES_EACH = 512 * 1024 ** 2
+/** For each thread. With less a member saves memory in ways that do not reach other threads. */
+const MEMORY_BYTES_EACH = 1024 ** 3
+/** For each thread, whose own descriptors come out of those kept for the log and the store. */
 const FILES_EACH = 1024
 
 /** What a process may use. */

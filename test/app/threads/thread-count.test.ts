@@ -13,7 +13,7 @@ test('none below four processors, then one for two, eight at most', () => {
 test('a small container on a large machine gets what its memory allows', () => {
   const countAt = (size: number) =>
     automaticThreadCount({ ...plenty, memoryBytes: size * MEBIBYTE })
-  expect([128, 511, 512, 2048].map(countAt)).toEqual([0, 0, 1, 4])
+  expect([128, 1023, 1024, 4096].map(countAt)).toEqual([0, 0, 1, 4])
 })
 
 test('threads do not take the descriptors that are kept for the log and the store', () => {
