@@ -115,6 +115,7 @@ export class IndexPartWriter implements IndexParts {
 export class IndexPartReader {
   readonly #state: StoreState
   readonly #leases: Map<string, LeaseId>
+  readonly #names = new KeyNames()
   /** The key that goes on in the next part, and its newest link so far. */
   #openKey: string | undefined
   #openHead = 0
@@ -136,11 +137,13 @@ export class IndexPartReader {
 
   #readKeys(reader: Reader, rows: IndexedRows): boolean {
     const { index } = this.#state
-    let name: Uint8Array | undefined = new Uint8Array(0)
+    const names = this.#names
+    names.begin()
     while (reader.position < reader.bytesIn.length) {
-      name = readKey(reader, name)
-      if (name === undefined) return false
-      const key = latin1FromBytes(name)
+      const key = names.read(reader)
+      if (key === undefined) return false
+      // A key that goes on shares its bytes with itself, which the index has not got yet.
+      const sharedBytes = this.#openKey === undefined ? names.sharedBytes : 0
       if (this.#openKey !== undefined && this.#openKey !== key) return false
       const mark = reader.uint32()
       const isWhole = mark % 2 === 0
@@ -153,7 +156,7 @@ export class IndexPartReader {
       this.#openHead = isWhole ? 0 : head
       if (!isWhole) continue
       if (index.chains.isTombstone(head) !== (version === 0)) return false
-      if (!index.restoreKey(key, { head, createRevision, version })) return false
+      if (!index.restoreKey({ key, sharedBytes, head, createRevision, version })) return false
     }
     return true
   }
@@ -185,23 +188,45 @@ export class IndexPartReader {
   }
 }
 
-/**
- * The next key, in the buffer of the one before when both are of one length; undefined = there is
- * none.
- */
-function readKey(reader: Reader, previous: Uint8Array): Uint8Array | undefined {
-  const shared = reader.uint32()
-  const rest = reader.uint32()
-  const { bytesIn, position } = reader
-  if (shared > previous.length || rest > bytesIn.length - position) return undefined
-  const length = shared + rest
-  let key = previous
-  if (length !== previous.length) {
-    key = new Uint8Array(length)
-    for (let at = 0; at < shared; at++) key[at] = previous[at] as number
+/** Reads the keys of a part into one buffer, where each finds what it shares with the last one. */
+class KeyNames {
+  /** How many bytes the last key shares with the one before. */
+  sharedBytes = 0
+  #buffer = new Uint8Array(0)
+  /** The start of the buffer in each length that keys had: a new view costs more than a key. */
+  readonly #views = new Map<number, Uint8Array>()
+  #last: Uint8Array = this.#buffer
+
+  /** The first key of a part shares nothing. */
+  begin(): void {
+    this.#last = this.#viewOf(0)
   }
-  // Most often a few bytes: a loop costs less than a view of them.
-  for (let at = 0; at < rest; at++) key[shared + at] = bytesIn[position + at] as number
-  reader.position = position + rest
-  return key
+
+  /** The next key; undefined = the bytes are none. */
+  read(reader: Reader): string | undefined {
+    const shared = reader.uint32()
+    const rest = reader.uint32()
+    const { bytesIn, position } = reader
+    if (shared > this.#last.length || rest > bytesIn.length - position) return undefined
+    if (shared + rest !== this.#last.length) this.#last = this.#viewOf(shared + rest)
+    const key = this.#last
+    // Most often a few bytes: a loop costs less than a view of them.
+    for (let at = 0; at < rest; at++) key[shared + at] = bytesIn[position + at] as number
+    reader.position = position + rest
+    this.sharedBytes = shared
+    return latin1FromBytes(key)
+  }
+
+  #viewOf(length: number): Uint8Array {
+    if (length > this.#buffer.length) {
+      this.#buffer = new Uint8Array(length * 2)
+      this.#buffer.set(this.#last)
+      this.#views.clear()
+    }
+    const known = this.#views.get(length)
+    if (known !== undefined) return known
+    const view = this.#buffer.subarray(0, length)
+    this.#views.set(length, view)
+    return view
+  }
 }

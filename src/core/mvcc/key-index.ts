@@ -1,5 +1,6 @@
 import { invariant } from '../../base/invariant.js'
 import { CounterColumn, WordColumn } from './columns.js'
+import type { GatheredHashes } from './key-hash.js'
 import { KeysInOrder } from './keys-in-order.js'
 import { OrderedKeys } from './ordered-keys.js'
 import { RevisionChains } from './revision-chains.js'
@@ -13,6 +14,22 @@ export const NO_SLOT = -1
 export interface FoundKeys {
   readonly slots: readonly number[]
   readonly links: readonly number[]
+}
+
+/** A key of a kept index, whose revisions were pushed onto the chains already. */
+export interface KeptKey {
+  readonly key: string
+  /** So many of its first bytes, at least, are those of the key before it. */
+  readonly sharedBytes: number
+  readonly head: number
+  readonly createRevision: number
+  readonly version: number
+}
+
+/** Keys that are not in the list, the table and the tree yet: all at once is quicker. */
+interface GatheredKeys {
+  readonly keys: KeysInOrder
+  readonly hashes: GatheredHashes
 }
 
 /**
@@ -32,7 +49,7 @@ export class KeyIndex {
   readonly #ordered = new OrderedKeys((slot) => this.#version.get(slot) !== 0)
   readonly #freeSlots: number[] = []
   /** Keys of a kept index, while it is being taken over. */
-  #gathered: KeysInOrder | undefined
+  #gathered: GatheredKeys | undefined
   /** The keys are not in order yet: `endRestore` sees to that. */
   #isUnordered = true
   #firstRewriteMain = 0
@@ -139,21 +156,18 @@ export class KeyIndex {
   }
 
   /**
-   * Takes over a key whose revisions were pushed onto `chains` already. Keys come in order and
-   * before any row; false when this one does not.
+   * Takes over a key of a kept index. Keys come in order and before any row; false when this one
+   * does not. It is found from the first row on, or after `endRestore`.
    */
-  restoreKey(
-    key: string,
-    newest: Readonly<{ head: number; createRevision: number; version: number }>,
-  ): boolean {
-    this.#gathered ??= new KeysInOrder()
-    if (!this.#gathered.isAboveLast(key)) return false
-    const slot = this.#takeSlot(key)
-    this.#slots.add(slot)
-    this.#head.set(slot, newest.head)
-    this.#created.set(slot, newest.createRevision)
-    this.#version.set(slot, newest.version)
-    this.#gathered.append(key, slot, newest.version !== 0)
+  restoreKey({ key, sharedBytes, head, createRevision, version }: KeptKey): boolean {
+    this.#gathered ??= { keys: new KeysInOrder(), hashes: this.#slots.gather() }
+    const { keys, hashes } = this.#gathered
+    const slot = keys.count
+    if (!keys.maybeAppend(key, slot, version !== 0)) return false
+    hashes.add(key, sharedBytes)
+    this.#head.set(slot, head)
+    this.#created.set(slot, createRevision)
+    this.#version.set(slot, version)
     return true
   }
 
@@ -199,12 +213,18 @@ export class KeyIndex {
     for (const slot of sortedSlots(this.#keys)) {
       keys.append(this.keyOf(slot), slot, this.#version.get(slot) !== 0)
     }
-    this.#endGathering(keys)
+    this.#order(keys)
   }
 
-  #endGathering(keys: KeysInOrder): void {
-    this.#ordered.build(keys)
+  #endGathering({ keys, hashes }: GatheredKeys): void {
     this.#gathered = undefined
+    keys.listBySlot(this.#keys)
+    this.#slots.fill(hashes)
+    this.#order(keys)
+  }
+
+  #order(keys: KeysInOrder): void {
+    this.#ordered.build(keys)
     this.#isUnordered = false
   }
 

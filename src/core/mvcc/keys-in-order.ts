@@ -38,47 +38,67 @@ export class KeysInOrder {
   /** What the next leaf will have; leaves get copies, which have no room to spare. */
   readonly #keys: string[] = []
   readonly #slots: number[] = []
+  /** How many places of these two are in use. */
+  #width = 0
   #live = 0
   #last: string | undefined
   #isTaken = false
 
-  /** Adds a key, which must be above the last one. */
-  append(key: string, slot: number, isLive: boolean): void {
-    invariant(!this.#isTaken, 'nothing is added to a tree this way')
-    invariant(this.isAboveLast(key), 'gathered keys come in order')
-    this.#last = key
-    this.#keys.push(key)
-    this.#slots.push(slot)
-    if (isLive) this.#live++
-    if (this.#keys.length === BUILT_WIDTH) this.#endLeaf()
+  /** How many keys were added. */
+  get count(): number {
+    return this.#leaves.length * BUILT_WIDTH + this.#width
   }
 
-  #endLeaf(): void {
-    const leaf: Leaf = {
+  /** Adds a key, which must be above the last one. */
+  append(key: string, slot: number, isLive: boolean): void {
+    const isAdded = this.maybeAppend(key, slot, isLive)
+    invariant(isAdded, 'gathered keys come in order')
+  }
+
+  /** Adds a key; false when it is not above the last one. */
+  maybeAppend(key: string, slot: number, isLive: boolean): boolean {
+    invariant(!this.#isTaken, 'nothing is added to a tree this way')
+    if (this.#last !== undefined && this.#last >= key) return false
+    this.#last = key
+    this.#keys[this.#width] = key
+    this.#slots[this.#width++] = slot
+    if (isLive) this.#live++
+    if (this.#width === BUILT_WIDTH) this.#endLeaf()
+    return true
+  }
+
+  /** Puts each key at its slot of a list, which grows once. Before the tree is taken. */
+  listBySlot(list: string[]): void {
+    list.length = this.count
+    for (const { keys, slots } of [...this.#leaves, this.#openLeaf()]) {
+      for (let at = 0; at < keys.length; at++) list[slots[at] as number] = keys[at] as string
+    }
+  }
+
+  #openLeaf(): Leaf {
+    return {
       kind: 'leaf',
-      keys: this.#keys.slice(),
-      slots: this.#slots.slice(),
+      keys: this.#keys.slice(0, this.#width),
+      slots: this.#slots.slice(0, this.#width),
       live: this.#live,
       next: undefined,
     }
+  }
+
+  #endLeaf(): void {
+    const leaf = this.#openLeaf()
     const before = this.#leaves[this.#leaves.length - 1]
     if (before !== undefined) before.next = leaf
     this.#leaves.push(leaf)
-    this.#keys.length = 0
-    this.#slots.length = 0
+    this.#width = 0
     this.#live = 0
-  }
-
-  /** Whether a key may come next. */
-  isAboveLast(key: string): boolean {
-    return this.#last === undefined || this.#last < key
   }
 
   /** The root of the tree over all keys. Once. */
   tree(): Node {
     invariant(!this.#isTaken, 'the tree is taken once')
     this.#isTaken = true
-    if (this.#keys.length > 0 || this.#leaves.length === 0) this.#endLeaf()
+    if (this.#width > 0 || this.#leaves.length === 0) this.#endLeaf()
     let level: Bounded[] = this.#leaves.map((node) => ({ low: node.keys[0] ?? '', node }))
     while (level.length > 1) level = parentsOf(level)
     return (level[0] as Bounded).node

@@ -96,7 +96,13 @@ export class RevisionChains {
     chunk[at] = main
     chunk[at + HIGH] = main / HIGH_UNIT
     chunk[at + SUB] = isTombstone ? sub + TOMBSTONE : sub
-    this.#join(link, head)
+    if (head !== 0) this.#join(link, head)
+    else {
+      // Most keys have one revision: nothing has to be looked up for it.
+      chunk[at + PREVIOUS] = 0
+      chunk[at + JUMP] = 0
+      chunk[at + DEPTH] = 1
+    }
     return link
   }
 

@@ -1,4 +1,5 @@
 import { invariant } from '../../base/invariant.js'
+import { GatheredHashes, hashOf, startOf } from './key-hash.js'
 
 const SHARDS = 64
 const SHARD_BITS = 6
@@ -18,7 +19,7 @@ const PLAIN_SEED: HashSeed = { low: 0x0706_0504, high: 0x0302_0100 }
 
 /** Open addressing with linear probing: a hash and a slot plus one (0 = free) at each place. */
 interface Shard {
-  places: Uint32Array
+  places: Int32Array
   mask: number
   used: number
 }
@@ -30,9 +31,10 @@ interface Shard {
  */
 export class SlotTable {
   readonly #keys: readonly string[]
-  readonly #seed: HashSeed
+  /** The state of a hash before the first word. */
+  readonly #start: Int32Array
   readonly #shards: readonly Shard[] = Array.from({ length: SHARDS }, () => ({
-    places: new Uint32Array(PLACES_MIN * 2),
+    places: new Int32Array(PLACES_MIN * 2),
     mask: PLACES_MIN - 1,
     used: 0,
   }))
@@ -42,35 +44,57 @@ export class SlotTable {
   /** `keys[slot]` is the key of a slot, from before it is added until after it is deleted. */
   constructor(keys: readonly string[], seed: HashSeed = PLAIN_SEED) {
     this.#keys = keys
-    this.#seed = seed
+    this.#start = startOf(seed)
   }
 
   /** The key's slot; -1 when it is absent. */
   get(key: string): number {
-    const hash = hashOf(key, this.#seed)
+    const hash = hashOf(key, this.#start, 0)
     this.#lastHash = hash
     const shard = this.#shardOf(hash)
     const place = this.#find(shard, hash, key)
     return (shard.places[place * 2 + 1] as number) - 1
   }
 
-  /** Adds a key that must be absent. */
-  add(slot: number): void {
-    this.#lastHash = hashOf(this.#keys[slot] as string, this.#seed)
-    this.addSought(slot)
+  /** Begins to gather the hashes of keys, for `fill`. */
+  gather(): GatheredHashes {
+    return new GatheredHashes(this.#start)
+  }
+
+  /**
+   * Fills the empty table with distinct keys whose slots are the places of their hashes. No shard
+   * grows on the way, and the short loop lets the processor wait for many places at once.
+   */
+  fill(gathered: GatheredHashes): void {
+    const shards = this.#shards
+    invariant(
+      shards.every(({ used }) => used === 0),
+      'only an empty table is filled',
+    )
+    const hashes = gathered.all()
+    for (let slot = 0; slot < hashes.length; slot++) this.#shardOf(hashes[slot] as number).used++
+    for (const shard of shards) {
+      while (isCrowded(shard, shard.used)) shard.mask = shard.mask * 2 + 1
+      // A page that is read before it is written has to be provided twice by the system.
+      shard.places = new Int32Array((shard.mask + 1) * 2).fill(0)
+    }
+    for (let slot = 0; slot < hashes.length; slot++) {
+      const hash = hashes[slot] as number
+      put(this.#shardOf(hash), hash, slot + 1)
+    }
   }
 
   /** Adds the key that `get` just said is absent. */
   addSought(slot: number): void {
     const shard = this.#shardOf(this.#lastHash)
-    if ((shard.used + 1) * 4 > (shard.mask + 1) * 3) grow(shard)
+    if (isCrowded(shard, shard.used + 1)) grow(shard)
     shard.used++
     put(shard, this.#lastHash, slot + 1)
   }
 
   /** Removes a key that must be present. */
   delete(key: string): void {
-    const hash = hashOf(key, this.#seed)
+    const hash = hashOf(key, this.#start, 0)
     const shard = this.#shardOf(hash)
     const { places, mask } = shard
     let hole = this.#find(shard, hash, key)
@@ -105,6 +129,8 @@ export class SlotTable {
   }
 }
 
+const isCrowded = ({ mask }: Shard, used: number): boolean => used * 4 > (mask + 1) * 3
+
 function put(shard: Shard, hash: number, slotPlusOne: number): void {
   const { places, mask } = shard
   let at = (hash >>> SHARD_BITS) & mask
@@ -115,54 +141,10 @@ function put(shard: Shard, hash: number, slotPlusOne: number): void {
 
 function grow(shard: Shard): void {
   const old = shard.places
-  shard.places = new Uint32Array(old.length * 2)
+  shard.places = new Int32Array(old.length * 2)
   shard.mask = shard.mask * 2 + 1
   for (let at = 0; at < old.length; at += 2) {
     const slotPlusOne = old[at + 1] as number
     if (slotPlusOne !== 0) put(shard, old[at] as number, slotPlusOne)
   }
-}
-
-/**
- * HalfSipHash-1-3 (J.-P. Aumasson, D. J. Bernstein: SipHash) of the key's bytes, as 32 unsigned
- * bits.
- */
-function hashOf(key: string, seed: HashSeed): number {
-  let v0 = seed.low
-  let v1 = seed.high
-  let v2 = 0x6c79_6765 ^ seed.low
-  let v3 = 0x7465_6462 ^ seed.high
-  const { length } = key
-  let at = 0
-  let word = 0
-  // After the whole words comes one with the rest and the length, then three rounds without a word.
-  for (let rounds = (length >>> 2) + 4; rounds > 0; rounds--) {
-    if (rounds > 4) {
-      word =
-        key.charCodeAt(at) |
-        (key.charCodeAt(at + 1) << 8) |
-        (key.charCodeAt(at + 2) << 16) |
-        (key.charCodeAt(at + 3) << 24)
-      at += 4
-    } else if (rounds === 4) {
-      word = length << 24
-      for (let shift = 0; at < length; at++, shift += 8) word |= key.charCodeAt(at) << shift
-    } else {
-      word = 0
-      if (rounds === 3) v2 ^= 0xff
-    }
-    v3 ^= word
-    v0 = (v0 + v1) | 0
-    v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0
-    v0 = (v0 << 16) | (v0 >>> 16)
-    v2 = (v2 + v3) | 0
-    v3 = ((v3 << 8) | (v3 >>> 24)) ^ v2
-    v0 = (v0 + v3) | 0
-    v3 = ((v3 << 7) | (v3 >>> 25)) ^ v0
-    v2 = (v2 + v1) | 0
-    v1 = ((v1 << 13) | (v1 >>> 19)) ^ v2
-    v2 = (v2 << 16) | (v2 >>> 16)
-    v0 ^= word
-  }
-  return (v1 ^ v3) >>> 0
 }

@@ -85,6 +85,21 @@ test.each([1, 2, 7, 1000])('parts of %i revisions give the same store', (revisio
   expect(store.range({ key: 'key5', end: '' })).toMatchObject({ count: 1 })
 })
 
+test.each([
+  1, 3, 1000,
+])('each key of parts of %i revisions is found by its name', (revisionsMax) => {
+  const keys = [3, 40, 9, 1500, 1030, 40, 5000, 4].flatMap((length, at) =>
+    ['', `${at}`, `${at}\0\0\0\0x`].map((end) => 'n'.repeat(length) + end),
+  )
+  for (const key of [...keys, ...keys]) put(fixture.store, key, 'value')
+  const { store, take } = begin()
+  expect(partsOf(fixture.store, revisionsMax).every(take)).toBe(true)
+  store.finishRestore()
+  const sizes = ({ liveBytes }: MvccStore): number[] => keys.map((key) => liveBytes.of(key))
+  expect(sizes(store)).toEqual(sizes(fixture.store))
+  expect(sizes(store)).not.toContain(0)
+})
+
 test('long keys end a part before it has all its revisions', () => {
   for (let at = 0; at < 25; at++) put(fixture.store, `${at}`.repeat(4000), 'x')
   const parts = partsOf(fixture.store, 1000)

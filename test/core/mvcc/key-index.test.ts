@@ -71,7 +71,7 @@ test.each([
   ] as const) {
     if (isKept) {
       const head = index.chains.push(0, 2, 0, version === 0)
-      index.restoreKey(key, { head, createRevision: 2 * version, version })
+      index.restoreKey({ key, sharedBytes: 0, head, createRevision: 2 * version, version })
     } else index.restore(key, row(2, version))
   }
   expect([index.restore('b', row(2, 5)), index.firstRewriteMain]).toEqual([false, 0])
@@ -97,7 +97,7 @@ test.each([
 test('keys are sorted once: the end of a restore does not look at those of a kept index again', () => {
   const index = new KeyIndex()
   const head = index.chains.push(0, 2, 0, false)
-  index.restoreKey('a', { head, createRevision: 2, version: 1 })
+  index.restoreKey({ key: 'a', sharedBytes: 0, head, createRevision: 2, version: 1 })
   const looks = vi.spyOn(index, 'keyOf')
   index.endRestore()
   expect([shown(index), looks.mock.calls]).toEqual([[['a 2/1'], 1], []])

@@ -1,7 +1,15 @@
 // Goal: the table finds what was added and nothing else. Method: random additions and removals beside a map; a seed.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { SlotTable } from '../../../src/core/mvcc/slot-table.js'
+import { type HashSeed, SlotTable } from '../../../src/core/mvcc/slot-table.js'
+
+function filled(keys: readonly string[], count = keys.length, seed?: HashSeed): SlotTable {
+  const table = new SlotTable(keys, seed)
+  const hashes = table.gather()
+  for (const key of keys.slice(0, count)) hashes.add(key, 0)
+  table.fill(hashes)
+  return table
+}
 
 test.each([
   undefined,
@@ -35,10 +43,14 @@ test.each([
   )
 })
 
-test('grows to many keys and shrinks to none', () => {
+test.each([0, 700, 5000])('filled with %i keys, grows to many and shrinks to none', (count) => {
   const keys = Array.from({ length: 5000 }, (_, at) => `some/key/${at * 7919}`)
-  const table = new SlotTable(keys)
-  for (const slot of keys.keys()) table.add(slot)
+  const table = filled(keys, count)
+  for (let slot = count; slot < keys.length; slot++) {
+    expect(table.get(keys[slot] as string)).toBe(-1)
+    table.addSought(slot)
+  }
+  expect(() => table.fill(table.gather())).toThrow('empty')
   expect(keys.every((key, slot) => table.get(key) === slot)).toBe(true)
   expect(table.get('some/key/x')).toBe(-1)
   for (const key of keys.filter((_, at) => at % 2 === 0)) table.delete(key)
@@ -58,8 +70,7 @@ test.each([
   /** Keys are compared only where their hashes are equal. */
   const collide = (seed: typeof SEED): boolean => {
     const keys = [one, other]
-    const table = new SlotTable(keys, seed)
-    table.add(0)
+    const table = filled(keys, 1, seed)
     expect(table.get(other)).toBe(-1)
     keys[0] = other
     return table.get(other) === 0
@@ -69,8 +80,7 @@ test.each([
     false,
     false,
   ])
-  const table = new SlotTable([one, other], SEED)
-  for (const slot of [0, 1]) table.add(slot)
+  const table = filled([one, other], 2, SEED)
   expect([table.get(one), table.get(other)]).toEqual([0, 1])
   table.delete(one)
   expect([table.get(one), table.get(other)]).toEqual([-1, 1])
