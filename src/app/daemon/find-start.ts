@@ -26,7 +26,7 @@ import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
-import { snapshotRecord } from '../../store/wal/valid-snapshots.js'
+import { openAtNewest } from '../../store/wal/open-newest.js'
 import { Wal } from '../../store/wal/wal.js'
 import { WalError } from '../../store/wal/wal-error.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
@@ -357,17 +357,12 @@ export function joinCluster(
  * Goes on from the newest snapshot that the log backs; flags of the first start are not looked at.
  */
 export function restart(place: LogPlace): StartPoint {
-  const { disk, walOptions, snapshots, log } = place
-  const { directory } = walOptions
-  let hadStore = false
-  const snapshot = snapshots.loadNewest((metadata) => {
-    const record = snapshotRecord({ disk, directory }, metadata)
-    // Records have the configuration from etcd 3.5 on, and in all logs of this program.
-    hadStore = record?.confState !== undefined
-    return record !== undefined
-  })
+  const { walOptions, snapshots, log } = place
+  const { opened, snapshot } = openAtNewest(walOptions, (accepts) => snapshots.loadNewest(accepts))
+  const { wal, metadata, hardState, entries } = opened
+  // Records have the configuration from etcd 3.5 on, and in all logs of this program.
+  const hadStore = snapshot !== undefined && opened.snapshot.confState !== undefined
   const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
-  const { wal, metadata, hardState, entries } = Wal.open({ ...walOptions, from })
   place.onOpened?.(wal)
   invariant(metadata !== undefined, 'a log has metadata')
   const ids = WalMetadata.decode(metadata)

@@ -88,8 +88,14 @@ export function createLog(options: WalOptions & { readonly metadata: Uint8Array 
   }
 }
 
-/** Locks, reads and where needed repairs a log. */
-export function openLog(options: WalOptions & { readonly from: WalPosition }): OpenedLog {
+export interface OpenLogOptions extends WalOptions {
+  readonly from: WalPosition
+  /** Whether a snapshot counts as not found unless the log says that it is committed. */
+  readonly mustBeCommitted?: boolean
+}
+
+/** Locks, reads and where needed repairs a log. `snapshot` is its record of `from`. */
+export function openLog(options: OpenLogOptions): OpenedLog & { readonly snapshot: WalSnapshot } {
   const { disk, directory, from, log } = options
   const segments = segmentsFrom(listSegments(disk, directory), from.index)
   if (segments === undefined) throw notFound(directory, from.index)
@@ -101,11 +107,12 @@ export function openLog(options: WalOptions & { readonly from: WalPosition }): O
     }
     removeUnfinished(disk, directory)
     const replayed = replaySegments(options, segments)
-    const { contents, end, tailHasMetadata } = replayed
-    if (!contents.isSnapshotFound) throw new WalError('SNAPSHOT_NOT_FOUND')
+    const { contents, end, tailHasMetadata, snapshot } = replayed
+    const isEarly = options.mustBeCommitted && (contents.hardState?.commit ?? 0) < from.index
+    if (snapshot === undefined || isEarly) throw new WalError('SNAPSHOT_NOT_FOUND')
     if (contents.metadata === undefined) throw new WalError('METADATA_MISSING')
     cleanTail(options, held.tail.segment, held.tail.file, replayed)
-    return { contents, held, offset: end.offset, crc: end.crc, tailHasMetadata }
+    return { contents, held, offset: end.offset, crc: end.crc, tailHasMetadata, snapshot }
   } catch (error) {
     held.close()
     throw error

@@ -45,6 +45,8 @@ export interface Replay {
   readonly end: ReadEnd
   /** Whether the last segment has its metadata record, so that it can be read alone. */
   readonly tailHasMetadata: boolean
+  /** The log's record of the snapshot that it was read from; undefined = it has none. */
+  readonly snapshot: WalSnapshot | undefined
 }
 
 export interface ReplayOptions {
@@ -86,6 +88,7 @@ export function replaySegments(options: ReplayOptions, segments: readonly Segmen
     segments,
     end,
     tailHasMetadata: state.metadataSegment === end.segment,
+    snapshot: state.snapshot,
   }
 }
 
@@ -130,11 +133,12 @@ class ReplayState {
   #hardState: HardState | undefined
   readonly #entries: Entry[] = []
   #lastIndex: LogIndex
-  #isSnapshotFound = false
   /** Of the newest entry that the snapshot takes the place of. */
   #termAtStart: Term | undefined
   /** Segment of the last metadata record. */
   metadataSegment = -1
+  /** The first record of the snapshot that reading starts behind. */
+  snapshot: WalSnapshot | undefined
 
   constructor(from: WalPosition) {
     this.#from = from
@@ -174,7 +178,7 @@ class ReplayState {
       hardState: this.#hardState,
       entries: this.#entries,
       lastIndex: this.#lastIndex,
-      isSnapshotFound: this.#isSnapshotFound,
+      isSnapshotFound: this.snapshot !== undefined,
       isTorn,
     }
   }
@@ -201,7 +205,7 @@ class ReplayState {
     if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index
     if (snapshot.index !== this.#from.index) return
     if (snapshot.term !== this.#from.term) throw new WalError('SNAPSHOT_MISMATCH')
-    this.#isSnapshotFound = true
+    this.snapshot ??= snapshot
     if (this.#termAtStart === undefined || this.#termAtStart === snapshot.term) return
     // A leader sent the snapshot because the log here was not its own: no entry is behind it.
     this.#entries.length = 0

@@ -50,20 +50,13 @@ export function validSnapshots(options: {
 }
 
 /**
- * The log's record of this snapshot; without one a start may not go on from it. Reads only the
- * segments that can have one.
+ * Whether the log has a record of this snapshot; without one a start may not go on from it. Reads
+ * only the segments that can have one.
  */
-export function snapshotRecord(
-  log: LogFolder,
-  { index, term }: WalPosition,
-): WalSnapshot | undefined {
+export function isBacked(log: LogFolder, { index, term }: WalPosition): boolean {
   const recorded = validSnapshots({ ...log, from: index })
-  return recorded.find((one) => one.index === index && one.term === term)
+  return recorded.some((one) => one.index === index && one.term === term)
 }
-
-/** Whether the log has a record of this snapshot. */
-export const isBacked = (log: LogFolder, position: WalPosition): boolean =>
-  snapshotRecord(log, position) !== undefined
 
 class SnapshotScan {
   readonly snapshots: WalSnapshot[] = []

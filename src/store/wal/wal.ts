@@ -8,10 +8,10 @@ import type { Disk, DiskFile } from '../../ports/disk.js'
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import type { Batch } from './batch.js'
 import type { HeldSegments } from './held-segments.js'
-import { createLog, type OpenedLog, openLog } from './open-log.js'
+import { createLog, type OpenedLog, type OpenLogOptions, openLog } from './open-log.js'
 import { SEGMENT_BYTES } from './record.js'
 import { RecordBatches } from './record-batches.js'
-import type { WalContents, WalPosition } from './replay.js'
+import type { WalContents } from './replay.js'
 import { WalError, walErrorTexts } from './wal-error.js'
 import type { WalDone, WalOptions, WalWrite } from './wal-options.js'
 import { type Write, WritesUnderWay } from './writes-under-way.js'
@@ -19,6 +19,13 @@ import { roomLimit, ZeroAhead } from './zero-ahead.js'
 
 /** A durable write that takes longer is logged, ms. */
 const EXPECTED_SYNC_MS = 1000
+
+/** A log that was opened, and what it holds. */
+export interface OpenedWal extends WalContents {
+  readonly wal: Wal
+  /** Its record of the snapshot that it was opened at. */
+  readonly snapshot: WalSnapshot
+}
 
 /**
  * The write-ahead log, open for appending. Saves are encoded at once, into the buffer that goes to
@@ -64,11 +71,9 @@ export class Wal {
    * end that was written in part is copied to `<segment>.broken` and cut off. Throws WalError, or
    * DiskError.
    */
-  static open(
-    options: WalOptions & { readonly from: WalPosition },
-  ): WalContents & { readonly wal: Wal } {
+  static open(options: OpenLogOptions): OpenedWal {
     const opened = openLog(options)
-    return { ...opened.contents, wal: new Wal(options, opened) }
+    return { ...opened.contents, snapshot: opened.snapshot, wal: new Wal(options, opened) }
   }
 
   private constructor(options: WalOptions, opened: OpenedLog) {
