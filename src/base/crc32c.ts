@@ -46,11 +46,8 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
       const b = view.getInt32(at + 4, true)
       const c = view.getInt32(at + 8, true)
       const d = view.getInt32(at + 12, true)
+      // Only `a` has to wait for the step before: it comes last.
       crc =
-        (t[3840 + (a & 0xff)] as number) ^
-        (t[3584 + ((a >>> 8) & 0xff)] as number) ^
-        (t[3328 + ((a >>> 16) & 0xff)] as number) ^
-        (t[3072 + (a >>> 24)] as number) ^
         (t[2816 + (b & 0xff)] as number) ^
         (t[2560 + ((b >>> 8) & 0xff)] as number) ^
         (t[2304 + ((b >>> 16) & 0xff)] as number) ^
@@ -62,7 +59,11 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
         (t[768 + (d & 0xff)] as number) ^
         (t[512 + ((d >>> 8) & 0xff)] as number) ^
         (t[256 + ((d >>> 16) & 0xff)] as number) ^
-        (t[d >>> 24] as number)
+        (t[d >>> 24] as number) ^
+        (t[3840 + (a & 0xff)] as number) ^
+        (t[3584 + ((a >>> 8) & 0xff)] as number) ^
+        (t[3328 + ((a >>> 16) & 0xff)] as number) ^
+        (t[3072 + (a >>> 24)] as number)
     }
   }
   for (; at < end; at++) {
