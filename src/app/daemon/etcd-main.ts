@@ -41,6 +41,8 @@ export async function main(argv: readonly string[]): Promise<void> {
     return
   }
   // The version, a wrong flag and the sub-commands do not wait for what only a member needs.
+  const { beginChecks } = await import('./early-checks.js')
+  const checks = beginChecks(outcome.config)
   const { runDaemon } = await import('./run-daemon.js')
-  await runDaemon(outcome.config, log)
+  await runDaemon(outcome.config, log, checks)
 }

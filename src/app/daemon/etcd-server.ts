@@ -11,6 +11,7 @@ import type { ClientChannel } from '../../net/grpc/client-channel.js'
 import { HealthService } from '../../net/grpc/health.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import { nodeDisk } from '../../platform/disk.js'
+import type { TableThreads } from '../../platform/leveldb/table-threads.js'
 import { systemClock, systemEntropy, turnScheduler } from '../../platform/system.js'
 import { sleep } from '../../platform/timers.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
@@ -85,6 +86,8 @@ export interface ServerOptions {
   readonly rootPassword?: string | undefined
   /** Whether nothing else runs in the process: its memory is then the member's to give back. */
   readonly isAlone?: boolean | undefined
+  /** Threads that verify the store already (`beginChecks`); a server can use them once. */
+  readonly begunChecks?: TableThreads | undefined
   /** Default: figures of its own. */
   readonly metrics?: Metrics | undefined
   /** Default: the system's. */
@@ -152,7 +155,7 @@ export class EtcdServer {
       server.#giveUp = reject
     })
     try {
-      await Promise.race([server.#start(), lost])
+      await Promise.race([server.#start(options.begunChecks), lost])
     } catch (error) {
       server.#isEnding = true
       await server.#closers.close()
@@ -209,7 +212,7 @@ export class EtcdServer {
     this.#log.info('closed etcd server', fields)
   }
 
-  async #start(): Promise<void> {
+  async #start(begunChecks: TableThreads | undefined): Promise<void> {
     // Before there are keys: what is allocated from now on can be seen.
     if (this.#config.enablePprof) startProfiling()
     // Bad options end the start before anything is touched.
@@ -244,7 +247,7 @@ export class EtcdServer {
       showFounder: (note) => this.#peerPort.showFounder(note),
       ...this.#watchMemory(),
     }
-    const engines = prepareStore(phases)
+    const engines = prepareStore(phases, begunChecks)
     const start = await openLog(phases)
     const store = await openStore(phases, start, engines)
     const backups = await openMemberBackups(phases, start)

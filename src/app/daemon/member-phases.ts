@@ -12,6 +12,7 @@ import type { CallOptions } from '../../net/peer/cluster-discovery.js'
 import { PeerTransport } from '../../net/peer/peer-transport.js'
 import { nodeDisk } from '../../platform/disk.js'
 import { LevelEngines } from '../../platform/leveldb/level-engine.js'
+import type { TableThreads } from '../../platform/leveldb/table-threads.js'
 import { PasswordThreads } from '../../platform/password-threads.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -140,9 +141,9 @@ export interface OpenedStore {
 
 /**
  * Where the store will be opened. Its files are verified from now on, which threads do while the
- * log is read.
+ * log is read; `begun` are at it already.
  */
-export function prepareStore(phases: MemberPhases): LevelEngines {
+export function prepareStore(phases: MemberPhases, begun: TableThreads | undefined): LevelEngines {
   const { config, log, metrics, closers } = phases
   const commit = 'disk_backend_commit'
   const commitTimes = metrics.plainHistogram(`etcd_${commit}_duration_seconds`, {})
@@ -159,7 +160,7 @@ export function prepareStore(phases: MemberPhases): LevelEngines {
     phases.memory?.engine,
   )
   closers.add('check of the store', () => engines.close())
-  engines.verifyAhead(LIVE)
+  engines.verifyAhead(LIVE, begun)
   return engines
 }
 

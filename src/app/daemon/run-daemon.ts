@@ -4,6 +4,7 @@ import { InvariantViolation } from '../../base/invariant.js'
 import { nodeDisk } from '../../platform/disk.js'
 import { installFailpoints } from '../../platform/failpoint-server.js'
 import { failureWithOwner } from '../../platform/folder-owner.js'
+import type { TableThreads } from '../../platform/leveldb/table-threads.js'
 import type { ProcessLog } from '../../platform/log.js'
 import { initialPeerUrls, startV2Proxy } from '../commands/v2-proxy-command.js'
 import type { ServerConfig } from '../config/server-config.js'
@@ -26,8 +27,15 @@ const FAILED_EXIT_CODE = 1
 /** Everybody but the owner of a file. */
 const OTHERS = 0o077
 
-/** Runs a member or a proxy as configured, until the process ends. */
-export async function runDaemon(config: ServerConfig, log: ProcessLog): Promise<void> {
+/**
+ * Runs a member or a proxy as configured, until the process ends. `checks` are threads that verify
+ * the store already.
+ */
+export async function runDaemon(
+  config: ServerConfig,
+  log: ProcessLog,
+  checks?: TableThreads,
+): Promise<void> {
   endOnContradictions(log)
   endOnEarlySignals()
   try {
@@ -42,7 +50,7 @@ export async function runDaemon(config: ServerConfig, log: ProcessLog): Promise<
   process.umask(process.umask() | OTHERS)
   const kind = directoryKind(config, log)
   try {
-    await serve(config, kind, log)
+    await serve(config, kind, log, checks)
   } catch (error) {
     if (error instanceof InvariantViolation) throw error
     logNotices(log, startFailure(error, config))
@@ -71,13 +79,14 @@ async function serve(
   config: ServerConfig,
   kind: DataDirectoryKind,
   log: ProcessLog,
+  checks: TableThreads | undefined,
 ): Promise<void> {
   if (kind === 'proxy' || (kind === 'empty' && config.v2Proxy.mode !== 'off')) {
     await serveAsProxy(config, log)
     return
   }
   try {
-    await serveAsMember(config, log)
+    await serveAsMember(config, log, checks)
   } catch (error) {
     if (kind !== 'empty' || !isProxyWanted(error, config)) throw error
     logNotices(log, proxyFallback(error))
@@ -92,7 +101,11 @@ async function serveAsProxy(config: ServerConfig, log: ProcessLog): Promise<void
   stopOnSignals(() => proxy.stop(), log)
 }
 
-async function serveAsMember(config: ServerConfig, log: ProcessLog): Promise<void> {
+async function serveAsMember(
+  config: ServerConfig,
+  log: ProcessLog,
+  checks: TableThreads | undefined,
+): Promise<void> {
   let server: EtcdServer | undefined
   const metrics = new Metrics()
   metrics.onScrape(() => {
@@ -102,11 +115,19 @@ async function serveAsMember(config: ServerConfig, log: ProcessLog): Promise<voi
   })
   const served = withHealthSocket(config, process.env)
   const rootPassword = takeRootPassword(process.env)
+  let unused = checks
   server = await startOrRejoin({
     ...{ config, log, disk: nodeDisk },
     onEnd: (reason, message) => void end(server, log, reason, message),
-    start: (onEnd) =>
-      EtcdServer.start({ config: served, log, metrics, rootPassword, isAlone: true, onEnd }),
+    start: (onEnd) => {
+      const begunChecks = unused
+      // A member that joins anew has another store.
+      unused = undefined
+      return EtcdServer.start({
+        ...{ config: served, log, metrics, rootPassword },
+        ...{ isAlone: true, onEnd, begunChecks },
+      })
+    },
   })
   const started = server
   stopOnSignals(() => started.stop(), log)

@@ -116,7 +116,7 @@ function tableFile(
   return { path, bytes: size }
 }
 
-/** Verifies the blocks of a table: about 4 s a GB. */
+/** Verifies the blocks of a table: about 1 s a GB. */
 export function checkTableContent(path: string, content: Uint8Array): StoreDamaged | undefined {
   const damage = checkTable(content)
   return damage === undefined ? undefined : new StoreDamaged(path, damage)

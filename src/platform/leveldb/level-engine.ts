@@ -20,6 +20,7 @@ import { LevelEngine, type OnWritten } from './level-database.js'
 import { overheadOf } from './level-overhead.js'
 import { writeAgain } from './split-keys.js'
 import { TableChecks } from './table-checks.js'
+import type { TableThreads } from './table-threads.js'
 import { type TakenFile, TakeOverThread } from './take-over-thread.js'
 
 type Database = Level<Uint8Array, Uint8Array>
@@ -78,9 +79,12 @@ export class LevelEngines implements KeyValueEngines {
     })
   }
 
-  /** Begins to verify an engine that will be opened soon; its directory is only read. */
-  verifyAhead(name: string): void {
-    this.#checks.ahead(join(this.#parent, name))
+  /**
+   * Begins to verify an engine that will be opened soon, or takes over threads that have begun. Its
+   * directory is only read.
+   */
+  verifyAhead(name: string, begun?: TableThreads): void {
+    this.#checks.ahead(join(this.#parent, name), begun)
   }
 
   /** Resolves when what was opened so far is verified; rejects when some of it is damaged. */

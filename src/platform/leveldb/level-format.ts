@@ -206,7 +206,8 @@ export function checkTable(bytes: Uint8Array): Damage | undefined {
 
 /** An index and every block that it names. */
 function checkBlocks(bytes: Uint8Array, index: Handle): Damage | undefined {
-  const damage = checkBlock(bytes, index)
+  const view = viewOf(bytes)
+  const damage = checkBlock(bytes, view, index)
   if (damage !== undefined) return damage
   const block = bytes.subarray(index.offset, index.offset + index.bytes)
   const restarts = viewOf(block).getUint32(block.length - 4, true)
@@ -217,16 +218,20 @@ function checkBlocks(bytes: Uint8Array, index: Handle): Damage | undefined {
     const keyBytes = cursor.varint()
     const valueBytes = cursor.varint()
     cursor.skip(keyBytes)
-    const found = checkBlock(bytes, readHandle(new Cursor(block, cursor.at)))
+    const found = checkBlock(bytes, view, readHandle(new Cursor(block, cursor.at)))
     if (found !== undefined) return found
     cursor.skip(valueBytes)
   }
   return undefined
 }
 
-function checkBlock(bytes: Uint8Array, { offset, bytes: length }: Handle): Damage | undefined {
+function checkBlock(
+  bytes: Uint8Array,
+  view: DataView,
+  { offset, bytes: length }: Handle,
+): Damage | undefined {
   const end = offset + length + 1
   if (end + TRAILER_BYTES - 1 > bytes.length) return { offset, why: 'a block is behind the end' }
-  const isRight = crc32c(bytes, offset, end) === unmasked(viewOf(bytes).getUint32(end, true))
+  const isRight = crc32c(bytes, offset, end) === unmasked(view.getUint32(end, true))
   return isRight ? undefined : { offset, why: 'block checksum mismatch' }
 }

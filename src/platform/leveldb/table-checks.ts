@@ -3,13 +3,15 @@ import { join } from 'node:path'
 import { REPLACE_MEMBER } from '../../base/replace-member.js'
 import { builtProgram } from '../built-program.js'
 import { statPath } from '../stat-path.js'
-import { checkTableContent, isTable, type TableFile } from './level-check.js'
+import { isTable, type TableFile } from './level-check.js'
+import { createTableQueue } from './table-queue.js'
 import { TableThreads } from './table-threads.js'
+import { TableVerifier } from './table-verifier.js'
 import { forgetLinks, leftTables, linkTables } from './unchecked-tables.js'
 
 /** So little is verified at once: a thread would take longer to start. Bytes. */
 const INLINE_BYTES_MAX = 16 * 1024 * 1024
-/** More than this is verified while the store is in use already: 2 s on one thread. Bytes. */
+/** More than this is verified while the store is in use already: 0.5 s on one thread. Bytes. */
 const FIRST_BYTES_MAX = 512 * 1024 * 1024
 
 export interface TableCheckOptions {
@@ -23,45 +25,57 @@ export interface TableCheckOptions {
   readonly firstBytesMax?: number
 }
 
+const USUAL: Required<Omit<TableCheckOptions, 'mark'>> = {
+  program: () => builtProgram('level-check-worker'),
+  inlineBytesMax: INLINE_BYTES_MAX,
+  firstBytesMax: FIRST_BYTES_MAX,
+}
+
 const bytesOf = (tables: readonly TableFile[]): number =>
   tables.reduce((sum, { bytes }) => sum + bytes, 0)
 
 /**
+ * Threads that begin with a directory which will be opened soon; undefined where that does not pay.
+ * It is only read, so another process may have it still.
+ */
+export function threadsAhead(
+  directory: string,
+  { program, inlineBytesMax, firstBytesMax } = USUAL,
+): TableThreads | undefined {
+  const tables = tablesIn(directory)
+  const bytes = bytesOf(tables)
+  if (bytes <= inlineBytesMax || bytes > firstBytesMax) return undefined
+  const paths = tables.map(({ path }) => path)
+  return new TableThreads(program(), createTableQueue(paths, false))
+}
+
+/**
  * Verifies the content of a store's tables, which LevelDB trusts: it ends the process over some
  * damage, and writes other damage anew with a checksum that is right. So tables are verified before
- * LevelDB opens them; threads begin with it while the log is read (`ahead`), and a start waits for
- * little or nothing. Only a very large store is verified beside its use, and links keep its tables
- * until then (src/platform/leveldb/unchecked-tables.ts).
+ * LevelDB opens them; threads begin with it while the log is read (`ahead`), and the main
+ * thread joins them for what is left. Only a very large store is verified beside its use, and links
+ * keep its tables until then (src/platform/leveldb/unchecked-tables.ts).
  */
 export class TableChecks {
   readonly #options: Required<TableCheckOptions>
   /** By the directory of the store, as are the others. */
   readonly #threads = new Map<string, TableThreads>()
-  /** Paths that were found sound before the store is opened. */
-  readonly #ahead = new Map<string, Promise<readonly string[]>>()
+  /** Threads that began before the store is opened. */
+  readonly #ahead = new Map<string, TableThreads>()
   /** Checks beside the use of a store. */
   readonly #beside = new Map<string, Promise<void>>()
   #isOver = false
 
   constructor(options: TableCheckOptions) {
-    this.#options = {
-      program: () => builtProgram('level-check-worker'),
-      inlineBytesMax: INLINE_BYTES_MAX,
-      firstBytesMax: FIRST_BYTES_MAX,
-      ...options,
-    }
+    this.#options = { ...USUAL, ...options }
   }
 
-  /**
-   * Begins with a directory that will be opened soon. It is only read, so another process may have
-   * it still.
-   */
-  ahead(directory: string): void {
-    const tables = tablesIn(directory)
-    const bytes = bytesOf(tables)
-    const { inlineBytesMax, firstBytesMax } = this.#options
-    if (bytes <= inlineBytesMax || bytes > firstBytesMax) return
-    this.#ahead.set(directory, this.#soundOf(directory, tables, false))
+  /** Begins with a directory that will be opened soon, unless `begun` has: see `threadsAhead`. */
+  ahead(directory: string, begun?: TableThreads): void {
+    const threads = begun ?? threadsAhead(directory, this.#options)
+    if (threads === undefined) return
+    this.#threads.set(directory, threads)
+    this.#ahead.set(directory, threads)
   }
 
   /**
@@ -84,7 +98,7 @@ export class TableChecks {
       this.#beside.set(directory, checked)
       return
     }
-    const sound = new Set(await this.#ahead.get(directory))
+    const sound = new Set(await this.#ahead.get(directory)?.join())
     this.#ahead.delete(directory)
     const rest = [...left, ...tables].filter(({ path }) => !sound.has(path))
     await this.#verify(directory, rest, false)
@@ -94,24 +108,23 @@ export class TableChecks {
   /** Rejects with the first damage, which this thread looks at again to say what it is. */
   async #verify(directory: string, tables: readonly TableFile[], areLinks: boolean): Promise<void> {
     const isMuch = bytesOf(tables) > this.#options.inlineBytesMax
-    const sound = new Set(isMuch ? await this.#soundOf(directory, tables, areLinks) : [])
+    const threads = isMuch ? this.#startThreads(directory, tables, areLinks) : undefined
+    // Beside the use of the store this thread has the index to read.
+    const sound = new Set(await (areLinks ? threads?.sound : threads?.join()))
+    const verifier = new TableVerifier()
     for (const { path } of tables) {
       // A thread that failed may have removed links before.
       if (sound.has(path) || (areLinks && !existsSync(path))) continue
-      const damage = checkTableContent(path, readFileSync(path))
+      const damage = verifier.damageOf(path)
       if (damage !== undefined) throw damage
     }
   }
 
-  #soundOf(
-    directory: string,
-    tables: readonly TableFile[],
-    areLinks: boolean,
-  ): Promise<readonly string[]> {
+  #startThreads(directory: string, tables: readonly TableFile[], areLinks: boolean): TableThreads {
     const paths = tables.map(({ path }) => path)
-    const threads = new TableThreads(this.#options.program(), { paths, areLinks })
+    const threads = new TableThreads(this.#options.program(), createTableQueue(paths, areLinks))
     this.#threads.set(directory, threads)
-    return threads.sound
+    return threads
   }
 
   /** The text of the mark, of which a crash may have left only a part. */

@@ -1,12 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
-
-/** What a thread is to verify; it answers with the paths of what is sound. */
-export interface TableCheckOrder {
-  readonly paths: readonly string[]
-  /** Whether a path is removed as soon as its content was found sound. */
-  readonly areLinks: boolean
-}
+import { type TableQueue, takeSound } from './table-queue.js'
 
 const THREADS_MAX = 4
 
@@ -18,21 +12,31 @@ export class TableThreads {
    */
   readonly sound: Promise<readonly string[]>
   readonly #workers: readonly Worker[]
+  readonly #queue: TableQueue
   #isEnded = false
 
-  constructor(program: URL, { paths, areLinks }: TableCheckOrder) {
+  constructor(program: URL, queue: TableQueue) {
+    this.#queue = queue
     // The main thread reads the log meanwhile, and needs a processor of its own.
     const processors = Math.max(1, availableParallelism() - 1)
-    const count = Math.min(THREADS_MAX, processors, paths.length)
-    this.#workers = Array.from({ length: count }, (_, thread) => {
-      const order = { paths: paths.filter((_path, at) => at % count === thread), areLinks }
-      return new Worker(program, { workerData: order satisfies TableCheckOrder })
-    })
+    const count = Math.min(THREADS_MAX, processors, queue.paths.length)
+    this.#workers = Array.from({ length: count }, () => new Worker(program, { workerData: queue }))
     this.sound = Promise.all(this.#workers.map((worker) => this.#soundOf(worker))).then((parts) =>
       parts.flat(),
     )
     // Its owner may end it without having asked.
     this.sound.catch(() => undefined)
+  }
+
+  /** As `sound`, for a caller with nothing else to do: its thread takes tables too. */
+  async join(): Promise<readonly string[]> {
+    const own: string[] = []
+    for (const path of takeSound(this.#queue)) {
+      own.push(path)
+      await new Promise((next) => setImmediate(next))
+      if (this.#isEnded) throw new Error('store: closed')
+    }
+    return [...own, ...(await this.sound)]
   }
 
   async end(): Promise<void> {

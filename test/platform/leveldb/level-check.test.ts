@@ -21,7 +21,12 @@ import {
 } from '../../../src/platform/leveldb/level-check.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import { checkTable, masked, scanLog } from '../../../src/platform/leveldb/level-format.js'
-import { type TableCheckOptions, TableChecks } from '../../../src/platform/leveldb/table-checks.js'
+import {
+  type TableCheckOptions,
+  TableChecks,
+  threadsAhead,
+} from '../../../src/platform/leveldb/table-checks.js'
+import { createTableQueue, takeSound } from '../../../src/platform/leveldb/table-queue.js'
 import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import {
   type Changes,
@@ -267,6 +272,35 @@ describe('a large store', () => {
     closed.ahead(directory)
     await closed.close()
     await expect(closed.begin(directory, tablesOf(name))).rejects.toThrow('store: closed')
+  })
+
+  test('is verified by threads that began before there was anything else', async () => {
+    const name = damaged(() => undefined)
+    const directory = join(parent, name)
+    const sizes = { program, inlineBytesMax: 0, firstBytesMax: 2 ** 30 }
+    expect(threadsAhead(directory)).toBeUndefined()
+    expect(threadsAhead(directory, { ...sizes, firstBytesMax: 1 })).toBeUndefined()
+    const path = flipFirst(name)
+    const begun = threadsAhead(directory, sizes)
+    const others = tablesOf(name).flatMap((table) => (table.path === path ? [] : [table.path]))
+    expect([...((await begun?.sound) ?? ['none'])].sort()).toEqual(others.sort())
+    const checks = checksOf(name, INLINE)
+    checks.ahead(directory, begun)
+    await expect(checks.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
+  })
+
+  test('has each table verified once by those that share it, whatever was in their buffer', () => {
+    const name = damaged(() => undefined)
+    const sound = tablesOf(name)[0]?.path ?? ''
+    const bytes = readFileSync(sound)
+    const paths = ['a', 'cut', 'missing', 'b', 'c'].map((file) => join(parent, name, file))
+    for (const at of [0, 3, 4]) writeFileSync(paths[at] as string, bytes)
+    writeFileSync(paths[1] as string, bytes.subarray(0, -1))
+    const queue = createTableQueue(paths, false)
+    const [one, other] = [takeSound(queue), takeSound(queue)]
+    expect([one.next().value, one.next().value, ...other, ...one]).toEqual(
+      [0, 3, 4].map((at) => paths[at]),
+    )
   })
 
   test('whose check was cut off is verified as it was before it is opened again', async () => {
