@@ -6,14 +6,39 @@ const { setFlagsFromString } = require('node:v8')
  * and with less of what they call built in: that halves the work of the compiler, and shows in no figure under load.
  */
 const FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size-cumulative=300']
+/** What V8 has by itself. */
+const USUAL_FLAGS = ['--interrupt-budget=67584', '--max-inlined-bytecode-size-cumulative=920']
 /** From this version on V8 has another compiler for such functions, and needs no help. */
 const HELPS_ITSELF = 12
 
-/** V8's settings of a member, which must be the same whenever compiled forms are written and read. */
+/** V8's settings of a member that has started. */
 const earlyFlags = (v8Version) => (Number.parseInt(v8Version, 10) < HELPS_ITSELF ? FLAGS : [])
 
-function compileEarly() {
-  for (const flag of earlyFlags(process.versions.v8)) setFlagsFromString(flag)
+let isEarly = false
+
+function setFlags(flags) {
+  for (const flag of flags) setFlagsFromString(flag)
 }
 
-module.exports = { compileEarly, earlyFlags }
+/**
+ * For the end of a start. V8 takes a compiled form only with the settings that it was made with: from here on Node.js
+ * compiles its own modules anew, also in each thread, which would cost a start 50 ms.
+ */
+function compileEarly() {
+  const flags = earlyFlags(process.versions.v8)
+  isEarly = flags.length > 0
+  setFlags(flags)
+}
+
+/** Runs what reads or writes a compiled form. */
+function withUsualFlags(work) {
+  if (!isEarly) return work()
+  setFlags(USUAL_FLAGS)
+  try {
+    return work()
+  } finally {
+    setFlags(FLAGS)
+  }
+}
+
+module.exports = { compileEarly, earlyFlags, withUsualFlags }

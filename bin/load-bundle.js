@@ -2,7 +2,7 @@ const { closeSync, existsSync, fstatSync, openSync, readSync } = require('node:f
 const { dirname, resolve, sep } = require('node:path')
 const { Script } = require('node:vm')
 const { CodeCache } = require('./code-cache.js')
-const { compileEarly } = require('./compile-early.js')
+const { withUsualFlags } = require('./compile-early.js')
 
 /** The same as `require('node:module')`, which loads more than a start needs. */
 const Module = module.constructor
@@ -44,7 +44,7 @@ function sourceOf(file) {
 function compile(bundled, file) {
   const { source, hash } = sourceOf(file)
   const cachedData = cache.read(file, hash)
-  const script = new Script(source, { filename: file, cachedData })
+  const script = withUsualFlags(() => new Script(source, { filename: file, cachedData }))
   scripts.set(file, { script, hash })
   if (cachedData !== undefined && script.cachedDataRejected === false) cached.add(file)
   const run = script.runInThisContext()
@@ -78,8 +78,6 @@ function loadBundle(program = 'etcd') {
     process.stderr.write(`${program} is not built. ${waysToBuild(ROOT)}\n`)
     process.exit(1)
   }
-  // Commands end before it pays.
-  if (program === 'etcd') compileEarly()
   const usual = Module._extensions['.js']
   Module._extensions['.cjs'] = (loading, file) =>
     file.startsWith(FOLDER) ? compile(loading, file) : usual(loading, file)
@@ -97,7 +95,9 @@ function endReading() {
 /** Writes the compiled form of each file that was loaded without one, for the next start. */
 function keepCompiled() {
   for (const [file, { script, hash }] of scripts) {
-    if (!cached.has(file)) cache.write(file, hash, script.createCachedData())
+    if (cached.has(file)) continue
+    const compiled = withUsualFlags(() => script.createCachedData())
+    cache.write(file, hash, compiled)
   }
 }
 

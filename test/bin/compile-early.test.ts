@@ -22,3 +22,16 @@ test('a V8 for which they were not measured keeps its own', () => {
   expect(earlyFlags('12.4.254.21-node.33')).toEqual([])
   expect(earlyFlags('13.6.233.10-node.28')).toEqual([])
 })
+
+test('compiled forms fit before and after the start, since they are made with the usual settings', () => {
+  const file = createRequire(import.meta.url).resolve('../../bin/compile-early.js')
+  const script = `const { compileEarly, withUsualFlags } = require(${JSON.stringify(file)})
+    const tag = require('node:v8').cachedDataVersionTag
+    const usual = withUsualFlags(tag)
+    compileEarly()
+    const early = tag()
+    console.log(withUsualFlags(tag) === usual, tag() === early, early !== usual)`
+  const isSet = earlyFlags(process.versions.v8).length > 0
+  const said = execFileSync(process.execPath, ['-e', script], { encoding: 'utf8' })
+  expect(said).toBe(`true true ${isSet}\n`)
+})
