@@ -12,7 +12,7 @@ import { membershipErrors } from '../core/membership/membership.js'
 import type { RawNode } from '../core/raft/raw-node.js'
 import { applyV2Request } from '../core/v2store/apply-request.js'
 import type { PeerNetwork } from '../ports/peer-network.js'
-import { openEntry, type V3Request } from '../wire/raft-envelope.js'
+import { isKeyChange, openEntry, type V3Request } from '../wire/raft-envelope.js'
 import { ConfChange, ConfChangeV2, type ConfState, type Entry } from '../wire/raftpb.js'
 import type { V2Operation } from '../wire/v2-request.js'
 import { encodeConfState } from './conf-state-row.js'
@@ -112,6 +112,8 @@ export class EntryApplier {
   }
 
   #applyNormal(entry: Entry, isNew: boolean): void {
+    // The store has it from before the restart.
+    if (!isNew && isKeyChange(entry.data)) return
     // What this member proposed it need not decode again.
     const own = this.#member.proposals.ofPayload(entry.data)
     if (own?.v2 !== undefined) {

@@ -256,6 +256,22 @@ export function peekV2RequestId(data: Uint8Array): RequestId | undefined {
   return requestId(new Reader(data, 1).id())
 }
 
+/** Tags of the operations that change keys and nothing else. */
+const KEY_CHANGE_TAGS: readonly (number | undefined)[] = (
+  ['put', 'deleteRange', 'txn'] as const
+).map((name) => (InternalRaftRequest.fields[name]?.number ?? 0) * 8 + 2)
+
+/**
+ * Whether an entry begins as etcd and we write a put, a deletion or a transaction: with the
+ * operation, or with the id and then that. Nothing is decoded.
+ */
+export function isKeyChange(data: Uint8Array): boolean {
+  if (data[0] !== ID_TAG) return KEY_CHANGE_TAGS.includes(data[0])
+  let at = 1
+  while (((data[at] ?? 0) & 0x80) !== 0) at++
+  return KEY_CHANGE_TAGS.includes(data[at + 1])
+}
+
 function openV2(request: V2Request): EntryRequest {
   return { kind: 'v2', id: request.ID, request }
 }

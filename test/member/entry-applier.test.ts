@@ -26,8 +26,8 @@ function applierOver() {
       applied.push(new TextDecoder().decode(request.key))
       return { outcome: { kind: 'applied' }, events: [], isOverQuota: false }
     },
-    replay: ({ request }: { request: PutRequest }) => {
-      replayed.push(new TextDecoder().decode(request.key))
+    replay: ({ operation }: { operation: string }) => {
+      replayed.push(operation)
     },
   }
   const nothing = (): undefined => undefined
@@ -53,6 +53,14 @@ test('an entry that the store has already is not applied again; the next one is'
   const { applier, applied, replayed, reached } = applierOver()
   for (const index of [STORED - 1, STORED, STORED + 1, STORED + 2]) applier.apply(putAt(index))
   expect(applied).toEqual([`at ${STORED + 1}`, `at ${STORED + 2}`])
-  expect(replayed).toEqual([`at ${STORED - 1}`, `at ${STORED}`])
+  expect(replayed).toEqual([])
   expect(reached).toEqual([STORED + 1, STORED + 2])
+})
+
+test('what the store has already and may concern the cluster is replayed', () => {
+  const { applier, applied, replayed, reached } = applierOver()
+  const header = { ID: 1n, username: '', authRevision: 0 }
+  const data = sealEncoded('clusterMemberAttrSet', new Uint8Array(0), header as never)
+  applier.apply({ ...putAt(STORED), data })
+  expect([applied, replayed, reached]).toEqual([[], ['clusterMemberAttrSet'], []])
 })

@@ -7,6 +7,7 @@ import { leaseId, requestId } from '../../src/base/ids.js'
 import { bytesWithRoom } from '../../src/wire/message-room.js'
 import {
   type EntryRequest,
+  isKeyChange,
   type Operation,
   openEntry,
   openOperation,
@@ -44,7 +45,28 @@ function shownPut(entry: EntryRequest): unknown {
   return { ...entry, request: { ...entry.request, key: hexOf(key), value: hexOf(value) } }
 }
 
+const KEY_CHANGES: readonly string[] = ['put', 'deleteRange', 'txn']
+
+test('changes of keys are known without decoding, behind an id too, and nothing else is', () => {
+  for (const { name } of operations) {
+    const sealed = sealEncoded(name, new Uint8Array(0), RequestHeader.create({ ID: requestId(1n) }))
+    const withId = Uint8Array.of(8, 0x81, 0x22, ...sealed)
+    const isChange = KEY_CHANGES.includes(name)
+    expect([name, isKeyChange(sealed), isKeyChange(withId)]).toEqual([name, isChange, isChange])
+  }
+  expect([[], [8], [8, 0x80]].map((bytes) => isKeyChange(Uint8Array.from(bytes)))).not.toContain(
+    true,
+  )
+})
+
 describe('the log of a real etcd 3.4.23', () => {
+  test('has changes of keys where they are found without decoding', () => {
+    for (const { data } of normal) {
+      const opened = openEntry(data)
+      expect(isKeyChange(data)).toBe(opened.kind === 'v3' && KEY_CHANGES.includes(opened.operation))
+    }
+  })
+
   test('holds entries that are written back to the same bytes', () => {
     for (const data of entries) expect(hexOf(Entry.encode(Entry.decode(data)))).toBe(hexOf(data))
   })
