@@ -10,6 +10,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  readSync,
   renameSync,
   rmSync,
   unlinkSync,
@@ -234,6 +235,21 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
   read(path: string): Uint8Array {
     const { buffer, byteOffset, length } = attempt('read', path, () => readFileSync(path))
     return new Uint8Array(buffer, byteOffset, length)
+  },
+
+  readInto(path: string, offset: number, target: Uint8Array): number {
+    return attempt('read', path, () => {
+      const descriptor = openSync(path, 'r')
+      try {
+        let at = 0
+        for (let read = -1; read !== 0 && at < target.length; at += read) {
+          read = readSync(descriptor, target, at, target.length - at, offset + at)
+        }
+        return at
+      } finally {
+        closeSync(descriptor)
+      }
+    })
   },
 
   open(path: string, { create, isDurable }: OpenOptions): DiskFile {

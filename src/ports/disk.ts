@@ -91,5 +91,7 @@ export interface Disk {
   syncDirectory(path: string): void
   /** The whole content; the bytes are the caller's own, a plain Uint8Array. */
   read(path: string): Uint8Array
+  /** Fills `target` from an offset of the file on; returns how far: less only at its end. */
+  readInto(path: string, offset: number, target: Uint8Array): number
   open(path: string, options: OpenOptions): DiskFile
 }

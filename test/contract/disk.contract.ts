@@ -62,6 +62,21 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
+      'a part of a file is read as far as the file goes',
+      onDisk(({ disk, root }) => {
+        const file = disk.open(`${root}/a`, DURABLE)
+        file.writeSync(bytesOf('hello'), 0)
+        file.close()
+        const parts = [0, 3, 5, 9].map((offset) => {
+          const target = bytesOf('.....')
+          return `${disk.readInto(`${root}/a`, offset, target.subarray(1, 4))} ${textOf(target)}`
+        })
+        expect(parts).toEqual(['3 .hel.', '2 .lo..', '0 .....', '0 .....'])
+        expect(codeOf(() => disk.readInto(`${root}/b`, 0, new Uint8Array(0)))).toBe('NOT_FOUND')
+      }),
+    )
+
+    test(
       'a gap before a write reads as zeros, so do filled and extended parts',
       onDisk(async ({ disk, root }) => {
         const file = disk.open(`${root}/a`, DURABLE)

@@ -38,7 +38,7 @@ export interface MemoryBudget {
   readonly engine: { readonly cacheBytes: number; readonly writeBufferBytes: number }
   /** Entries of the log that are kept for slow followers; a start reads as much. */
   readonly logBytesMax: number
-  /** A file of the log, which a start reads as a whole. */
+  /** A file of the log, which a repair reads as a whole. */
   readonly segmentBytes: number
 }
 

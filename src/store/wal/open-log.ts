@@ -31,8 +31,6 @@ export interface OpenedLog {
   readonly tailHasMetadata: boolean
 }
 
-const ZEROS = Buffer.alloc(64 * 1024)
-
 const parentOf = (path: string): string => {
   const slash = path.lastIndexOf('/')
   return slash < 0 ? '.' : path.slice(0, slash) || '/'
@@ -151,9 +149,10 @@ function cleanTail(
   if (end.isTorn) {
     mark('wal/torn-tail-cut')
     log?.info('repairing', { path })
+    const content = disk.read(path)
     const copy = disk.open(`${path}.broken`, { create: true, isDurable: true })
     try {
-      copy.writeSync(end.bytes, 0)
+      copy.writeSync(content, 0)
     } finally {
       copy.close()
     }
@@ -163,19 +162,7 @@ function cleanTail(
     log?.info('repaired', { path, error: 'unexpected EOF' })
     return
   }
-  const dirtyEnd = endOfContent(end.bytes, end.offset)
-  if (dirtyEnd === end.offset) return
-  file.writeSync(new Uint8Array(dirtyEnd - end.offset), end.offset)
+  if (end.contentEnd === end.offset) return
+  file.writeSync(new Uint8Array(end.contentEnd - end.offset), end.offset)
   file.sync()
-}
-
-/** Behind the last byte that is not zero; `start` when all from there on are. */
-function endOfContent(bytes: Uint8Array, start: number): number {
-  let end = bytes.length
-  // Most segments end in megabytes of zeros: whole pieces are compared at once.
-  while (end - start >= ZEROS.length && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) {
-    end -= ZEROS.length
-  }
-  while (end > start && bytes[end - 1] === 0) end--
-  return end
 }

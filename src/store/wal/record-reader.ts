@@ -2,26 +2,33 @@ import { crc32c } from '../../base/crc32c.js'
 import { invariant } from '../../base/invariant.js'
 import { WalRecord } from '../../wire/disk-messages.js'
 import { WireError } from '../../wire/reader.js'
-import { FRAME_HEADER_BYTES, type FrameHeader, RECORD_CRC, readFrameHeader } from './record.js'
-import type { SegmentName } from './segment-name.js'
+import {
+  FRAME_HEADER_BYTES,
+  type FrameHeader,
+  RECORD_CRC,
+  readFrameHeader,
+  SECTOR_BYTES,
+} from './record.js'
+import type { SegmentWindow } from './segment-window.js'
 import { isStartOfRecord, isTornRecord, isZeroToSectorEnd } from './torn.js'
 import { WalError } from './wal-error.js'
 
 /** Where reading ended. */
 export interface ReadEnd {
-  /** Place in `segments` of the one that reading ended in. */
+  /** Place among the segments of the one that reading ended in. */
   readonly segment: number
   /** Behind the last good record in it. */
   readonly offset: number
-  /** That segment's content. */
-  readonly bytes: Uint8Array
+  /** Behind its last byte that is not zero, `offset` at least. */
+  readonly contentEnd: number
   /** Running checksum behind the last good record. */
   readonly crc: number
   /** Whether a record behind it was written in part. */
   readonly isTorn: boolean
 }
 
-const NOTHING = new Uint8Array(0)
+/** Behind a length of zero, the rest of its sector and the first byte of a record are looked at. */
+const HEADER_VIEW_BYTES = FRAME_HEADER_BYTES + SECTOR_BYTES
 
 /**
  * Walks the records of consecutive segments and verifies the checksum that runs through all of
@@ -29,19 +36,17 @@ const NOTHING = new Uint8Array(0)
  * last segment only.
  */
 export class RecordReader {
-  readonly #segments: readonly SegmentName[]
-  readonly #read: (segment: SegmentName) => Uint8Array
+  readonly #paths: readonly string[]
+  readonly #window: SegmentWindow
   #at = -1
-  #bytes: Uint8Array = NOTHING
   #offset = 0
   #crc = 0
   #isTorn = false
 
-  /** @param read Gives a segment's content; called once for each, when its turn comes. */
-  constructor(segments: readonly SegmentName[], read: (segment: SegmentName) => Uint8Array) {
-    invariant(segments.length > 0, 'there is a segment to read')
-    this.#segments = segments
-    this.#read = read
+  constructor(paths: readonly string[], window: SegmentWindow) {
+    invariant(paths.length > 0, 'there is a segment to read')
+    this.#paths = paths
+    this.#window = window
     this.#open(0)
   }
 
@@ -55,61 +60,55 @@ export class RecordReader {
     return this.#offset
   }
 
-  /** The next record, or undefined at the end. Its data is a view of the segment's content. */
+  /** The next record, or undefined at the end. Its data is overwritten by the next call. */
   next(): WalRecord | undefined {
     for (;;) {
       if (this.#isTorn) return undefined
-      const left = this.#bytes.length - this.#offset
+      const at = this.#window.show(this.#offset, HEADER_VIEW_BYTES)
+      const { bytes } = this.#window
+      const left = bytes.length - at
       if (left > 0 && left < FRAME_HEADER_BYTES) return this.#torn('TORN')
-      const header = left === 0 ? undefined : readFrameHeader(this.#bytes, this.#offset)
+      const header = left <= 0 ? undefined : readFrameHeader(bytes, at)
       if (header !== undefined) return this.#record(header)
-      if (!this.#isUnwritten()) throw new WalError('BAD_LENGTH')
+      if (!isUnwritten(bytes, at)) throw new WalError('BAD_LENGTH')
       if (this.#isLast) return undefined
       this.#open(this.#at + 1)
     }
   }
 
-  /**
-   * Whether nothing was written behind a length of zero. A sector is written whole or not at all,
-   * so that no interrupted write can have left just the length out; but the next write, which was
-   * under way at the same time, may have reached the same sector. No record begins with a zero.
-   */
-  #isUnwritten(): boolean {
-    const isRecordZero = this.#bytes[this.#offset + FRAME_HEADER_BYTES] === 0
-    return isRecordZero || isZeroToSectorEnd(this.#bytes, this.#offset)
-  }
-
-  /** Where reading ended; call it once `next` gave undefined. */
+  /** Where reading ended; call it once, when `next` gave undefined. */
   end(): ReadEnd {
     return {
       segment: this.#at,
       offset: this.#offset,
-      bytes: this.#bytes,
+      contentEnd: this.#window.endOfContent(this.#offset),
       crc: this.#crc,
       isTorn: this.#isTorn,
     }
   }
 
   get #isLast(): boolean {
-    return this.#at === this.#segments.length - 1
+    return this.#at === this.#paths.length - 1
   }
 
   #open(at: number): void {
-    const segment = this.#segments[at]
-    invariant(segment !== undefined, 'a segment to open exists')
+    const path = this.#paths[at]
+    invariant(path !== undefined, 'a segment to open exists')
     this.#at = at
     this.#offset = 0
-    this.#bytes = this.#read(segment)
+    this.#window.open(path)
   }
 
   #record(header: FrameHeader): WalRecord | undefined {
-    const start = this.#offset + FRAME_HEADER_BYTES
-    const frameEnd = start + header.recordBytes + header.paddingBytes
-    if (frameEnd > this.#bytes.length) return this.#beyondEnd(header, start)
+    const frameBytes = FRAME_HEADER_BYTES + header.recordBytes + header.paddingBytes
+    const at = this.#window.show(this.#offset, frameBytes)
+    const { bytes } = this.#window
+    const start = at + FRAME_HEADER_BYTES
+    if (at + frameBytes > bytes.length) return this.#beyondEnd(header, start)
     if (!header.isPlausible) throw new WalError('BAD_LENGTH')
     let record: WalRecord
     try {
-      record = WalRecord.decode(this.#bytes.subarray(start, start + header.recordBytes))
+      record = WalRecord.decode(bytes.subarray(start, start + header.recordBytes))
     } catch (error) {
       if (!(error instanceof WireError)) throw error
       return this.#damaged(header, start, () => new WalError('BAD_RECORD', { cause: error }))
@@ -123,7 +122,7 @@ export class RecordReader {
       }
       this.#crc = crc
     }
-    this.#offset = frameEnd
+    this.#offset += frameBytes
     return record
   }
 
@@ -138,21 +137,23 @@ export class RecordReader {
    * there begins a record of that length; otherwise the length itself is damaged.
    */
   #beyondEnd(header: FrameHeader, start: number): undefined {
-    const bytes = this.#bytes
+    const { bytes } = this.#window
     if (isStartOfRecord(bytes, start, header)) return this.#torn('TORN')
     const { recordBytes, paddingBytes } = header
-    const limit = bytes.length - this.#offset - paddingBytes
+    const fileBytes = this.#window.start + bytes.length
+    const limit = fileBytes - this.#offset - paddingBytes
     throw new WalError('RECORD_TOO_LONG', {
       message:
         `wal: max entry size limit exceeded, recBytes: ${recordBytes}, ` +
-        `fileSize(${bytes.length}) - offset(${this.#offset}) - padBytes(${paddingBytes}) = ` +
+        `fileSize(${fileBytes}) - offset(${this.#offset}) - padBytes(${paddingBytes}) = ` +
         `entryLimit(${limit})`,
     })
   }
 
   #damaged(header: FrameHeader, start: number, error: () => WalError): undefined {
     const end = start + header.recordBytes + header.paddingBytes
-    if (this.#isLast && isTornRecord(this.#bytes, start, end, header)) return this.#torn('TORN')
+    if (this.#isLast && isTornRecord(this.#window.bytes, start, end, header))
+      return this.#torn('TORN')
     throw error()
   }
 
@@ -161,4 +162,13 @@ export class RecordReader {
     this.#isTorn = true
     return undefined
   }
+}
+
+/**
+ * Whether nothing was written behind a length of zero. A sector is written whole or not at all, so
+ * that no interrupted write can have left just the length out; but the next write, which was under
+ * way at the same time, may have reached the same sector. No record begins with a zero.
+ */
+function isUnwritten(bytes: Uint8Array, at: number): boolean {
+  return bytes[at + FRAME_HEADER_BYTES] === 0 || isZeroToSectorEnd(bytes, at)
 }

@@ -13,6 +13,7 @@ import {
 } from './record.js'
 import { type ReadEnd, RecordReader } from './record-reader.js'
 import { type SegmentName, segmentsAmong, segmentsFrom } from './segment-name.js'
+import { SegmentWindow } from './segment-window.js'
 import { WalError, walErrorTexts } from './wal-error.js'
 
 /** The snapshot that reading starts behind; index 0 and term 0 for the beginning of the log. */
@@ -53,6 +54,8 @@ export interface ReplayOptions {
   readonly disk: Disk
   readonly directory: string
   readonly from: WalPosition
+  /** So much of a segment is read at once, unless a record is longer. Default 1 MiB. */
+  readonly windowBytes?: number
 }
 
 /**
@@ -72,7 +75,8 @@ function replay(options: ReplayOptions): Replay {
 /** Reads consecutive segments, oldest first. */
 export function replaySegments(options: ReplayOptions, segments: readonly SegmentName[]): Replay {
   const { disk, directory, from } = options
-  const reader = new RecordReader(segments, ({ name }) => disk.read(`${directory}/${name}`))
+  const paths = segments.map(({ name }) => `${directory}/${name}`)
+  const reader = new RecordReader(paths, new SegmentWindow(disk, options.windowBytes))
   const state = new ReplayState(from)
   try {
     for (let record = reader.next(); record !== undefined; record = reader.next()) {
@@ -197,7 +201,7 @@ class ReplayState {
     if (at === -1) this.#termAtStart = term
     if (at < 0) return
     if (at > entries.length) throw new WalError('ENTRY_GAP')
-    // The data is a view of a whole segment, which must not stay in memory for its sake.
+    // The data is a view of bytes that the next read overwrites.
     entries.push({ type, term, index, data: copyToSlab(data) })
   }
 

@@ -214,6 +214,12 @@ export class SimulatedDisk implements Disk {
     return this.#file(path).cached.copy()
   }
 
+  readInto(path: string, offset: number, target: Uint8Array): number {
+    const part = this.read(path).subarray(offset, offset + target.length)
+    target.set(part)
+    return part.length
+  }
+
   open(path: string, { create, isDurable }: OpenOptions): DiskFile {
     if (create) {
       const [directory, name] = this.#place(path)

@@ -93,6 +93,12 @@ export class MemoryDisk implements Disk {
     return this.content(path).bytes.slice()
   }
 
+  readInto(path: string, offset: number, target: Uint8Array): number {
+    const part = this.content(path).bytes.subarray(offset, offset + target.length)
+    target.set(part)
+    return part.length
+  }
+
   open(path: string, { create }: OpenOptions): DiskFile {
     if (create) this.files.set(path, { bytes: new Uint8Array(0), isLocked: false })
     return new MemoryFile(this, path, this.content(path))

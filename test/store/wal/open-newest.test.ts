@@ -21,9 +21,9 @@ function open(disk: MemoryDisk, offered: readonly WalPosition[]) {
 
 test('a log that backs the newest snapshot is read once', () => {
   const disk = diskWith([...LOG, records.state(3)])
-  const reads = vi.spyOn(disk, 'read')
+  const reads = [vi.spyOn(disk, 'read'), vi.spyOn(disk, 'readInto')]
   expect(open(disk, [snapshotAt(3), snapshotAt(1)])).toEqual([4])
-  expect(reads).toHaveBeenCalledTimes(1)
+  expect(reads.map(({ mock }) => mock.calls.length)).toEqual([0, 1])
 })
 
 test.each([

@@ -161,6 +161,8 @@ test('a failure of the disk or of the program is not taken for damage', () => {
   const disk = diskWith(OPENING, NEXT)
   const readFile = disk.read.bind(disk)
   disk.read = (path) => (path === pathOf(1) ? fail() : readFile(path))
+  const readPart = disk.readInto.bind(disk)
+  disk.readInto = (path, ...part) => (path === pathOf(1) ? fail() : readPart(path, ...part))
   expect(failureOf(() => read(disk))).toBe(failure)
   expect(failureOf(() => snapshotsOf(disk))).toBe(failure)
   expect(failureOf(() => decodeRecord(fail, METADATA))).toBe(failure)
