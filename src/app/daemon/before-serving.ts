@@ -1,6 +1,10 @@
 /** What a restored member is checked for, and done to it, before it serves clients. */
+import { applyV2Request } from '../../core/v2store/apply-request.js'
+import type { V2Store } from '../../core/v2store/store.js'
 import type { Member } from '../../member/member.js'
 import type { Log } from '../../ports/log.js'
+import { openEntry } from '../../wire/raft-envelope.js'
+import type { Entry } from '../../wire/raftpb.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { BootstrapError } from './find-start.js'
 
@@ -17,7 +21,7 @@ type PrepareConfig = Pick<ServerConfig, 'v2Deprecation' | 'bootstrapDefragmentat
  * in etcd, the text says where they were found: without a snapshot it can only be the log.
  */
 export function checkV2Content(
-  member: PreparedMember,
+  member: Pick<PreparedMember, 'state'>,
   config: PrepareConfig,
   log: Pick<Log, 'info' | 'warn'>,
   hasSnapshot: boolean,
@@ -33,6 +37,27 @@ export function checkV2Content(
   }
   const found = hasSnapshot ? 'custom content in v2store' : 'v2 WAL'
   throw new BootstrapError(`detected disallowed ${found} for stage --v2-deprecation=${stage}`)
+}
+
+/**
+ * The same refusal before the log is applied, for a start that takes all of its log for committed.
+ * Cost: a copy of the v2 tree and a look at each entry, in the stages that refuse.
+ */
+export function checkV2ContentAhead(
+  member: { readonly state: { readonly v2: V2Store }; readonly entries: readonly Entry[] },
+  config: PrepareConfig,
+  log: Pick<Log, 'info' | 'warn'>,
+  hasSnapshot: boolean,
+): void {
+  const stage = config.v2Deprecation
+  if (stage === 'not-yet' || stage === 'write-only-skip-check') return
+  const v2 = member.state.v2.clone()
+  for (const { type, data } of member.entries) {
+    const opened = type === 'EntryNormal' ? openEntry(data) : undefined
+    // Keys expire by entries of the log: the time only gives answers their TTL.
+    if (opened?.kind === 'v2') applyV2Request(v2, opened.request, 0)
+  }
+  checkV2Content({ state: { v2 } }, config, log, hasSnapshot)
 }
 
 /** Rewrites the store when that frees as many bytes as the operator asks for. */

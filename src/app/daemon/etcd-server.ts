@@ -24,7 +24,7 @@ import { AppendTraffic } from './append-traffic.js'
 import { openAuditLog } from './audit-log.js'
 import { createTokens } from './auth-tokens.js'
 import { AutoCompactor } from './auto-compactor.js'
-import { checkV2Content, maybeDefragment } from './before-serving.js'
+import { checkV2Content, checkV2ContentAhead, maybeDefragment } from './before-serving.js'
 import { withBoundPorts } from './bound-urls.js'
 import { watchCertificateEnds } from './certificate-ends.js'
 import { ClientPort } from './client-port.js'
@@ -32,6 +32,7 @@ import { Closers } from './closers.js'
 import { CorruptionChecker } from './corruption-checker.js'
 import { createIdentities } from './daemon-tls.js'
 import { touchDataDirectory } from './data-directory.js'
+import { entriesFrom, saveForced } from './force-new-cluster.js'
 import { warnOfForeignDirectory } from './foreign-directory.js'
 import { giveBackAtRest } from './give-back.js'
 import { problemOfHalfMade } from './half-made.js'
@@ -268,6 +269,7 @@ export class EtcdServer {
     await maybeDefragment(member, config, this.#log)
     const checker = new CorruptionChecker({ member, calls, log: this.#log })
     if (config.corruptionChecks.atStart && !start.isNew) await checker.checkAtStart()
+    if (start.forcedAfter !== undefined) await this.#leaveOldCluster(member, start)
     const overview = new MemberOverview({
       ...{ member, transport, calls, slowRequests },
       ...{ metrics: this.#metrics, clock: this.#clock, timers: this.#timers },
@@ -308,6 +310,13 @@ export class EtcdServer {
     if (this.#isAlone) giveBackAtRest({ member, clock: this.#clock, timers: this.#timers })
     this.#health.setStatus('', 'SERVING')
     this.#log.info('ready to serve client requests')
+  }
+
+  /** The last step of `--force-new-cluster`: whatever may refuse a start comes before it. */
+  async #leaveOldCluster({ state }: Member, start: StartPoint): Promise<void> {
+    const entries = entriesFrom(start.storage, start.storage.firstIndex())
+    checkV2ContentAhead({ state, entries }, this.#config, this.#log, start.snapshot !== undefined)
+    await saveForced(start, this.#log)
   }
 
   /** Loads what makes traces only when they are on. */

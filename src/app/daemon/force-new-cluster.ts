@@ -1,15 +1,32 @@
-import { logIndex, type MemberId, NO_MEMBER } from '../../base/ids.js'
+import {
+  type LogIndex,
+  logIndex,
+  type MemberId,
+  NO_MEMBER,
+  nextIndex,
+  term,
+} from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
 import {
   encodeMember,
   encodePromoteContext,
   parseConfChangeContext,
 } from '../../core/membership/cluster-member.js'
 import { MemoryStorage } from '../../core/raft/memory-storage.js'
+import { promisedVoid } from '../../member/compose/promised.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Log } from '../../ports/log.js'
 import { ConfChange, type Entry, type HardState } from '../../wire/raftpb.js'
 
 type Role = 'voter' | 'learner'
+
+/** The entries from this one to the end of the log. */
+export function entriesFrom(storage: MemoryStorage, first: LogIndex): readonly Entry[] {
+  const end = nextIndex(storage.lastIndex())
+  const found = first < end ? storage.entries(first, end, Number.POSITIVE_INFINITY) : []
+  invariant(typeof found !== 'string', 'the log of a start is in memory')
+  return found
+}
 
 /** Who is in the configuration after the whole log, and as what. */
 function membersAfter(start: StartPoint, entries: readonly Entry[]): Map<MemberId, Role> {
@@ -48,19 +65,16 @@ function ownUrls(start: StartPoint, entries: readonly Entry[]): readonly string[
  * Unlike in etcd the whole log stays, as it would if this member were elected. A commit index of
  * ours is written with the next entries only (ARCHITECTURE.md, rules of durability 3), so the
  * newest entries may have been acknowledged although the log does not say so.
+ *
+ * Nothing is written: the start may still be refused. Call `saveForced` before the member runs.
  */
-export async function forceNewCluster(
-  start: StartPoint,
-  options: { readonly log: Log },
-): Promise<StartPoint> {
-  const { storage, wal } = start
+export function forceNewCluster(start: StartPoint, options: { readonly log: Log }): StartPoint {
+  const { storage } = start
   const { hardState } = storage.initialState()
-  const first = storage.firstIndex()
   const last = storage.lastIndex()
-  const found =
-    last >= first ? storage.entries(first, logIndex(last + 1), Number.POSITIVE_INFINITY) : []
-  if (!Array.isArray(found)) throw new Error('the log cannot be read')
-  const known: readonly Entry[] = found
+  const known = entriesFrom(storage, storage.firstIndex())
+  // A torn write may have kept entries of a term, and lost the hard state that names it.
+  const lastTerm = term(Math.max(hardState.term, known.at(-1)?.term ?? 0))
   if (last > hardState.commit) {
     options.log.info('keeping WAL entries that are not known to be committed', {
       'number-of-kept-WAL-entries': last - hardState.commit,
@@ -70,7 +84,7 @@ export async function forceNewCluster(
   const append = (change: Parameters<typeof ConfChange.encode>[0]): void => {
     changes.push({
       type: 'EntryConfChange',
-      term: hardState.term,
+      term: lastTerm,
       index: logIndex(last + changes.length + 1),
       data: ConfChange.encode(change),
     })
@@ -90,18 +104,24 @@ export async function forceNewCluster(
     if (nodeId !== start.id) append({ id: 0n, type: 'ConfChangeRemoveNode', nodeId })
   }
   const commit = logIndex(last + changes.length)
-  const forced: HardState = { ...hardState, vote: NO_MEMBER, commit }
-  await new Promise<void>((resolve, reject) => {
-    wal.save({ hardState: forced, entries: changes, mustSync: true }, (failure) =>
-      failure === undefined ? resolve() : reject(failure),
-    )
-  })
+  const forced: HardState = { term: lastTerm, vote: NO_MEMBER, commit }
   const kept = new MemoryStorage()
   if (start.snapshot !== undefined) {
     kept.applySnapshot({ ...start.snapshot, data: new Uint8Array(0) })
   }
   kept.append([...known, ...changes])
   kept.setHardState(forced)
-  options.log.info('forcing restart member', { 'commit-index': commit })
   return { ...start, storage: kept, isAlone: true, forcedAfter: last }
+}
+
+/** Writes what `forceNewCluster` added. From here on there is no way back to the old cluster. */
+export async function saveForced(
+  { storage, wal, forcedAfter }: StartPoint,
+  log: Pick<Log, 'info'>,
+): Promise<void> {
+  invariant(forcedAfter !== undefined, 'a new cluster was forced')
+  const { hardState } = storage.initialState()
+  const entries = entriesFrom(storage, nextIndex(forcedAfter))
+  await promisedVoid((done) => wal.save({ hardState, entries, mustSync: true }, done))
+  log.info('forcing restart member', { 'commit-index': hardState.commit })
 }

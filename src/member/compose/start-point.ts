@@ -22,7 +22,10 @@ export interface StartPoint {
   readonly isNew: boolean
   /** Whether this member is the whole cluster, as far as flags or log say. */
   readonly isAlone: boolean
-  /** The last entry before those that --force-new-cluster added; absent without it. */
+  /**
+   * The last entry before those that --force-new-cluster added; absent without it. Those are in
+   * `storage` only, until nothing can refuse the start any more.
+   */
   readonly forcedAfter?: LogIndex
   /** The name in the certificates of peers found by DNS; undefined = the host that is dialled. */
   readonly peerServerName?: string | undefined

@@ -20,9 +20,10 @@ interface StoreState {
  * of etcd 2.x had no store. Throws with a text for the operator, which begins with etcd's.
  */
 export function assertStoreFitsLog(
-  { snapshot, storage, hadStore = false }: Pick<StartPoint, 'snapshot' | 'storage' | 'hadStore'>,
+  start: Pick<StartPoint, 'snapshot' | 'storage' | 'hadStore' | 'forcedAfter'>,
   { backend, membership, wasCut = false }: StoreState,
 ): void {
+  const { snapshot, storage, hadStore = false } = start
   const storeIndex = backend.consistentIndex
   const from = snapshot?.metadata.index ?? ZERO_INDEX
   // The snapshot of a restore has no version either, nor has one from a cluster's first moments.
@@ -34,9 +35,11 @@ export function assertStoreFitsLog(
         `files of the store are missing or damaged; ${REPLACE_MEMBER}`,
     )
   }
-  if (storeIndex > storage.lastIndex()) {
+  // Forced entries do not stand in for lost ones: the store would pass over them as applied.
+  const last = start.forcedAfter ?? storage.lastIndex()
+  if (storeIndex > last) {
     throw new Error(
-      `wal: the log ends at entry ${storage.lastIndex()}, but the store has applied entry ` +
+      `wal: the log ends at entry ${last}, but the store has applied entry ` +
         `${storeIndex}: files of the log are missing or damaged; ${REPLACE_MEMBER}`,
     )
   }

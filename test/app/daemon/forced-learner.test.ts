@@ -1,7 +1,7 @@
 // Goal: --force-new-cluster leaves this member as the only voter, whatever it was. Method: the changes that it appends to
 // the log of a learner are applied to a membership.
 import { expect, test } from 'vitest'
-import { forceNewCluster } from '../../../src/app/daemon/force-new-cluster.js'
+import { forceNewCluster, saveForced } from '../../../src/app/daemon/force-new-cluster.js'
 import { clusterId, logIndex, memberId, NO_MEMBER, term } from '../../../src/base/ids.js'
 import { encodeAddContext } from '../../../src/core/membership/cluster-member.js'
 import { Membership } from '../../../src/core/membership/membership.js'
@@ -12,6 +12,7 @@ import { ConfChange, Entry } from '../../../src/wire/raftpb.js'
 
 const VOTER = memberId(1n)
 const LEARNER = memberId(2n)
+const QUIET = { info: () => undefined } as unknown as Log
 
 const additions = [VOTER, LEARNER].map((id, at) => {
   const isLearner = id === LEARNER
@@ -41,7 +42,7 @@ test.each([
     done()
   }
   const start = { id: LEARNER, storage, snapshot, wal: { save } } as unknown as StartPoint
-  await forceNewCluster(start, { log: { info: () => undefined } as unknown as Log })
+  await saveForced(forceNewCluster(start, { log: QUIET }), QUIET)
   const membership = new Membership({ clusterId: clusterId(1n) })
   const voters = log.map(({ data }) => {
     const verdict = membership.validate(ConfChange.decode(data))
@@ -49,4 +50,12 @@ test.each([
     return membership.votingMemberIds()
   })
   expect(voters).toEqual([[VOTER], [VOTER], [VOTER, LEARNER], [LEARNER]])
+})
+
+test('terms do not go back behind entries whose hard state was lost', () => {
+  const storage = new MemoryStorage()
+  storage.append([...additions, Entry.create({ term: term(5), index: logIndex(3) })])
+  storage.setHardState({ term: term(4), vote: VOTER, commit: logIndex(2) })
+  const forced = forceNewCluster({ id: VOTER, storage } as StartPoint, { log: QUIET }).storage
+  expect([forced.term(logIndex(4)), forced.initialState().hardState.term]).toEqual([5, 5])
 })

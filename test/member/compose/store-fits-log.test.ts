@@ -117,3 +117,9 @@ test('a store without a log is a problem, and none without either', () => {
       'the log was removed, or is somewhere else (--wal-dir)',
   )
 })
+
+test('entries that --force-new-cluster added do not stand in for lost ones', () => {
+  const forced = { ...logOf(0, 9), forcedAfter: logIndex(7) }
+  expect(() => assertStoreFitsLog(forced, storeAt(7))).not.toThrow()
+  expect(() => assertStoreFitsLog(forced, storeAt(8))).toThrow('the log ends at entry 7,')
+})
