@@ -7,7 +7,7 @@ import type { Log } from '../ports/log.js'
 import type { Passwords } from '../ports/passwords.js'
 import type { PeerEvents, PeerNetwork } from '../ports/peer-network.js'
 import type { RequestTracer } from '../ports/tracing.js'
-import type { Entry, Snapshot } from '../wire/raftpb.js'
+import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 import type { MemberObserver } from './member-observer.js'
 import type { LeaderCalls, MemberLog } from './member-parts.js'
 import type { MemberSettings } from './member-settings.js'
@@ -22,6 +22,8 @@ export interface MemberOptions {
   readonly settings: MemberSettings
   readonly node: RawNode
   readonly storage: MemoryStorage
+  /** The hard state of `storage`, where the log on disk has an earlier commit index. */
+  readonly unsavedHardState?: HardState | undefined
   /** Index of the snapshot that the state was restored from. */
   readonly snapshotIndex: LogIndex
   /** Another object after a snapshot was taken over. */

@@ -76,6 +76,7 @@ export class RaftLoop {
     this.#member = member
     this.#node = member.node
     this.#storage = member.storage
+    this.#deferredHardState = member.unsavedHardState
     this.appliedIndex = member.snapshotIndex
   }
 

@@ -44,6 +44,8 @@ const SETTINGS: CompositionSettings = {
 /** Rounds of work in which members have to come to rest. */
 const ROUNDS_MAX = 10_000
 
+type FindStart = (place: LogPlace) => StartPoint | Promise<StartPoint>
+
 export interface GroupOptions {
   readonly settings?: Partial<CompositionSettings>
   readonly ports?: Partial<MemberPorts<PeerNetwork>>
@@ -163,30 +165,35 @@ export class MemberGroup {
     return this.propose(at, 'put', encoded, { withinMs })
   }
 
-  /** Stops a member in order, and starts it from its files. */
-  async restart(at: number): Promise<Seat> {
+  /** Stops a member in order, and starts it from its files, which `findStart` reads. */
+  async restart(at: number, findStart: FindStart = restart): Promise<Seat> {
     const { member, disk, engines } = this.seat(at)
     await this.outcome<void>((done) => member.life.stop(done), 10_000)
     for (const timer of this.#timers) if (timer.at === at) this.#timers.delete(timer)
-    await this.#compose(at, restart, disk, engines)
+    await this.#compose(at, findStart, disk, engines)
     await this.settle()
     return this.seat(at)
   }
 
   /** Adds a learner through the first member, and lets it catch up. */
-  async addLearner(): Promise<Seat> {
+  addLearner(): Promise<Seat> {
+    return this.add(true)
+  }
+
+  /** The same for any new member. */
+  async add(isLearner: boolean): Promise<Seat> {
     const { members, membership, clusterId } = this.seat(0).member
     const [at, remotes] = [this.seats.length, membership.members()]
-    const learner = members.newMember([`http://m${at}:2380`], true)
-    await this.outcome((done) => members.add(learner, done))
-    await this.#compose(at, (place) => joinCluster(place, { id: learner.id, clusterId, remotes }))
+    const added = members.newMember([`http://m${at}:2380`], isLearner)
+    await this.outcome((done) => members.add(added, done))
+    await this.#compose(at, (place) => joinCluster(place, { id: added.id, clusterId, remotes }))
     await this.advance(TICK_MS)
     return this.seat(at)
   }
 
   async #compose(
     at: number,
-    findStart: (place: LogPlace) => StartPoint | Promise<StartPoint>,
+    findStart: FindStart,
     disk = new MemoryDisk(),
     engines = new SimulatedEngines(this.#soon),
   ): Promise<void> {

@@ -90,7 +90,7 @@ export async function composeMember<Network extends PeerNetwork>(
     isCrowded: () => member?.backend.whole.isThreadBusy ?? false,
   })
   ports.every(PURGE_INTERVAL_MS, () => wal.purge())
-  raiseCommitToProven(start.storage, state.backend.consistentIndex)
+  const unsavedHardState = raiseCommitToProven(start.storage, state.backend.consistentIndex)
   const node = createNode(options)
   member = new Member({
     id: start.id,
@@ -98,6 +98,7 @@ export async function composeMember<Network extends PeerNetwork>(
     settings,
     node: adapt?.node?.(node) ?? node,
     storage: start.storage,
+    unsavedHardState,
     snapshotIndex,
     state,
     hub,
