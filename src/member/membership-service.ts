@@ -149,8 +149,29 @@ export class MembershipService {
     this.#propose({ type: 'ConfChangeUpdateNode', nodeId: id, context }, done)
   }
 
-  /** Only the leader knows how far a learner has come; others ask it, with the caller's token. */
+  /**
+   * Only the leader knows how far a learner has come; others ask it, with the caller's token. A
+   * leader applies what is committed first: another member may have reported the learner as added.
+   */
   promote(id: MemberId, done: MembershipDone, token?: string): void {
+    const { leadership, leases, loop, node, scheduler } = this.#member
+    const mustWait =
+      leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
+    if (!mustWait) {
+      this.#promoteNow(id, done, token)
+      return
+    }
+    leases.confirmLeadership((failure) => {
+      if (failure !== undefined && failure !== 'NOT_LEADER') {
+        this.#counting(done)({ kind: 'failed', code: failure })
+        return
+      }
+      // Raft learns what was applied after the reads, and takes no change before that.
+      scheduler.soon(() => this.#promoteNow(id, done, token))
+    })
+  }
+
+  #promoteNow(id: MemberId, done: MembershipDone, token: string | undefined): void {
     const { leaderCalls, leadership, state } = this.#member
     if (!leadership.isLeader) {
       const urls = state.membership.member(leadership.leaderId)?.peerUrls
@@ -158,18 +179,23 @@ export class MembershipService {
       else leaderCalls.promote(urls, id, done, token)
       return
     }
-    const end: MembershipDone = (outcome) => {
-      const { failures } = this.promotions
-      if (outcome.kind === 'changed') this.promotions.successes++
-      else failures.set(outcome.code, (failures.get(outcome.code) ?? 0) + 1)
-      done(outcome)
-    }
-    const member = this.#member.state.membership.member(id)
+    const end = this.#counting(done)
+    const member = state.membership.member(id)
     const refusal = member === undefined ? 'MEMBER_NOT_FOUND' : this.#promotionRefusal(member)
     if (refusal !== undefined) end({ kind: 'failed', code: refusal })
     else {
       const context = encodePromoteContext(id)
       this.#propose({ type: 'ConfChangeAddNode', nodeId: id, context }, end)
+    }
+  }
+
+  /** `done`, with the outcome counted among the promotions. */
+  #counting(done: MembershipDone): MembershipDone {
+    return (outcome) => {
+      const { failures } = this.promotions
+      if (outcome.kind === 'changed') this.promotions.successes++
+      else failures.set(outcome.code, (failures.get(outcome.code) ?? 0) + 1)
+      done(outcome)
     }
   }
 

@@ -1,7 +1,7 @@
 // Goal: no change of membership is proposed that leaves a cluster unable to decide, even without the strict checks.
 // Method: the service of the only voter, beside a learner that never ran.
 import { expect, test } from 'vitest'
-import { clusterId, memberId } from '../../src/base/ids.js'
+import { clusterId, memberId, ZERO_INDEX } from '../../src/base/ids.js'
 import { Membership } from '../../src/core/membership/membership.js'
 import { type MembershipDone, MembershipService } from '../../src/member/membership-service.js'
 import { memberWith } from './member-with.js'
@@ -20,7 +20,8 @@ function setup() {
       ...{ id: VOTER, settings: { strictReconfigCheck: false }, leadership: { isLeader: true } },
       state: { membership: new Membership({ clusterId: clusterId(1n), stored }) },
       // Only a core that leads knows how far members are.
-      node: { status: () => ({ progress: new Map() }) },
+      node: { status: () => ({ progress: new Map() }), committed: ZERO_INDEX },
+      ...{ loop: { appliedIndex: ZERO_INDEX }, leases: { isUnconfirmed: false } },
       log: { info: () => undefined, warn: () => undefined },
       intake: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
     }),
