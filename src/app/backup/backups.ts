@@ -7,7 +7,7 @@ import type { Log } from '../../ports/log.js'
 import type { Backend } from '../../store/backend/backend.js'
 import type { StoreSnapshot } from '../../store/backend/snapshot-stream.js'
 import type { WholeStore } from '../../store/backend/whole-store.js'
-import { encodeSnapshotFile } from '../../store/snapshot/snapshot-file.js'
+import { snapshotFileParts } from '../../store/snapshot/snapshot-file.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import type { BackupConfig } from '../config/server-config.js'
 import {
@@ -189,8 +189,8 @@ export class Backups {
     const { archive, memberId: member, target } = this.#surroundings
     await archive?.begin()
     const name = placeName({ member, timeMs, chain, index, revision, setMs })
-    const parts = [encodeSnapshotFile(snapshot)]
-    await target.write(name, async () => parts.pop(), this.#ending.signal)
+    const parts = [...snapshotFileParts(snapshot)]
+    await target.write(name, async () => parts.shift(), this.#ending.signal)
     await archive?.noteStore({ chain, index })
   }
 

@@ -2,12 +2,36 @@ import { crc32c } from '../../base/crc32c.js'
 import { SnapshotFile } from '../../wire/disk-messages.js'
 import { Snapshot } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'
+import { Writer } from '../../wire/writer.js'
 import { SnapshotError } from './snapshot-error.js'
 
 /** A snapshot as its file holds it: the encoded snapshot behind its checksum. */
 export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
   const data = Snapshot.encode(snapshot)
   return SnapshotFile.encode({ crc: crc32c(data), data })
+}
+
+/** Data of so many bytes is written from where it is: each part costs a sync, a copy memory. */
+const APART_BYTES_MIN = 1024 ** 2
+/** Tags of `Snapshot.data`, and of the file's checksum and data. */
+const [STATE_TAG, CRC_TAG, DATA_TAG] = [0x0a, 0x08, 0x12]
+
+/** The same bytes in parts that follow each other. Large data is one of them, and is not copied. */
+export function snapshotFileParts(snapshot: Snapshot): readonly Uint8Array[] {
+  const { data, metadata } = snapshot
+  if (data.length < APART_BYTES_MIN) return [encodeSnapshotFile(snapshot)]
+  const out = new Writer()
+  out.byte(STATE_TAG)
+  out.counter(data.length)
+  const before = out.take()
+  const behind = Snapshot.encode({ metadata })
+  const parts = [before, data, behind]
+  out.byte(CRC_TAG)
+  out.uint32(parts.reduce((crc, part) => crc32c(part, 0, part.length, crc), 0))
+  out.byte(DATA_TAG)
+  out.counter(before.length + data.length + behind.length)
+  out.raw(before)
+  return [out.take(), data, behind]
 }
 
 /** Reads what `encodeSnapshotFile` wrote, or etcd. Throws SnapshotError. */

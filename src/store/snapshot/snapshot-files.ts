@@ -2,11 +2,11 @@ import { mark } from '../../base/buggify.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Clock } from '../../ports/clock.js'
-import type { Disk, DiskError, DiskFile } from '../../ports/disk.js'
+import type { Disk, DiskDone, DiskError, DiskFile } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import { SnapshotError } from './snapshot-error.js'
-import { decodeSnapshotFile, encodeSnapshotFile } from './snapshot-file.js'
+import { decodeSnapshotFile, snapshotFileParts } from './snapshot-file.js'
 import {
   parseDatabaseName,
   parseSnapshotName,
@@ -84,9 +84,9 @@ export class SnapshotFiles {
     this.#isSaving = true
     const nowMs = (): number => this.#observer?.clock.monotonicMs() ?? 0
     const startedMs = nowMs()
-    const encoded = encodeSnapshotFile(snapshot)
+    const parts = snapshotFileParts(snapshot)
     const encodedMs = nowMs()
-    file.write(encoded, 0, (writeError) => {
+    writeParts(file, parts, 0, (writeError) => {
       this.#isSaving = false
       let failure = writeError
       try {
@@ -186,6 +186,20 @@ export class SnapshotFiles {
   #path(name: string): string {
     return `${this.#directory}/${name}`
   }
+}
+
+/** Writes one part behind the other from `offset` on, up to the first failure. */
+function writeParts(
+  file: DiskFile,
+  [part, ...rest]: readonly Uint8Array[],
+  offset: number,
+  done: DiskDone,
+): void {
+  invariant(part !== undefined, 'there is a part to write')
+  file.write(part, offset, (failure) => {
+    if (failure !== undefined || rest.length === 0) done(failure)
+    else writeParts(file, rest, offset + part.length, done)
+  })
 }
 
 /** Passes on what is not a DiskError: it is a mistake in the program. */

@@ -5,6 +5,7 @@ import type { Log } from '../../../src/ports/log.js'
 import {
   decodeSnapshotFile,
   encodeSnapshotFile,
+  snapshotFileParts,
 } from '../../../src/store/snapshot/snapshot-file.js'
 import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
 import { snapshotName } from '../../../src/store/snapshot/snapshot-name.js'
@@ -51,6 +52,25 @@ const put = (name: string, bytes = new Uint8Array(0)): void => {
 describe('one file', () => {
   test('reads what was written', () => {
     expect(decodeSnapshotFile(encodeSnapshotFile(snapshotOf(7)))).toEqual(snapshotOf(7))
+  })
+
+  test.each([
+    2 ** 20 - 1,
+    2 ** 20,
+    2 ** 21 - 8,
+    2 ** 21,
+  ])('has the same bytes when %d of data are written from where they are', async (bytes) => {
+    const snapshot = { ...snapshotOf(7), data: new Uint8Array(bytes).fill(7) }
+    expect(snapshotFileParts(snapshot).includes(snapshot.data)).toBe(bytes >= 2 ** 20)
+    expect(await save(snapshot)).toBeUndefined()
+    const written = disk.read(`${DIRECTORY}/${nameOf(7)}`)
+    expect(Buffer.compare(written, encodeSnapshotFile(snapshot))).toBe(0)
+  })
+
+  test('is not there when a later part cannot be written', async () => {
+    const saved = save({ ...snapshotOf(7), data: new Uint8Array(2 ** 20) })
+    disk.failure = diskError('NO_SPACE', DIRECTORY)
+    expect([await saved, disk.list(DIRECTORY)]).toEqual([disk.failure, []])
   })
 
   test('no truncation and no flipped bit gives another snapshot', () => {
