@@ -59,6 +59,8 @@ export interface MemberOptions {
   readonly onEntryApplied?: ((entry: Entry) => void) | undefined
   /** Whether memory is so short that what adds data has to be refused. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
+  /** Called before so many bytes are taken for a snapshot, and with 0 once it is saved. */
+  readonly makeRoom?: ((bytes: number) => void) | undefined
   /** Hashes what members of etcd 3.4 leave to each member. */
   readonly passwords: Passwords
   readonly authObserver?: AuthObserver | undefined

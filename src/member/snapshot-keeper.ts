@@ -33,6 +33,8 @@ export class SnapshotKeeper {
   #isSaveDue = false
   /** The loop's `appliedBytes` beyond which the next snapshot is due. */
   #dueAtBytes: number
+  /** Runs when nothing holds a saved snapshot: no write is to be refused for its memory. */
+  readonly #freeSaved = (): void => this.#member.makeRoom?.(0)
 
   constructor(member: MemberAssembly) {
     this.#member = member
@@ -44,10 +46,10 @@ export class SnapshotKeeper {
 
   /** The snapshot of the state as it is applied now. */
   current(applied: LogIndex): Snapshot {
-    const { confState, state, storage } = this.#member
+    const { confState, makeRoom, state, storage } = this.#member
     const term = storage.term(applied)
     invariant(typeof term === 'number', 'the applied entry is in the log')
-    return { data: state.v2.saveNoCopy(), metadata: { confState, index: applied, term } }
+    return { data: state.v2.saveNoCopy(makeRoom), metadata: { confState, index: applied, term } }
   }
 
   /** Cuts the log in memory, and saves a snapshot when it is time (or `isForced`). */
@@ -154,6 +156,7 @@ export class SnapshotKeeper {
           return
         }
         this.savedIndex = applied
+        if (this.#member.makeRoom !== undefined) this.#member.scheduler.soon(this.#freeSaved)
         log.info('saved snapshot', { 'snapshot-index': applied })
         const cut = storage.firstIndex() - 1
         if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })

@@ -335,13 +335,17 @@ export class EtcdServer {
     if (this.#clientPort.isV2Open) warnOfOpenV2Keys(this.#log)
   }
 
-  #watchMemory(): Pick<MemberPhases, 'memory' | 'isShortOfMemory'> {
+  #watchMemory(): Pick<MemberPhases, 'memory' | 'isShortOfMemory' | 'makeRoom'> {
     const limitBytes = memoryLimit(this.#config.memoryLimitBytes)
     if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
     const guard = new MemoryGuard(limitBytes, this.#log)
     this.#memory = guard
     this.#timers.every(MEMORY_LOOK_MS, () => guard.look())
-    return { memory: memoryBudget(limitBytes), isShortOfMemory: (bytes) => guard.refuses(bytes) }
+    return {
+      memory: memoryBudget(limitBytes),
+      isShortOfMemory: (bytes) => guard.refuses(bytes),
+      makeRoom: (bytes) => guard.makeRoom(bytes),
+    }
   }
 
   async #bindPorts(): Promise<void> {

@@ -62,6 +62,7 @@ export interface MemberPhases {
   /** What may be kept in memory; undefined = as usual. */
   readonly memory: MemoryBudget | undefined
   readonly isShortOfMemory: (bytes: number) => boolean
+  readonly makeRoom?: (bytes: number) => void
   /** Lets members that found a cluster with this one read a note on its peer port. */
   readonly showFounder: (note: string) => void
 }
@@ -203,6 +204,7 @@ export async function restoreMember(
         settings: memberSettingsOf(config, phases.memory),
         ports: {
           isShortOfMemory: phases.isShortOfMemory,
+          makeRoom: phases.makeRoom,
           engines,
           snapshotFiles: phases.snapshots,
           clock,

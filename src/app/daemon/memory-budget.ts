@@ -104,6 +104,17 @@ export class MemoryGuard {
     return this.#isShort || neededBytes > this.limitBytes * SHORT_SHARE
   }
 
+  /** So many bytes are about to be taken at once: near a small limit all garbage goes first. */
+  makeRoom(bytes: number): void {
+    // They are garbage soon, of the kind that only a collection of the whole heap frees.
+    this.#looksSinceMajor = LOOKS_BETWEEN_MAJOR
+    // Filling them leaves garbage too.
+    if (!this.isSmall || anonymousBytes() + 2 * bytes <= this.limitBytes * SHORT_SHARE) return
+    collectGarbage('major')
+    // Other threads free the buffers; the next collection waits for them.
+    collectGarbage('minor')
+  }
+
   look(): void {
     this.#takenBytes = 0
     const usedBytes = this.#usedBytes()

@@ -1,7 +1,8 @@
 /** The last events of the whole tree, in a ring that snapshots carry. */
 import { Quoter } from '../../base/go-json.js'
 import { createV2Error, V2_CODES, type V2Error } from '../../base/v2-errors.js'
-import { encodeV2Event, type V2Event } from './event.js'
+import { encodeV2Event, type V2Event, writeFileEvent } from './event.js'
+import { isLongValue, type WriteText } from './text-bytes.js'
 
 /** How many events are kept. The oldest makes room: a watcher that asks for it gets error 401. */
 export const EVENT_HISTORY_MAX = 1000
@@ -39,6 +40,9 @@ function matches(event: V2Event, key: string, isRecursive: boolean): boolean {
   // etcd compares the texts, not the elements: removing /foo also notifies a watcher of /foobar.
   return removed !== undefined && key.startsWith(removed)
 }
+
+const hasLongValue = ({ node, prevNode }: V2Event): boolean =>
+  isLongValue(node.value) || isLongValue(prevNode?.value)
 
 export class EventHistory {
   #events: (V2Event | undefined)[] = new Array(EVENT_HISTORY_MAX).fill(undefined)
@@ -121,14 +125,18 @@ export class EventHistory {
     this.#lastIndex = state.lastIndex
   }
 
-  /** The JSON of `EventHistory`. */
-  encode(): string {
-    const events = this.#events.map((event, at) =>
-      event === undefined ? 'null' : this.#encode(event, at),
-    )
+  /** Writes the JSON of `EventHistory`, event by event. */
+  write(write: WriteText): void {
+    write('{"Queue":{"Events":[')
+    for (const [at, event] of this.#events.entries()) {
+      if (at > 0) write(',')
+      if (event === undefined) write('null')
+      else if (hasLongValue(event)) writeFileEvent(event, write)
+      else write(this.#encode(event, at))
+    }
     const ring = `"Size":${this.#size},"Front":${this.#front},"Back":${this.#back}`
-    const queue = `{"Events":[${events.join(',')}],${ring},"Capacity":${this.#events.length}}`
-    return `{"Queue":${queue},"StartIndex":${this.#startIndex},"LastIndex":${this.#lastIndex}}`
+    write(`],${ring},"Capacity":${this.#events.length}},`)
+    write(`"StartIndex":${this.#startIndex},"LastIndex":${this.#lastIndex}}`)
   }
 
   #encode(event: V2Event, at: number): string {

@@ -4,6 +4,7 @@
  */
 import { isPlainText, Quoter } from '../../base/go-json.js'
 import { formatRfc3339Nano } from '../../base/rfc3339.js'
+import { type WriteText, writeQuoted } from './text-bytes.js'
 
 /** What happened, in etcd's words. */
 export type V2Action =
@@ -149,7 +150,29 @@ export function encodeV2Event(event: V2Event, keyPrefix = '', quoter = new Quote
   return `{"action":"${event.action}","node":${node}${prev}${refresh}`
 }
 
-/** The same JSON in pieces, for events with many nodes. */
+/** Writes the JSON that snapshots have of an event of files, with each value by itself. */
+export function writeFileEvent(event: V2Event, write: WriteText): void {
+  const style = { prefix: '', quoter: new Quoter('kept') }
+  const writeNode = (node: V2NodeView): void => {
+    if (node.value === undefined || node.key === '') {
+      write(encodeNode(node, style))
+      return
+    }
+    write(`{"key":${style.quoter.quote(node.key)},"value":`)
+    writeQuoted(node.value, write)
+    const rest = encodeNode({ ...node, key: '', value: undefined }, style)
+    write(rest === '{}' ? '}' : `,${rest.slice(1)}`)
+  }
+  write(`{"action":"${event.action}","node":`)
+  writeNode(event.node)
+  if (event.prevNode !== undefined) {
+    write(',"prevNode":')
+    writeNode(event.prevNode)
+  }
+  write(event.refresh ? ',"refresh":true}' : '}')
+}
+
+/** The JSON of `encodeV2Event` in pieces, for events with many nodes. */
 export class V2EventPieces {
   readonly #style: Style
   readonly #rest: (string | V2NodeView)[]

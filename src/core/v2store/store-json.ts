@@ -5,8 +5,10 @@ import { compareGo, quoteExact } from '../../base/go-json.js'
 import { formatRfc3339Nano, parseRfc3339 } from '../../base/rfc3339.js'
 import type { V2Action, V2Event, V2NodeView } from './event.js'
 import { EventHistory } from './event-history.js'
+import { parseLargeJson } from './large-json.js'
 import { type Expiry, TreeNode } from './node.js'
 import { STATISTICS, Statistics } from './store-statistics.js'
+import { bytesOfText, type WriteText, writeQuoted } from './text-bytes.js'
 
 export interface StoreContents {
   readonly root: TreeNode
@@ -31,45 +33,55 @@ function encodeExpiry(expiry: Expiry | undefined): string {
   return expiry.text ?? formatRfc3339Nano(expiry.ns)
 }
 
-function encodeHead(node: TreeNode): string {
+function writeHead(node: TreeNode, write: WriteText): void {
   const indexes = `"CreatedIndex":${node.createdIndex},"ModifiedIndex":${node.modifiedIndex}`
   const time = `"ExpireTime":"${encodeExpiry(node.expiry)}"`
-  return `{"Path":${quoteExact(node.path)},${indexes},${time},"Value":${quoteExact(node.value)},"Children":`
+  write(`{"Path":${quoteExact(node.path)},${indexes},${time},"Value":`)
+  writeQuoted(node.value, write)
+  write(',"Children":')
 }
 
 /**
  * Children are sorted by name, as Go sorts a map. Without recursion: users decide how deep a tree
  * is.
  */
-function encodeTree(root: TreeNode): string {
-  const out: string[] = []
+function writeTree(root: TreeNode, write: WriteText): void {
   const rest: (string | TreeNode)[] = [root]
   for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
     if (typeof next === 'string') {
-      out.push(next)
+      write(next)
       continue
     }
-    out.push(encodeHead(next))
+    writeHead(next, write)
     if (next.children === undefined) {
-      out.push('null}')
+      write('null}')
       continue
     }
     const children = [...next.children].sort((a, b) => compareGo(b[0], a[0]))
-    out.push('{')
+    write('{')
     rest.push('}}')
     for (const [at, [name, child]] of children.entries()) {
       const isFirst = at === children.length - 1
       rest.push(child, `${isFirst ? '' : ','}${quoteExact(name)}:`)
     }
   }
-  return out.join('')
 }
 
-/** The whole JSON. Cost: all nodes, and the history. */
-export function encodeStore(contents: StoreContents): string {
-  const hub = `"WatcherHub":{"EventHistory":${contents.history.encode()}}`
-  const rest = `"Stats":${contents.statistics.encode()},"CurrentVersion":${contents.version}`
-  return `{"Root":${encodeTree(contents.root)},${hub},"CurrentIndex":${contents.index},${rest}}`
+/**
+ * The whole JSON; `makeRoom` gets its length first where it is large. Cost: all nodes and the
+ * history, twice where they are many, and no memory but that of the result.
+ */
+export function encodeStore(
+  { root, history, index, statistics, version }: StoreContents,
+  makeRoom?: (bytes: number) => void,
+): Uint8Array {
+  return bytesOfText((write) => {
+    write('{"Root":')
+    writeTree(root, write)
+    write(',"WatcherHub":{"EventHistory":')
+    history.write(write)
+    write(`},"CurrentIndex":${index},"Stats":${statistics.encode()},"CurrentVersion":${version}}`)
+  }, makeRoom)
 }
 
 class Unreadable extends Error {}
@@ -223,7 +235,7 @@ function parseStatistics(value: unknown): Statistics {
 /** Reads the JSON of a snapshot; keys it does not know are left out. Cost: linear. */
 export function parseStore(state: Uint8Array): ParseResult {
   try {
-    const json = asObject(JSON.parse(new TextDecoder().decode(state)), 'the store')
+    const json = asObject(parseLargeJson(state), 'the store')
     const contents = {
       root: parseTree(json.Root),
       history: parseHistory(json.WatcherHub),

@@ -301,16 +301,19 @@ export class V2Store {
     return copy
   }
 
-  /** The JSON that snapshots carry, made from the store itself: nothing can change it meanwhile. */
-  saveNoCopy(): Uint8Array {
-    const text = encodeStore({
+  /**
+   * The JSON that snapshots carry, made from the store itself: nothing can change it meanwhile.
+   * Where it is large, `makeRoom` gets its length before the memory is taken.
+   */
+  saveNoCopy(makeRoom?: (bytes: number) => void): Uint8Array {
+    const contents = {
       root: this.#tree.root,
       history: this.#hub.history,
       index: this.#index,
       statistics: this.#statistics,
       version: this.#version,
-    })
-    return new TextEncoder().encode(text)
+    }
+    return encodeStore(contents, makeRoom)
   }
 
   /**

@@ -57,6 +57,8 @@ export async function composeMember<Network extends PeerNetwork>(
   ): Promise<ReplicatedState> => {
     const onBackendFailure = (failure: Error): void =>
       ports.onEnd('failed', 'failed to write the backend', failure)
+    // The tree takes about as much as its JSON, and reading the log has left garbage.
+    if (snapshot !== undefined) ports.makeRoom?.(snapshot.data.length)
     return restoreState(
       {
         ...{ engine, clusterId: start.clusterId, v2State: snapshot?.data, settings },
@@ -68,7 +70,10 @@ export async function composeMember<Network extends PeerNetwork>(
   }
   const engine = await openLive(engines, snapshotIndex, log)
   const state = await restore(engine, start.snapshot, rows)
-  if (start.snapshot !== undefined) logRecovery({ log, start }, start.snapshot, state)
+  if (start.snapshot !== undefined) {
+    logRecovery({ log, start }, start.snapshot, state)
+    start.snapshot = { data: new Uint8Array(0), metadata: start.snapshot.metadata }
+  }
   assertStoreFitsLog(start, { ...state, wasCut: engine.wasCut })
   raiseStoreToSnapshot(start, state.backend)
   let member: Member | undefined
@@ -134,6 +139,7 @@ export async function composeMember<Network extends PeerNetwork>(
     tracer: ports.tracer,
     onEntryApplied: ports.onEntryApplied,
     isShortOfMemory: ports.isShortOfMemory,
+    makeRoom: ports.makeRoom,
     passwords: ports.passwords,
     authObserver: ports.authObserver,
     onRemoved: () =>

@@ -64,6 +64,8 @@ export interface MemberPorts<Network extends PeerNetwork> {
   readonly passwords: Passwords
   /** Whether memory is so short that what adds data has to be refused. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
+  /** Called before so many bytes are taken for a snapshot, and with 0 once it is saved. */
+  readonly makeRoom?: ((bytes: number) => void) | undefined
   /** The member cannot go on, or was removed from its cluster. */
   readonly onEnd: (reason: 'failed' | 'removed', message: string, cause: unknown) => void
   readonly observer?: MemberObserver

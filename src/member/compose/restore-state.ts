@@ -125,7 +125,7 @@ function refuseLater(cluster: Version): void {
 async function restoredMembership(
   { backend, membershipRows }: Pick<ReplicatedState, 'backend' | 'membershipRows'>,
   v2: V2Store,
-  options: RestoreOptions,
+  options: Pick<RestoreOptions, 'clusterId' | 'settings'>,
 ): Promise<Membership> {
   const tree = readMembershipTree(v2)
   if (tree.kind === 'unreadable') throw new Error(tree.reason)
@@ -166,7 +166,8 @@ function isBefore35({ version }: Membership): boolean {
  * tree. `rows` are those of the engine, where they were read already.
  */
 export async function restoreState(
-  options: RestoreOptions,
+  // The functions below keep `options` for as long as the state lives; the JSON may be large.
+  { v2State, ...options }: RestoreOptions,
   rows?: ReadRows,
 ): Promise<ReplicatedState> {
   const { settings } = options
@@ -199,7 +200,7 @@ export async function restoreState(
   const alarmKeys = (await readBucket(backend, 'alarm')).map(({ key }) => key)
   readStored('an alarm', () => alarms.restore(alarmKeys))
   const auth = await restoredAuth(backend)
-  const v2 = restoredV2(options.v2State)
+  const v2 = restoredV2(v2State)
   const membershipRows = membershipRowsOf(backend)
   const membership = await restoredMembership({ backend, membershipRows }, v2, options)
   const machine = new StateMachine({

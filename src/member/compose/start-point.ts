@@ -10,8 +10,11 @@ export interface StartPoint {
   readonly clusterId: ClusterId
   readonly wal: Wal
   readonly storage: MemoryStorage
-  /** The snapshot that the log goes on from. */
-  readonly snapshot: Snapshot | undefined
+  /**
+   * The snapshot that the log goes on from. `composeMember` takes its data away once the state is
+   * restored: it may be large, and this object lives as long as the member.
+   */
+  snapshot: Snapshot | undefined
   /** Whether a program that keeps a store is known to have saved that snapshot. Default false. */
   readonly hadStore?: boolean
   /**

@@ -1,6 +1,8 @@
 // Goal: the parts of a member work together: snapshots that it saves, sends and takes over, its files, and its watchers.
 // Method: whole members in memory, with a clock that the test moves.
 import { expect, test } from 'vitest'
+import { restart } from '../../../src/app/daemon/find-start.js'
+import type { StartPoint } from '../../../src/member/compose/start-point.js'
 import type { MembershipOutcome } from '../../../src/member/membership-service.js'
 import { linesOf, MemberGroup, observedOf } from '../member-group.js'
 import { TestClient } from '../watch/test-client.js'
@@ -127,4 +129,18 @@ test('what the Raft core says is in the log under its name, its details only whe
       isDebugEnabled,
     )
   }
+})
+
+test('a start makes room for the tree of its snapshot, and does not keep the JSON', async () => {
+  const rooms: number[] = []
+  const group = await MemberGroup.start(1, { ports: { makeRoom: (bytes) => rooms.push(bytes) } })
+  const { data } = group.seat(0).member.snapshot()
+  group.seat(0).member.snapshotNow()
+  await group.settle()
+  let start: StartPoint | undefined
+  await group.restart(0, (place) => {
+    start = restart(place)
+    return start
+  })
+  expect([rooms, start?.snapshot?.data.length]).toEqual([[0, data.length], 0])
 })

@@ -1,0 +1,95 @@
+/** Reads JSON whose bulk is long strings, without all of its text in one string. */
+import { crc32c } from '../../base/crc32c.js'
+
+/** Shorter JSON is decoded as a whole. */
+const LARGE_BYTES_MIN = 1024 ** 2
+/** A value of so many bytes is read by itself. */
+const LONG_BYTES_MIN = 128
+/** Equal values of so many bytes become one string: events repeat the values of the tree. */
+const SHARED_BYTES_MIN = 1024
+
+const QUOTE = 0x22
+const COLON = 0x3a
+const BACKSLASH = 0x5c
+const SPACE = 0x20
+/** What a stand-in begins with, and the only way to write that in JSON. */
+const MARK = '\u0000'
+const MARK_JSON = '\\u0000'
+
+/** Where the string that opens at `open` has its closing quote; -1 = nowhere. */
+function closeOf(bytes: Uint8Array, open: number): number {
+  for (let at = bytes.indexOf(QUOTE, open + 1); at !== -1; at = bytes.indexOf(QUOTE, at + 1)) {
+    let backslashes = 0
+    while (bytes[at - 1 - backslashes] === BACKSLASH) backslashes++
+    if (backslashes % 2 === 0) return at
+  }
+  return -1
+}
+
+/** Whether the string that closes at `close` is the name of a member. */
+function isName(bytes: Uint8Array, close: number): boolean {
+  let at = close + 1
+  while ((bytes[at] ?? COLON) <= SPACE) at++
+  return bytes[at] === COLON
+}
+
+const looksLikeStandIn = (bytes: Uint8Array, open: number): boolean =>
+  bytes[open + 1] === BACKSLASH &&
+  [...MARK_JSON].every((letter, at) => bytes[open + 1 + at] === letter.charCodeAt(0))
+
+/** The JSON with a short stand-in for each long value, and these values by its number. */
+function withoutLongValues(bytes: Uint8Array): { outline: string; values: readonly string[] } {
+  const decoder = new TextDecoder()
+  const values: string[] = []
+  const byChecksum = new Map<number, string>()
+  const outline: string[] = []
+  let from = 0
+  for (let open = bytes.indexOf(QUOTE); open !== -1; ) {
+    const close = closeOf(bytes, open)
+    if (close === -1) break
+    const isTaken = close - open > LONG_BYTES_MIN || looksLikeStandIn(bytes, open)
+    if (isTaken && !isName(bytes, close)) {
+      let value: string = JSON.parse(decoder.decode(bytes.subarray(open, close + 1)))
+      if (close - open > SHARED_BYTES_MIN) {
+        const checksum = crc32c(bytes, open, close)
+        const known = byChecksum.get(checksum)
+        if (known === value) value = known
+        else byChecksum.set(checksum, value)
+      }
+      outline.push(decoder.decode(bytes.subarray(from, open + 1)), MARK_JSON, `${values.length}`)
+      values.push(value)
+      from = close
+    }
+    open = bytes.indexOf(QUOTE, close + 1)
+  }
+  outline.push(decoder.decode(bytes.subarray(from)))
+  return { outline: outline.join(''), values }
+}
+
+/** Without recursion: users decide how deep a tree is. */
+function putBack(parsed: unknown, values: readonly string[]): unknown {
+  const top = { parsed }
+  const rest: object[] = [top]
+  for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
+    const members = next as Record<string, unknown>
+    for (const name in members) {
+      const value = members[name]
+      if (typeof value === 'object' && value !== null) rest.push(value)
+      else if (typeof value === 'string' && value.startsWith(MARK)) {
+        members[name] = values[Number(value.slice(MARK.length))]
+      }
+    }
+  }
+  return top.parsed
+}
+
+/**
+ * What `JSON.parse` makes of these bytes of UTF-8; throws SyntaxError as it does. Long values are
+ * in the heap once, not in the text and again in the result. Cost: linear.
+ */
+export function parseLargeJson(bytes: Uint8Array, largeBytesMin = LARGE_BYTES_MIN): unknown {
+  if (bytes.length < largeBytesMin) return JSON.parse(new TextDecoder().decode(bytes))
+  const { outline, values } = withoutLongValues(bytes)
+  const parsed: unknown = JSON.parse(outline)
+  return values.length === 0 ? parsed : putBack(parsed, values)
+}

@@ -1,0 +1,58 @@
+// Goal: JSON that is read value by value gives what JSON.parse gives, and is refused where that refuses it. Method: random
+// documents with long, equal and awkward strings, whole and with one byte changed.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { parseLargeJson } from '../../../src/core/v2store/large-json.js'
+
+const encoder = new TextEncoder()
+
+const PIECES = ['"', '\\', ':', ' ', '0', '\u0000', 'é', '😀', '\ud800', '\ufeff', 'x'.repeat(130)]
+const SHARED = ['y'.repeat(1100), `${'y'.repeat(1099)}z`, '__proto__']
+const text = fc.oneof(
+  fc.array(fc.constantFrom(...PIECES), { maxLength: 5 }).map((pieces) => pieces.join('')),
+  fc.constantFrom(...SHARED),
+)
+const { value: json } = fc.letrec((tie) => ({
+  value: fc.oneof(
+    { maxDepth: 3 },
+    text,
+    fc.constantFrom(null, 7, true),
+    fc.array(tie('value'), { maxLength: 4 }),
+    fc.array(fc.tuple(text, tie('value')), { maxLength: 4 }).map(Object.fromEntries),
+  ),
+}))
+
+function outcomeOf(parse: () => unknown): string {
+  try {
+    return JSON.stringify(parse())
+  } catch (error) {
+    return error instanceof SyntaxError ? 'refused' : String(error)
+  }
+}
+
+function expectSame(bytes: Uint8Array): void {
+  const whole = outcomeOf(() => JSON.parse(new TextDecoder().decode(bytes)))
+  expect(outcomeOf(() => parseLargeJson(bytes, 0))).toBe(whole)
+}
+
+test('any document is read as JSON.parse reads it', () => {
+  fc.assert(
+    fc.property(json, fc.constantFrom('', ' \n'), (value, space) => {
+      expectSame(encoder.encode(JSON.stringify(value).replaceAll('":', `"${space}:`)))
+    }),
+    { numRuns: 1000 },
+  )
+})
+
+test('so is one that is cut off, or has another byte', () => {
+  const byte = fc.constantFrom(0, 0x22, 0x3a, 0x5c, 0xc3, 0xff)
+  fc.assert(
+    fc.property(json, fc.nat(), byte, (value, place, other) => {
+      const bytes = encoder.encode(JSON.stringify(value))
+      expectSame(bytes.subarray(0, place % bytes.length))
+      bytes[place % bytes.length] = other
+      expectSame(bytes)
+    }),
+    { numRuns: 1000 },
+  )
+})
