@@ -14,7 +14,7 @@ const LOOK_MS = 1000
 const COMPACTED_BYTES_MAX = 64 * 1024 ** 2
 
 export interface GiveBackOptions {
-  readonly member: { forgetCached(): void }
+  readonly member: { readonly appliedIndex: number; forgetCached(): void }
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly timers: Pick<OwnTimers, 'every'>
 }
@@ -24,14 +24,17 @@ export function giveBackAtRest({ member, clock, timers }: GiveBackOptions): void
   const rest = new RestAfterWork()
   let lastMs = clock.monotonicMs()
   let lastUsed = process.cpuUsage()
+  let lastIndex = member.appliedIndex
   timers.every(LOOK_MS, () => {
     const nowMs = clock.monotonicMs()
     const used = process.cpuUsage()
     const usedMs = (used.user - lastUsed.user + used.system - lastUsed.system) / 1000
     const sinceMs = nowMs - lastMs
+    const entryCount = member.appliedIndex - lastIndex
+    lastIndex += entryCount
     lastMs = nowMs
     lastUsed = used
-    const begun = rest.look(usedMs, sinceMs)
+    const begun = rest.look({ usedMs, entryCount, sinceMs })
     // V8 makes its room for new objects smaller where few were made since the last collection.
     if (begun === 'pause') collectGarbage('minor')
     if (begun !== 'rest') return

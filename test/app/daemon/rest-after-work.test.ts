@@ -9,7 +9,9 @@ const idle = (seconds: number): number[] => Array.from({ length: seconds }, () =
 /** At which looks a rest or pause begins, when so many ms of processor time were used before each. */
 function begunIn(begun: 'pause' | 'rest', usedMs: readonly number[]): number[] {
   const rest = new RestAfterWork()
-  return usedMs.flatMap((used, at) => (rest.look(used, SECOND) === begun ? [at] : []))
+  return usedMs.flatMap((used, at) =>
+    rest.look({ usedMs: used, entryCount: 0, sinceMs: SECOND }) === begun ? [at] : [],
+  )
 }
 const restsIn = (usedMs: readonly number[]): number[] => begunIn('rest', usedMs)
 
@@ -33,6 +35,15 @@ test('a pause comes before each rest, and once where a client goes on', () => {
 
 test('a look that comes late counts the time that has passed', () => {
   const rest = new RestAfterWork()
-  const looks = idle(8).map(() => rest.look(200, 10 * SECOND))
+  const looks = idle(8).map(() => rest.look({ usedMs: 200, entryCount: 500, sinceMs: 10 * SECOND }))
   expect(looks.indexOf('rest')).toBe(7)
+})
+
+test('many entries are a load, however little processor time they take', () => {
+  const rest = new RestAfterWork()
+  const entryCounts = [...Array(10).fill(0), ...Array(20).fill(2000), ...Array(20).fill(50)]
+  const looks = entryCounts.map((entryCount) =>
+    rest.look({ usedMs: 30, entryCount, sinceMs: SECOND }),
+  )
+  expect(looks.flatMap((begun, at) => (begun === 'rest' ? [at] : []))).toEqual([7, 37])
 })
