@@ -13,6 +13,8 @@ export type Done = (failure: Error | undefined) => void
 export interface MemberLog {
   /** Bytes that wait for the disk. */
   readonly queuedBytes: number
+  /** Frees the memory that is kept for the next writes, where there is any. */
+  forgetBuffers?(): void
   /** One durable write; without `mustSync` it may stay in the operating system's memory. */
   save(
     write: {

@@ -353,6 +353,7 @@ export class Member {
   /** Frees memory that only makes reads, and members that fell behind, quicker. */
   forgetCached(): void {
     this.backend.forgetCached()
+    this.#parts.wal.forgetBuffers?.()
     this.#parts.snapshots.forgetLarge(this.appliedIndex)
   }
 

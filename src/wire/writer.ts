@@ -45,6 +45,11 @@ export class Writer {
     if (this.buffer.length > KEPT_BYTES_MAX) this.buffer = new Uint8Array(1024)
   }
 
+  /** Keeps the bytes so far, and frees the room behind them. */
+  shrink(): void {
+    this.buffer = this.buffer.slice(0, this.position)
+  }
+
   /** The bytes so far, valid until the next write or reset. */
   view(): Uint8Array {
     return this.buffer.subarray(0, this.position)

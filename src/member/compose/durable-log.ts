@@ -71,6 +71,10 @@ export class DurableLog implements MemberLog {
     return this.#wal.queuedBytes
   }
 
+  forgetBuffers(): void {
+    this.#wal.forgetBuffers()
+  }
+
   save(write: Write, done: Done): void {
     const pace = this.#isCrowded() ? this.#crowdedPace : this.#pace
     const inline = isSmall(write) && pace.isQuick() ? this.#saveInline(write, pace) : 'refused'

@@ -228,6 +228,7 @@ export class Backend {
   forgetCached(): void {
     this.#writer.forgetWritten()
     this.rows.forgetRead()
+    if (this.#closers.length === 0) this.#writer.emptyEngineBuffer()
   }
 
   /** Rewrites the engine's files without dead entries, in the background. */

@@ -5,9 +5,13 @@ import { invariant } from '../../base/invariant.js'
 import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
 import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import type { Completion, EngineBatch, KeyValueEngine } from '../../ports/key-value-engine.js'
+import { UNUSED_RANGE } from './buckets.js'
 import { LateRows } from './late-rows.js'
 import type { RecentRows } from './recent-rows.js'
 import type { SmallBuckets } from './small-buckets.js'
+
+/** Less stays in the engine's memory at rest: it is not worth a file of its own. */
+const EMPTIED_BYTES_MIN = 1024 * 1024
 
 export interface BatchWriterOptions {
   readonly engine: KeyValueEngine
@@ -58,6 +62,8 @@ export class BatchWriter {
   #bytesInFlight = 0
   /** From the cut of a batch until its flushes were called back: no other batch begins. */
   #isWriting = false
+  /** Written since the engine was last asked to empty its buffer. */
+  #bufferedBytes = 0
   /**
    * Some batch was written without being synced; of those of an earlier process nothing is known.
    */
@@ -204,6 +210,17 @@ export class BatchWriter {
     if (!this.#isWriting) this.#options.recent.dropOldest(0)
   }
 
+  /**
+   * Has the engine move what was written from its memory into its files, where that is much.
+   * LevelDB does so for a compaction of any range, and one without keys gives it no other work.
+   */
+  emptyEngineBuffer(): void {
+    if (this.#bufferedBytes < EMPTIED_BYTES_MIN || this.#failure !== undefined) return
+    this.#bufferedBytes = 0
+    // An engine that fails here fails the next write too, which reports it.
+    this.#options.engine.compactRange(UNUSED_RANGE, () => undefined)
+  }
+
   /** The engine failed to write or read: nothing is written from here on. */
   fail(failure: Error): void {
     if (this.#failure !== undefined) return
@@ -252,6 +269,7 @@ export class BatchWriter {
         return
       }
       this.#small.onWritten()
+      this.#bufferedBytes += this.#bytesInFlight
       this.#bytesInFlight = 0
       this.#manyBytesInFlight = 0
       this.#writtenIndex = written

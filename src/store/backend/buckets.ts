@@ -56,3 +56,6 @@ export const WHOLE_RANGE = {
   start: new Uint8Array([FIRST_BYTE]),
   end: new Uint8Array([FIRST_BYTE + BUCKETS.length]),
 } as const
+
+/** Above all engine keys. */
+export const UNUSED_RANGE = { start: Uint8Array.of(0xfe), end: Uint8Array.of(0xff) } as const

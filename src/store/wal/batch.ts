@@ -32,4 +32,9 @@ export class BatchPool {
     batch.out.reset()
     if (this.#spare.length < SPARE_MAX) this.#spare.push(batch.out)
   }
+
+  /** Frees the buffers that wait for a batch. */
+  forgetSpare(): void {
+    this.#spare.length = 0
+  }
 }

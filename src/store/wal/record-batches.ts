@@ -147,6 +147,12 @@ export class RecordBatches {
     this.#pool.giveBack(batch)
   }
 
+  /** Frees the buffers that hold no records. */
+  forgetBuffers(): void {
+    this.#pool.forgetSpare()
+    this.#filling.out.shrink()
+  }
+
   #count(bytes: number): void {
     this.#position += bytes
     this.#queuedBytes += bytes

@@ -113,6 +113,11 @@ export class Wal {
     return this.#batches.queuedBytes
   }
 
+  /** Frees the memory that is kept for the next writes: megabytes after a load. */
+  forgetBuffers(): void {
+    this.#batches.forgetBuffers()
+  }
+
   /**
    * Appends entries, then the hard state. Completions come in the order of the calls; one for which
    * nothing is to be waited for (nothing to save, or no need to sync) and a failure may come before

@@ -1,6 +1,6 @@
 // Goal: each row is found wherever it is: in what was written or read lately, or in the engine. A member at rest frees the
 // rows that it kept for reads, and still answers each. Method: rows in each state, with every read of the engine counted.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { Row } from '../../../src/core/mvcc/rows.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
 import { ValueCache } from '../../../src/store/backend/value-cache.js'
@@ -36,6 +36,20 @@ test('written rows are read from the engine again, and then kept', async () => {
   expect(read(2)).toBe('old from memory')
   backend.forgetCached()
   expect(read(2)).toBe('old from engine')
+})
+
+test('the engine empties its buffer at rest when much was written since it last did', async () => {
+  const { backend, engine } = await openFixture()
+  const compactRange = vi.spyOn(engine, 'compactRange')
+  const counts: number[] = []
+  for (const [at, length] of [600_000, 600_000, 10].entries()) {
+    append(backend, 2 + at, 'x'.repeat(length))
+    await flushed(backend)
+    backend.forgetCached()
+    counts.push(compactRange.mock.calls.length)
+  }
+  expect(counts).toEqual([0, 1, 1])
+  expect(backend.rows.getRow(2, 0)).toHaveLength(600_000)
 })
 
 test('rows that the engine does not have yet stay', async () => {

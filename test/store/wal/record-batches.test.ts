@@ -110,3 +110,20 @@ test('the buffer grows once for a save of large entries, and is used again', () 
   batches.take(batches.filling)
   expect(batches.filling.out === batch.out).toBe(true)
 })
+
+test('buffers that are freed at rest lose no record that waits', () => {
+  const { batches } = batchesWith()
+  const written = batches.filling
+  batches.take(written)
+  batches.giveBack(written)
+  batches.add([entryAt(1, 'waits')], undefined)
+  const { out } = batches.filling
+  const waiting = out.view().slice()
+  batches.forgetBuffers()
+  expect(out.buffer).toEqual(waiting)
+  batches.add([entryAt(2, 'follows')], undefined)
+  expect(out.view().subarray(0, waiting.length)).toEqual(waiting)
+  expect(Buffer.from(out.view()).includes('follows')).toBe(true)
+  batches.take(batches.filling)
+  expect(batches.filling.out === written.out).toBe(false)
+})
