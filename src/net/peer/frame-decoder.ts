@@ -11,6 +11,15 @@ export class StreamFormatError extends Error {
 
 /** Frames that end exactly where the input ends need no room of ours; others are gathered here. */
 const PENDING_BYTES_MIN = 4096
+/** Room up to this size is kept for the next frame that arrives in pieces. */
+const PENDING_KEPT_BYTES_MAX = 256 * 1024
+/**
+ * Frames between these sizes share slabs, which glibc returns to the system when they are freed, as
+ * it does larger frames. A small one may be the only one for hours, and would hold a whole slab.
+ */
+const SHARED_BYTES_MIN = 4096
+const SHARED_BYTES_MAX = 128 * 1024
+const SLAB_BYTES = 4 * SHARED_BYTES_MAX
 
 /** Reads an unsigned big-endian 64-bit number; throws when it is beyond what a counter can be. */
 export function readU64(bytes: Uint8Array, at: number): number {
@@ -38,6 +47,8 @@ export abstract class FrameDecoder {
   readonly #sink: FrameSink
   #pending = new Uint8Array(0)
   #pendingBytes = 0
+  #slab = new ArrayBuffer(0)
+  #slabUsedBytes = 0
   #isStopped = false
 
   constructor(sink: FrameSink) {
@@ -74,7 +85,8 @@ export abstract class FrameDecoder {
     if (used === 0 || this.#isStopped) return
     this.#pending.copyWithin(0, used, this.#pendingBytes)
     this.#pendingBytes -= used
-    if (this.#pendingBytes === 0) this.#pending = new Uint8Array(0)
+    if (this.#pendingBytes > 0 || this.#pending.length <= PENDING_KEPT_BYTES_MAX) return
+    this.#pending = new Uint8Array(0)
   }
 
   #framesOf(bytes: Uint8Array, end: number): number {
@@ -84,15 +96,24 @@ export abstract class FrameDecoder {
       if (frameEnd < 0) break
       invariant(frameEnd > start && frameEnd <= end, 'a frame lies within the input')
       const size = frameEnd - start
-      // A copy of its own (`slice` of a Buffer would be a view): what is delivered pins no larger
-      // slab.
-      const frame = new Uint8Array(size)
+      const isShared = size >= SHARED_BYTES_MIN && size < SHARED_BYTES_MAX
+      const frame = isShared ? this.#roomInSlab(size) : new Uint8Array(size)
       frame.set(bytes.subarray(start, frameEnd))
       const message = this.decode(frame)
       start = frameEnd
       this.#sink.onFrame(message, size)
     }
     return start
+  }
+
+  #roomInSlab(bytes: number): Uint8Array {
+    if (this.#slabUsedBytes + bytes > this.#slab.byteLength) {
+      this.#slab = new ArrayBuffer(SLAB_BYTES)
+      this.#slabUsedBytes = 0
+    }
+    const room = new Uint8Array(this.#slab, this.#slabUsedBytes, bytes)
+    this.#slabUsedBytes += bytes
+    return room
   }
 
   #keep(input: Uint8Array): void {

@@ -17,6 +17,11 @@ const CHUNK_HEAD_BYTES = 10
 const LAST_CHUNK = '0\r\n\r\n'
 const OUTPUT_BYTES = 16 * 1024
 /**
+ * Follows a chunk that was larger than that. glibc returns a buffer of this size to the system, but
+ * not the smaller ones that it would grow through.
+ */
+const LARGE_OUTPUT_BYTES = 256 * 1024
+/**
  * What a slow peer must take in each idle period: Node reports a write when it is done, not how
  * far it got, so a large one is given its time.
  */
@@ -143,7 +148,9 @@ export class OutgoingStream {
     else if (!this.#isBehind) this.#noteProgress(waitingBytes)
     this.#isBehind = waitingBytes > 0
     // The bytes are the socket's until it is empty again.
-    if (this.#isBehind || out.buffer.length > OUTPUT_BYTES * 4) this.#out = new Writer(OUTPUT_BYTES)
+    if (this.#isBehind || out.buffer.length > LARGE_OUTPUT_BYTES) {
+      this.#out = new Writer(contentBytes > OUTPUT_BYTES ? LARGE_OUTPUT_BYTES : OUTPUT_BYTES)
+    }
     this.#out.position = CHUNK_HEAD_BYTES
     this.#events.onSent(contentBytes)
   }

@@ -279,3 +279,22 @@ test('heartbeats that say the same are written and read as if each were the firs
   const expected = story.map((message) => (message === 'heartbeat' ? message : said(message)))
   expect(decoded('message', [out.view()])).toEqual(expected)
 })
+
+test('frames of all sizes stay as they came while later ones arrive', () => {
+  const sizes = [10, 5000, 100_000, 130_000, 140_000, 300_000, 20, ...Array(12).fill(90_000)]
+  const messages = sizes.map((size, at) => ({
+    ...append({ from: 1, to: 2, index: at, entries: [], term: 3, commit: at }),
+    entries: entries(at + 1, at + 2, 3).map((one) => ({
+      ...one,
+      data: new Uint8Array(size).fill(at),
+    })),
+  }))
+  const bytes = encoded(new MessageFrameEncoder(), messages).view()
+  const seen: (Message | undefined)[] = []
+  const decoder = new MessageFrameDecoder({ onFrame: (message) => seen.push(message) })
+  for (let at = 0; at < bytes.length; at += 65_536) decoder.feed(bytes.subarray(at, at + 65_536))
+  const isSame = seen.map(
+    (message, at) => said(message as Message) === said(messages[at] as Message),
+  )
+  expect(isSame).toEqual(sizes.map(() => true))
+})
