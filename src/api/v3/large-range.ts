@@ -1,4 +1,5 @@
 /** Large answers to ranges. They are not made into one piece: others would wait meanwhile. */
+import { lendPart } from '../../base/lent-parts.js'
 import type { PiecedResponse, RpcFailure } from '../../ports/rpc.js'
 import { type Encodable, preEncodedBytes } from '../../wire/codec.js'
 import { RangeResponse } from '../../wire/rpc.js'
@@ -51,7 +52,7 @@ function keyValueParts(kvs: readonly Uint8Array[]): readonly Uint8Array[] {
       bytes += length + (length < 0x80 ? 2 : 3)
     }
     const large = length >= REFERENCED_BYTES_MIN ? kvs[to] : undefined
-    const part = new Uint8Array(bytes + (large === undefined ? 0 : framedBytes(large) - length))
+    const part = lendPart(bytes + (large === undefined ? 0 : framedBytes(large) - length))
     let at = 0
     for (; from < to; from++) {
       const kv = kvs[from] as Uint8Array

@@ -1,4 +1,5 @@
 import { getHeapStatistics } from 'node:v8'
+import { forgetSpareParts } from '../../base/lent-parts.js'
 import { forgetOutputBuffers } from '../../net/http2/sender.js'
 import { collectGarbage } from '../../platform/garbage.js'
 import type { Clock } from '../../ports/clock.js'
@@ -40,6 +41,7 @@ export function giveBackAtRest({ member, clock, timers }: GiveBackOptions): void
     if (begun !== 'rest') return
     member.forgetCached()
     forgetOutputBuffers()
+    forgetSpareParts()
     const { used_heap_size: heapBytes } = getHeapStatistics()
     collectGarbage(heapBytes < COMPACTED_BYTES_MAX ? 'compact' : 'minor')
   })

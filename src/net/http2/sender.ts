@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { returnParts } from '../../base/lent-parts.js'
 import { Writer } from '../../wire/writer.js'
 import type { Flushable, FlushQueue } from './flush-queue.js'
 import {
@@ -101,6 +102,8 @@ export class Sender implements Flushable {
   #parts: Uint8Array[] | undefined
   #partBytes = 0
   #sealedTo = 0
+  /** Parts whose last bytes are in the output that is collected. */
+  #endedParts: Uint8Array[] | undefined
   /**
    * Whether the socket takes bytes at once or says that it did not. Only a plain net.Socket is
    * believed: TLS keeps them for a while, and other streams may hand them on and still count them
@@ -198,6 +201,13 @@ export class Sender implements Flushable {
     this.#partBytes += bytes.length
   }
 
+  /** All of a part was given to `payload`: if it is lent, it goes back once the kernel has it. */
+  returnWhenSent(part: Uint8Array): void {
+    if (!this.#isDirect) return
+    this.#endedParts ??= []
+    this.#endedParts.push(part)
+  }
+
   /** Appends a frame of one 32-bit number: RST_STREAM, WINDOW_UPDATE. */
   number(type: number, streamId: number, value: number): void {
     const writer = this.frame(type, 0, streamId, 4)
@@ -269,6 +279,7 @@ export class Sender implements Flushable {
     const { socket } = this.#options
     if (socket.destroyed || !socket.writable) {
       this.#parts = undefined
+      this.#endedParts = undefined
       this.#release(true)
       return
     }
@@ -278,6 +289,7 @@ export class Sender implements Flushable {
     else socket.write(Buffer.from(writer.view()))
     const isCopied = !this.#isDirect && !hadParts
     this.#release(isCopied || (this.#isDirect && socket.writableLength === 0))
+    if (this.#endedParts !== undefined) this.#returnEnded(socket, this.#endedParts)
     this.traffic.bytesSent += pendingBytes
     this.#turns.onWritten(pendingBytes)
     this.isBlocked = this.#turns.isOver || socket.writableNeedDrain
@@ -306,6 +318,13 @@ export class Sender implements Flushable {
       this.#options.owner.onBacklog(false)
     }
     this.pump()
+  }
+
+  #returnEnded(socket: Duplex, parts: readonly Uint8Array[]): void {
+    this.#endedParts = undefined
+    if (socket.writableLength === 0) returnParts(parts)
+    // Writes end in order: an empty one reports when those before it are done.
+    else socket.write(NOTHING, () => returnParts(parts))
   }
 
   #writeParts(socket: Duplex): void {

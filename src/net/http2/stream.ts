@@ -1,4 +1,5 @@
 import { invariant } from '../../base/invariant.js'
+import { LENT_PART_BYTES_MIN } from '../../base/lent-parts.js'
 import type { Writer } from '../../wire/writer.js'
 import { ERROR, FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from './protocol.js'
 import { type Sender, writeFrameHeader } from './sender.js'
@@ -244,7 +245,9 @@ export class Http2Stream {
       )
       left -= take
       this.#partOffset += take
-      if (this.#partOffset === part.length) this.#nextPart()
+      if (this.#partOffset < part.length) continue
+      if (part.length >= LENT_PART_BYTES_MIN) this.#sender.returnWhenSent(part)
+      this.#nextPart()
     }
     this.queuedBytes -= length
     this.#sender.queuedBytes -= length

@@ -1,0 +1,76 @@
+// Goal: the buffer of a lent part is used again when the kernel has its bytes, and never sooner. Method: a stream over a real
+// socket whose other end does not read at first; each part has a byte of its own, which overwrites whatever was returned.
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { forgetSpareParts, lendPart } from '../../../src/base/lent-parts.js'
+import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
+import { FRAME_HEADER_BYTES } from '../../../src/net/http2/protocol.js'
+import { Sender } from '../../../src/net/http2/sender.js'
+import { Http2Stream, type StreamConsumer, type StreamHost } from '../../../src/net/http2/stream.js'
+import { Traffic } from '../../../src/net/http2/traffic.js'
+
+/** Ends with a frame that is referenced. */
+const PART_BYTES = 60_000
+const WINDOW_BYTES = 2 ** 30
+const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done))
+
+async function openStream() {
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1').pause()
+  const [socket] = (await once(server, 'connection')) as [Socket]
+  onTestFinished(() => {
+    client.destroy()
+    socket.destroy()
+    server.close()
+    forgetSpareParts()
+  })
+  const sender = new Sender({
+    ...{ socket, queue: new FlushQueue(), traffic: new Traffic() },
+    owner: { beforeFlush: () => undefined, onBacklog: () => undefined },
+    outputBacklogBytesMax: WINDOW_BYTES,
+  })
+  sender.window = WINDOW_BYTES
+  sender.initialWindow = WINDOW_BYTES
+  socket.on('drain', () => sender.onDrain())
+  const consumer = { onWritable: () => undefined } as StreamConsumer
+  const host = {} as StreamHost
+  const stream = new Http2Stream({ id: 1, host, sender, consumer, receiveWindow: 0 })
+  return { client, socket, sender, stream }
+}
+
+function payloadOf(frames: Buffer): Buffer {
+  const payloads: Buffer[] = []
+  for (let at = 0; at < frames.length; ) {
+    const end = at + FRAME_HEADER_BYTES + frames.readUIntBE(at, 3)
+    payloads.push(frames.subarray(at + FRAME_HEADER_BYTES, end))
+    at = end
+  }
+  return Buffer.concat(payloads)
+}
+
+test('a client that reads late gets the bytes that were meant for it', async () => {
+  const { client, socket, sender, stream } = await openStream()
+  const sent: Buffer[] = []
+  const buffers = new Set<ArrayBufferLike>()
+  const send = async (): Promise<void> => {
+    const part = lendPart(PART_BYTES).fill(sent.length)
+    buffers.add(part.buffer)
+    sent.push(Buffer.from(part))
+    stream.sendParts([part])
+    sender.flush()
+    await nextTurn()
+  }
+  while (socket.writableLength === 0) await send()
+  expect(buffers.size).toBeLessThan(sent.length)
+  for (let more = 0; more < 5; more++) await send()
+  const chunks: Buffer[] = []
+  client.on('data', (chunk: Buffer) => chunks.push(chunk)).resume()
+  await vi.waitUntil(() => stream.queuedBytes + sender.pendingBytes === 0, { timeout: 20_000 })
+  socket.end()
+  await once(client, 'end')
+  expect(payloadOf(Buffer.concat(chunks)).equals(Buffer.concat(sent))).toBe(true)
+  const again = Array.from(buffers, () => lendPart(PART_BYTES).buffer)
+  expect(again.every((buffer) => buffers.has(buffer))).toBe(true)
+})
