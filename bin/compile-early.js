@@ -8,11 +8,11 @@ const { setFlagsFromString } = require('node:v8')
 const FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size-cumulative=300']
 /** What V8 has by itself. */
 const USUAL_FLAGS = ['--interrupt-budget=67584', '--max-inlined-bytecode-size-cumulative=920']
-/** From this version on V8 has another compiler for such functions, and needs no help. */
-const HELPS_ITSELF = 12
+/** From this version on V8 counts in another way, and has no such budget. */
+const NO_BUDGET_FROM = 12
 
 /** V8's settings of a member that has started. */
-const earlyFlags = (v8Version) => (Number.parseInt(v8Version, 10) < HELPS_ITSELF ? FLAGS : [])
+const earlyFlags = (v8Version) => (Number.parseInt(v8Version, 10) < NO_BUDGET_FROM ? FLAGS : [])
 
 let isEarly = false
 

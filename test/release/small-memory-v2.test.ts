@@ -35,7 +35,7 @@ describeWith(
           ...small.within,
           'env',
           'MALLOC_MMAP_THRESHOLD_=131072',
-          'MALLOC_ARENA_MAX=2',
+          'GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.mxfast=0',
         ]
         const adapt = async (plan: MemberOptions) => ({ ...plan, within })
         const flags = ['--enable-v2=true', `--snapshot-count=${SNAPSHOT_COUNT}`]

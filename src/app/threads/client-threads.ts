@@ -8,7 +8,7 @@ import { countsMemory, SharedCounts, type SharedCountsOptions } from './shared-c
 /** Before a thread that failed is replaced, ms; twice as long after each further failure. */
 const RESTART_PAUSE_MS = 1000
 const RESTART_PAUSE_MS_MAX = 300_000
-/** On demand: connections that the member's thread serves, and each other before one more starts. */
+/** On demand: connections that each thread, the member's too, gets before one more starts. */
 export const CONNECTIONS_EACH = 8
 /** On demand: a thread that had no connection for so long ends, ms. */
 const UNUSED_MS = 60_000

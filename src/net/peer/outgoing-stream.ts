@@ -17,8 +17,8 @@ const CHUNK_HEAD_BYTES = 10
 const LAST_CHUNK = '0\r\n\r\n'
 const OUTPUT_BYTES = 16 * 1024
 /**
- * Follows a chunk that was larger than that. glibc returns a buffer of this size to the system, but
- * not the smaller ones that it would grow through.
+ * Follows a chunk of more than a quarter of it: each chunk that waits for a slow peer holds its
+ * whole buffer. glibc returns one of this size to the system, but not those it would grow through.
  */
 const LARGE_OUTPUT_BYTES = 256 * 1024
 /**
@@ -149,7 +149,8 @@ export class OutgoingStream {
     this.#isBehind = waitingBytes > 0
     // The bytes are the socket's until it is empty again.
     if (this.#isBehind || out.buffer.length > LARGE_OUTPUT_BYTES) {
-      this.#out = new Writer(contentBytes > OUTPUT_BYTES ? LARGE_OUTPUT_BYTES : OUTPUT_BYTES)
+      const isLarge = contentBytes > LARGE_OUTPUT_BYTES / 4
+      this.#out = new Writer(isLarge ? LARGE_OUTPUT_BYTES : OUTPUT_BYTES)
     }
     this.#out.position = CHUNK_HEAD_BYTES
     this.#events.onSent(contentBytes)
