@@ -10,7 +10,7 @@ export interface RangeReply extends RangeResponse {
   readonly header: undefined
 }
 
-/** What a RangeRequest comes to. `revision` belongs in the response's header. */
+/** The result of a RangeRequest. `revision` belongs in the response's header. */
 export type RangeEvaluation =
   | Readonly<{ kind: 'done'; revision: number; reply: RangeReply }>
   | RevisionFailure
@@ -54,7 +54,7 @@ export function evaluateRange(
   return evaluationOf(request, read(queryOf(request)))
 }
 
-/** What a request comes to, given what its query has read. */
+/** The result of a request, given what its query has read. */
 export function evaluationOf(request: RangeOptions, outcome: RangeOutcome): RangeEvaluation {
   if (outcome.kind === 'failed') return outcome
   return { kind: 'done', revision: outcome.revision, reply: shapeRange(request, outcome) }
