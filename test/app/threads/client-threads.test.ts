@@ -1,6 +1,6 @@
 // Goal: threads that start on demand lose no connection, and end when they have none. Method: real threads behind a port
 // of the echo service, and clients with a connection each.
-import { type AddressInfo, createServer } from 'node:net'
+import { type AddressInfo, createConnection, createServer } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
 import { FirstBytes } from '../../../src/app/daemon/first-bytes.js'
 import {
@@ -61,7 +61,7 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}) {
     return threads.close()
   })
 
-  /** Connects so many clients at once. Each sends more than the first read of a socket takes. */
+  /** Connects so many clients at once, each with a request larger than its first window. */
   async function connect(count: number): Promise<NetworkChannel[]> {
     const endpoint = parseEndpoint(`127.0.0.1:${(server.address() as AddressInfo).port}`)
     const one = async (at: number) => {
@@ -82,7 +82,7 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}) {
 
   /** Connections of the member's thread, and of each other. */
   const shares = () => [here.size, ...threads.running.map((one) => one.connectionCount)]
-  return { connect, shares, logged }
+  return { connect, shares, logged, port: (server.address() as AddressInfo).port }
 }
 
 test('few connections start no thread, and one that closes makes room for the next', async () => {
@@ -102,6 +102,32 @@ test('many connections at once wait for the threads, and are shared among them',
   await connect(5 * CONNECTIONS_EACH)
   expect(shares()).toEqual([CONNECTIONS_EACH, 2 * CONNECTIONS_EACH, 2 * CONNECTIONS_EACH])
   expect(logged).toEqual([])
+})
+
+test('what a client sends while its thread starts is not lost', async () => {
+  const onSign = "new Promise((go) => { new BroadcastChannel('thread-start').onmessage = go })"
+  const text = `await ${onSign}; await import(${JSON.stringify(BUILT.href)})`
+  const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
+  const { connect, shares, port } = await startPort({ program })
+  await connect(CONNECTIONS_EACH)
+  const socket = createConnection({ host: '127.0.0.1', port, noDelay: true })
+  const sign = new BroadcastChannel('thread-start')
+  closers.push(
+    () => socket.destroy(),
+    () => sign.close(),
+  )
+  let answered = ''
+  socket.on('data', (chunk) => {
+    answered += chunk.toString('latin1')
+  })
+  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
+  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_EACH, 1]), PATIENCE)
+  // Empty settings, and a ping whose answer repeats its eight bytes.
+  socket.write('\0\0\0\x04\0\0\0\0\0' + '\0\0\x08\x06\0\0\0\0\0not lost', 'latin1')
+  await vi.waitFor(() => {
+    sign.postMessage(null)
+    expect(answered).toContain('not lost')
+  }, PATIENCE)
 })
 
 test('a thread without connections ends, and starts again when it is needed', async () => {
@@ -125,6 +151,32 @@ test.each([
   await connect(CONNECTIONS_EACH + 3)
   expect(shares()).toEqual([CONNECTIONS_EACH + 3])
   expect(logged).toContain('a client thread failed; its connections are closed')
+})
+
+test.each([
+  true,
+  false,
+])('a thread that fails takes its connections along, and another follows; on demand: %s', async (isOnDemand) => {
+  const onSign = "new BroadcastChannel('thread-fault').onmessage = () => process.exit(1)"
+  const text = `import ${JSON.stringify(BUILT.href)}; ${onSign}`
+  const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
+  const { connect, shares, logged } = await startPort({ count: 1, isOnDemand, program })
+  const kept = isOnDemand ? CONNECTIONS_EACH : 0
+  await connect(kept)
+  const [lost] = await connect(1)
+  const waiting = lost?.unary(UNARY, { text: 'wait' }, {})
+  await lost?.unary(UNARY, {}, {})
+  const sign = new BroadcastChannel('thread-fault')
+  closers.push(() => sign.close())
+  sign.postMessage(null)
+  await expect(waiting).rejects.toThrow()
+  lost?.close()
+  await vi.waitFor(() => expect(logged).toHaveLength(1), PATIENCE)
+  // Until the pause is over the member's thread serves those who come.
+  await vi.waitFor(async () => {
+    await connect(1)
+    expect(shares()[1]).toBeGreaterThan(0)
+  }, PATIENCE)
 })
 
 test('threads of a fixed number run from the start and take every connection', async () => {
