@@ -1,5 +1,6 @@
 const { closeSync, existsSync, fstatSync, openSync, readSync } = require('node:fs')
 const { dirname, resolve, sep } = require('node:path')
+const { cachedDataVersionTag } = require('node:v8')
 const { Script } = require('node:vm')
 const { CodeCache } = require('./code-cache.js')
 const { withUsualFlags } = require('./compile-early.js')
@@ -18,6 +19,8 @@ const SEAL_BYTES = 300
 const scripts = new Map()
 const cached = new Set()
 let cache
+/** Stands for V8's version and settings. */
+const tagAtStart = cachedDataVersionTag()
 
 /** The source of a file within its function, and its hash. */
 function sourceOf(file) {
@@ -94,6 +97,8 @@ function endReading() {
 
 /** Writes the compiled form of each file that was loaded without one, for the next start. */
 function keepCompiled() {
+  // Under load the daemon changes a setting of V8, and the next start would refuse these forms.
+  if (withUsualFlags(cachedDataVersionTag) !== tagAtStart) return
   for (const [file, { script, hash }] of scripts) {
     if (cached.has(file)) continue
     const compiled = withUsualFlags(() => script.createCachedData())

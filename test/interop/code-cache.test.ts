@@ -1,7 +1,15 @@
 // Goal: a start does not compile what the build has compiled. Method: the launcher's own loader, on the built bundle,
 // in a process of its own; and once with the compiled form of other source, which must not be run.
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { temporaryFolder } from './support/cluster.js'
@@ -18,9 +26,10 @@ function loaded(root: string, before = ''): string {
 }
 
 /** Keeps the compiled form of what a start loads. */
-function keepCompiled(root: string): void {
+function keepCompiled(root: string, between = ''): void {
   const script = `const { keepCompiled, loadBundle } = require('${root}/bin/load-bundle.js')
     loadBundle()
+    ${between}
     keepCompiled()`
   spawnSync(process.execPath, ['-e', script])
 }
@@ -61,6 +70,15 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     smallProgram(folder)
     const other = "Object.defineProperty(process, 'version', { value: 'v20.19.99' })"
     expect(loaded(folder, other)).toBe('0 of 1')
+    expect(loaded(folder)).toBe('1 of 1')
+  })
+
+  test('is not written while V8 has other settings than at a start', () => {
+    const compiled = smallProgram(folder)
+    rmSync(compiled, { recursive: true })
+    keepCompiled(folder, "require('node:v8').setFlagsFromString('--heap-growing-percent=400')")
+    expect(existsSync(compiled)).toBe(false)
+    keepCompiled(folder, `require('${folder}/bin/compile-early.js').compileEarly()`)
     expect(loaded(folder)).toBe('1 of 1')
   })
 

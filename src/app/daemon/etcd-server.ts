@@ -36,6 +36,7 @@ import { entriesFrom, saveForced } from './force-new-cluster.js'
 import { warnOfForeignDirectory } from './foreign-directory.js'
 import { giveBackAtRest } from './give-back.js'
 import { problemOfHalfMade } from './half-made.js'
+import { watchHeap } from './heap-room.js'
 import {
   knownByStore,
   nameToPublish,
@@ -307,7 +308,10 @@ export class EtcdServer {
     const parts = { member, guard, identities, tokens, audit, tracing, overview, beforeOpening }
     await this.#clientPort.serve({ ...parts, memory: this.#memory })
     if (member.auth.isEnabled) this.#maybeWarnOfV2()
-    if (this.#isAlone) giveBackAtRest({ member, clock: this.#clock, timers: this.#timers })
+    if (this.#isAlone) {
+      const heapRoom = this.#memory?.isSmall === true ? undefined : watchHeap()
+      giveBackAtRest({ member, clock: this.#clock, timers: this.#timers, heapRoom })
+    }
     this.#health.setStatus('', 'SERVING')
     this.#log.info('ready to serve client requests')
   }

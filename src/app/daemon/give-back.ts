@@ -3,6 +3,7 @@ import { forgetSpareParts } from '../../base/lent-parts.js'
 import { forgetOutputBuffers } from '../../net/http2/sender.js'
 import { collectGarbage } from '../../platform/garbage.js'
 import type { Clock } from '../../ports/clock.js'
+import type { HeapRoom } from './heap-room.js'
 import type { OwnTimers } from './own-timers.js'
 import { RestAfterWork } from './rest-after-work.js'
 
@@ -18,10 +19,12 @@ export interface GiveBackOptions {
   readonly member: { readonly appliedIndex: number; forgetCached(): void }
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly timers: Pick<OwnTimers, 'every'>
+  /** Undefined = memory is too small for more garbage than usual. */
+  readonly heapRoom: Pick<HeapRoom, 'reset'> | undefined
 }
 
 /** Returns memory to the system when a member rests after its start or after a load. */
-export function giveBackAtRest({ member, clock, timers }: GiveBackOptions): void {
+export function giveBackAtRest({ member, clock, timers, heapRoom }: GiveBackOptions): void {
   const rest = new RestAfterWork()
   let lastMs = clock.monotonicMs()
   let lastUsed = process.cpuUsage()
@@ -39,6 +42,7 @@ export function giveBackAtRest({ member, clock, timers }: GiveBackOptions): void
     // V8 makes its room for new objects smaller where few were made since the last collection.
     if (begun === 'pause') collectGarbage('minor')
     if (begun !== 'rest') return
+    heapRoom?.reset()
     member.forgetCached()
     forgetOutputBuffers()
     forgetSpareParts()
