@@ -40,9 +40,10 @@ export class Writer {
     this.buffer = grown
   }
 
-  reset(): void {
+  /** Begins anew; a larger buffer than `keptBytesMax` is given back. */
+  reset(keptBytesMax = KEPT_BYTES_MAX): void {
     this.position = 0
-    if (this.buffer.length > KEPT_BYTES_MAX) this.buffer = new Uint8Array(1024)
+    if (this.buffer.length > keptBytesMax) this.buffer = new Uint8Array(1024)
   }
 
   /** Keeps the bytes so far, and frees the room behind them. */

@@ -22,6 +22,12 @@ export interface Batch {
 /** Makes batches and takes their buffers back. */
 export class BatchPool {
   readonly #spare: Writer[] = []
+  readonly #keptBytesMax: number
+
+  /** Larger buffers are not used again. */
+  constructor(keptBytesMax: number) {
+    this.#keptBytesMax = keptBytesMax
+  }
 
   take(): Batch {
     const out = this.#spare.pop() ?? new Writer(FIRST_BYTES)
@@ -29,7 +35,7 @@ export class BatchPool {
   }
 
   giveBack(batch: Batch): void {
-    batch.out.reset()
+    batch.out.reset(this.#keptBytesMax)
     if (this.#spare.length < SPARE_MAX) this.#spare.push(batch.out)
   }
 

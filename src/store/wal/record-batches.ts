@@ -16,6 +16,12 @@ const RECORD_OVERHEAD_BYTES = 32
 const STATE_ALLOWANCE_BYTES = 1024
 /** For entries from this size on, room is made for all of a save at once. */
 const LARGE_ENTRY_BYTES = 16 * 1024
+/**
+ * Buffers up to this share of a segment are used again: new memory costs a large batch more than
+ * its checksum. Segments are small where memory is.
+ */
+const KEPT_SHARE = 1 / 8
+const KEPT_BYTES_MIN = 1024 * 1024
 /** In a simulated run some segments are full at this part of their size. */
 const SMALL_SEGMENT_PART = 16
 
@@ -29,7 +35,7 @@ export class RecordBatches {
   #segmentLimit: number
   readonly #metadata: Uint8Array
   readonly #encoder: RecordEncoder
-  readonly #pool = new BatchPool()
+  readonly #pool: BatchPool
   /** Full batches that end their segment, oldest first. */
   readonly #sealed: Batch[] = []
   #filling: Batch
@@ -47,6 +53,7 @@ export class RecordBatches {
     this.#segmentLimit = segmentBytes
     this.#metadata = contents.metadata
     this.#encoder = new RecordEncoder(crc)
+    this.#pool = new BatchPool(Math.max(KEPT_BYTES_MIN, segmentBytes * KEPT_SHARE))
     this.#filling = this.#pool.take()
     this.#position = offset
     this.#sequence = held.tail.segment.sequence

@@ -19,6 +19,10 @@ import { roomLimit, ZeroAhead } from './zero-ahead.js'
 
 /** A durable write that takes longer is logged, ms. */
 const EXPECTED_SYNC_MS = 1000
+/** While writes are this large on average, zeros ahead only make the disk write all twice. */
+const BULK_BYTES_MIN = 128 * 1024
+/** About so many recent writes make that average. */
+const MEAN_WRITES = 16
 
 /** A log that was opened, and what it holds. */
 export interface OpenedWal extends WalContents {
@@ -55,6 +59,7 @@ export class Wal {
   #zeroAhead: ZeroAhead
   #bytesWritten = 0
   #writeCount = 0
+  #meanWriteBytes = 0
   #failure: WalError | undefined
   #closing: WalDone | undefined
 
@@ -318,6 +323,7 @@ export class Wal {
     this.#bytesWritten += bytes
     this.#batches.onWritten(bytes)
     this.#writeCount++
+    this.#meanWriteBytes += (bytes - this.#meanWriteBytes) / MEAN_WRITES
     const { log, observer, unsafeNoFsync } = this.#options
     if (observer === undefined) return
     observer.onSync(tookMs, bytes)
@@ -345,6 +351,7 @@ export class Wal {
 
   #maybeFill(): void {
     if (this.#failure !== undefined || this.#closing !== undefined) return
+    if (this.#meanWriteBytes >= BULK_BYTES_MIN) return
     if (this.#underWay.last?.startsSegment === undefined) this.#zeroAhead.maybeFill(this.#offset)
   }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { BatchPool } from '../../../src/store/wal/batch.js'
 
 test('three buffers that were given back serve the next batches, emptied', () => {
-  const pool = new BatchPool()
+  const pool = new BatchPool(1024 * 1024)
   const five = () => Array.from({ length: 5 }, () => pool.take())
   const used = five()
   for (const batch of used) {
@@ -17,4 +17,16 @@ test('three buffers that were given back serve the next batches, emptied', () =>
   for (const { out, dones, mustWrite } of next) {
     expect([out.position, dones, mustWrite]).toEqual([0, [], false])
   }
+})
+
+test.each([
+  [4_000_000, true],
+  [4_000_001, false],
+])('a buffer of %i bytes is kept: %s', (bytes, isKept) => {
+  const pool = new BatchPool(4_000_000)
+  const batch = pool.take()
+  batch.out.reserve(bytes)
+  const { buffer } = batch.out
+  pool.giveBack(batch)
+  expect(pool.take().out.buffer === buffer).toBe(isKept)
 })

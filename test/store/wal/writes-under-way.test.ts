@@ -7,7 +7,7 @@ import { segmentName } from '../../../src/store/wal/segment-name.js'
 import { type Write, WritesUnderWay } from '../../../src/store/wal/writes-under-way.js'
 
 function batchOf(bytes: number, startsSegment = false): Batch {
-  const batch = new BatchPool().take()
+  const batch = new BatchPool(1024 * 1024).take()
   batch.out.raw(new Uint8Array(bytes))
   if (startsSegment) batch.startsSegment = segmentName(1, logIndex(1))
   return batch

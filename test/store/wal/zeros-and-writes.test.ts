@@ -141,3 +141,18 @@ test('a contradiction in the program is not reported as a failure of the disk', 
   }
   expect(() => saveSync(1)).toThrow(InvariantViolation)
 })
+
+test('no zeros are written ahead of a stream of large writes, and again ahead of small ones', () => {
+  const { fills, saveSync, endFill } = setup()
+  const fillsBy = (writes: number, bytes: number): number => {
+    let count = 0
+    for (let at = 0; at < writes; at++) {
+      expect(saveSync(bytes)).toBe(true)
+      for (; fills.length > 0; count++) endFill()
+    }
+    return count
+  }
+  expect(fillsBy(8, 400 * KIB)).toBeGreaterThan(0)
+  expect(fillsBy(20, 400 * KIB)).toBe(0)
+  expect(fillsBy(40, KIB)).toBeGreaterThan(0)
+})
