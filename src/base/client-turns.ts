@@ -25,6 +25,11 @@ export class ClientTurns<Item> {
     return this.#count
   }
 
+  /** The client that all items are of; undefined = there are several, or none. */
+  get onlyClient(): string | undefined {
+    return this.#lines.size === 1 ? this.#lines.keys().next().value : undefined
+  }
+
   add(client: string, item: Item): void {
     const line = this.#lines.get(client)
     if (line === undefined) this.#lines.set(client, { items: [item], at: 0 })

@@ -30,7 +30,11 @@ export function passChain(
   call: CallContext,
   request: unknown,
 ): Caller | ErrorCode {
-  return admit(context, method, call) ?? callerOf(context, method, call, request)
+  const caller = admit(context, method, call) ?? callerOf(context, method, call, request)
+  const { turns } = context.answers
+  if (turns.flooder !== undefined && typeof caller !== 'string')
+    turns.onRequest(caller.username || call.remoteAddress)
+  return caller
 }
 
 /** Whether a caller was refused who may be known to a member that is ahead of this one. */

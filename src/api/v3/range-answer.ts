@@ -33,7 +33,7 @@ export function answerRange(context: ServiceContext, asked: AskedRange): void {
     if (member.isServing) readRange(context, asked)
     else failRange(context, asked, failureOf('STOPPED'))
   }
-  answers.turns.add(read, clientOf(context, call))
+  answers.turns.begin(read, clientOf(context, call))
 }
 
 /** Reads at once when the answer is small for sure, in slices otherwise. */

@@ -1,7 +1,11 @@
 // Goal: many large answers hold the event loop no longer than one does. Method: pieces of several answers beside
 // something else that wants its turn.
-import { expect, test } from 'vitest'
-import { AnswerTurns } from '../../../src/api/v3/answer-turns.js'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import {
+  AnswerTurns,
+  FLOOD_ANSWERS_MIN,
+  OTHERS_ACTIVE_MS,
+} from '../../../src/api/v3/answer-turns.js'
 
 /** Turns whose pieces take `tookMs` each. */
 function turnsOf(tookMs: number): AnswerTurns {
@@ -59,4 +63,67 @@ test('many short pieces at once share turns of the event loop as well', async ()
     await new Promise(setImmediate)
     expect(done - before).toBeLessThan(5)
   }
+})
+
+test('few answers of one client have begun at a time, and another client waits for one piece', async () => {
+  const turns = turnsOf(0.01)
+  const begun: string[] = []
+  const open = { count: 0, most: 0 }
+  const answer = (client: string): void => {
+    const piece = (left: number) => (): void => {
+      if (left > 0) turns.add(piece(left - 1), client)
+      else open.count--
+    }
+    turns.begin(() => {
+      begun.push(client)
+      open.most = Math.max(open.most, ++open.count)
+      piece(3)()
+    }, client)
+  }
+  for (let at = 0; at < 100; at++) answer('noisy')
+  answer('quiet')
+  while (begun.length < 101 || open.count > 0) await new Promise(setImmediate)
+  expect(begun.indexOf('quiet')).toBe(1)
+  expect(open.most).toBeLessThanOrEqual(5)
+})
+
+describe('a flood of answers', () => {
+  /** Answers of one piece, each of which takes 2 ms. */
+  function flood(count: number) {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate', 'Date'], now: 0 })
+    onTestFinished(() => void vi.useRealTimers())
+    let workedMs = 0
+    const turns = new AnswerTurns(() => Date.now() + workedMs)
+    const add = (client: string): void => turns.begin(() => (workedMs += 2), client)
+    for (let at = 0; at < count; at++) add('noisy')
+    vi.advanceTimersToNextTimer()
+    /** How long the thread rests within the next turns, for each millisecond of work. */
+    const restShare = (): number => {
+      const before = { restedMs: Date.now(), workedMs }
+      while (workedMs < before.workedMs + 40) vi.advanceTimersToNextTimer()
+      return (Date.now() - before.restedMs) / (workedMs - before.workedMs)
+    }
+    return { turns, add, restShare }
+  }
+
+  test('gets a quarter of the time while another client is active, and then all of it', () => {
+    const { turns, restShare } = flood(1000)
+    const alone = restShare()
+    turns.onRequest('noisy')
+    expect(restShare()).toBe(alone)
+    turns.onRequest('quiet')
+    expect(restShare() - alone).toBeGreaterThan(2.5)
+    vi.setSystemTime(Date.now() + OTHERS_ACTIVE_MS)
+    restShare()
+    expect(restShare()).toBe(alone)
+  })
+
+  test('is none with fewer answers, and does not hold up those of another client', () => {
+    expect(flood(FLOOD_ANSWERS_MIN - 2).turns.flooder).toBeUndefined()
+    const { turns, add } = flood(1000)
+    expect(turns.flooder).toBe('noisy')
+    for (let at = 0; at < 50; at++) add('quiet')
+    vi.advanceTimersToNextTimer()
+    expect(turns.flooder).toBeUndefined()
+  })
 })

@@ -2,6 +2,7 @@
 // is the same. Method: calls to a whole member in memory, by tokens, certificates and no one.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
+import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
 import { authenticateMethod } from '../../../src/api/v3/authenticate.js'
 import { ClientRequests } from '../../../src/api/v3/client-requests.js'
 import { LoginDelays } from '../../../src/api/v3/login-delays.js'
@@ -156,7 +157,12 @@ test('a login waits for an election', async () => {
     linearize: (done: (failure: ErrorCode | undefined) => void) => done(failures.shift()),
   }
   const context = {
-    ...{ member, access: OPEN_ACCESS, clientRequests: new ClientRequests() },
+    ...{
+      member,
+      access: OPEN_ACCESS,
+      clientRequests: new ClientRequests(),
+      answers: new AnswerRoom(),
+    },
     logins: new LoginDelays(0, () => 0),
   } as unknown as ServiceContext
   const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
@@ -182,7 +188,12 @@ test('a login that was lost with its leader is made again', async () => {
       done(outcomes.shift()),
   }
   const context = {
-    ...{ member, access: OPEN_ACCESS, clientRequests: new ClientRequests() },
+    ...{
+      member,
+      access: OPEN_ACCESS,
+      clientRequests: new ClientRequests(),
+      answers: new AnswerRoom(),
+    },
     logins: new LoginDelays(0, () => 0),
     passwords: {
       check: (_hash: string, _password: string, done: (outcome: unknown) => void) =>

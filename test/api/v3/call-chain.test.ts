@@ -3,6 +3,7 @@
 import { setImmediate as setImmediatePassed } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { Access } from '../../../src/api/v3/access.js'
+import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
 import { ClientRequests } from '../../../src/api/v3/client-requests.js'
 import { bidiStream, type ServiceContext, serverStream, unary } from '../../../src/api/v3/method.js'
 import type { ErrorCode } from '../../../src/base/errors.js'
@@ -25,6 +26,7 @@ async function pass(
     /** The client leaves at once. */
     isLeft?: boolean
   } = {},
+  answers = new AnswerRoom(),
 ): Promise<string[]> {
   const story: string[] = []
   let isInStep = false
@@ -49,7 +51,7 @@ async function pass(
     },
   }
   const clientRequests = new ClientRequests()
-  const context = { member, access, clientRequests } as unknown as ServiceContext
+  const context = { member, access, clientRequests, answers } as unknown as ServiceContext
   const handled = (): void => {
     story.push('handled')
   }
@@ -99,6 +101,18 @@ test.each(OF_ONE_REQUEST)('%s: authenticated, authorised, handled, measured', as
     'handled',
     'measured 0',
   ])
+})
+
+test('beside a flood of lists the turns learn who else asks', async () => {
+  const answers = new AnswerRoom()
+  const asking: string[] = []
+  answers.turns.onRequest = (client) => asking.push(client)
+  await pass('Unary', {}, answers)
+  expect(asking).toEqual([])
+  answers.turns.flooder = 'bob'
+  await pass('Unary', {}, answers)
+  await pass('Unary', { authorisation: 'PERMISSION_DENIED' }, answers)
+  expect(asking).toEqual(['ann'])
 })
 
 test('a stream of requests is handled, and then measured', async () => {

@@ -1,6 +1,7 @@
 // Goal: calls are counted by kind and by the version that the client names, refused ones too, and no client can fill the
 // memory with versions. Method: a method over a member without a leader, and the counts alone.
 import { expect, test } from 'vitest'
+import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
 import { ClientRequests } from '../../../src/api/v3/client-requests.js'
 import { kvMethods } from '../../../src/api/v3/kv-service.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
@@ -14,7 +15,11 @@ const listed = (requests: ClientRequests): string[] =>
 test('a put that wants a leader is counted, and refused when there is none', () => {
   const clientRequests = new ClientRequests()
   const member = { isServing: true, isLearner: false, leaderId: 0n }
-  const methods = kvMethods({ member, clientRequests } as unknown as ServiceContext)
+  const methods = kvMethods({
+    member,
+    clientRequests,
+    answers: new AnswerRoom(),
+  } as unknown as ServiceContext)
   const put = methods.find(({ path }) => path.endsWith('/Put')) as unknown as UnaryMethod<
     PutRequest,
     never

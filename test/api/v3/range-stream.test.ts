@@ -3,6 +3,7 @@
 // here.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
+import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
 import { ClientRequests } from '../../../src/api/v3/client-requests.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
 import { rangeStreamMethod } from '../../../src/api/v3/range-stream.js'
@@ -63,7 +64,7 @@ async function begin(
     access: OPEN_ACCESS,
     clientRequests,
     requestBytesMax,
-    answers: { bytesMax: 1e6 },
+    answers: new AnswerRoom(1e6),
   } as unknown as ServiceContext
   const call = new SlowCall()
   const range = { key: bytesFromLatin1('key'), rangeEnd: bytesFromLatin1('kez') }

@@ -2,6 +2,7 @@
 // Method: the method itself, with a store that is played.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
+import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
 import { ClientRequests } from '../../../src/api/v3/client-requests.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
 import { snapshotMethod } from '../../../src/api/v3/snapshot-method.js'
@@ -26,7 +27,12 @@ function begin() {
   const membership = { version: { major: 3, minor: 7, patch: 0, preRelease: '' } }
   const state = { isServing: true, leaderId: 1n, isLearner: false }
   const member = { ...state, auth, backend, beginWork, membership }
-  const context = { member, access: OPEN_ACCESS, clientRequests: new ClientRequests() }
+  const context = {
+    member,
+    access: OPEN_ACCESS,
+    clientRequests: new ClientRequests(),
+    answers: new AnswerRoom(),
+  }
   const method = snapshotMethod(context as unknown as ServiceContext)
   if (method.kind !== 'server-stream') throw new Error('answers with a stream')
   method.handle({}, call as never)
