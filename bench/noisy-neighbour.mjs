@@ -21,6 +21,8 @@ const { values } = parseArgs({
 })
 const QUIET_CLIENTS = 10
 const PAUSE_MS = 10
+/** After this the server has done what the noisy client left behind, ms. */
+const SETTLE_MS = 3000
 /** Requests of the noisy client that are under way at once. */
 const NOISY_REQUESTS = 1000
 
@@ -79,12 +81,14 @@ async function measure(kind, noise) {
   const rates = []
   try {
     await fill({ port: cluster.port, keys: 1000 })
+    await quietWaits(cluster.port)
     for (let round = 0; round < Number(values.rounds); round++) {
       waits.alone.push(...(await quietWaits(cluster.port)))
       const noisy = beNoisy(cluster.port, noise)
       await sleep(500)
       waits.beside.push(...(await quietWaits(cluster.port)))
       rates.push(await noisy)
+      await sleep(SETTLE_MS)
     }
   } finally {
     await cluster.stop()

@@ -17,8 +17,8 @@ import {
 } from './member-settings.js'
 import { MembershipChanges } from './membership-changes.js'
 import type { MembershipDone, ProposedChange } from './membership-service.js'
-import type { Proposal, ProposalOutcome } from './proposals.js'
-import { WaitingProposals } from './waiting-proposals.js'
+import { type Proposal, type ProposalOutcome, SMALL_PROPOSAL_BYTES_MAX } from './proposals.js'
+import { clientOf, WaitingProposals } from './waiting-proposals.js'
 
 /** Whether the operation's texts come out of their bytes as they went in. */
 const isWellFormed = ({ Path, Val, PrevValue }: V2Operation): boolean =>
@@ -118,7 +118,27 @@ export class Intake {
       return
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
-    this.#enqueue(id, data, { done, operation, v3, isOfLeadership, place, username })
+    const proposal = { done, operation, v3, isOfLeadership, place, username }
+    if (data.length <= SMALL_PROPOSAL_BYTES_MAX || place === undefined) {
+      this.#enqueue(id, data, proposal)
+    } else this.#enqueueLarge(id, data, proposal, place)
+  }
+
+  #enqueueLarge(
+    id: RequestId,
+    data: Uint8Array,
+    options: ProposalOptions,
+    place: CallerPlace,
+  ): void {
+    const { floods } = this.#member
+    const { done } = options
+    if (!this.#waiting.hasRoomFor(data.length, floods.heldBytes)) {
+      done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
+      return
+    }
+    const propose = (ended: ProposalDone): void =>
+      this.#enqueue(id, data, { ...options, done: ended })
+    floods.add({ client: clientOf(options), place, bytes: data.length, done, propose })
   }
 
   /** Why nothing is taken now, or not this operation of v3; undefined = go on. */
@@ -235,10 +255,12 @@ export class Intake {
       options.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
     }
-    const { loop, proposals, tracer } = this.#member
+    const { floods, loop, proposals, tracer } = this.#member
     const followed =
       tracer === undefined ? options : { ...options, done: tracer.proposed(id, options.done) }
     const proposal = this.#proposal(id, data, followed)
+    if (options.place !== undefined && data.length <= SMALL_PROPOSAL_BYTES_MAX)
+      floods.onSmallWrite(clientOf(proposal), proposal.startedMs)
     proposals.add(proposal)
     this.#waiting.add(proposal)
     if (options.isOfLeadership === true) this.#hasDecisions = true

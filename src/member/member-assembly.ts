@@ -4,6 +4,7 @@ import { Compactor } from './compactor.js'
 import { DeadMembers } from './dead-member-removal.js'
 import { DowngradeService } from './downgrade-service.js'
 import { EntryApplier } from './entry-applier.js'
+import { Floods } from './floods.js'
 import { Intake } from './intake.js'
 import { LastRequests } from './last-requests.js'
 import { LateHeartbeats } from './late-heartbeats.js'
@@ -67,6 +68,7 @@ export class MemberAssembly extends WithOptions {
   readonly logWriter = new LogWriter(this)
   readonly loop = new RaftLoop(this)
   readonly inbox = new PeerInbox(this)
+  readonly floods = new Floods(this)
   readonly intake = new Intake(this)
   readonly reads = new Reads(this)
   readonly applier = new EntryApplier(this)

@@ -92,8 +92,9 @@ export class MemberLife {
       return
     }
     this.#member.isStopped = true
-    const { compactor, leases, log, logWriter, loop, proposals, reads } = this.#member
+    const { compactor, floods, leases, log, logWriter, loop, proposals, reads } = this.#member
     compactor.stop()
+    floods.failAll('STOPPED')
     proposals.failAll('STOPPED')
     reads.failAll('STOPPED')
     leases.onDemoted()

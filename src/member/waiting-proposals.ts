@@ -51,7 +51,7 @@ interface Lane {
 const bytesOf = ({ data }: Proposal): number => data.length
 
 /** Users take turns, and where there are none connections. */
-const clientOf = ({ username, place }: Proposal): string =>
+export const clientOf = ({ username, place }: Pick<Proposal, 'username' | 'place'>): string =>
   username || (place?.remoteAddress ?? NO_CLIENT)
 
 /** What is given to raft in one step. */
@@ -90,10 +90,10 @@ export class WaitingProposals {
     return this.#small.bytes + this.#large.bytes
   }
 
-  /** Whether one more of `bytes` may wait. */
-  hasRoomFor(bytes: number): boolean {
+  /** Whether one more of `bytes` may wait, beside `heldBytes` of its kind that will come. */
+  hasRoomFor(bytes: number, heldBytes = 0): boolean {
     const lane = this.#laneOf(bytes)
-    return lane.bytes + bytes <= lane.waitingBytesMax
+    return lane.bytes + heldBytes + bytes <= lane.waitingBytesMax
   }
 
   add(proposal: Proposal): void {

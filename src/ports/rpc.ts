@@ -147,7 +147,9 @@ export type RpcMethod =
   | ServerStreamMethod<unknown, unknown>
   | ClientStreamMethod<unknown, unknown>
 
-export type CallerPlace = Pick<CallContext, 'remoteAddress'>
+/** Where a request came from and, if that is known, how long its client waits. */
+export type CallerPlace = Pick<CallContext, 'remoteAddress'> &
+  Partial<Pick<CallContext, 'deadlineMs' | 'isCancelled'>>
 
 /** Notified of every call, for metrics. Must be quick and must not throw. */
 export interface RpcObserver {

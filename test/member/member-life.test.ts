@@ -48,6 +48,7 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
       lastRequests: { finish: note('finish') },
       compactor: { stop: () => undefined },
       leases: { onDemoted: () => undefined },
+      floods: { failAll: note('refuse held writes') },
       proposals: { failAll: note('refuse proposals') },
       reads: { failAll: note('refuse reads') },
       loop: { writeDeferred: note('write the log'), stop: note('end the loop') },
@@ -57,8 +58,15 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
     }),
   )
   life.stop(note('stopped'))
-  const order = ['hand over', 'finish', 'refuse proposals', 'refuse reads', 'write the log']
-  order.push('end the loop', 'write the store', 'close the log', 'close the store', 'stopped')
+  const order = ['hand over', 'finish', 'refuse held writes', 'refuse proposals', 'refuse reads']
+  order.push(
+    'write the log',
+    'end the loop',
+    'write the store',
+    'close the log',
+    'close the store',
+    'stopped',
+  )
   expect(asked).toEqual(order)
   life.tick()
   life.stop(note('stopped again'))

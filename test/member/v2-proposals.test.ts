@@ -27,6 +27,7 @@ function createIntake(): { intake: Intake; proposals: Proposals; datas: Uint8Arr
     id: memberId(1n),
     leadership: { leaderId: memberId(1n) },
     proposals,
+    floods: { onSmallWrite: () => undefined },
     loop: { appliedIndex: logIndex(0), poke: () => undefined },
   })
   return { intake: new Intake(member), proposals, datas }

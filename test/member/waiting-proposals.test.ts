@@ -3,10 +3,12 @@
 import { expect, test } from 'vitest'
 import { logIndex, memberId, requestId, revision } from '../../src/base/ids.js'
 import { NOBODY } from '../../src/core/auth/authorise.js'
+import { FLOOD_WRITES_MIN, Floods } from '../../src/member/floods.js'
 import { Intake } from '../../src/member/intake.js'
 import { type Proposal, type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
 import { WaitingProposals } from '../../src/member/waiting-proposals.js'
 import { PutRequest } from '../../src/wire/rpc.js'
+import { ManualScheduler } from './loop-group.js'
 import { memberWith } from './member-with.js'
 
 const MEGABYTE = 1_000_000
@@ -16,13 +18,16 @@ const encoder = new TextEncoder()
 const put = (key: string, bytes: number): Uint8Array =>
   PutRequest.encode({ key: encoder.encode(key), value: ZEROS.subarray(0, bytes) })
 
-function setup() {
+function setup(logBytesMax?: number) {
   const taken: Uint8Array[] = []
   const proposals = new Proposals()
   let ids = 0n
   let nowMs = 0
+  const clock = { monotonicMs: () => nowMs, wallMs: () => 0 }
+  const scheduler = new ManualScheduler()
+  const floods = new Floods({ clock, scheduler, log: { warn: () => undefined } })
   const member = memberWith({
-    settings: { electionTimeoutMs: 1000, requestBytesMax: 2 * MEGABYTE },
+    settings: { electionTimeoutMs: 1000, requestBytesMax: 2 * MEGABYTE, logBytesMax },
     node: {
       committed: logIndex(0),
       propose: (datas: readonly Uint8Array[]) => {
@@ -30,7 +35,7 @@ function setup() {
         return 'ok'
       },
     },
-    clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
+    ...{ clock, floods },
     requestIds: { next: () => requestId(++ids) },
     leadership: { leaderId: memberId(1n), isLeader: true, electedMs: 0 },
     network: { activeSinceMs: () => 0 },
@@ -55,6 +60,7 @@ function setup() {
     intake,
     codes,
     propose,
+    scheduler,
     setNow: (ms: number) => {
       nowMs = ms
     },
@@ -257,4 +263,22 @@ test('while small proposals come, few bytes of large ones are under way', () => 
   expect(waiting.count).toBeGreaterThan(80)
   waiting.add(proposalFrom('n', 100_000, 6000))
   expect(underWay()).toBeGreaterThan(8 * MEGABYTE)
+})
+
+test('the time-out of a held write begins when it is let go', () => {
+  const { propose, proposals, scheduler, setNow } = setup()
+  propose('quiet', 10, NOBODY, 'b:1')
+  for (let at = 0; at <= FLOOD_WRITES_MIN; at++) propose('noisy', 20_000, NOBODY, 'a:1')
+  const held = requestId(BigInt(FLOOD_WRITES_MIN + 2))
+  expect([proposals.count, proposals.get(held)]).toEqual([FLOOD_WRITES_MIN + 1, undefined])
+  setNow(900)
+  scheduler.runLater()
+  expect(proposals.get(held)?.startedMs).toBe(900)
+})
+
+test('held writes count among those that wait', () => {
+  const { propose, proposals, codes } = setup(2 * MEGABYTE)
+  propose('quiet', 10, NOBODY, 'b:1')
+  for (let at = 0; at < 200; at++) propose('noisy', 20_000, NOBODY, 'a:1')
+  expect([proposals.count, codes]).toEqual([FLOOD_WRITES_MIN + 1, ['TOO_MANY_REQUESTS']])
 })

@@ -1,0 +1,162 @@
+import { NO_CLIENT } from '../base/client-turns.js'
+import type { ErrorCode } from '../base/errors.js'
+import { invariant } from '../base/invariant.js'
+import type { Clock, Scheduler } from '../ports/clock.js'
+import type { Log } from '../ports/log.js'
+import type { CallerPlace } from '../ports/rpc.js'
+import type { Proposal, ProposalOutcome } from './proposals.js'
+
+/** A client with more large writes under way floods the member. Pools of workers have fewer. */
+export const FLOOD_WRITES_MIN = 128
+/**
+ * What all floods together may write beside other clients, bytes a second. At twice as much, disk
+ * and collector triple the slowest waits of the others (bench/noisy-neighbour.mjs).
+ */
+export const FLOOD_BYTES_PER_SECOND = 8 * 1024 * 1024
+/** Other clients count as active for so long after a write of theirs, ms. */
+export const OTHERS_ACTIVE_MS = 1000
+/** No write is held longer, ms. At the rate above this also bounds their bytes. */
+export const HELD_MS_MAX = 30_000
+/** Nor longer than this share of the time until its deadline. */
+const DEADLINE_SHARE = 0.5
+/** Between two log lines, ms. */
+const REPORT_MS = 60_000
+
+type Done = Proposal['done']
+
+/** A large write of a client, before it is a proposal. */
+export interface LargeWrite {
+  /** Its user, or its connection. */
+  readonly client: string
+  readonly place: CallerPlace
+  readonly bytes: number
+  readonly done: Done
+  /** Makes it a proposal that ends with the given function. */
+  readonly propose: (done: Done) => void
+}
+
+interface Held {
+  readonly write: LargeWrite
+  readonly dueMs: number
+  next: Held | undefined
+}
+
+export interface FloodsOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly scheduler: Pick<Scheduler, 'later'>
+  readonly log: Pick<Log, 'warn'>
+}
+
+/**
+ * Slows down clients that have hundreds of large writes under way, while others write too. Turns
+ * are not enough for that: a small write still waits for a disk and a collector that are never
+ * idle. Holding makes no write fail: its time-out begins when it is let go, and one that cannot
+ * wait so long is not held.
+ */
+export class Floods {
+  readonly #options: FloodsOptions
+  /** Large writes that have not ended, by client. */
+  readonly #counts = new Map<string, number>()
+  #oldest: Held | undefined
+  #newest: Held | undefined
+  #cancelTimer: (() => void) | undefined
+  /** The last two clients that wrote something small, and when. */
+  #writer = NO_CLIENT
+  #writerMs = Number.NEGATIVE_INFINITY
+  #formerWriter = NO_CLIENT
+  #formerWriterMs = Number.NEGATIVE_INFINITY
+  #reportedMs = Number.NEGATIVE_INFINITY
+  /** Bytes of the writes that are held. Written here alone. */
+  heldBytes = 0
+
+  constructor(options: FloodsOptions) {
+    this.#options = options
+  }
+
+  /** A client proposes a small write. */
+  onSmallWrite(client: string, nowMs: number): void {
+    if (client !== this.#writer) {
+      this.#formerWriter = this.#writer
+      this.#formerWriterMs = this.#writerMs
+      this.#writer = client
+    }
+    this.#writerMs = nowMs
+  }
+
+  /** Proposes a large write, now or later. */
+  add(write: LargeWrite): void {
+    const { client, place, bytes } = write
+    const count = this.#counts.get(client) ?? 0
+    this.#counts.set(client, count + 1)
+    const nowMs = this.#options.clock.monotonicMs()
+    const dueMs = (this.#newest?.dueMs ?? nowMs) + (bytes / FLOOD_BYTES_PER_SECOND) * 1000
+    const leftMs = (place.deadlineMs ?? Number.POSITIVE_INFINITY) - nowMs
+    const canWait = dueMs - nowMs <= Math.min(HELD_MS_MAX, leftMs * DEADLINE_SHARE)
+    if (count >= FLOOD_WRITES_MIN && canWait && this.#areOthersActive(nowMs)) {
+      this.#hold({ write, dueMs, next: undefined }, nowMs)
+    } else this.#propose(write)
+  }
+
+  /** Ends the writes that are held. */
+  failAll(code: ErrorCode): void {
+    this.#cancelTimer?.()
+    this.#cancelTimer = undefined
+    while (this.#oldest !== undefined) this.#end(this.#take(this.#oldest), { kind: 'failed', code })
+  }
+
+  #areOthersActive(nowMs: number): boolean {
+    const isOther = (client: string, atMs: number): boolean =>
+      nowMs - atMs < OTHERS_ACTIVE_MS && (this.#counts.get(client) ?? 0) < FLOOD_WRITES_MIN
+    return (
+      isOther(this.#writer, this.#writerMs) || isOther(this.#formerWriter, this.#formerWriterMs)
+    )
+  }
+
+  #hold(held: Held, nowMs: number): void {
+    if (this.#newest === undefined) this.#oldest = held
+    else this.#newest.next = held
+    this.#newest = held
+    this.heldBytes += held.write.bytes
+    this.#cancelTimer ??= this.#options.scheduler.later(held.dueMs - nowMs, this.#release)
+    if (nowMs - this.#reportedMs < REPORT_MS) return
+    this.#reportedMs = nowMs
+    this.#options.log.warn('slowing down a client with many large writes under way', {
+      client: held.write.client,
+      'writes-max': FLOOD_WRITES_MIN,
+      'bytes-per-second': FLOOD_BYTES_PER_SECOND,
+    })
+  }
+
+  readonly #release = (): void => {
+    const { clock, scheduler } = this.#options
+    const nowMs = clock.monotonicMs()
+    const isAlone = !this.#areOthersActive(nowMs)
+    while (this.#oldest !== undefined && (isAlone || this.#oldest.dueMs <= nowMs)) {
+      const write = this.#take(this.#oldest)
+      // It would overwrite what its client has written since it gave up.
+      if (write.place.isCancelled === true) this.#end(write, { kind: 'failed', code: 'CANCELED' })
+      else this.#propose(write)
+    }
+    const next = this.#oldest
+    this.#cancelTimer = next && scheduler.later(next.dueMs - nowMs, this.#release)
+  }
+
+  #take({ write, next }: Held): LargeWrite {
+    this.#oldest = next
+    if (next === undefined) this.#newest = undefined
+    this.heldBytes -= write.bytes
+    return write
+  }
+
+  #propose(write: LargeWrite): void {
+    write.propose((outcome) => this.#end(write, outcome))
+  }
+
+  #end({ client, done }: LargeWrite, outcome: ProposalOutcome): void {
+    const count = this.#counts.get(client)
+    invariant(count !== undefined, 'a large write ends once')
+    if (count > 1) this.#counts.set(client, count - 1)
+    else this.#counts.delete(client)
+    done(outcome)
+  }
+}

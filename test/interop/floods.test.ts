@@ -1,0 +1,74 @@
+// Goal: a client that is slowed down for its neighbours loses no write, and a stop answers what it has waiting. Method: a
+// daemon, one client with 600 puts of 32 KiB at once, and another that writes a little all the time.
+import { afterEach, expect, test } from 'vitest'
+import { Cluster } from './support/cluster.js'
+import { logsOnFailure } from './support/logs-on-failure.js'
+import type { MemberOptions } from './support/member-process.js'
+import { describeWith } from './support/requirements.js'
+import { pause } from './support/until.js'
+import { prefixEnd, V3Client } from './support/v3-client.js'
+
+const PUTS = 600
+const VALUE = 'v'.repeat(32 * 1024)
+const SLOWED = 'slowing down a client with many large writes under way'
+
+describeWith(['daemon'], 'a flood of large puts', () => {
+  let cluster: Cluster | undefined
+  let end = (): void => undefined
+  logsOnFailure(() => cluster)
+  afterEach(async () => {
+    end()
+    await cluster?.destroy()
+  })
+
+  async function begin(flags: readonly string[]) {
+    // A member that keeps up with its client has no flood.
+    const environment = { GOFAIL_FAILPOINTS: 'beforeApplyOneEntryNormal=sleep(3)' }
+    const adapt = async (plan: MemberOptions) => ({ ...plan, environment })
+    cluster = new Cluster({ name: 'floods', flags, adapt })
+    await cluster.startAll(['ours'])
+    await cluster.healthy()
+    const [member] = cluster.members
+    if (member === undefined) throw new Error('no member')
+    const noisy = new V3Client(member.clientUrl)
+    // grpc-js shares a connection among clients of one address.
+    const body = JSON.stringify({ key: btoa('quiet') })
+    const put = () => fetch(`${member.clientUrl}/v3/kv/put`, { method: 'POST', body })
+    await (await put()).text()
+    const timer = setInterval(() => put().then((answer) => answer.text(), String), 50)
+    end = () => {
+      clearInterval(timer)
+      noisy.close()
+    }
+    const puts = Array.from({ length: PUTS }, (_, at) =>
+      noisy.put(`noisy/${at}`, VALUE, 60_000).then(
+        () => 'written',
+        (error: Error) => error.message,
+      ),
+    )
+    await expect.poll(() => member.log().includes(SLOWED), { timeout: 20_000 }).toBe(true)
+    const count = async (): Promise<number> => {
+      const reader = new V3Client(member.clientUrl)
+      const all = { key: 'noisy/', range_end: prefixEnd('noisy/'), count_only: true }
+      return Number((await reader.range(all).finally(() => reader.close())).count)
+    }
+    return { member, outcomes: Promise.all(puts), count }
+  }
+
+  test.each([0, 2])('is written whole, with %i client threads', async (threads) => {
+    const { outcomes, count } = await begin([`--client-threads=${threads}`])
+    expect(new Set(await outcomes)).toEqual(new Set(['written']))
+    expect(await count()).toBe(PUTS)
+  })
+
+  test('gets an answer to each put when the member stops', async () => {
+    const { member, outcomes, count } = await begin([])
+    await pause(100)
+    await member.stop()
+    const ended = await outcomes
+    expect(ended.filter((outcome) => !/^written$|UNAVAILABLE|stopped/.test(outcome))).toEqual([])
+    member.start()
+    await cluster?.healthy()
+    expect(await count()).toBeGreaterThanOrEqual(ended.filter((one) => one === 'written').length)
+  })
+})

@@ -1,0 +1,114 @@
+// Goal: a client with hundreds of large writes is slowed down while others write, and no write fails or is lost for it.
+// Method: the part alone, with time as a number and writes that end when the test says so.
+import { expect, test } from 'vitest'
+import {
+  FLOOD_BYTES_PER_SECOND,
+  FLOOD_WRITES_MIN,
+  Floods,
+  HELD_MS_MAX,
+  OTHERS_ACTIVE_MS,
+} from '../../src/member/floods.js'
+import type { ProposalOutcome } from '../../src/member/proposals.js'
+import type { CallerPlace } from '../../src/ports/rpc.js'
+import { ManualScheduler } from './loop-group.js'
+
+/** A write of this size is due every 125 ms. */
+const BYTES = FLOOD_BYTES_PER_SECOND / 8
+const TIMEOUT: ProposalOutcome = { kind: 'failed', code: 'TIMEOUT' }
+
+/** The client `noisy` has as many writes under way as are not held. */
+function setup() {
+  let nowMs = 0
+  const scheduler = new ManualScheduler()
+  const lines: unknown[] = []
+  const log = { warn: (_message: string, fields?: unknown) => lines.push(fields) }
+  const floods = new Floods({ clock: { monotonicMs: () => nowMs }, scheduler, log })
+  const proposed: ((outcome: ProposalOutcome) => void)[] = []
+  const codes: string[] = []
+  const add = (count: number, place: Partial<CallerPlace> = {}, client = 'noisy'): void => {
+    for (let at = 0; at < count; at++) {
+      floods.add({
+        ...{ client, place: Object.assign(place, { remoteAddress: client }), bytes: BYTES },
+        done: (outcome) => codes.push(outcome.kind === 'failed' ? outcome.code : outcome.kind),
+        propose: (done) => proposed.push(done),
+      })
+    }
+  }
+  add(FLOOD_WRITES_MIN)
+  const first = proposed.splice(0)
+  /** Lets the next timer run; with `writer` that client has just written. */
+  const wait = (writer?: string): number => {
+    nowMs += scheduler.later_[0]?.delayMs ?? 0
+    if (writer !== undefined) floods.onSmallWrite(writer, nowMs)
+    scheduler.runLater()
+    return nowMs
+  }
+  return { floods, scheduler, lines, first, proposed, codes, add, wait }
+}
+
+test('a flood is not held while no one else writes, whatever its own client does', () => {
+  const { floods, first, proposed, add, lines } = setup()
+  floods.onSmallWrite('noisy', 0)
+  add(10)
+  expect([first.length, proposed.length, lines]).toEqual([FLOOD_WRITES_MIN, 10, []])
+})
+
+test('beside another client it goes on at its rate, and the log says so once', () => {
+  const { floods, proposed, add, wait, lines } = setup()
+  floods.onSmallWrite('quiet', 0)
+  floods.onSmallWrite('noisy', 0)
+  add(16)
+  expect([proposed.length, floods.heldBytes]).toEqual([0, 16 * BYTES])
+  for (let count = 1; count <= 16; count++) {
+    expect([wait('quiet'), proposed.length]).toEqual([count * 125, count])
+  }
+  expect(floods.heldBytes).toBe(0)
+  expect(lines).toEqual([expect.objectContaining({ client: 'noisy' })])
+})
+
+test('large writes of other clients pass, and so do its own once it has fewer', () => {
+  const { floods, first, proposed, add, codes } = setup()
+  floods.onSmallWrite('quiet', 0)
+  add(1)
+  add(5, {}, 'other')
+  expect(proposed).toHaveLength(5)
+  for (const end of first.slice(0, 2)) end(TIMEOUT)
+  add(2)
+  expect([proposed.length, codes]).toEqual([6, ['TIMEOUT', 'TIMEOUT']])
+})
+
+test('all of it goes on when the others have fallen silent', () => {
+  const { floods, scheduler, proposed, add, wait } = setup()
+  floods.onSmallWrite('quiet', 0)
+  add(100)
+  while (wait() < OTHERS_ACTIVE_MS) expect(proposed.length).toBeLessThan(8)
+  expect([proposed.length, floods.heldBytes, scheduler.later_]).toEqual([100, 0, []])
+})
+
+test.each([
+  ['half of the time to its deadline', { deadlineMs: 5000 }, 2500],
+  ['half a minute without one', {}, HELD_MS_MAX],
+])('a write is held for %s at most', (_what, place, heldMs) => {
+  const { floods, proposed, add } = setup()
+  floods.onSmallWrite('quiet', 0)
+  add(300, place)
+  expect([floods.heldBytes / BYTES, proposed.length]).toEqual([heldMs / 125, 300 - heldMs / 125])
+})
+
+test('a held write whose client has left is not made', () => {
+  const { floods, proposed, add, wait, codes } = setup()
+  floods.onSmallWrite('quiet', 0)
+  const place = { isCancelled: false }
+  add(1, place)
+  place.isCancelled = true
+  wait()
+  expect([proposed, codes]).toEqual([[], ['CANCELED']])
+})
+
+test('a stop ends each held write once, and leaves no timer', () => {
+  const { floods, scheduler, proposed, add, codes } = setup()
+  floods.onSmallWrite('quiet', 0)
+  add(2)
+  floods.failAll('STOPPED')
+  expect([proposed, codes, scheduler.later_]).toEqual([[], ['STOPPED', 'STOPPED'], []])
+})
