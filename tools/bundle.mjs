@@ -11,6 +11,7 @@ import { rolldown } from 'rolldown'
 import { callSites } from './call-sites.mjs'
 import { describeServices } from './descriptors.mjs'
 import { inlinedCalls, withPlainExports } from './inline-calls.mjs'
+import { keptShapes } from './kept-shapes.mjs'
 import { withLateBuiltins } from './late-builtins.mjs'
 import { nativeStore } from './native-store.mjs'
 import { sealFile } from './sealed-source.mjs'
@@ -67,7 +68,7 @@ const daemon = bundleProgram(
     },
     platform: 'node',
     external: isExternal,
-    plugins: [callSites(dist), inlinedCalls(dist), nativeStore()],
+    plugins: [callSites(dist), inlinedCalls(dist), keptShapes(dist), nativeStore()],
   },
   {
     // `etcd` is the command, the others are what a program imports.

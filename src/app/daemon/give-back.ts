@@ -15,6 +15,9 @@ const LOOK_MS = 1000
  */
 const COMPACTED_BYTES_MAX = 64 * 1024 ** 2
 
+/** Without one of them V8 drops the optimized code that makes them (tools/kept-shapes.mjs). */
+const shapes: { immediate?: NodeJS.Immediate } = {}
+
 export interface GiveBackOptions {
   readonly member: { readonly appliedIndex: number; forgetCached(): void }
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -46,6 +49,7 @@ export function giveBackAtRest({ member, clock, timers, heapRoom }: GiveBackOpti
     member.forgetCached()
     forgetOutputBuffers()
     forgetSpareParts()
+    shapes.immediate ??= setImmediate(() => undefined)
     const { used_heap_size: heapBytes } = getHeapStatistics()
     collectGarbage(heapBytes < COMPACTED_BYTES_MAX ? 'compact' : 'minor')
   })

@@ -1,0 +1,1 @@
+export function withKeptShapes(code: string, names: readonly string[]): string
