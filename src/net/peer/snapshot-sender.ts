@@ -18,6 +18,8 @@ import type { UrlPicker } from './url-picker.js'
 
 /** How long an answer's body may take once its head is there. */
 const ANSWER_BODY_MS = 5000
+/** Room for all of a message but the data of its snapshot. */
+const MESSAGE_ROOM_BYTES = 4096
 
 export interface SnapshotSenderOptions {
   readonly context: PeerContext
@@ -88,7 +90,8 @@ export class SnapshotSender {
     answer: Promise<unknown>,
   ): Promise<number> {
     const { timings } = this.#options.context
-    const head = new Writer(4096)
+    // A buffer that grew behind the v2 keys would take twice their size more.
+    const head = new Writer((message.snapshot?.data.length ?? 0) + MESSAGE_ROOM_BYTES)
     new MessageFrameEncoder().message(message, head)
     let bytes = head.position
     let isAnswered = false
@@ -101,7 +104,7 @@ export class SnapshotSender {
       },
     )
     request.setTimeout(timings.snapshotIdleMs, () => request.destroy(new Error('i/o timeout')))
-    let hasRoom = request.write(head.take())
+    let hasRoom = request.write(head.view())
     while (!isAnswered) {
       if (!hasRoom) await Promise.race([drained(request), answered])
       const chunk = isAnswered ? undefined : await body.next()
