@@ -23,7 +23,7 @@ export interface GiveBackOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly timers: Pick<OwnTimers, 'every'>
   /** Undefined = memory is too small for more garbage than usual. */
-  readonly heapRoom: Pick<HeapRoom, 'reset'> | undefined
+  readonly heapRoom: Pick<HeapRoom, 'setWorking'> | undefined
 }
 
 /** Returns memory to the system when a member rests after its start or after a load. */
@@ -42,10 +42,10 @@ export function giveBackAtRest({ member, clock, timers, heapRoom }: GiveBackOpti
     lastMs = nowMs
     lastUsed = used
     const begun = rest.look({ usedMs, entryCount, sinceMs })
+    heapRoom?.setWorking(rest.isWorking)
     // V8 makes its room for new objects smaller where few were made since the last collection.
     if (begun === 'pause') collectGarbage('minor')
     if (begun !== 'rest') return
-    heapRoom?.reset()
     member.forgetCached()
     forgetOutputBuffers()
     forgetSpareParts()

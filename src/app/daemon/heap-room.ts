@@ -25,6 +25,7 @@ export class HeapRoom {
   readonly #options: HeapRoomOptions
   #lastMs = Number.NEGATIVE_INFINITY
   #percent = USUAL
+  #isWorking = false
 
   constructor(options: HeapRoomOptions) {
     this.#options = options
@@ -32,6 +33,8 @@ export class HeapRoom {
 
   /** A full collection took place. */
   onCollected(atMs: number): void {
+    // V8 collects an idle heap several times in a row.
+    if (!this.#isWorking) return
     const isFrequent = atMs - this.#lastMs < FREQUENT_MS
     this.#lastMs = atMs
     if (!isFrequent && this.#percent === USUAL) return
@@ -40,10 +43,10 @@ export class HeapRoom {
     this.#set(percent < 100 ? USUAL : Math.min(percent, GROWTH_PERCENT_MAX))
   }
 
-  /** The load has ended. */
-  reset(): void {
-    this.#lastMs = Number.NEGATIVE_INFINITY
-    this.#set(USUAL)
+  /** Whether the member has a load; without one the heap gets no room. */
+  setWorking(isWorking: boolean): void {
+    this.#isWorking = isWorking
+    if (!isWorking) this.#set(USUAL)
   }
 
   #set(percent: number): void {

@@ -30,10 +30,14 @@ export interface Activity {
 export class RestAfterWork {
   #hasWorked = true
   #restLooks = 0
+  /** Whether the last look saw work. Written here alone. */
+  isWorking = false
 
   /** Whether a pause or a rest has just begun. */
   look({ usedMs, entryCount, sinceMs }: Activity): 'pause' | 'rest' | undefined {
-    if (usedMs > sinceMs * REST_SHARE || entryCount > (sinceMs / 1000) * REST_ENTRIES_MAX) {
+    this.isWorking =
+      usedMs > sinceMs * REST_SHARE || entryCount > (sinceMs / 1000) * REST_ENTRIES_MAX
+    if (this.isWorking) {
       this.#hasWorked = true
       this.#restLooks = 0
       return undefined

@@ -9,6 +9,7 @@ function setup(mebibytes: number) {
     heapBytes: () => heap.mebibytes * 1024 ** 2,
     setGrowth: (percent) => percents.push(percent),
   })
+  room.setWorking(true)
   const collectAt = (...times: number[]): void => {
     for (const atMs of times) room.onCollected(atMs)
   }
@@ -18,7 +19,7 @@ function setup(mebibytes: number) {
 test('rare collections change nothing', () => {
   const { percents, room, collectAt } = setup(18)
   collectAt(0, 1000, 5000)
-  room.reset()
+  room.setWorking(false)
   expect(percents).toEqual([])
 })
 
@@ -26,8 +27,8 @@ test('frequent ones give room, which stays until the load has ended', () => {
   const { percents, room, collectAt } = setup(18)
   collectAt(0, 200, 3000, 6000)
   expect(percents).toEqual([400])
-  room.reset()
-  collectAt(6500)
+  room.setWorking(false)
+  collectAt(6500, 7000, 7500)
   expect(percents).toEqual([400, 0])
 })
 
