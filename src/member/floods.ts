@@ -9,8 +9,8 @@ import type { Proposal, ProposalOutcome } from './proposals.js'
 /** A client with more large writes under way floods the member. Pools of workers have fewer. */
 export const FLOOD_WRITES_MIN = 128
 /**
- * What all floods together may write beside other clients, bytes a second. At twice as much, disk
- * and collector triple the slowest waits of the others (bench/noisy-neighbour.mjs).
+ * What all floods together may write beside other clients, bytes a second. At three times as much,
+ * the slowest waits of the others more than double (bench/noisy-neighbour.mjs).
  */
 export const FLOOD_BYTES_PER_SECOND = 8 * 1024 * 1024
 /** Other clients count as active for so long after a write of theirs, ms. */
@@ -50,8 +50,8 @@ export interface FloodsOptions {
 /**
  * Slows down clients that have hundreds of large writes under way, while others write too. Turns
  * are not enough for that: a small write still waits for a disk and a collector that are never
- * idle. Holding makes no write fail: its time-out begins when it is let go, and one that cannot
- * wait so long is not held.
+ * idle. The time-out of a held write begins when it is let go. Where a deadline would be too near
+ * by then, all of them go on at once.
  */
 export class Floods {
   readonly #options: FloodsOptions
@@ -89,12 +89,19 @@ export class Floods {
     const count = this.#counts.get(client) ?? 0
     this.#counts.set(client, count + 1)
     const nowMs = this.#options.clock.monotonicMs()
+    if (count < FLOOD_WRITES_MIN || !this.#areOthersActive(nowMs)) {
+      this.#propose(write)
+      return
+    }
     const dueMs = (this.#newest?.dueMs ?? nowMs) + (bytes / FLOOD_BYTES_PER_SECOND) * 1000
     const leftMs = (place.deadlineMs ?? Number.POSITIVE_INFINITY) - nowMs
-    const canWait = dueMs - nowMs <= Math.min(HELD_MS_MAX, leftMs * DEADLINE_SHARE)
-    if (count >= FLOOD_WRITES_MIN && canWait && this.#areOthersActive(nowMs)) {
+    if (dueMs - nowMs <= Math.min(HELD_MS_MAX, leftMs * DEADLINE_SHARE)) {
       this.#hold({ write, dueMs, next: undefined }, nowMs)
-    } else this.#propose(write)
+      return
+    }
+    // If it went alone, those that are held would wait once more behind all that passed them.
+    this.#release(Number.POSITIVE_INFINITY)
+    this.#propose(write)
   }
 
   /** Ends the writes that are held. */
@@ -117,7 +124,7 @@ export class Floods {
     else this.#newest.next = held
     this.#newest = held
     this.heldBytes += held.write.bytes
-    this.#cancelTimer ??= this.#options.scheduler.later(held.dueMs - nowMs, this.#release)
+    this.#cancelTimer ??= this.#options.scheduler.later(held.dueMs - nowMs, this.#onDue)
     if (nowMs - this.#reportedMs < REPORT_MS) return
     this.#reportedMs = nowMs
     this.#options.log.warn('slowing down a client with many large writes under way', {
@@ -127,18 +134,22 @@ export class Floods {
     })
   }
 
-  readonly #release = (): void => {
-    const { clock, scheduler } = this.#options
-    const nowMs = clock.monotonicMs()
-    const isAlone = !this.#areOthersActive(nowMs)
-    while (this.#oldest !== undefined && (isAlone || this.#oldest.dueMs <= nowMs)) {
+  readonly #onDue = (): void => {
+    const nowMs = this.#options.clock.monotonicMs()
+    this.#release(this.#areOthersActive(nowMs) ? nowMs : Number.POSITIVE_INFINITY)
+  }
+
+  /** Proposes the writes that are due until then. */
+  #release(untilMs: number): void {
+    this.#cancelTimer?.()
+    while (this.#oldest !== undefined && this.#oldest.dueMs <= untilMs) {
       const write = this.#take(this.#oldest)
       // It would overwrite what its client has written since it gave up.
       if (write.place.isCancelled === true) this.#end(write, { kind: 'failed', code: 'CANCELED' })
       else this.#propose(write)
     }
     const next = this.#oldest
-    this.#cancelTimer = next && scheduler.later(next.dueMs - nowMs, this.#release)
+    this.#cancelTimer = next && this.#options.scheduler.later(next.dueMs - untilMs, this.#onDue)
   }
 
   #take({ write, next }: Held): LargeWrite {

@@ -88,11 +88,13 @@ test('all of it goes on when the others have fallen silent', () => {
 test.each([
   ['half of the time to its deadline', { deadlineMs: 5000 }, 2500],
   ['half a minute without one', {}, HELD_MS_MAX],
-])('a write is held for %s at most', (_what, place, heldMs) => {
-  const { floods, proposed, add } = setup()
+])('all go on when one would be held for more than %s', (_what, place, heldMs) => {
+  const { floods, scheduler, proposed, add } = setup()
   floods.onSmallWrite('quiet', 0)
-  add(300, place)
-  expect([floods.heldBytes / BYTES, proposed.length]).toEqual([heldMs / 125, 300 - heldMs / 125])
+  add(heldMs / 125, place)
+  expect(proposed).toEqual([])
+  add(1, place)
+  expect([proposed.length, floods.heldBytes, scheduler.later_]).toEqual([heldMs / 125 + 1, 0, []])
 })
 
 test('a held write whose client has left is not made', () => {
