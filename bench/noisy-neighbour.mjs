@@ -76,7 +76,8 @@ function beNoisy(port, { path, message }) {
 }
 
 async function measure(kind, noise) {
-  const cluster = await startCluster(kind, 1)
+  // At full speed three rounds write more than the usual quota.
+  const cluster = await startCluster(kind, 1, { flags: ['--quota-backend-bytes=8000000000'] })
   const waits = { alone: [], beside: [] }
   const rates = []
   try {
