@@ -5,11 +5,12 @@ import { Cluster } from './support/cluster.js'
 import { logsOnFailure } from './support/logs-on-failure.js'
 import type { MemberOptions } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
-import { pause } from './support/until.js'
 import { prefixEnd, V3Client } from './support/v3-client.js'
 
 const PUTS = 600
 const VALUE = 'v'.repeat(32 * 1024)
+const STOPPED = '14 UNAVAILABLE: etcdserver: server stopped'
+const WAITING = { timeout: 20_000 }
 const SLOWED = 'slowing down a client with many large writes under way'
 
 describeWith(['daemon'], 'a flood of large puts', () => {
@@ -31,9 +32,13 @@ describeWith(['daemon'], 'a flood of large puts', () => {
     const [member] = cluster.members
     if (member === undefined) throw new Error('no member')
     const noisy = new V3Client(member.clientUrl)
-    // grpc-js shares a connection among clients of one address.
+    // Through the gateway: clients of grpc-js would share one connection, and count as one.
+    const quiet = { count: 0 }
     const body = JSON.stringify({ key: btoa('quiet') })
-    const put = () => fetch(`${member.clientUrl}/v3/kv/put`, { method: 'POST', body })
+    const put = (): Promise<Response> => {
+      quiet.count++
+      return fetch(`${member.clientUrl}/v3/kv/put`, { method: 'POST', body })
+    }
     await (await put()).text()
     const timer = setInterval(() => put().then((answer) => answer.text(), String), 50)
     end = () => {
@@ -46,13 +51,13 @@ describeWith(['daemon'], 'a flood of large puts', () => {
         (error: Error) => error.message,
       ),
     )
-    await expect.poll(() => member.log().includes(SLOWED), { timeout: 20_000 }).toBe(true)
+    await expect.poll(() => member.log().includes(SLOWED), WAITING).toBe(true)
     const count = async (): Promise<number> => {
       const reader = new V3Client(member.clientUrl)
       const all = { key: 'noisy/', range_end: prefixEnd('noisy/'), count_only: true }
       return Number((await reader.range(all).finally(() => reader.close())).count)
     }
-    return { member, outcomes: Promise.all(puts), count }
+    return { member, outcomes: Promise.all(puts), count, quiet }
   }
 
   test.each([0, 2])('is written whole, with %i client threads', async (threads) => {
@@ -62,11 +67,16 @@ describeWith(['daemon'], 'a flood of large puts', () => {
   })
 
   test('gets an answer to each put when the member stops', async () => {
-    const { member, outcomes, count } = await begin([])
-    await pause(100)
+    const { member, outcomes, count, quiet } = await begin([])
+    // A put that has not arrived is ended by its connection.
+    const arrived = async (): Promise<number> => {
+      const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text()
+      return Number(/^grpc_server_msg_received_total\{.*"Put".*\} (\d+)$/m.exec(metrics)?.[1])
+    }
+    await expect.poll(async () => (await arrived()) - quiet.count >= PUTS, WAITING).toBe(true)
     await member.stop()
     const ended = await outcomes
-    expect(ended.filter((outcome) => !/^written$|UNAVAILABLE|stopped/.test(outcome))).toEqual([])
+    expect(ended.filter((outcome) => outcome !== 'written' && outcome !== STOPPED)).toEqual([])
     member.start()
     await cluster?.healthy()
     expect(await count()).toBeGreaterThanOrEqual(ended.filter((one) => one === 'written').length)

@@ -47,3 +47,13 @@ test('many entries are a load, however little processor time they take', () => {
   )
   expect(looks.flatMap((begun, at) => (begun === 'rest' ? [at] : []))).toEqual([7, 37])
 })
+
+test('a member works as long as the last look says so, and not at its start', () => {
+  const rest = new RestAfterWork()
+  const seen = [rest.isWorking]
+  for (const usedMs of [900, 30]) {
+    rest.look({ usedMs, entryCount: 0, sinceMs: SECOND })
+    seen.push(rest.isWorking)
+  }
+  expect(seen).toEqual([false, true, false])
+})
