@@ -25,8 +25,8 @@ const ONE = (): number => 1
 /**
  * Work on large answers, a little in each turn of the event loop. However many clients read much,
  * everything else is served in between, and a client with one answer waits for one piece of each
- * other client. While others are active a flood gets a quarter of the time: a
- * thread that is never idle keeps small requests waiting for a processor too.
+ * other client. While others are active a flood gets a quarter of the time: a thread that is never
+ * idle keeps small requests waiting for a processor too.
  */
 export class AnswerTurns implements PieceTurns {
   /** At most one for each answer that is read, and one for each client in `#unbegun`. */
@@ -58,7 +58,7 @@ export class AnswerTurns implements PieceTurns {
 
   /**
    * Adds the first piece of an answer. Of one client, the answers that have begun get a piece each
-   * before the next one begins: a thousand that begin together are all in memory at once.
+   * before the next one begins: a thousand that begin together would all be in memory.
    */
   begin(piece: Piece, client: string): void {
     const known = this.#unbegun.get(client)

@@ -15,7 +15,7 @@ const LOOK_MS = 1000
  */
 const COMPACTED_BYTES_MAX = 64 * 1024 ** 2
 
-/** Without one of them V8 drops the optimized code that makes them (tools/kept-shapes.mjs). */
+/** Keeps an Immediate alive, and so the optimized code that uses them (tools/kept-shapes.mjs). */
 const shapes: { immediate?: NodeJS.Immediate } = {}
 
 export interface GiveBackOptions {
