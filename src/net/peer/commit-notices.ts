@@ -4,8 +4,12 @@ import type { Message } from '../../wire/raftpb.js'
 
 /** How long a notice may be kept back, ms. */
 export const NOTICE_HOLD_MS = 3
-/** After a notice was kept back in vain, so many leave at once: a client may wait for each. */
+/** After too many were kept back in vain, so many leave at once: a client may wait for each. */
 export const PROMPT_NOTICES = 100
+/** A smaller share of the latest notices is kept back in vain for pauses of a busy machine. */
+const VAIN_SHARE_MAX = 0.2
+/** How much the latest notice that was kept back counts in that share. */
+const LATEST_WEIGHT = 1 / 16
 
 export interface CommitNoticesOptions {
   readonly clock: Clock
@@ -35,6 +39,8 @@ export class CommitNotices {
   #isSteady = false
   #noticedAtMs = Number.NEGATIVE_INFINITY
   #promptCount = 0
+  /** Of the latest notices that were kept back, those that no append replaced. */
+  #vainShare = VAIN_SHARE_MAX
   /** How far the last proposal of the follower has come. */
   #proposal: 'arrived' | 'sent' | 'committed' = 'committed'
 
@@ -46,8 +52,11 @@ export class CommitNotices {
   offer(message: Message, nowMs: number): void {
     invariant(message.type === 'MsgApp', 'notices are appends')
     const held = this.#held
-    if (held !== undefined && !replaces(message, held)) this.flush()
-    this.#held = undefined
+    if (held !== undefined) {
+      if (replaces(message, held)) this.#vainShare *= 1 - LATEST_WEIGHT
+      else this.flush()
+      this.#held = undefined
+    }
     if (message.entries.length > 0) {
       this.#isSteady = nowMs - this.#noticedAtMs <= NOTICE_HOLD_MS
       if (this.#proposal === 'arrived') this.#proposal = 'sent'
@@ -94,7 +103,8 @@ export class CommitNotices {
       this.#timer = setTimeout(() => this.#onTimer(), leftMs)
       return
     }
-    this.#promptCount = PROMPT_NOTICES
+    this.#vainShare += (1 - this.#vainShare) * LATEST_WEIGHT
+    if (this.#vainShare > VAIN_SHARE_MAX) this.#promptCount = PROMPT_NOTICES
     this.flush()
   }
 }

@@ -122,6 +122,21 @@ describe('notices of commits', () => {
     expect(sent.filter((text) => text.includes('+0'))).toHaveLength(PROMPT_NOTICES)
   })
 
+  test.each([
+    { burst: 20, sentMin: 0, sentMax: 60 },
+    { burst: 3, sentMin: 950, sentMax: 1000 },
+  ])('of 1,000 writes that pause after each $burst, $sentMin to $sentMax leave', (given) => {
+    becomeSteady()
+    for (let index = 2; index < 1002; index++) {
+      notices.offer(write(index, index), performance.now())
+      notices.offer(notice(index + 1, index + 1), performance.now())
+      if (index % given.burst === 0) vi.advanceTimersByTime(NOTICE_HOLD_MS)
+    }
+    const { length } = sent.filter((text) => text.includes('+0'))
+    expect(length).toBeGreaterThanOrEqual(given.sentMin)
+    expect(length).toBeLessThanOrEqual(given.sentMax)
+  })
+
   test('leave at once to a follower until what it proposed is committed', () => {
     becomeSteady()
     notices.onProposal()
