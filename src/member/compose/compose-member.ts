@@ -91,7 +91,7 @@ export async function composeMember<Network extends PeerNetwork>(
     walFilesMax: settings.walFilesMax,
     snapshotFilesMax: settings.snapshotFilesMax,
     // Followers write at the same time as the leader, not after it.
-    beforeBlocking: () => network.flush(),
+    beforeSmallWrite: () => network.flush(),
     isCrowded: () => member?.backend.whole.isThreadBusy ?? false,
   })
   ports.every(PURGE_INTERVAL_MS, () => wal.purge())

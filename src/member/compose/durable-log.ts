@@ -36,7 +36,7 @@ export class DurableLog implements MemberLog {
   readonly #clock: Clock
   readonly #walFilesMax: number
   readonly #snapshotFilesMax: number
-  readonly #beforeBlocking: () => void
+  readonly #beforeSmallWrite: () => void
   readonly #isCrowded: () => boolean
   readonly #pace = new DiskPace(QUICK_MS_MAX)
   readonly #crowdedPace = new DiskPace(QUICK_MS_MAX_CROWDED)
@@ -52,8 +52,8 @@ export class DurableLog implements MemberLog {
     readonly clock: Clock
     readonly walFilesMax: number
     readonly snapshotFilesMax: number
-    /** Called before a write that keeps the thread until it is on disk. */
-    readonly beforeBlocking: () => void
+    /** Such a write keeps the thread, or wakes another one that may take its processor. */
+    readonly beforeSmallWrite: () => void
     /** Whether other threads of the process are busy. Default never. */
     readonly isCrowded?: () => boolean
   }) {
@@ -63,7 +63,7 @@ export class DurableLog implements MemberLog {
     this.#clock = options.clock
     this.#walFilesMax = options.walFilesMax
     this.#snapshotFilesMax = options.snapshotFilesMax
-    this.#beforeBlocking = options.beforeBlocking
+    this.#beforeSmallWrite = options.beforeSmallWrite
     this.#isCrowded = options.isCrowded ?? (() => false)
   }
 
@@ -76,8 +76,7 @@ export class DurableLog implements MemberLog {
   }
 
   save(write: Write, done: Done): void {
-    const pace = this.#isCrowded() ? this.#crowdedPace : this.#pace
-    const inline = isSmall(write) && pace.isQuick() ? this.#saveInline(write, pace) : 'refused'
+    const inline = isSmall(write) ? this.#saveInline(write) : 'refused'
     if (inline === 'refused') this.#wal.save(write, done)
     else done(inline === 'saved' ? undefined : inline)
   }
@@ -123,8 +122,10 @@ export class DurableLog implements MemberLog {
   }
 
   /** Blocks the thread. Returns an error of the disk like the one of a write in the thread pool. */
-  #saveInline(write: Write, pace: DiskPace): 'saved' | 'refused' | WalError {
-    this.#beforeBlocking()
+  #saveInline(write: Write): 'saved' | 'refused' | WalError {
+    this.#beforeSmallWrite()
+    const pace = this.#isCrowded() ? this.#crowdedPace : this.#pace
+    if (!pace.isQuick()) return 'refused'
     const startedMs = this.#clock.monotonicMs()
     try {
       if (!this.#wal.maybeSaveSync(write)) return 'refused'

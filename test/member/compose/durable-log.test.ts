@@ -18,7 +18,7 @@ test('a write that blocks the thread and fails completes with the failure instea
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     walFilesMax: 5,
     snapshotFilesMax: 5,
-    beforeBlocking: () => undefined,
+    beforeSmallWrite: () => undefined,
   })
   // The first finds nothing under way and is done at once, the next fails without a try.
   const told: unknown[] = []
@@ -37,7 +37,7 @@ test('a snapshot stays while the log has no record of the next one', async () =>
   const log = new DurableLog({
     ...{ wal, snapshots, snapshotIndex: ZERO_INDEX, walFilesMax: 1, snapshotFilesMax: 1 },
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
-    beforeBlocking: () => undefined,
+    beforeSmallWrite: () => undefined,
   })
   const position = (index: number) => ({ index: logIndex(index), term: term(1) })
   const save = (index: number): Promise<Error | undefined> => {
@@ -69,7 +69,7 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
     // Two milliseconds pass between two looks at it.
     clock: { monotonicMs: () => (nowMs += 2), wallMs: () => 0 },
     ...{ walFilesMax: 5, snapshotFilesMax: 5 },
-    beforeBlocking: () => undefined,
+    beforeSmallWrite: () => undefined,
     isCrowded: () => isCrowded,
   })
   /** How many of so many writes are done when the call returns. */
@@ -96,6 +96,21 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
   expect(await waitedFor(20)).toBe(0)
 })
 
+test('what was sent leaves before a small write to a slow disk too', () => {
+  const { wal, disk } = createWal()
+  let [nowMs, count] = [0, 0]
+  const log = new DurableLog({
+    ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
+    snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
+    clock: { monotonicMs: () => nowMs++, wallMs: () => 0 },
+    beforeSmallWrite: () => count++,
+  })
+  disk.isHolding = true
+  for (let index = 1; index <= 20; index++)
+    log.save({ hardState: stateOf(0), entries: [entryAt(index)], mustSync: true }, () => undefined)
+  expect([count, log.queuedBytes > 0]).toEqual([20, true])
+})
+
 /** A log whose writes in the background never end: one that completes has blocked the thread. */
 function heldLog() {
   const { wal, disk } = createWal()
@@ -105,7 +120,7 @@ function heldLog() {
     ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
-    beforeBlocking: () => steps.push('blocking'),
+    beforeSmallWrite: () => steps.push('blocking'),
   })
   const save = (count: number, bytes: number): void => {
     const entries = Array.from({ length: count }, (_, at) =>
