@@ -53,17 +53,22 @@ function payloadOf(frames: Buffer): Buffer {
 test('a client that reads late gets the bytes that were meant for it', async () => {
   const { client, socket, sender, stream } = await openStream()
   const sent: Buffer[] = []
-  const buffers = new Set<ArrayBufferLike>()
+  const buffers: ArrayBufferLike[] = []
+  const placeOf = ({ buffer, byteOffset }: Uint8Array): string => {
+    if (!buffers.includes(buffer)) buffers.push(buffer)
+    return `${buffers.indexOf(buffer)} ${byteOffset}`
+  }
+  const places = new Set<string>()
   const send = async (): Promise<void> => {
     const part = lendPart(PART_BYTES).fill(sent.length)
-    buffers.add(part.buffer)
+    places.add(placeOf(part))
     sent.push(Buffer.from(part))
     stream.sendParts([part])
     sender.flush()
     await nextTurn()
   }
   while (socket.writableLength === 0) await send()
-  expect(buffers.size).toBeLessThan(sent.length)
+  expect(places.size).toBeLessThan(sent.length)
   for (let more = 0; more < 5; more++) await send()
   const chunks: Buffer[] = []
   client.on('data', (chunk: Buffer) => chunks.push(chunk)).resume()
@@ -71,6 +76,6 @@ test('a client that reads late gets the bytes that were meant for it', async () 
   socket.end()
   await once(client, 'end')
   expect(payloadOf(Buffer.concat(chunks)).equals(Buffer.concat(sent))).toBe(true)
-  const again = Array.from(buffers, () => lendPart(PART_BYTES).buffer)
-  expect(again.every((buffer) => buffers.has(buffer))).toBe(true)
+  const again = Array.from(places, () => placeOf(lendPart(PART_BYTES)))
+  expect(new Set(again)).toEqual(places)
 })
