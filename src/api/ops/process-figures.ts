@@ -1,7 +1,7 @@
 import { collectDefaultMetrics, Gauge, type Registry } from 'prom-client'
 
 /** Between two looks how late the event loop is, ms. Each one wakes up a process that rests. */
-const LOOK_MS = 50
+const LOOK_MS = 100
 /** At rest the delay is the time between two looks: dashboards know Node.js programs with this. */
 const REST_MS = 10
 const DELAYS = ['min', 'max', 'mean', 'p50', 'p90', 'p99']

@@ -4,8 +4,8 @@ import { expect, test, vi } from 'vitest'
 import { collectProcessFigures } from '../../../src/api/ops/process-figures.js'
 
 test('delays of the event loop are those of a process that looks every 10 ms', async () => {
-  const seen = { min: 50.5e6, max: 90e6, mean: 52e6, stddev: 3e6 }
-  const percentile = (percent: number): number => (50 + percent / 10) * 1e6
+  const seen = { min: 100.5e6, max: 140e6, mean: 102e6, stddev: 3e6 }
+  const percentile = (percent: number): number => (100 + percent / 10) * 1e6
   const monitor = vi
     .spyOn(perfHooks, 'monitorEventLoopDelay')
     .mockReturnValue({ ...seen, percentile, enable: vi.fn(), reset: vi.fn() } as never)
@@ -13,7 +13,7 @@ test('delays of the event loop are those of a process that looks every 10 ms', a
   collectProcessFigures(registry)
   const askedFor = monitor.mock.lastCall
   monitor.mockRestore()
-  expect(askedFor).toEqual([{ resolution: 50 }])
+  expect(askedFor).toEqual([{ resolution: 100 }])
   const text = await registry.metrics()
   const shown = Object.fromEntries(
     [...text.matchAll(/^nodejs_eventloop_lag_(\w+)_seconds (.*)$/gm)].map(([, name, value]) => [
