@@ -1,6 +1,6 @@
 // Goal: an answer that has no room in memory is the same as one that has, and is read only as fast as its client takes it.
 // Method: a member whose answers share a few kilobytes, beside what was put into it; through gRPC's channel and as JSON.
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
 import { revision } from '../../../src/base/ids.js'
 import { STATUS } from '../../../src/net/grpc/status.js'
@@ -84,6 +84,20 @@ test('another order than that of the keys is refused with what to do', async () 
     ...{ status: STATUS.RESOURCE_EXHAUSTED, message: expect.stringContaining('fewer keys') },
   })
   expect(room.isFull).toBe(false)
+})
+
+test('the lists of a client begin one behind the other while others wait', async () => {
+  const begin = vi.spyOn(room.turns, 'begin')
+  onTestFinished(() => begin.mockRestore())
+  let isBusy = true
+  const other = (): void => void (isBusy && room.turns.add(other, 'other'))
+  other()
+  const answers = await Promise.all(
+    [101, 100, 200].map((limit) => range({ limit, serializable: true })),
+  )
+  isBusy = false
+  expect(answers.map(({ kvs }) => kvs.length)).toEqual([101, 100, 200])
+  expect(begin).toHaveBeenCalledTimes(2)
 })
 
 test('a transaction has its answer at once: what does not fit is refused', async () => {
