@@ -6,6 +6,8 @@
  * A start leaves a mark while it reads forms; where the mark of a process that has died is found, they are not read again.
  */
 const {
+  accessSync,
+  constants,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -83,12 +85,16 @@ class CodeCache {
     }
   }
 
-  /** Keeps the compiled form of a file. Throws when the folder cannot be written. */
-  write(file, hash, compiled) {
+  /**
+   * Keeps what `compile` gives as the compiled form of a file. That takes up to a tenth of a second, so it throws first
+   * when the folder cannot be written.
+   */
+  write(file, hash, compile) {
     mkdirSync(this.#folder, { recursive: true })
+    accessSync(this.#folder, constants.W_OK)
     const name = this.#nameOf(file, hash)
     const unfinished = `${name}.${process.pid}`
-    writeFileSync(unfinished, compiled)
+    writeFileSync(unfinished, compile())
     renameSync(unfinished, name)
   }
 

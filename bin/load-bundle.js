@@ -101,8 +101,7 @@ function keepCompiled() {
   if (withUsualFlags(cachedDataVersionTag) !== tagAtStart) return
   for (const [file, { script, hash }] of scripts) {
     if (cached.has(file)) continue
-    const compiled = withUsualFlags(() => script.createCachedData())
-    cache.write(file, hash, compiled)
+    cache.write(file, hash, () => withUsualFlags(() => script.createCachedData()))
   }
 }
 

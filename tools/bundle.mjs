@@ -13,6 +13,7 @@ import { describeServices } from './descriptors.mjs'
 import { inlinedCalls, withPlainExports } from './inline-calls.mjs'
 import { keptShapes } from './kept-shapes.mjs'
 import { withLateBuiltins } from './late-builtins.mjs'
+import { latePackages } from './late-packages.mjs'
 import { nativeStore } from './native-store.mjs'
 import { sealFile } from './sealed-source.mjs'
 
@@ -43,7 +44,9 @@ const WORKERS = [
 ]
 
 function isExternal(id, importer) {
-  if (id.startsWith('node:') || UNUSED.has(id)) return true
+  if (UNUSED.has(id)) return true
+  // The bundler knows Node's own modules, after its plugins have seen them.
+  if (id.startsWith('node:')) return false
   if (/^[./]/.test(id)) return false
   // Whatever a bundled package needs goes with it.
   return !BUNDLED.has(id) && importer?.includes('node_modules') !== true
@@ -68,7 +71,7 @@ const daemon = bundleProgram(
     },
     platform: 'node',
     external: isExternal,
-    plugins: [callSites(dist), inlinedCalls(dist), keptShapes(dist), nativeStore()],
+    plugins: [callSites(dist), inlinedCalls(dist), keptShapes(dist), latePackages(), nativeStore()],
   },
   {
     // `etcd` is the command, the others are what a program imports.

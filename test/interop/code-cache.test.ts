@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { temporaryFolder } from './support/cluster.js'
 import { ROOT } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
@@ -82,6 +82,21 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     expect(loaded(folder)).toBe('1 of 1')
   })
 
+  test('is not made where it cannot be kept', () => {
+    const compiled = smallProgram(folder)
+    rmSync(compiled, { recursive: true })
+    // A file in place of the folder stops root too.
+    writeFileSync(compiled, '')
+    const made = join(folder, 'made')
+    const noting = `require('node:vm').Script.prototype.createCachedData = () =>
+      require('node:fs').writeFileSync('${made}', '') ?? ''`
+    keepCompiled(folder, noting)
+    expect(existsSync(made)).toBe(false)
+    rmSync(compiled)
+    keepCompiled(folder, noting)
+    expect(existsSync(made)).toBe(true)
+  })
+
   test('is not read again after a start that died while it read', () => {
     const compiled = smallProgram(folder)
     const [own = ''] = readdirSync(compiled)
@@ -116,6 +131,29 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     }
   })
 })
+
+describeWith(
+  ['daemon'],
+  'what the packages in the bundle ask for and a member does not use',
+  () => {
+    test('is not loaded by a member that serves its pages', () => {
+      const folder = temporaryFolder('late-packages')
+      onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+      const script = `const urls = ['http://127.0.0.1:0']
+      require('${ROOT}/dist/bundle/index.cjs').Etcd.start({
+        dataDir: '${folder}/data', listenClientUrls: urls, listenPeerUrls: urls,
+      }).then((etcd) => require('node:http').get(etcd.clientUrl + '/metrics', async (answer) => {
+        await answer.toArray()
+        const files = Object.keys(require.cache).filter((file) => /semver|proxy-addr|prom-client|thread-stream/.test(file))
+        const own = process.moduleLoadList.filter((name) => /^NativeModule http(2|s)$/.test(name))
+        process.stdout.write(JSON.stringify([answer.statusCode, ...files, ...own]))
+        await etcd.stop()
+      }))`
+      const { stdout, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' })
+      expect(stdout, stderr).toBe('[200]')
+    })
+  },
+)
 
 describeWith(['daemon'], 'the store in the bundle', () => {
   /** What a member loads of the installed package of the store, when that says it has this version. */
