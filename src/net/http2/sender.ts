@@ -1,4 +1,3 @@
-import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { returnParts } from '../../base/lent-parts.js'
 import { Writer } from '../../wire/writer.js'
@@ -11,6 +10,7 @@ import {
   INITIAL_TABLE_BYTES,
   INITIAL_WINDOW_BYTES,
 } from './protocol.js'
+import { asPlainSocket, type PlainSocket, writeSocket } from './socket-writer.js'
 import type { Traffic } from './traffic.js'
 import { WriteTurns } from './write-turns.js'
 
@@ -105,11 +105,11 @@ export class Sender implements Flushable {
   /** Parts whose last bytes are in the output that is collected. */
   #endedParts: Uint8Array[] | undefined
   /**
-   * Whether the socket takes bytes at once or says that it did not. Only a plain net.Socket is
+   * The socket, if it takes bytes at once or says that it did not. Only a plain net.Socket is
    * believed: TLS keeps them for a while, and other streams may hand them on and still count them
    * as written. Those are given copies, which are small and exact.
    */
-  readonly #isDirect: boolean
+  readonly #direct: PlainSocket | undefined
   #isDirty = false
   #isOverBacklog = false
   readonly #turns = new WriteTurns(() => {
@@ -120,8 +120,7 @@ export class Sender implements Flushable {
   constructor(options: SenderOptions) {
     this.#options = options
     this.traffic = options.traffic
-    const isEncrypted = 'encrypted' in options.socket
-    this.#isDirect = options.socket instanceof Socket && !isEncrypted
+    this.#direct = asPlainSocket(options.socket)
     this.writer.buffer = NOTHING
   }
 
@@ -203,7 +202,7 @@ export class Sender implements Flushable {
 
   /** All of a part was given to `payload`: if it is lent, it goes back once the kernel has it. */
   returnWhenSent(part: Uint8Array): void {
-    if (!this.#isDirect) return
+    if (this.#direct === undefined) return
     this.#endedParts ??= []
     this.#endedParts.push(part)
   }
@@ -283,12 +282,12 @@ export class Sender implements Flushable {
       this.#release(true)
       return
     }
+    const direct = this.#direct
     const hadParts = this.#parts !== undefined
     if (hadParts) this.#writeParts(socket)
-    else if (this.#isDirect) socket.write(writer.view())
-    else socket.write(Buffer.from(writer.view()))
-    const isCopied = !this.#isDirect && !hadParts
-    this.#release(isCopied || (this.#isDirect && socket.writableLength === 0))
+    else if (direct === undefined) socket.write(Buffer.from(writer.view()))
+    else writeSocket(direct, writer.buffer, writer.position)
+    this.#release(direct === undefined ? !hadParts : socket.writableLength === 0)
     if (this.#endedParts !== undefined) this.#returnEnded(socket, this.#endedParts)
     this.traffic.bytesSent += pendingBytes
     this.#turns.onWritten(pendingBytes)

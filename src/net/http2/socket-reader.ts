@@ -1,5 +1,5 @@
-import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { asPlainSocket } from './socket-writer.js'
 
 /** What one read takes at most, as with Node's own reads. */
 const READ_BYTES_MAX = 65_536
@@ -38,7 +38,7 @@ interface Handle {
 export function readSocket(socket: Duplex, onBytes: (bytes: Buffer) => void): void {
   // What was read before, and every other kind of stream.
   socket.on('data', onBytes)
-  if (!(socket instanceof Socket) || 'encrypted' in socket) return
+  if (asPlainSocket(socket) === undefined) return
   const handle = Reflect.get(socket, '_handle') as Handle | null
   const symbols = Object.getOwnPropertySymbols(socket)
   const bufferOf = symbols.find(({ description }) => description === 'kBuffer')

@@ -347,17 +347,12 @@ describe('messages', () => {
     const state = new EchoState()
     await start({ methods: echoMethods(state) })
     const later = message(Note.encode({ text: 'later', count: 30 }))
-    const [socket] = server.sockets
     await client.sync()
-    const writes: number[] = []
-    const [serverSocket] = server.sockets
-    const target = serverSocket ?? socket
-    if (target === undefined) throw new Error('no socket')
-    const write = target.write.bind(target)
-    target.write = ((chunk: Uint8Array) => {
-      writes.push(chunk.length)
-      return write(chunk)
-    }) as typeof target.write
+    const [socket] = server.sockets
+    if (socket === undefined) throw new Error('no socket')
+    // Without a descriptor, as on Windows, all writes go through the stream.
+    Object.defineProperty(Reflect.get(socket, '_handle'), 'fd', { value: -1 })
+    const writes = vi.spyOn(socket, 'write').mock.calls
     const ids = [1, 3, 5, 7, 9]
     client.send(
       ...ids.flatMap((id) => [
