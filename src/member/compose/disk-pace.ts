@@ -10,12 +10,17 @@ const PROBE_EVERY_WRITES = 1000
 /** Whether the disk is quick enough to be waited for on the thread, by what its writes took. */
 export class DiskPace {
   readonly #quickMsMax: number
+  readonly #spacedMsMax: number
   #slowShare = 0
   #writesSinceProbe = 0
 
-  /** A write that takes longer is slow, ms. */
-  constructor(quickMsMax: number) {
+  /**
+   * A write that takes longer than `quickMsMax` is slow. Up to `spacedMsMax` it is not if the pause
+   * before it was as long: other writes would hardly have gone beside it.
+   */
+  constructor(quickMsMax: number, spacedMsMax = quickMsMax) {
     this.#quickMsMax = quickMsMax
+    this.#spacedMsMax = spacedMsMax
   }
 
   /** Asked for each write that might be waited for. */
@@ -28,9 +33,10 @@ export class DiskPace {
     return true
   }
 
-  /** A write that was waited for. */
-  onWritten(tookMs: number): void {
-    const wasSlow = tookMs > this.#quickMsMax ? 1 : 0
+  /** A write that was waited for, which began `pauseMs` after the end of the last such write. */
+  onWritten(tookMs: number, pauseMs: number): void {
+    const isSpaced = tookMs <= this.#spacedMsMax && tookMs <= pauseMs
+    const wasSlow = tookMs > this.#quickMsMax && !isSpaced ? 1 : 0
     this.#slowShare += (wasSlow - this.#slowShare) * LATEST_WEIGHT
   }
 }

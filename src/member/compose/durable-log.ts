@@ -17,6 +17,8 @@ const INLINE_ENTRIES_MAX = 8
 const INLINE_BYTES_MAX = 128 * 1024
 /** A write that takes longer than this, ms, is better done beside the thread. */
 const QUICK_MS_MAX = 0.5
+/** The same for writes with pauses between them, as one caller makes them. */
+const QUICK_MS_MAX_SPACED = 1
 /**
  * The same while other threads of the process are busy: to hand a write over, and to be woken
  * again, can take milliseconds each then. So long may a pause be.
@@ -38,11 +40,13 @@ export class DurableLog implements MemberLog {
   readonly #snapshotFilesMax: number
   readonly #beforeSmallWrite: () => void
   readonly #isCrowded: () => boolean
-  readonly #pace = new DiskPace(QUICK_MS_MAX)
+  readonly #pace = new DiskPace(QUICK_MS_MAX, QUICK_MS_MAX_SPACED)
   readonly #crowdedPace = new DiskPace(QUICK_MS_MAX_CROWDED)
   readonly #saves: { readonly snapshot: Snapshot; readonly done: Done }[] = []
   /** Index of the newest snapshot that the log has a record of. */
   #backed: LogIndex
+  /** When the last write ended that blocked the thread. */
+  #unblockedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: {
     readonly wal: Wal
@@ -133,7 +137,9 @@ export class DurableLog implements MemberLog {
       if (error instanceof WalError) return error
       throw error
     }
-    pace.onWritten(this.#clock.monotonicMs() - startedMs)
+    const pauseMs = startedMs - this.#unblockedMs
+    this.#unblockedMs = this.#clock.monotonicMs()
+    pace.onWritten(this.#unblockedMs - startedMs, pauseMs)
     return 'saved'
   }
 }

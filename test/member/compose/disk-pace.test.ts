@@ -5,7 +5,7 @@ import { DiskPace } from '../../../src/member/compose/disk-pace.js'
 
 function after(...timesMs: readonly number[]): DiskPace {
   const pace = new DiskPace(1)
-  for (const tookMs of timesMs) pace.onWritten(tookMs)
+  for (const tookMs of timesMs) pace.onWritten(tookMs, 100)
   return pace
 }
 
@@ -20,12 +20,23 @@ test.each([
   expect(after(...timesMs).isQuick()).toBe(isQuick)
 })
 
+test.each([
+  [1, 0, true],
+  [2, 2, true],
+  [2, 1.9, false],
+  [2.1, 100, false],
+])('writes of %d ms after pauses of %d ms are quick: %s', (tookMs, pauseMs, isQuick) => {
+  const pace = new DiskPace(1, 2)
+  for (let count = 0; count < 10; count++) pace.onWritten(tookMs, pauseMs)
+  expect(pace.isQuick()).toBe(isQuick)
+})
+
 test('each thousandth write tries a slow disk, and one quick write brings it back', () => {
   const pace = after(...times(100, 9))
   for (const tookMs of [9, 0]) {
     expect(times(2000, 0).findIndex(() => pace.isQuick())).toBe(999)
     expect(pace.isQuick()).toBe(true)
-    pace.onWritten(tookMs)
+    pace.onWritten(tookMs, 0)
   }
   expect(pace.isQuick()).toBe(true)
 })

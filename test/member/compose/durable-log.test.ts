@@ -96,13 +96,31 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
   expect(await waitedFor(20)).toBe(0)
 })
 
+test.each([
+  [1, true],
+  [0.75, false],
+])('a disk of a millisecond is waited for after pauses of %d ms: %s', (pauseMs, isWaitedFor) => {
+  const { wal, disk } = createWal()
+  let [nowMs, looks] = [0, 0]
+  const log = new DurableLog({
+    ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
+    snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
+    clock: { monotonicMs: () => (nowMs += looks++ % 2 === 0 ? pauseMs : 1), wallMs: () => 0 },
+    beforeSmallWrite: () => undefined,
+  })
+  disk.isHolding = true
+  for (let index = 1; index <= 20; index++)
+    log.save({ hardState: stateOf(0), entries: [entryAt(index)], mustSync: true }, () => undefined)
+  expect(log.queuedBytes === 0).toBe(isWaitedFor)
+})
+
 test('what was sent leaves before a small write to a slow disk too', () => {
   const { wal, disk } = createWal()
   let [nowMs, count] = [0, 0]
   const log = new DurableLog({
     ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
-    clock: { monotonicMs: () => nowMs++, wallMs: () => 0 },
+    clock: { monotonicMs: () => (nowMs += 2), wallMs: () => 0 },
     beforeSmallWrite: () => count++,
   })
   disk.isHolding = true
