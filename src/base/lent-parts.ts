@@ -10,7 +10,7 @@ const BUFFER_BYTES = 69 * 1024
 /** Buffers that wait for the next part; more are left to the collector. */
 const SPARE_MAX = 128
 
-/** Each begins where its buffer does. */
+/** Each marks where a free buffer begins, whatever its own length. */
 const spare: Uint8Array[] = []
 const lent = new WeakSet<Uint8Array>()
 /** Buffers that were made since the spare ones were freed. */
