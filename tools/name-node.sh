@@ -5,5 +5,5 @@ set -euo pipefail
 folder=$(cd "$1" && pwd)
 mkdir -p "$folder/node"
 ln -sf "$2" "$folder/node/etcd"
-# Those of the first lines are the shell's.
-sed -i "2,3s| node \"\$0\"| ${3:-$folder}/node/etcd \"\$0\"|" "$folder/bin/etcd"
+# The lines that begin like this are the shell's.
+sed -i "\\|^':' //;|s| node \"\$0\"| ${3:-$folder}/node/etcd \"\$0\"|" "$folder/bin/etcd"

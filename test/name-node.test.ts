@@ -1,0 +1,23 @@
+// Goal: an installation runs its daemon under the name etcd, however that is started. Method: the tool on a copy of the
+// launcher, with a program in place of Node.js that says how it was called.
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+
+const ROOT = resolve(import.meta.dirname, '..')
+
+test.runIf(process.platform === 'linux')('the launcher calls Node.js as etcd', () => {
+  mkdirSync(join(ROOT, '.tmp'), { recursive: true })
+  const folder = mkdtempSync(join(ROOT, '.tmp', 'name-node-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  cpSync(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true })
+  const node = join(folder, 'other-node')
+  writeFileSync(node, '#!/bin/sh\necho "$0"\n', { mode: 0o755 })
+  execFileSync(join(ROOT, 'tools/name-node.sh'), [folder, node])
+  const launcher = join(folder, 'bin/etcd')
+  const named = join(folder, 'node/etcd')
+  const env = { ...process.env, NOTIFY_SOCKET: '' }
+  expect(execFileSync('sh', [launcher], { env, encoding: 'utf8' })).toBe(`${named}\n`)
+  expect(readFileSync(launcher, 'utf8')).toContain(`start_member ${named} `)
+})
