@@ -51,6 +51,15 @@ test('bytes go past the stream only while nothing waits in it', async () => {
   expect(String(await received())).toBe('abcd')
 })
 
+test('a connection that is refused says so, also after a write while it is made', async () => {
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
+  server.close()
+  socket.once('connectionAttempt', () => process.nextTick(write, socket, 'a'))
+  expect(await once(socket, 'error')).toMatchObject([{ code: 'ECONNREFUSED', syscall: 'connect' }])
+})
+
 test('what the kernel takes in part follows in order', async () => {
   const { socket, received } = await openPair()
   const sent: Buffer[] = []
