@@ -4,6 +4,7 @@
  */
 import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { readWhole } from '../http1/read-body.js'
+import { isReadMethod, isResetOfReusedSocket } from '../http1/resend.js'
 import { type DialOptions, dial, networkErrorText } from './dial.js'
 
 /** Opens a request to a path at a peer URL, over the agent's connections or one of its own. */
@@ -40,11 +41,16 @@ export interface PeerCall {
   /** From now to the end of the answer. */
   readonly timeoutMs: number
   readonly answerBytesMax: number
+  /** Whether the peer may receive the request twice. Default: only a GET may. */
+  readonly isIdempotent?: boolean
 }
 
-/** One request and its whole answer. Rejects with Go's wording of network failures. */
+/**
+ * One request and its whole response. Rejects with Go's wording of network failures. An idempotent
+ * request is retried once if a keep-alive connection is reset.
+ */
 export function callPeer(call: PeerCall, isRetry = false): Promise<PeerAnswer> & { abort(): void } {
-  const { body } = call
+  const { body, isIdempotent = isReadMethod(call.method) } = call
   const outgoing = openPeerRequest(call.url, {
     ...call,
     headers: { ...call.headers, ...(body === undefined ? {} : { 'Content-Length': body.length }) },
@@ -59,10 +65,7 @@ export function callPeer(call: PeerCall, isRetry = false): Promise<PeerAnswer> &
       outgoing.destroy()
     }
     outgoing.on('error', (error: NodeJS.ErrnoException) => {
-      // The peer closed a kept connection just when we used it: nothing was read, so it is tried
-      // once more.
-      const isStale = outgoing.reusedSocket && !isRetry
-      if (!isStale || (error.code !== 'ECONNRESET' && error.code !== 'EPIPE')) {
+      if (!isIdempotent || isRetry || !isResetOfReusedSocket(outgoing, error)) {
         fail(error)
         return
       }

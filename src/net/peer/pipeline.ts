@@ -9,6 +9,16 @@ import type { PeerStatus } from './peer-status.js'
 import { postFailure } from './post-answer.js'
 import type { UrlPicker } from './url-picker.js'
 
+/**
+ * Messages that are commands: a duplicate appends the entries again or moves the leadership again.
+ * Raft tolerates duplicates of all other messages.
+ */
+const AT_MOST_ONCE: ReadonlySet<Message['type']> = new Set([
+  'MsgProp',
+  'MsgTransferLeader',
+  'MsgTimeoutNow',
+])
+
 export interface PipelineOptions {
   readonly context: PeerContext
   readonly agent: PeerAgent
@@ -60,6 +70,7 @@ export class Pipeline {
       agent,
       timeoutMs: context.timings.pipelineAnswerMs,
       answerBytesMax: ERROR_BODY_BYTES_MAX,
+      isIdempotent: !AT_MOST_ONCE.has(message.type),
     })
     const abort = (): void => call.abort()
     this.#aborts.add(abort)

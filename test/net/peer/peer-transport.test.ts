@@ -340,6 +340,28 @@ describe('the pipeline', () => {
     expect(one.log.has('peer became active')).toBe(true)
   })
 
+  test.each([
+    ['MsgProp', 1],
+    ['MsgTransferLeader', 1],
+    ['MsgTimeoutNow', 1],
+    ['MsgHeartbeat', 2],
+  ] as const)('delivers a %s %i time(s) if the connection is reset after it', async (type, count) => {
+    const one = await startMember(1)
+    const two = await startMember(2)
+    members = [one, two]
+    one.transport.addRemote(two.id, [two.url])
+    one.transport.send([message({ type: 'MsgAppResp', from: one.id, to: two.id })])
+    await until(() => one.log.has('peer became active'))
+    two.events.onDeliver = () => {
+      two.events.onDeliver = () => undefined
+      two.server.closeAllConnections()
+    }
+    one.transport.send([message({ type, from: one.id, to: two.id })])
+    const copies = () => two.events.delivered.filter((got) => got.type === type).length
+    await until(() => one.events.unreachables.length > 0 || copies() > 1)
+    expect(copies()).toBe(count)
+  })
+
   test('drops and reports what its queue cannot hold', async () => {
     const one = await startMember(1)
     const two = await startMember(2)
