@@ -2,6 +2,7 @@
 import { type IncomingHttpHeaders, request, STATUS_CODES } from 'node:http'
 import { escapePath } from '../../net/http1/go-path.js'
 import { readWhole } from '../../net/http1/read-body.js'
+import { isReadMethod, whenConnected } from '../../net/http1/resend.js'
 import { setTimeout } from '../../platform/timers.js'
 import { callErrorText, isTlsFailure, type Route } from './http-route.js'
 
@@ -15,12 +16,14 @@ export interface V2Ask {
   readonly body?: Readonly<Record<string, string>> | string
   /** Waits for an event as long as it takes. */
   readonly isWait?: boolean
-  /** Must not be done twice: another endpoint is not tried. */
+  /** Only one endpoint is tried, even if it is unreachable, as in Go's client. */
   readonly isOneShot?: boolean
   /** Ends the request early. */
   readonly signal?: AbortSignal | undefined
   /** `onRequest` does not get it. */
   readonly isQuiet?: boolean
+  /** Called when the request can reach a server. */
+  readonly onConnected?: () => void
 }
 
 export interface V2Reply {
@@ -142,7 +145,10 @@ export class ClusterClient {
     this.#first = Math.floor(Math.random() * endpoints.length)
   }
 
-  /** Throws a NoReply when no endpoint answers. */
+  /**
+   * Throws a NoReply when no endpoint responds. A write fails over only while no connection was
+   * established: after a timeout, a reset or a 5xx status it may have been applied.
+   */
   async ask(ask: V2Ask): Promise<V2Reply> {
     const { totalTimeoutMs } = this.#options
     const isLimited = ask.isWait !== true && totalTimeoutMs > 0
@@ -151,9 +157,14 @@ export class ClusterClient {
     const endpoints = this.#endpoints
     const first = this.#first
     const failures: NoReply[] = []
-    for (let at = first; at < first + endpoints.length; at += 1) {
+    let mayResend = true
+    const onConnected = (): void => {
+      mayResend = isReadMethod(ask.method)
+    }
+    const tracked = { ...ask, onConnected }
+    for (let at = first; at < first + endpoints.length && mayResend; at += 1) {
       try {
-        const reply = await this.askAt(endpoints[at % endpoints.length] ?? '', ask, signal)
+        const reply = await this.askAt(endpoints[at % endpoints.length] ?? '', tracked, signal)
         this.#first = at
         return reply
       } catch (error) {
@@ -189,7 +200,7 @@ export class ClusterClient {
   #send(
     url: URL,
     endpoint: string,
-    { method, body: given, isWait, isQuiet, signal }: V2Ask,
+    { method, body: given, isWait, isQuiet, signal, onConnected }: V2Ask,
   ): Promise<{ status: number; headers: IncomingHttpHeaders; body: string }> {
     const { answerBytesMax = ANSWER_BYTES_MAX, credentials, timeoutMs = 0 } = this.#options
     const isForm = typeof given === 'object'
@@ -204,6 +215,7 @@ export class ClusterClient {
         headers: { host: url.host, ...content, ...way.headers },
         auth: credentials && `${credentials.username}:${credentials.password}`,
       })
+      if (onConnected !== undefined) whenConnected(sent, onConnected)
       const late = `client: endpoint ${endpoint} exceeded header timeout`
       const isLimited = isWait !== true && timeoutMs > 0
       const end = (): unknown => sent.destroy(new Error(late))

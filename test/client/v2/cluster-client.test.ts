@@ -98,6 +98,28 @@ test('a write that must not happen twice is sent to one endpoint only', async ()
   expect(await failureOf(client.ask(ask))).toMatchObject({ message: refused, detail: '' })
 })
 
+test.each<[string, RequestListener]>([
+  ['a reset', (request) => request.socket.destroy()],
+  ['a 500 status', (_, response) => response.writeHead(500).end()],
+  ['a timeout', () => undefined],
+])('a write does not fail over after %s, because it may have been applied', async (_, fault) => {
+  const endpoints = [await listen(fault), await listen(fault)]
+  let sent = 0
+  const client = clientOf(endpoints, { timeoutMs: 300, onRequest: () => sent++ })
+  const { message } = await failureOf(client.ask({ method: 'POST', path: '/v2/keys/queue' }))
+  expect(message).toContain(misconfigured)
+  expect(sent).toBe(1)
+})
+
+test('a write fails over from endpoints that refuse the connection', async () => {
+  const client = clientOf([await listen((_, response) => response.end(KEY))])
+  const [good = ''] = client.endpoints
+  for (let count = 1; count <= 8; count += 1) {
+    client.setEndpoints([...Array(count).fill(AWAY), good])
+    expect((await client.ask({ method: 'PUT', path: '/v2/keys/a' })).status).toBe(200)
+  }
+})
+
 test('the time for a header and the time for a call end it, but no wait', async () => {
   const slow = await listen((_, response) => void setTimeout(() => response.end(KEY), 300))
   const late = `client: endpoint ${slow} exceeded header timeout`

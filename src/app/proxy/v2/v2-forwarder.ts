@@ -8,6 +8,7 @@ import {
 import { plainAddress } from '../../../base/plain-address.js'
 import { answerMessage, beginAnswer, type HeaderList } from '../../../net/http1/answer.js'
 import { CONNECTION_HEADERS } from '../../../net/http1/connection-headers.js'
+import { isReadMethod, isResetOfReusedSocket, whenConnected } from '../../../net/http1/resend.js'
 import { type DialOptions, networkErrorText, PeerAgent } from '../../../net/peer/dial.js'
 import { setTimeout } from '../../../platform/timers.js'
 import type { Log } from '../../../ports/log.js'
@@ -75,6 +76,10 @@ interface Passage {
   readonly headers: string[]
   /** The request that a member has now. */
   outgoing: ClientRequest | undefined
+  /** False once a write may have reached a member: that member may have applied it. */
+  mayResend: boolean
+  /** Endpoints that the request was directed to. */
+  endpointCount: number
   isClientGone: boolean
   /** The member's answer broke off, and the client's connection was ended for it. */
   isOver: boolean
@@ -117,6 +122,8 @@ export class V2Forwarder {
     const passage: Passage = {
       ...{ request, response, headers, path: passed.path, body: passed.body },
       ...{ outgoing: undefined, isClientGone: false, isOver: false },
+      mayResend: true,
+      endpointCount: 0,
     }
     this.#watchClient(passage)
     const answer = await this.#firstAnswer(passage, endpoints)
@@ -125,7 +132,7 @@ export class V2Forwarder {
       return
     }
     if (answer === undefined) {
-      const text = `unable to get response from ${endpoints.length} endpoint(s)`
+      const text = `unable to get response from ${passage.endpointCount} endpoint(s)`
       metrics.dropped(method, 'failed_getting_response')
       log.info(text)
       answerMessage(response, 502, passed.access, `httpproxy: ${text}`)
@@ -159,14 +166,20 @@ export class V2Forwarder {
   ): Promise<IncomingMessage | undefined> {
     const { metrics, log } = this.#options
     for (const endpoint of endpoints) {
+      passage.endpointCount += 1
       try {
         return await this.#send(passage, endpoint, 'may-retry')
       } catch (error) {
         if (passage.isClientGone) return undefined
         metrics.dropped(passage.request.method ?? 'GET', 'failed_sending_request')
-        const text = networkErrorText(error instanceof Error ? error : new Error(String(error)))
+        const failure = error instanceof Error ? error : new Error(String(error))
+        const text = networkErrorText(failure)
         log.info('failed to direct request', { url: endpoint.text, error: text })
-        endpoint.markFailed()
+        const { outgoing } = passage
+        // A member that closed an idle connection may be healthy.
+        if (outgoing === undefined || !isResetOfReusedSocket(outgoing, failure))
+          endpoint.markFailed()
+        if (!passage.mayResend) return undefined
       }
     }
     return undefined
@@ -190,13 +203,16 @@ export class V2Forwarder {
       const outgoing = openRequest(options)
       passage.outgoing = outgoing
       this.#limitTimes(outgoing)
+      whenConnected(outgoing, () => {
+        passage.mayResend = isReadMethod(outgoing.method)
+      })
       outgoing.once('response', resolve)
       outgoing.once('error', (error: NodeJS.ErrnoException) => {
         outgoing.on('error', () => undefined)
-        // The member closed an idle connection just when it was used. It may be healthy.
-        const isStale = outgoing.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(error.code ?? '')
-        if (!isStale || retry === 'no-retry' || passage.isClientGone) reject(error)
-        else this.#send(passage, endpoint, 'no-retry').then(resolve, reject)
+        const mayRetry = retry === 'may-retry' && passage.mayResend && !passage.isClientGone
+        if (mayRetry && isResetOfReusedSocket(outgoing, error))
+          this.#send(passage, endpoint, 'no-retry').then(resolve, reject)
+        else reject(error)
       })
       outgoing.end(body)
     })

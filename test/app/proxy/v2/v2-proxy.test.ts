@@ -224,6 +224,32 @@ describe('members that fail', () => {
     expect(lines[1]).toMatchObject(['failed to direct request', { url: dead }])
   })
 
+  test.each([
+    ['PUT', 502, 1],
+    ['POST', 502, 1],
+    ['DELETE', 502, 1],
+    ['GET', 200, 2],
+  ])('a %s whose connection is reset gets %i and arrives %i time(s)', async (method, status, count) => {
+    for (const isReused of [false, true]) {
+      let arrivals = 0
+      const play: Play = (request, response) => {
+        if (request.url === '/v2/keys/a' && ++arrivals === 1) request.socket.destroy()
+        else response.end('done')
+      }
+      const proxy = await proxyTo([await member(play), await member(play)])
+      if (isReused) await ask(proxy, '/v2/keys/other')
+      const answer = await ask(proxy, '/v2/keys/a', { method, body: 'value=1' })
+      expect([answer.status, arrivals]).toEqual([status, count])
+    }
+  })
+
+  test('a write fails over from a member whose TLS handshake does not finish', async () => {
+    const urls = [`https://${await silent()}`, await member((_, response) => response.end('done'))]
+    const proxy = await proxyTo(urls, { dial: { dialTimeoutMs: 500 } })
+    expect((await ask(proxy, '/v2/keys/a', { method: 'PUT', body: 'value=1' })).body).toBe('done')
+    expect(lines[1]).toMatchObject(['failed to direct request', { url: urls[0] }])
+  })
+
   test('all of them: 502 once, 503 while none is left', async () => {
     const proxy = await proxyTo([await nowhere(), await nowhere()])
     expect(await ask(proxy, '/v2/keys/a')).toMatchObject({
