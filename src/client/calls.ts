@@ -11,12 +11,17 @@ import type { Log } from '../ports/log.js'
 import { ClientError } from './client-error.js'
 import { METHODS } from './methods.js'
 import { anySignal, CLOSED, joined, patienceOf, within } from './patience.js'
-import { ATTEMPTS_MAX, isSafeToRepeat, pauseBefore } from './retry-rules.js'
+import { ATTEMPTS_MAX, isIdempotent, isSafeToRepeat, pauseBefore } from './retry-rules.js'
 import { Tokens, type User } from './tokens.js'
 
 export interface CallOptions extends ClientCallOptions {
   /** Fails, or ends a stream, when the server has no leader. Default false. */
   readonly requireLeader?: boolean
+  /**
+   * Whether the request may be retried when a failed attempt may have been applied. Default: true
+   * for reads, false for writes.
+   */
+  readonly isIdempotent?: boolean
 }
 
 export interface CallsOptions {
@@ -92,7 +97,7 @@ export class Calls {
         this.#report(method.path, attempt, error)
         const isSafe =
           this.isRefusedToken(error.message, sinceMs, options) ||
-          isSafeToRepeat(method.path, error, servers)
+          isSafeToRepeat(options.isIdempotent ?? isIdempotent(method.path, request), error, servers)
         if (!isSafe || attempt + 1 >= ATTEMPTS_MAX) throw error
       }
     }

@@ -2,8 +2,8 @@ import { errors } from '../base/errors.js'
 import { leaseId } from '../base/ids.js'
 import type { EtcdClient } from './client.js'
 import { ClientError } from './client-error.js'
+import { grantLease } from './grant-lease.js'
 import type { KeepAlive } from './keep-alive.js'
-import { leaseNowMs } from './lease-clock.js'
 import { LeaseLife } from './lease-life.js'
 import { METHODS } from './methods.js'
 
@@ -32,13 +32,9 @@ export class Lease {
     ttlSeconds: number,
     { signal, ...within }: Within & Readonly<{ signal?: AbortSignal }>,
   ): Promise<Lease> {
-    let sentMs = leaseNowMs()
-    const onSent = (): void => {
-      sentMs = leaseNowMs()
-    }
-    const options = { ...within, ...(signal === undefined ? {} : { signal }), onSent }
-    const { ID, TTL } = await client.call(METHODS.leaseGrant, { TTL: ttlSeconds }, options)
-    return new Lease(client, ID, new LeaseLife(sentMs + TTL * 1000), within)
+    const options = { ...within, ...(signal === undefined ? {} : { signal }) }
+    const { id, expiresAtMs } = await grantLease(client, ttlSeconds, options)
+    return new Lease(client, id, new LeaseLife(expiresAtMs), within)
   }
 
   /**
@@ -56,7 +52,8 @@ export class Lease {
   async revoke(options: Within = {}): Promise<void> {
     this.#life.leave()
     this.#alive.cancel()
-    const within = { ...this.#within, ...options }
+    // The id is random, so a retry cannot revoke another client's lease.
+    const within = { ...this.#within, ...options, isIdempotent: true }
     try {
       await this.#client.call(METHODS.leaseRevoke, { ID: leaseId(this.id) }, within)
     } catch (error) {

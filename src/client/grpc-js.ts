@@ -13,8 +13,8 @@ import { STATUS } from '../net/grpc/status.js'
 import type { GrpcStatus } from '../ports/rpc.js'
 import { ClientError } from './client-error.js'
 
-/** How grpc-js says that it found no server to send a call to. */
-const UNSENT = /No connection established|Name resolution failed|ECONNREFUSED/
+/** How grpc-js reports that it had no connection. Anchored: a proxy may quote these words. */
+const UNSENT = /^(?:No connection established|Name resolution failed)/
 
 /** The client stays the program's: closing the one above it does not close it. */
 export function overGrpcJs(client: Client): ClientChannel {

@@ -65,6 +65,19 @@ test('a read is made again when the cluster cannot answer, a write is not', asyn
   expect(calls).toEqual(['range -', 'range -', 'range -', 'put -'])
 })
 
+test.each([
+  ['leaseGrant', { TTL: 5 }, 1],
+  ['leaseRevoke', { ID: 7n }, 1],
+  ['alarm', { action: 'DEACTIVATE' }, 1],
+  ['alarm', {}, 2],
+])('%s %o is sent %i time(s) if its outcome is unknown', async (name, request, count) => {
+  const { calls, endpoint } = await serve({ [name]: [gone, succeed] })
+  await clientOf([endpoint])
+    .call(METHODS[name as 'put'], request as object)
+    .catch(() => undefined)
+  expect(calls).toHaveLength(count)
+})
+
 test('a refused read is not made again', async () => {
   const refused = fail(11, 'etcdserver: mvcc: required revision has been compacted')
   const { calls, endpoint } = await serve({ range: [refused] })
