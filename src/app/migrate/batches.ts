@@ -37,10 +37,11 @@ export function changesTowards(
   return changes
 }
 
+/** A key appears in its operation and in each comparison that guards it. */
 const bytesOf = (change: Change): number =>
   change.kind === 'delete'
-    ? Buffer.byteLength(change.key)
-    : Buffer.byteLength(change.item.key) + Buffer.byteLength(change.item.value)
+    ? 3 * Buffer.byteLength(change.key)
+    : 2 * Buffer.byteLength(change.item.key) + Buffer.byteLength(change.item.value)
 
 /** Cuts changes into transactions. */
 export function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {

@@ -142,7 +142,7 @@ export class Migration {
         journal.done(batch, await target.write(batch, (key) => leases.get(key)))
         return
       } catch (thrown) {
-        const isLeaseGone = (thrown as { code?: unknown }).code === NOT_FOUND
+        const isLeaseGone = (thrown as { status?: unknown }).status === NOT_FOUND
         if (!isLeaseGone || attempt === LEASE_ATTEMPTS_MAX) throw thrown
         this.#leases.clear()
       }

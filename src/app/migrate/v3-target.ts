@@ -2,15 +2,16 @@ import { idToHex, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { EtcdClient } from '../../client/client.js'
 import { ClientError } from '../../client/client-error.js'
+import { grantLease } from '../../client/grant-lease.js'
 import { boundsOf, bytesOf } from '../../client/keys.js'
 import { METHODS } from '../../client/methods.js'
-import type { CalledMethod } from '../../net/grpc/client-channel.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { sleep as pause } from '../../platform/timers.js'
 import {
   Compare,
   type LeaseGrantResponse,
   PutRequest,
+  RangeRequest,
   RequestOp,
   TxnRequest,
 } from '../../wire/rpc.js'
@@ -23,7 +24,11 @@ const ATTEMPT_PAUSE_MS = 500
 /** An answer of etcd is never larger: a transaction of puts answers with a few bytes each. */
 const RECEIVE_BYTES_MAX = 16 * 1024 * 1024
 
-/** Calls that failed for these reasons are made again: putting the same once more does no harm. */
+/** How often a batch is sent while other clients keep changing its keys. */
+const CONFLICTS_MAX = 100
+const WITHIN = { timeoutMs: CALL_TIMEOUT_MS } as const
+
+/** Calls that fail with these codes are retried. */
 const RETRIED: ReadonlySet<number> = new Set([
   STATUS.UNAVAILABLE,
   STATUS.DEADLINE_EXCEEDED,
@@ -36,6 +41,8 @@ type Lease = LeaseGrantResponse['ID']
 /** Writes v3 keys through any of some members. */
 export class V3Target {
   readonly #client: EtcdClient
+  /** The revision of the target in its latest response. */
+  #revision = 0
 
   constructor(endpoints: readonly string[], { tls, user }: Credentials) {
     this.#client = new EtcdClient({
@@ -48,45 +55,69 @@ export class V3Target {
   /** Gives the id of the cluster, in hex, and its count of keys below a prefix. */
   async open(prefix: string): Promise<{ readonly clusterId: string; readonly keys: number }> {
     const request = { ...boundsOf({ prefix }), countOnly: true }
-    const { header, count } = await this.#call(METHODS.range, request)
+    const { header, count } = await retried(() => this.#client.call(METHODS.range, request, WITHIN))
     invariant(header !== undefined, 'a range answers with a header')
+    this.#revision = header.revision
     return { clusterId: idToHex(header.clusterId), keys: count }
   }
 
   async grant(ttlSeconds: number): Promise<Lease> {
-    return (await this.#call(METHODS.leaseGrant, { TTL: ttlSeconds })).ID
+    return (await retried(() => grantLease(this.#client, ttlSeconds, WITHIN))).id
   }
 
   /**
    * Makes all changes in one transaction and resolves to its revision. `leaseOf` returns the lease
    * of a key.
+   *
+   * The transaction requires that none of its keys has changed since the latest response. So only
+   * one of several attempts is applied, and a delayed attempt cannot overwrite a later batch.
    */
   async write(batch: readonly Change[], leaseOf: (key: string) => Lease | undefined) {
     const success = batch.map((change) => operationOf(change, leaseOf))
-    const { header } = await this.#call(METHODS.txn, { success })
-    invariant(header !== undefined, 'a transaction answers with a header')
-    return header.revision
+    const put = success.find(({ requestPut }) => requestPut !== undefined)?.requestPut
+    const requestRange = put && RangeRequest.create({ key: put.key })
+    const failure = requestRange === undefined ? [] : [RequestOp.create({ requestRange })]
+    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
+      const since = this.#revision
+      const request = { compare: batch.map((one) => unchangedSince(one, since)), success, failure }
+      let attempts = 0
+      const { header, succeeded, responses } = await retried(() => {
+        attempts += 1
+        return this.#client.call(METHODS.txn, request, WITHIN)
+      })
+      invariant(header !== undefined, 'a transaction answers with a header')
+      this.#revision = header.revision
+      if (succeeded) return header.revision
+      // Either an earlier attempt was applied, or another client has changed one of the keys.
+      const stored = responses[0]?.responseRange?.kvs[0]
+      if (attempts === 1 || put === undefined || stored === undefined) continue
+      const isOurs = stored.modRevision > since && Buffer.compare(stored.value, put.value) === 0
+      if (isOurs) return stored.modRevision
+    }
+    throw new Error('other clients keep changing the keys in the target; stop them and run again')
   }
 
   async close(): Promise<void> {
     await this.#client.close()
   }
+}
 
-  async #call<Request, Response>(
-    method: CalledMethod<Request, Response>,
-    request: Request,
-  ): Promise<Response> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await this.#client.call(method, request, { timeoutMs: CALL_TIMEOUT_MS })
-      } catch (thrown) {
-        const { status, isUnsent } = ClientError.from(thrown)
-        // `isUnsent`: no member could be reached for the whole timeout.
-        if (attempt === ATTEMPTS_MAX || isUnsent || !RETRIED.has(status)) throw thrown
-        await pause(ATTEMPT_PAUSE_MS)
-      }
+async function retried<Response>(call: () => Promise<Response>): Promise<Response> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await call()
+    } catch (thrown) {
+      const { status, isUnsent } = ClientError.from(thrown)
+      // `isUnsent`: no member could be reached for the whole timeout.
+      if (attempt === ATTEMPTS_MAX || isUnsent || !RETRIED.has(status)) throw thrown
+      await pause(ATTEMPT_PAUSE_MS)
     }
   }
+}
+
+function unchangedSince(change: Change, since: number): Compare {
+  const key = bytesOf(change.kind === 'put' ? change.item.key : change.key)
+  return Compare.create({ key, target: 'MOD', result: 'LESS', modRevision: revision(since + 1) })
 }
 
 /** A key of ours that another client has changed in the target meanwhile is not deleted. */
