@@ -28,6 +28,7 @@ import { urlTexts } from '../config/server-url.js'
 import type { AppendTraffic } from './append-traffic.js'
 import { createLeaderCalls } from './ask-leader.js'
 import type { Closers } from './closers.js'
+import { ClusterHistory } from './cluster-history.js'
 import { diallingOf, type Identities } from './daemon-tls.js'
 import { findStart } from './find-start.js'
 import { memberObserver } from './member-figures.js'
@@ -195,6 +196,11 @@ export async function restoreMember(
   closers.add('timers', () => timers.close())
   const passwords = new PasswordThreads({ cost: config.bcryptCost })
   closers.add('password threads', () => passwords.close())
+  const history = new ClusterHistory({ disk: nodeDisk, dataDir: config.dataDir, start, clock, log })
+  const onEntryApplied = (entry: Entry): void => {
+    history.onEntryApplied(entry)
+    hooks.onEntryApplied?.(entry)
+  }
   let connected: PeerTransport | undefined
   // Nothing is served, sent or applied before the store is known to be whole.
   const { member, network } = await restoreVerified(engines, phases.onEnd, (onEnd) =>
@@ -224,6 +230,7 @@ export async function restoreMember(
               clusterId: start.clusterId,
               ownUrls: () => urlTexts(config.initialAdvertisePeerUrls),
               events,
+              history,
               log,
               clock,
               timings: {
@@ -241,7 +248,7 @@ export async function restoreMember(
           onEnd,
           observer: { ...memberObserver(metrics), slowest: hooks.slowest },
           tracer: phases.tracer,
-          onEntryApplied: hooks.onEntryApplied,
+          onEntryApplied,
           passwords,
           authObserver: phases.authObserver,
         },
@@ -249,5 +256,6 @@ export async function restoreMember(
       rows,
     ),
   )
+  history.onRestored(member.currentRevision)
   return { member, transport: network, calls }
 }

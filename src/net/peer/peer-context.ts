@@ -7,6 +7,7 @@ import type { PeerEvents } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import type { FlushQueue } from '../http2/flush-queue.js'
 import type { DialOptions } from './dial.js'
+import type { LocalHistory } from './history-id.js'
 import type { PeerTimings } from './peer-limits.js'
 import type { SharedInterval } from './shared-interval.js'
 
@@ -45,6 +46,8 @@ export interface PeerTransportOptions {
    */
   readonly ownUrls: () => readonly string[]
   readonly events: PeerEvents
+  /** Without it, peers are checked by their cluster id alone. */
+  readonly history?: LocalHistory
   readonly log: Log
   readonly clock: Clock
   /** Until a TCP connection must stand: 1 s + the election timeout. */

@@ -11,6 +11,13 @@ import { answerEmpty, lengthOf, TEXT_TYPE, writeAnswer } from '../http1/answer.j
 import { answerMemberMessage, answerMemberText, beginMemberStream } from '../http1/member-answer.js'
 import { readWhole } from '../http1/read-body.js'
 import { incompatibility } from './compatibility.js'
+import {
+  areDifferentHistories,
+  HISTORY_HEADER,
+  HISTORY_MISMATCH,
+  type HistoryId,
+  parseHistoryId,
+} from './history-id.js'
 import { admit } from './message-gate.js'
 import type { PeerContext } from './peer-context.js'
 import { FRAME_BYTES_MAX } from './peer-limits.js'
@@ -23,7 +30,7 @@ const STREAM_PREFIX = '/raft/stream/'
 /** What the handler needs of the transport. */
 export interface HandlerTarget {
   /** Attaches the open response to the peer's writer; false = no such peer. */
-  attach(id: MemberId, kind: StreamKind, response: ServerResponse): boolean
+  attach(id: MemberId, kind: StreamKind, response: ServerResponse, history: HistoryId): boolean
   hasPeer(id: MemberId): boolean
   addRemote(id: MemberId, urls: readonly string[]): void
 }
@@ -80,7 +87,7 @@ export class PeerHandler {
       },
       this.#context.clusterIdText,
     )
-    if (refusal === undefined) return true
+    if (refusal === undefined) return this.#sharesHistory(request, response)
     const line =
       refusal === 'incompatible version'
         ? 'failed to check version compatibility'
@@ -96,6 +103,15 @@ export class PeerHandler {
       'remote-peer-cluster-id': remoteClusterId ?? '',
     })
     answerMemberText(response, 412, refusal)
+    return false
+  }
+
+  /** Responds with 412 and returns false if the sender's history differs from ours. */
+  #sharesHistory(request: IncomingMessage, response: ServerResponse): boolean {
+    const { history } = this.#context
+    if (history === undefined || !areDifferentHistories(history.id, historyOf(request))) return true
+    history.reportMismatch(header(request, 'x-server-from') ?? '')
+    answerMemberText(response, 412, HISTORY_MISMATCH)
     return false
   }
 
@@ -165,7 +181,7 @@ export class PeerHandler {
       return
     }
     beginMemberStream(response)
-    if (!this.#target.attach(from, kind, response)) request.socket.destroy()
+    if (!this.#target.attach(from, kind, response, historyOf(request))) request.socket.destroy()
   }
 
   #takePost(path: string, request: IncomingMessage, response: ServerResponse): void {
@@ -182,7 +198,7 @@ export class PeerHandler {
     if (from !== undefined) this.#noteSender(memberId(from), request)
     const answered =
       path === '/raft/snapshot'
-        ? this.#snapshots.receive(request, response)
+        ? this.#takeSnapshot(request, response)
         : this.#takeMessage(request, response)
     answered.catch((error: unknown) => {
       const reason = failureText(error)
@@ -190,6 +206,12 @@ export class PeerHandler {
       log.error('failed to answer a peer', { 'local-member-id': idText, error: reason })
       request.socket.destroy()
     })
+  }
+
+  async #takeSnapshot(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    await this.#snapshots.receive(request, response)
+    // A member that starts from a snapshot never sees the beginning of the log.
+    if (response.statusCode === 204) this.#context.history?.adopt(historyOf(request))
   }
 
   async #takeMessage(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -241,6 +263,9 @@ export class PeerHandler {
     answerEmpty(response, 204)
   }
 }
+
+const historyOf = (request: IncomingMessage): HistoryId =>
+  parseHistoryId(header(request, HISTORY_HEADER))
 
 function header(request: IncomingMessage, name: string): string | undefined {
   const value = request.headers[name]

@@ -1,4 +1,5 @@
 import { MIN_CLUSTER_VERSION, SERVER_VERSION } from '../../base/version.js'
+import { formatHistoryId, HISTORY_HEADER } from './history-id.js'
 import type { PeerContext } from './peer-context.js'
 
 /** Which member answers for its cluster: others ask whether a data directory is in use. */
@@ -12,5 +13,6 @@ export function peerHeaders(context: PeerContext): Record<string, string> {
     'X-Min-Cluster-Version': MIN_CLUSTER_VERSION,
     'X-Etcd-Cluster-ID': context.clusterIdText,
     'X-PeerURLs': context.ownUrls().join(','),
+    ...(context.history && { [HISTORY_HEADER]: formatHistoryId(context.history.id) }),
   }
 }

@@ -56,13 +56,16 @@ export class PeerTransport implements PeerNetwork {
     })
     this.#agent = new PeerAgent(this.#context)
     this.#handler = new PeerHandler(this.#context, {
-      attach: (id, kind, response) => {
+      attach: (id, kind, response, history) => {
         const peer = this.#peers.get(id)
-        peer?.attach(kind, response)
+        peer?.attach(kind, response, history)
         return peer !== undefined
       },
       hasPeer: (id) => this.#peers.has(id),
       addRemote: (id, urls) => this.addRemote(id, urls),
+    })
+    options.history?.onChange(() => {
+      for (const peer of this.#peers.values()) peer.checkHistory()
     })
   }
 

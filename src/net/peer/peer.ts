@@ -5,6 +5,7 @@ import type { Message } from '../../wire/raftpb.js'
 import { CommitNotices } from './commit-notices.js'
 import type { PeerAgent } from './dial.js'
 import type { SharedEntries } from './frame-encoder.js'
+import { areDifferentHistories, type HistoryId, UNKNOWN_HISTORY } from './history-id.js'
 import type { OutgoingStream } from './outgoing-stream.js'
 import type { PeerContext } from './peer-context.js'
 import { PeerStatus } from './peer-status.js'
@@ -62,6 +63,8 @@ export class Peer {
   readonly #snapshots: SnapshotSender
   readonly #notices: CommitNotices
   #prober: Prober
+  /** As the peer sent it when it last opened a stream. */
+  #history = UNKNOWN_HISTORY
 
   constructor(options: PeerOptions) {
     const { context, agent, id, urls, shared } = options
@@ -168,8 +171,18 @@ export class Peer {
   }
 
   /** Takes over a response that this peer asked for and whose head was sent. */
-  attach(kind: StreamKind, response: ServerResponse): void {
+  attach(kind: StreamKind, response: ServerResponse, history: HistoryId): void {
+    this.#history = history
     this.#writers[kind].attach(response)
+  }
+
+  /** Closes streams that were opened before the local history id was known, if it differs. */
+  checkHistory(): void {
+    const { history } = this.#context
+    if (history === undefined || !areDifferentHistories(history.id, this.#history)) return
+    this.#writers.append.disconnect()
+    this.#writers.message.disconnect()
+    for (const reader of this.#readers) reader.redial()
   }
 
   /** Ends all connections; what was written to streams before still goes out. */

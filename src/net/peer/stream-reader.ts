@@ -13,6 +13,7 @@ import {
 } from './compatibility.js'
 import { dial, networkErrorText } from './dial.js'
 import type { FrameDecoder, FrameSink } from './frame-decoder.js'
+import { HISTORY_MISMATCH } from './history-id.js'
 import { MessageFrameDecoder } from './message-frames.js'
 import { admit } from './message-gate.js'
 import type { PeerContext } from './peer-context.js'
@@ -51,6 +52,13 @@ export class StreamReader {
   /** Whether the stream stands. */
   get isReading(): boolean {
     return this.#attempt?.isReading ?? false
+  }
+
+  /** Drops the connection and dials again. */
+  redial(): void {
+    if (this.#attempt === undefined) return
+    this.#attempt.abort()
+    this.#onAttemptOver()
   }
 
   stop(): void {
@@ -251,6 +259,10 @@ class StreamAttempt implements FrameSink, ResponseSink {
     if (body === INCOMPATIBLE_VERSION) {
       const line = 'request sent was ignored by remote peer due to server version incompatibility'
       context.log.warn(line, { ...ids, error: body })
+      return body
+    }
+    if (body === HISTORY_MISMATCH) {
+      context.history?.reportMismatch(peer)
       return body
     }
     if (body === CLUSTER_ID_MISMATCH) {

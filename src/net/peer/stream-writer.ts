@@ -63,6 +63,13 @@ export class StreamWriter {
     context.log.info('established TCP streaming connection with remote peer', this.#fields())
   }
 
+  /** Drops the connection. The peer dials again. */
+  disconnect(): void {
+    const { stream } = this
+    this.stream = undefined
+    stream?.close(false)
+  }
+
   /** What was sent before still goes out when `isGraceful`. */
   stop(isGraceful: boolean): void {
     const { log } = this.#options.context

@@ -1,0 +1,139 @@
+/** Derives the history id of a member from its Raft log, and keeps it in `member/history`. */
+import { createHash } from 'node:crypto'
+import { join } from 'node:path'
+import { failureText } from '../../base/failure-text.js'
+import { logIndex } from '../../base/ids.js'
+import type { StartPoint } from '../../member/compose/start-point.js'
+import {
+  formatHistoryId,
+  HISTORY_MISMATCH,
+  type HistoryId,
+  type LocalHistory,
+  parseHistoryId,
+  UNKNOWN_HISTORY,
+} from '../../net/peer/history-id.js'
+import type { Clock } from '../../ports/clock.js'
+import type { Disk } from '../../ports/disk.js'
+import type { Log } from '../../ports/log.js'
+import type { Entry } from '../../wire/raftpb.js'
+import { entriesFrom } from './force-new-cluster.js'
+
+const FILE_NAME = 'history'
+/** The term of the entries that a bootstrap or a restore writes. Leaders have higher terms. */
+const BOOTSTRAP_TERM = 1
+const EMPTY_REVISION = 1
+/** A rejected peer redials ten times per second. */
+const REPORT_INTERVAL_MS = 30_000
+
+export interface ClusterHistoryOptions {
+  readonly disk: Disk
+  readonly dataDir: string
+  readonly start: Pick<StartPoint, 'isNew' | 'storage' | 'snapshot'>
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly log: Log
+}
+
+const isRequest = ({ type, data }: Entry): boolean => type === 'EntryNormal' && data.length > 0
+
+export class ClusterHistory implements LocalHistory {
+  readonly #options: ClusterHistoryOptions
+  readonly #directory: string
+  readonly #path: string
+  #id = UNKNOWN_HISTORY
+  /** The next index while the log is followed from its beginning up to the first request. */
+  #nextIndex: number | undefined
+  #listener: (() => void) | undefined
+  #reportedAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: ClusterHistoryOptions) {
+    const { disk, dataDir, start } = options
+    this.#options = options
+    this.#directory = join(dataDir, 'member')
+    this.#path = join(this.#directory, FILE_NAME)
+    if (disk.stat(this.#path) !== undefined) {
+      // Without a WAL the file is left over from another member.
+      if (start.isNew) disk.remove(this.#path)
+      else this.#id = parseHistoryId(new TextDecoder().decode(disk.read(this.#path)).trim())
+    }
+    const { index = 0, term = 0 } = start.snapshot?.metadata ?? {}
+    if (term <= BOOTSTRAP_TERM) this.#nextIndex = index + 1
+  }
+
+  get id(): HistoryId {
+    return this.#id
+  }
+
+  /** Takes the backend's revision at the start. Before any request, that is the base revision. */
+  onRestored(revision: number): void {
+    const { storage, isNew } = this.#options.start
+    // An empty log belongs to a member that joins: its revision says nothing about the cluster.
+    if (isNew || this.#nextIndex === undefined || storage.lastIndex() === 0) return
+    if (entriesFrom(storage, logIndex(this.#nextIndex)).some(isRequest)) return
+    this.adopt({ ...UNKNOWN_HISTORY, baseRevision: revision })
+  }
+
+  /** Takes each applied entry, in order. */
+  onEntryApplied(entry: Entry): void {
+    if (this.#nextIndex === undefined) return
+    // After a gap, a snapshot has replaced the beginning of the log.
+    const isNext = entry.index === this.#nextIndex
+    this.#nextIndex = isNext && !isRequest(entry) ? entry.index + 1 : undefined
+    if (entry.index === 1 && this.#options.start.isNew)
+      this.#set({ ...this.#id, baseRevision: EMPTY_REVISION })
+    if (!isNext || !isRequest(entry)) return
+    const firstRequest = createHash('sha256').update(entry.data).digest('hex').slice(0, 16)
+    this.#set({ ...this.#id, firstRequest })
+  }
+
+  adopt(id: HistoryId): void {
+    this.#set({
+      baseRevision: this.#id.baseRevision ?? id.baseRevision,
+      firstRequest: this.#id.firstRequest ?? id.firstRequest,
+    })
+  }
+
+  onChange(listener: () => void): void {
+    this.#listener = listener
+  }
+
+  reportMismatch(peerIdText: string): void {
+    const { clock, log } = this.#options
+    const nowMs = clock.monotonicMs()
+    if (nowMs - this.#reportedAtMs < REPORT_INTERVAL_MS) return
+    this.#reportedAtMs = nowMs
+    log.error(`${HISTORY_MISMATCH}: a peer has the same cluster id but different data`, {
+      'remote-peer-id': peerIdText,
+      'local-history-id': formatHistoryId(this.#id),
+      cause: 'the cluster was bootstrapped twice, or not all members were restored from one backup',
+      advice: 'stop the members with the unwanted data, and replace them with empty members',
+    })
+  }
+
+  #set(id: HistoryId): void {
+    const text = formatHistoryId(id)
+    if (text === formatHistoryId(this.#id)) return
+    this.#id = id
+    this.#listener?.()
+    try {
+      this.#save(text)
+    } catch (error) {
+      // The member can serve without the file. It only loses this check at its next start.
+      const fields = { path: this.#path, error: failureText(error) }
+      this.#options.log.warn('failed to save the history id', fields)
+    }
+  }
+
+  #save(text: string): void {
+    const { disk } = this.#options
+    const temporary = `${this.#path}.tmp`
+    if (disk.stat(temporary) !== undefined) disk.remove(temporary)
+    const file = disk.open(temporary, { create: true, isDurable: true })
+    try {
+      file.writeSync(new TextEncoder().encode(`${text}\n`), 0)
+    } finally {
+      file.close()
+    }
+    disk.rename(temporary, this.#path)
+    disk.syncDirectory(this.#directory)
+  }
+}
