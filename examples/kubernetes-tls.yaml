@@ -80,9 +80,10 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --advertise-client-urls=https://$(POD).etcd:2379
             - --initial-advertise-peer-urls=https://$(POD).etcd:2380
-            # These found the cluster when there is none; whoever has no data joins it.
+            # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
+            # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
             - --initial-cluster=etcd-0=https://etcd-0.etcd:2380,etcd-1=https://etcd-1.etcd:2380,etcd-2=https://etcd-2.etcd:2380
-            - --join=https://etcd-0.etcd:2380,https://etcd-1.etcd:2380,https://etcd-2.etcd:2380
+            - --join=https://etcd-0.etcd:2380,https://etcd-1.etcd:2380,https://etcd-2.etcd:2380,https://etcd-client:2379
             - --cert-file=/tls/tls.crt
             - --key-file=/tls/tls.key
             - --trusted-ca-file=/tls/ca.crt

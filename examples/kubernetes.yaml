@@ -80,9 +80,10 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --advertise-client-urls=http://$(POD).etcd:2379
             - --initial-advertise-peer-urls=http://$(POD).etcd:2380
-            # These found the cluster when there is none; whoever has no data joins it.
+            # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
+            # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
             - --initial-cluster=etcd-0=http://etcd-0.etcd:2380,etcd-1=http://etcd-1.etcd:2380,etcd-2=http://etcd-2.etcd:2380
-            - --join=http://etcd-0.etcd:2380,http://etcd-1.etcd:2380,http://etcd-2.etcd:2380
+            - --join=http://etcd-0.etcd:2380,http://etcd-1.etcd:2380,http://etcd-2.etcd:2380,http://etcd-client:2379
             - --auto-compaction-mode=periodic
             - --auto-compaction-retention=1h
           env:

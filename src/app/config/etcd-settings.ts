@@ -115,7 +115,8 @@ export interface EtcdSettings {
   /**
    * URLs of a running cluster that this member joins by itself, or returns to after it lost
    * its data. With data in the directory it changes nothing. With --initial-cluster the
-   * members named there found the cluster, if there is none and none of them has data.
+   * members named there bootstrap the cluster if there is none and none of them has data,
+   * unless --initial-cluster-state is existing.
    */
   readonly join?: readonly string[] | undefined
   /** Token of 'etcdctl member invite', for --join where authentication is on. */

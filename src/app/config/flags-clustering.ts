@@ -41,7 +41,8 @@ export const clusteringFlags = [
       'URLs of a running cluster that this member joins by itself, or returns to after it ' +
       'lost\n' +
       'its data. With data in the directory it changes nothing. With --initial-cluster the\n' +
-      'members named there found the cluster, if there is none and none of them has data.',
+      'members named there bootstrap the cluster if there is none and none of them has data,\n' +
+      'unless --initial-cluster-state is existing.',
   },
   {
     name: 'join-token',

@@ -10,7 +10,7 @@ export interface JoinConfig {
   readonly token: string
   readonly user: string
   readonly password: string
-  /** Whether `--initial-cluster` names members that found the cluster when there is none. */
+  /** Whether the members of `--initial-cluster` may bootstrap a cluster if they find none. */
   readonly hasFounders: boolean
 }
 
@@ -24,12 +24,15 @@ const joinUrls = (settings: Settings): readonly string[] =>
 export function joinConfig(settings: Settings): JoinConfig | undefined {
   const urls = joinUrls(settings)
   if (urls.length === 0) return undefined
+  const isExisting =
+    settings.isGiven('initial-cluster-state') &&
+    settings.get('initial-cluster-state') === 'existing'
   return {
     urls,
     token: settings.get('join-token').trim(),
     user: settings.get('join-user'),
     password: settings.get('join-password'),
-    hasFounders: settings.get('initial-cluster') !== '',
+    hasFounders: settings.get('initial-cluster') !== '' && !isExisting,
   }
 }
 

@@ -247,6 +247,7 @@ export class EtcdServer {
       }),
       onEnd: (reason, message, cause) => this.#end(reason, message, cause),
       showFounder: (note) => this.#peerPort.showFounder(note),
+      peerCallers: () => this.#peerPort.callers.all,
       ...this.#watchMemory(),
     }
     const engines = prepareStore(phases, begunChecks)

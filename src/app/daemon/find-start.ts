@@ -40,6 +40,7 @@ import {
 } from '../config/initial-cluster.js'
 import type { JoinConfig, ServerConfig } from '../config/server-config.js'
 import { removeNotes } from '../join/join-note.js'
+import type { PeerCaller } from '../join/peer-callers.js'
 import { joinDiscoveredCluster, type LocatedCluster, locateCluster } from './discover-cluster.js'
 import { forceNewCluster } from './force-new-cluster.js'
 import { mayJoin } from './may-join.js'
@@ -61,6 +62,8 @@ export interface BootstrapOptions extends LogPlace {
   readonly resolveHost: ResolveHost
   /** Lets members that found a cluster with this one read a note on its peer port. */
   readonly showFounder: (note: string) => void
+  /** Members that have sent Raft requests to the peer port so far. */
+  readonly peerCallers: () => readonly PeerCaller[]
 }
 
 /** The start is refused; the text is etcd's. */
@@ -110,10 +113,10 @@ async function foundOrJoin(
   join: JoinConfig,
   blank: StartPoint | undefined,
 ): Promise<StartPoint> {
-  const { config, disk, calls, log } = options
-  const { foundsCluster, startByJoining } = await import('../join/start-by-joining.js')
+  const { config, disk, calls, log, showFounder, peerCallers } = options
+  const { decideBootstrap, startByJoining } = await import('../join/start-by-joining.js')
   const joining = {
-    ...{ config, join, disk, calls, log },
+    ...{ config, join, disk, calls, log, showFounder, peerCallers },
     mayJoin: (others: readonly ClusterMember[]) => mayJoin(others, calls, log),
   }
   if (join.hasFounders && config.initialCluster.members.has(config.name)) {
@@ -123,10 +126,12 @@ async function foundOrJoin(
     const initial = membershipOf(config, checked.members, config.initialClusterToken)
     const own = ownMember(initial, config.name)
     // Who has made its log as a founder was ready to, and has voted for none.
-    const isFounder =
-      blank?.id === own.id || (await foundsCluster(joining, initial, own, options.showFounder))
-    if (isFounder) {
-      const start = await found(options, initial, config.initialClusterToken, blank?.wal)
+    const agreedId =
+      blank?.id === own.id ? blank.clusterId : await decideBootstrap(joining, initial, own)
+    if (agreedId !== undefined) {
+      const stored = { members: initial.members(), removed: [], version: undefined }
+      const agreed = new Membership({ clusterId: agreedId, stored })
+      const start = await found(options, agreed, config.initialClusterToken, blank?.wal)
       removeNotes(disk, config.dataDir)
       return start
     }

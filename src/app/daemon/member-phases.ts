@@ -25,6 +25,7 @@ import type { Entry } from '../../wire/raftpb.js'
 import { dnsResolver } from '../config/resolve-host.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { urlTexts } from '../config/server-url.js'
+import type { PeerCaller } from '../join/peer-callers.js'
 import type { AppendTraffic } from './append-traffic.js'
 import { createLeaderCalls } from './ask-leader.js'
 import type { Closers } from './closers.js'
@@ -66,6 +67,8 @@ export interface MemberPhases {
   readonly makeRoom?: (bytes: number) => void
   /** Lets members that found a cluster with this one read a note on its peer port. */
   readonly showFounder: (note: string) => void
+  /** Members that have sent Raft requests to the peer port so far. */
+  readonly peerCallers: () => readonly PeerCaller[]
 }
 
 /** What a member is made of beside what the phases share. */
@@ -105,6 +108,7 @@ export function openLog(phases: MemberPhases): Promise<StartPoint> {
   return findStart({
     config,
     showFounder: phases.showFounder,
+    peerCallers: phases.peerCallers,
     disk: nodeDisk,
     walOptions: {
       disk: nodeDisk,

@@ -13,6 +13,7 @@ import type { Log } from '../../ports/log.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { type ServerUrl, urlTexts } from '../config/server-url.js'
 import { FOUNDER_PATH } from '../join/founder-note.js'
+import { PeerCallers } from '../join/peer-callers.js'
 import { peerAdmission } from './daemon-tls.js'
 import { createOpsSource } from './ops-source.js'
 import type { MemberOverview } from './overview/member-overview.js'
@@ -33,6 +34,8 @@ export class PeerPort {
   readonly #listeners = new UrlListeners()
   readonly #http: Server
   #founderNote: string | undefined
+  /** Members that have sent Raft requests before this one had state. */
+  readonly callers = new PeerCallers()
 
   constructor(options: PeerPortOptions) {
     this.#options = options
@@ -40,7 +43,8 @@ export class PeerPort {
     this.#http.on('clientError', answerUnreadable)
     // A snapshot takes as long as it takes to arrive.
     this.#http.requestTimeout = 0
-    this.#http.on('request', ({ url }, response) => {
+    this.#http.on('request', ({ url = '', headers }, response) => {
+      this.callers.record(url, headers)
       const note = url === FOUNDER_PATH ? this.#founderNote : undefined
       if (note === undefined) answerEmpty(response, 503)
       else writeAnswer(response, 200, ['Content-Type', JSON_TYPE, ...lengthOf(note)], note)

@@ -1,46 +1,84 @@
-/** What members that wait to found a cluster say to each other, on their peer ports. */
-import { clusterId, idToHex, parseHexId } from '../../base/ids.js'
+/** The note that a member with `--join` publishes on its peer port while it has no data. */
+import { type ClusterId, clusterId, idToHex, parseHexId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery.js'
 import { callPeer } from '../../net/peer/peer-request.js'
 import type { FounderNote, FounderState } from './founders.js'
 
-/** Where the note is read. Members with a state have nothing there. */
+/** Where the note is read. A member with state has none. */
 export const FOUNDER_PATH = '/founder'
-const NOTE_BYTES_MAX = 1024
-/** A founder that is there answers at once, ms. */
+const NOTE_BYTES_MAX = 64 * 1024
+/** A waiting member responds immediately, ms. */
 const LOOK_TIMEOUT_MS = 2000
 
-export const founderNoteText = ({ clusterId: id, isReady }: FounderNote): string =>
-  `${JSON.stringify({ clusterId: idToHex(id), isReady })}\n`
+/** The note of a member that has no data and is not an initial member. */
+export const JOINER_NOTE_TEXT = '{"isReady":false}\n'
 
-function readFounderNote(text: string): FounderNote | undefined {
-  const read = JSON.parse(text) as { clusterId?: unknown; isReady?: unknown } | null
-  const id = typeof read?.clusterId === 'string' ? parseHexId(read.clusterId) : undefined
-  return id === undefined
-    ? undefined
-    : { clusterId: clusterId(id), isReady: read?.isReady === true }
+/** Releases up to 0.8.1 read `clusterId` and `isReady`, and write nothing else. */
+export function founderNoteText({ plannedId, agreedId, clientUrls }: FounderNote): string {
+  const ready = agreedId === undefined ? {} : { agreedId: idToHex(agreedId) }
+  const isReady = agreedId !== undefined
+  return `${JSON.stringify({ clusterId: idToHex(plannedId), isReady, ...ready, clientUrls })}\n`
 }
 
-/** Looks what is at the peer URLs of a founder; whatever goes wrong counts as silence. */
+type NoteJson = Readonly<Record<string, unknown>>
+
+function idIn(json: NoteJson, field: string): ClusterId | undefined {
+  const text = json[field]
+  const id = typeof text === 'string' ? parseHexId(text) : undefined
+  return id === undefined ? undefined : clusterId(id)
+}
+
+function readFounderNote(json: NoteJson): FounderNote | undefined {
+  const plannedId = idIn(json, 'clusterId')
+  if (plannedId === undefined) return undefined
+  return {
+    plannedId,
+    agreedId: json.isReady === true ? (idIn(json, 'agreedId') ?? plannedId) : undefined,
+    clientUrls: Array.isArray(json.clientUrls) ? json.clientUrls.map(String) : undefined,
+  }
+}
+
+/** The note at a peer URL; undefined if there is none or the request fails. */
+async function fetchNote(url: string, calls: CallOptions): Promise<NoteJson | undefined> {
+  try {
+    const { status, body } = await callPeer({
+      url: new URL(url),
+      method: 'GET',
+      path: FOUNDER_PATH,
+      agent: calls,
+      timeoutMs: LOOK_TIMEOUT_MS,
+      answerBytesMax: NOTE_BYTES_MAX,
+    })
+    const json = status === 200 ? (JSON.parse(body.toString('utf8')) as NoteJson) : undefined
+    return typeof json?.isReady === 'boolean' ? json : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Checks what responds at the peer URLs of an initial member. Any failure counts as `silent`. */
 export async function lookAtFounder(
   { peerUrls }: ClusterMember,
   options: CallOptions,
 ): Promise<FounderState> {
-  const calls = { ...options, timeoutMs: LOOK_TIMEOUT_MS }
-  const running = await fetchMembers(peerUrls, calls)
+  const running = await fetchMembers(peerUrls, { ...options, timeoutMs: LOOK_TIMEOUT_MS })
   if (running !== undefined) return { kind: 'running', clusterId: running.clusterId }
   for (const url of peerUrls) {
-    try {
-      const { status, body } = await callPeer({
-        ...{ url: new URL(url), method: 'GET', path: FOUNDER_PATH, agent: calls },
-        ...{ timeoutMs: LOOK_TIMEOUT_MS, answerBytesMax: NOTE_BYTES_MAX },
-      })
-      const note = status === 200 ? readFounderNote(body.toString('utf8')) : undefined
-      if (note !== undefined) return { kind: 'waiting', ...note }
-    } catch {
-      // The next URL may lead there.
-    }
+    const json = await fetchNote(url, options)
+    const note = json && readFounderNote(json)
+    if (note !== undefined) return { kind: 'waiting', ...note }
   }
   return { kind: 'silent' }
+}
+
+/** Checks whether a member with or without data responds at a URL that may be a peer URL. */
+export async function probePeerUrl(
+  url: string,
+  options: CallOptions,
+): Promise<'has-data' | 'empty' | 'unknown'> {
+  if (!/^(https?|unixs?):/.test(url)) return 'unknown'
+  const running = await fetchMembers([url], { ...options, timeoutMs: LOOK_TIMEOUT_MS })
+  if (running !== undefined) return 'has-data'
+  return (await fetchNote(url, options)) === undefined ? 'unknown' : 'empty'
 }

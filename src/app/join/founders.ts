@@ -1,92 +1,206 @@
 /**
- * How members that are all started with the same `--join` found the cluster that they are to join,
- * when there is none yet. Who has lost its data must never found one beside those that have theirs.
+ * Decides whether the initial members of `--initial-cluster` with `--join` bootstrap a cluster.
+ *
+ * Members that lost their data look exactly like new ones, so they must first rule out an existing
+ * cluster. They also agree on a random cluster id. If they bootstrap by mistake, because every
+ * member of the old cluster is down, the two clusters reject each other's messages.
  */
+import { goDuration } from '../../base/go-duration.js'
 import { type ClusterId, idToHex } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { Log } from '../../ports/log.js'
+import type { PeerCaller } from './peer-callers.js'
 
-/** What a founder that waits says to the others. */
+/** What an initial member without data publishes on its peer port. */
 export interface FounderNote {
-  /** Of the cluster that it would found. */
-  readonly clusterId: ClusterId
-  /** Whether it has seen all others wait. */
-  readonly isReady: boolean
+  /** The id that follows from the flags. Equal ids mean equal `--initial-cluster` and token. */
+  readonly plannedId: ClusterId
+  /** The id of the cluster that it is ready to bootstrap; undefined = it is not ready. */
+  readonly agreedId: ClusterId | undefined
+  /** Its advertised client URLs; undefined = it runs 0.8.1 or older, which uses `plannedId`. */
+  readonly clientUrls: readonly string[] | undefined
 }
 
-/** What is at the peer URLs of a founder. */
+/** What responds at the peer URLs of an initial member. */
 export type FounderState =
   | ({ readonly kind: 'waiting' } & FounderNote)
   | { readonly kind: 'running'; readonly clusterId: ClusterId }
   | { readonly kind: 'silent' }
 
+/** What the URLs of `--join` lead to. */
+export type JoinProbe =
+  | { readonly kind: 'cluster' }
+  /** `unreachable`: URLs that did not confirm that they have no data. */
+  | { readonly kind: 'none'; readonly unreachable: readonly string[] }
+
 export interface Founding {
-  /** The cluster that they found: by it they know that they mean the same. */
-  readonly clusterId: ClusterId
-  /** The founders without this one. */
+  readonly plannedId: ClusterId
+  readonly clientUrls: readonly string[]
+  /** The other initial members. */
   readonly others: readonly ClusterMember[]
-  /** Whether this member was ready before it was started anew, still without a log. */
-  readonly wasReady: boolean
-  /** Notes durably that it is ready. */
-  readonly noteReady: () => void
-  /** Lets the others read this note from now on. */
+  /** The initial member that draws the cluster id; undefined = this one does. */
+  readonly first: ClusterMember | undefined
+  readonly drawId: () => ClusterId
+  /** The id that this member was ready for before a restart, still without a WAL. */
+  readonly wasReadyFor: ClusterId | undefined
+  /** Records durably that this member is ready. */
+  readonly noteReady: (agreedId: ClusterId) => void
+  /** Publishes the note on the peer port. */
   readonly show: (note: FounderNote) => void
   readonly look: (founder: ClusterMember) => Promise<FounderState>
-  /** Whether the URLs of `--join` lead to a cluster. */
-  readonly isClusterThere: () => Promise<boolean>
+  /** Takes the client URLs of the initial members, which do not respond before the bootstrap. */
+  readonly probeJoinUrls: (clientUrls: readonly string[]) => Promise<JoinProbe>
+  /** Members that have sent Raft requests to this peer port since the process started. */
+  readonly callers: () => readonly PeerCaller[]
   readonly log: Log
   readonly sleep: (ms: number) => Promise<unknown>
   readonly nowMs: () => number
 }
 
-const LOOK_PAUSE_MS = 500
-/** How long the others may take to come, ms; then the start fails. */
+export type FoundingOutcome =
+  | { readonly kind: 'found'; readonly clusterId: ClusterId }
+  | { readonly kind: 'join' }
+
+const POLL_INTERVAL_MS = 500
+/** How long to listen for members of an existing cluster. They redial at least every 2 s. */
+export const LISTEN_MS = 3000
+/** How long an unreachable URL of `--join` delays the bootstrap. It may name a future member. */
+export const UNREACHABLE_WAIT_MS = 30_000
+/** After this time without a decision the start fails. */
 export const FOUNDERS_WAIT_MS = 600_000
 
+const JOIN: FoundingOutcome = { kind: 'join' }
+
 /**
- * Waits until it is known what to do: `found` the cluster with the others, or `join` one that runs.
+ * Waits until this member can either bootstrap the cluster or join a running one.
  *
- * A founder is first empty. It is ready once it has seen that no cluster is there and that all
- * others wait too, and founds once all are ready. So one that is late finds the others ready, or
- * running the cluster that it is ready for, also when it was killed meanwhile. One that has lost
- * its data finds a member that runs, or one is missing: it joins, or waits. To join is always safe:
- * the cluster gives it a new place.
+ * A member becomes ready once all initial members are waiting and nothing indicates an existing
+ * cluster. It bootstraps once all of them are ready for the same id. A member that is late, or was
+ * killed meanwhile, finds the others ready or running under that id. Joining is always safe: the
+ * cluster assigns a new member id.
  */
-export async function awaitFounders(founding: Founding): Promise<'found' | 'join'> {
-  const { clusterId, others, show, look, isClusterThere, log, sleep, nowMs } = founding
-  const isOurs = (state: FounderState): boolean =>
-    state.kind !== 'silent' && state.clusterId === clusterId
+export async function awaitFounders(founding: Founding): Promise<FoundingOutcome> {
+  const { sleep, nowMs } = founding
+  const agreement = new Agreement(founding)
   const untilMs = nowMs() + FOUNDERS_WAIT_MS
-  let isReady = founding.wasReady
-  let missing = ''
   while (nowMs() < untilMs) {
-    show({ clusterId, isReady })
-    const states = await Promise.all(others.map(look))
-    if (states.some(({ kind }) => kind === 'running')) {
-      const isFounding = isReady && states.every((one) => one.kind === 'silent' || isOurs(one))
-      return isFounding ? 'found' : 'join'
-    }
-    const absent = others.filter((_, at) => !isOurs(states[at] ?? { kind: 'silent' }))
-    if (isReady && states.every((state) => state.kind === 'waiting' && state.isReady)) {
-      log.info('founding a cluster: none of its members has data', { id: idToHex(clusterId) })
-      return 'found'
-    }
-    // One that is ready looks at the founders alone: the others may have begun to found with it.
-    if (!isReady && (await isClusterThere())) return 'join'
-    if (!isReady && absent.length === 0) {
-      founding.noteReady()
-      isReady = true
-    }
-    const names = absent.map(({ name }) => name).join(', ')
-    if (names !== missing && names !== '')
-      log.info('there is no cluster yet: waiting for those that found it with this member', {
-        missing: names,
-      })
-    missing = names
-    await sleep(LOOK_PAUSE_MS)
+    const outcome = await agreement.poll()
+    if (outcome !== undefined) return outcome
+    await sleep(POLL_INTERVAL_MS)
   }
-  throw new Error(
-    'there is no cluster to join, and to found one these members of --initial-cluster are ' +
-      `missing: ${missing}`,
-  )
+  throw new Error(`cannot join a cluster or bootstrap one: ${agreement.obstacle}`)
 }
+
+class Agreement {
+  readonly #founding: Founding
+  #agreedId: ClusterId | undefined
+  /** Since when all other initial members have been waiting without interruption. */
+  #completeSinceMs: number | undefined
+  /** The advertised client URLs of the other initial members, as of the last poll. */
+  #otherClientUrls: readonly string[] = []
+  /** Why the last poll did not bootstrap. */
+  obstacle = ''
+
+  constructor(founding: Founding) {
+    this.#founding = founding
+    this.#agreedId = founding.wasReadyFor
+    this.#show()
+  }
+
+  async poll(): Promise<FoundingOutcome | undefined> {
+    const { plannedId, others, look, callers, log } = this.#founding
+    // A ready member skips the probe: the others may have bootstrapped, counting on its vote.
+    const probe = this.#agreedId === undefined ? await this.#probe() : undefined
+    if (probe?.kind === 'cluster') return JOIN
+    const states = await Promise.all(others.map(look))
+    const running = states.filter((state) => state.kind === 'running')
+    if (running.length > 0) {
+      const clusterId = this.#agreedId
+      const isAgreed = clusterId !== undefined && running.every((to) => to.clusterId === clusterId)
+      return isAgreed ? { kind: 'found', clusterId } : JOIN
+    }
+    const notes = states.map((state) =>
+      state.kind === 'waiting' && state.plannedId === plannedId ? state : undefined,
+    )
+    this.#otherClientUrls = notes.flatMap((note) => note?.clientUrls ?? [])
+    const caller = callers().find(({ clusterId }) => clusterId !== this.#agreedId)
+    const missing = others.filter((_, at) => notes[at] === undefined).map(({ name }) => name)
+    if (caller !== undefined || missing.length > 0) {
+      this.#completeSinceMs = undefined
+      if (caller !== undefined) this.#report('warn', existingClusterText(caller))
+      else this.#report('info', `members of --initial-cluster are missing: ${missing.join(', ')}`)
+      return undefined
+    }
+    if (probe === undefined || this.#hasWaited(probe.unreachable))
+      this.#agree(notes, probe?.unreachable ?? [])
+    const clusterId = this.#agreedId
+    if (clusterId === undefined) return undefined
+    if (notes.some((note) => note?.agreedId !== clusterId)) {
+      this.#report('info', 'other members of --initial-cluster are not ready to bootstrap')
+      return undefined
+    }
+    log.info('founding a cluster: none of its members has data', { id: idToHex(clusterId) })
+    return { kind: 'found', clusterId }
+  }
+
+  #probe(): Promise<JoinProbe> {
+    const { clientUrls, probeJoinUrls } = this.#founding
+    return probeJoinUrls([...clientUrls, ...this.#otherClientUrls])
+  }
+
+  /** Whether members of an existing cluster have had enough time to appear. */
+  #hasWaited(unreachable: readonly string[]): boolean {
+    const nowMs = this.#founding.nowMs()
+    this.#completeSinceMs ??= nowMs
+    const waitedMs = nowMs - this.#completeSinceMs
+    if (waitedMs < LISTEN_MS) return false
+    if (unreachable.length === 0 || waitedMs >= UNREACHABLE_WAIT_MS) return true
+    this.#report(
+      'warn',
+      `URLs of --join are unreachable and may belong to an existing cluster: ` +
+        `${unreachable.join(', ')}; the bootstrap is delayed by ${goDuration(UNREACHABLE_WAIT_MS)}`,
+    )
+    return false
+  }
+
+  /** Becomes ready for the id that the first initial member has chosen. */
+  #agree(notes: readonly (FounderNote | undefined)[], unreachable: readonly string[]): void {
+    const { others, first, noteReady, log } = this.#founding
+    const id = first === undefined ? this.#chooseId(notes) : notes[others.indexOf(first)]?.agreedId
+    if (id === undefined) this.#report('info', `${first?.name} is not ready to bootstrap`)
+    if (id === undefined || id === this.#agreedId) return
+    if (unreachable.length > 0) {
+      log.warn('bootstrapping a new cluster although URLs of --join are unreachable', {
+        unreachable,
+        advice: 'on members of an existing cluster, set --initial-cluster-state=existing',
+      })
+    }
+    noteReady(id)
+    this.#agreedId = id
+    this.#show()
+  }
+
+  #chooseId(notes: readonly (FounderNote | undefined)[]): ClusterId {
+    const { plannedId, drawId } = this.#founding
+    if (notes.some((note) => note?.clientUrls === undefined)) return plannedId
+    // The others remember the id if this member lost its disk after choosing it.
+    const remembered = notes.find((note) => note?.agreedId !== undefined)?.agreedId
+    return this.#agreedId ?? remembered ?? drawId()
+  }
+
+  #show(): void {
+    const { plannedId, clientUrls, show } = this.#founding
+    show({ plannedId, agreedId: this.#agreedId, clientUrls })
+  }
+
+  #report(level: 'info' | 'warn', reason: string): void {
+    if (reason === this.obstacle) return
+    this.obstacle = reason
+    this.#founding.log[level]('waiting to join or bootstrap a cluster', { reason })
+  }
+}
+
+const existingClusterText = ({ clusterId, peerUrls }: PeerCaller): string =>
+  `the member at ${peerUrls} has data of cluster ${idToHex(clusterId)} and has connected to this ` +
+  'peer URL. Add that member to --join; if its cluster has lost quorum, restart it once with ' +
+  '--force-new-cluster. To discard that cluster instead, stop its members and restart this one'

@@ -7,7 +7,7 @@
  * found with a note may be taken, and one without is made anew.
  */
 import { join } from 'node:path'
-import { type ClusterId, idToHex } from '../../base/ids.js'
+import { type ClusterId, clusterId, idToHex, parseHexId } from '../../base/ids.js'
 import type { Disk } from '../../ports/disk.js'
 
 export interface JoinNote {
@@ -40,14 +40,26 @@ function write(disk: Disk, dataDir: string, name: string, text: string): void {
 export const writeJoinNote = (disk: Disk, dataDir: string, note: JoinNote): void =>
   write(disk, dataDir, JOINING, JSON.stringify(note))
 
-/** Notes that this member is ready to found this cluster. */
-export const writeFoundingNote = (disk: Disk, dataDir: string, cluster: ClusterId): void =>
-  write(disk, dataDir, FOUNDING, idToHex(cluster))
+/** Records that this member is ready to bootstrap the cluster of its flags under `agreedId`. */
+export const writeFoundingNote = (
+  disk: Disk,
+  dataDir: string,
+  ids: Readonly<{ plannedId: ClusterId; agreedId: ClusterId }>,
+): void => write(disk, dataDir, FOUNDING, `${idToHex(ids.plannedId)} ${idToHex(ids.agreedId)}`)
 
-export function hasFoundingNote(disk: Disk, dataDir: string, cluster: ClusterId): boolean {
+/** The agreed id; undefined if the note is missing, incomplete, or was written for other flags. */
+export function readFoundingNote(
+  disk: Disk,
+  dataDir: string,
+  plannedId: ClusterId,
+): ClusterId | undefined {
   const { path } = placeOf(dataDir, FOUNDING)
-  if (disk.stat(path) === undefined) return false
-  return new TextDecoder().decode(disk.read(path)).trim() === idToHex(cluster)
+  if (disk.stat(path) === undefined) return undefined
+  // Releases up to 0.8.1 write the planned id alone, and bootstrap under it.
+  const [, planned, agreed = planned] =
+    /^(\w+)(?: (\w+))?\n/.exec(new TextDecoder().decode(disk.read(path))) ?? []
+  const id = planned === idToHex(plannedId) ? parseHexId(agreed ?? '') : undefined
+  return id === undefined ? undefined : clusterId(id)
 }
 
 /** The note; undefined when there is none, or half of one: then nothing was asked for yet. */

@@ -146,7 +146,9 @@ export class NetworkCluster implements ClusterCalls {
   async #endpointsOf(url: string): Promise<readonly string[]> {
     const found = /^(https?|unixs?):/.test(url) ? await this.viewOfPeers([url]) : undefined
     const clientUrls = found?.members.flatMap((member) => member.clientUrls) ?? []
-    return clientUrls.length === 0 ? [url] : clientUrls
+    // The member that this one replaces is still listed. A call to its URL would only time out.
+    const others = clientUrls.filter((one) => !this.#options.ownClientUrls.includes(one))
+    return [others, clientUrls].find((urls) => urls.length > 0) ?? [url]
   }
 
   async #look(endpoint: string): Promise<Seen | JoinFailure> {

@@ -1,4 +1,6 @@
 /** The first start of a member with `--join`. */
+import { randomBytes } from 'node:crypto'
+import { type ClusterId, clusterId } from '../../base/ids.js'
 import { inviteOf, isExpired, readInviteToken } from '../../core/auth/invite.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { Membership } from '../../core/membership/membership.js'
@@ -9,11 +11,12 @@ import type { Log } from '../../ports/log.js'
 import type { JoinConfig, ServerConfig, TlsConfig } from '../config/server-config.js'
 import { type ServerUrl, urlTexts } from '../config/server-url.js'
 import { enterCluster, type Place } from './enter-cluster.js'
-import { founderNoteText, lookAtFounder } from './founder-note.js'
-import { awaitFounders } from './founders.js'
+import { founderNoteText, JOINER_NOTE_TEXT, lookAtFounder, probePeerUrl } from './founder-note.js'
+import { awaitFounders, type JoinProbe } from './founders.js'
 import { JoinFailure, type Proof } from './join-failure.js'
-import { hasFoundingNote, readJoinNote, writeFoundingNote, writeJoinNote } from './join-note.js'
+import { readFoundingNote, readJoinNote, writeFoundingNote, writeJoinNote } from './join-note.js'
 import { NetworkCluster, type NetworkClusterOptions } from './network-cluster.js'
+import type { PeerCaller } from './peer-callers.js'
 
 export interface JoiningStart {
   readonly config: ServerConfig
@@ -22,6 +25,9 @@ export interface JoiningStart {
   readonly calls: CallOptions
   readonly log: Log
   readonly mayJoin: (others: readonly ClusterMember[]) => Promise<boolean>
+  /** Publishes a note on the peer port until this member has state. */
+  readonly showFounder: (note: string) => void
+  readonly peerCallers: () => readonly PeerCaller[]
 }
 
 /**
@@ -34,6 +40,7 @@ export async function startByJoining(start: JoiningStart): Promise<Place> {
   const peerUrls = urlTexts(config.initialAdvertisePeerUrls)
   const { proof } = proofOf(join, name)
   log.info('joining a running cluster', { name, 'peer-urls': peerUrls, join: join.urls, proof })
+  start.showFounder(JOINER_NOTE_TEXT)
   const cluster = clusterOf(start)
   try {
     return await enterCluster({
@@ -55,26 +62,56 @@ function clusterOf(start: JoiningStart): NetworkCluster {
   return new NetworkCluster({ ...options, ...partsOf(start) })
 }
 
-/** Waits until it is known whether this member and others found the cluster, or it joins one. */
-export async function foundsCluster(
+/** Resolves to the id of the cluster that this member bootstraps; undefined = it joins one. */
+export async function decideBootstrap(
   start: JoiningStart,
   initial: Membership,
   own: ClusterMember,
-  showFounder: (note: string) => void,
-): Promise<boolean> {
+): Promise<ClusterId | undefined> {
   const { config, disk } = start
-  const { clusterId } = initial
+  const plannedId = initial.clusterId
+  const members = initial.members()
+  const peerUrls = members.flatMap((member) => member.peerUrls)
   const outcome = await awaitFounders({
-    clusterId,
-    others: initial.members().filter(({ id }) => id !== own.id),
-    wasReady: hasFoundingNote(disk, config.dataDir, clusterId),
-    noteReady: () => writeFoundingNote(disk, config.dataDir, clusterId),
-    show: (note) => showFounder(founderNoteText(note)),
+    plannedId,
+    clientUrls: urlTexts(config.advertiseClientUrls),
+    others: members.filter(({ id }) => id !== own.id),
+    first: members[0]?.id === own.id ? undefined : members[0],
+    drawId: () => clusterId(randomBytes(8).readBigUInt64BE() | 1n),
+    wasReadyFor: readFoundingNote(disk, config.dataDir, plannedId),
+    noteReady: (agreedId) => writeFoundingNote(disk, config.dataDir, { plannedId, agreedId }),
+    show: (note) => start.showFounder(founderNoteText(note)),
     look: (founder) => lookAtFounder(founder, start.calls),
-    isClusterThere: () => isClusterThere(start),
+    probeJoinUrls: (clientUrls) => probeJoinUrls(start, { peerUrls, clientUrls }),
+    callers: start.peerCallers,
     ...{ log: start.log, sleep, nowMs: () => performance.now() },
   })
-  return outcome === 'found'
+  return outcome.kind === 'found' ? outcome.clusterId : undefined
+}
+
+/** `--join` takes addresses with or without a scheme. */
+const addressOf = (url: string): string => url.replace(/^\w+:\/\/|\/$/g, '')
+
+function without(urls: readonly string[], excluded: readonly string[]): readonly string[] {
+  const addresses = new Set(excluded.map(addressOf))
+  return urls.filter((url) => !addresses.has(addressOf(url)))
+}
+
+/** Probes the URLs of `--join`, except the peer URLs of the initial members. */
+async function probeJoinUrls(
+  start: JoiningStart,
+  initial: Readonly<{ peerUrls: readonly string[]; clientUrls: readonly string[] }>,
+): Promise<JoinProbe> {
+  const urls = without(start.join.urls, initial.peerUrls)
+  // A member that restarts without quorum responds on its peer port, but not on its client port.
+  const peerUrls = without(urls, initial.clientUrls)
+  const found = await Promise.all(peerUrls.map((url) => probePeerUrl(url, start.calls)))
+  if (found.includes('has-data')) return { kind: 'cluster' }
+  const unreachable = peerUrls.filter((_, at) => found[at] === 'unknown')
+  // An advertised client URL may be a load balancer that other members share.
+  const hasClientUrls = unreachable.length > 0 || peerUrls.length < urls.length
+  if (hasClientUrls && (await isClusterThere(start))) return { kind: 'cluster' }
+  return { kind: 'none', unreachable }
 }
 
 /** Whether the URLs of `--join` lead to a cluster, also to one that keeps this member out. */

@@ -41,6 +41,12 @@ test.each([
   expect(refusalOf('--join', 'http://m1:2379', ...flags)).toContain(text)
 })
 
+test('--initial-cluster-state=existing rules out a bootstrap', () => {
+  const flags = ['--join', 'http://m1:2379', '--initial-cluster', 'm2=http://localhost:2380']
+  const outcome = parse([...flags, '--initial-cluster-state=existing'])
+  expect(outcome.kind === 'run' && outcome.config).toMatchObject({ join: { hasFounders: false } })
+})
+
 test('members that found the cluster when there is none are named beside it', () => {
   const outcome = parse([
     '--join',

@@ -1,36 +1,48 @@
-// Goal: members found a cluster only together and only when none of them has data; one that lost its data joins.
-// Method: founders that look at each other in memory, each at its own pace, by seeds.
+// Goal: initial members bootstrap only together, under one new id, and only if nothing indicates an existing cluster.
+// Method: members that poll each other in memory, each at its own pace, by seeds.
 import { expect, test } from 'vitest'
 import {
   awaitFounders,
   FOUNDERS_WAIT_MS,
   type FounderNote,
   type FounderState,
+  type FoundingOutcome,
+  UNREACHABLE_WAIT_MS,
 } from '../../../src/app/join/founders.js'
-import { clusterId } from '../../../src/base/ids.js'
+import type { PeerCaller } from '../../../src/app/join/peer-callers.js'
+import { type ClusterId, clusterId } from '../../../src/base/ids.js'
 import { Prng } from '../../simulation/world/prng.js'
 import { KeptLog, memberOf } from './test-cluster.js'
 
-const OURS = clusterId(7n)
+const PLANNED = clusterId(7n)
 const STOPPED = new Error('stopped')
 
 /** Members 1 to `count` by what is at their peer URLs. */
 class Founders {
   readonly states = new Map<number, FounderState>()
-  readonly outcomes = new Map<number, 'found' | 'join'>()
-  /** Members with a note on disk that they are ready. */
-  readonly notes = new Set<number>()
+  readonly outcomes = new Map<number, FoundingOutcome>()
+  /** The id that each member has recorded on disk as agreed. */
+  readonly notes = new Map<number, ClusterId>()
+  readonly callers = new Map<number, PeerCaller>()
   readonly members: readonly ReturnType<typeof memberOf>[]
+  readonly log = new KeptLog()
   readonly #lives = new Map<number, number>()
   readonly #random: Prng
-  clock = 0
+  /** The time of each member advances while it sleeps. */
+  readonly clocks = new Map<number, number>()
+  unreachable: readonly string[] = []
+  onSleep = (): void => undefined
 
   constructor(count: number, seed: number) {
     this.members = Array.from({ length: count }, (_, at) => memberOf(at + 1))
     this.#random = new Prng(seed)
   }
 
-  async start(number: number, log = new KeptLog()): Promise<void> {
+  startAll(): Promise<unknown> {
+    return Promise.all(this.members.map((_, at) => this.start(at + 1)))
+  }
+
+  async start(number: number): Promise<void> {
     const life = (this.#lives.get(number) ?? 0) + 1
     this.#lives.set(number, life)
     const isStopped = (): boolean => this.#lives.get(number) !== life
@@ -38,85 +50,150 @@ class Founders {
       for (let waits = this.#random.below(4); waits >= 0; waits -= 1) await Promise.resolve()
       if (isStopped()) throw STOPPED
     }
+    const nowMs = (): number => this.clocks.get(number) ?? 0
     try {
       const outcome = await awaitFounders({
-        clusterId: OURS,
-        wasReady: this.notes.has(number),
-        noteReady: () => this.notes.add(number),
+        plannedId: PLANNED,
+        clientUrls: [],
         others: this.members.filter(({ name }) => name !== `m${number}`),
-        show: (note: FounderNote) => this.states.set(number, { kind: 'waiting', ...note }),
+        first: number === 1 ? undefined : this.members[0],
+        drawId: () => clusterId(BigInt(100 + this.#random.below(2 ** 30))),
+        wasReadyFor: this.notes.get(number),
+        noteReady: (id) => isStopped() || this.notes.set(number, id),
+        show: (note: FounderNote) =>
+          isStopped() || this.states.set(number, { kind: 'waiting', ...note }),
         look: async ({ name }) => {
           await turn()
           return this.states.get(Number(name.slice(1))) ?? { kind: 'silent' }
         },
-        isClusterThere: async () => {
+        probeJoinUrls: async () => {
           await turn()
-          return [...this.states.values()].some(({ kind }) => kind === 'running')
+          const isRunning = [...this.states.values()].some(({ kind }) => kind === 'running')
+          return isRunning ? { kind: 'cluster' } : { kind: 'none', unreachable: this.unreachable }
         },
-        ...{ log, sleep: turn, nowMs: () => this.clock++ * 100 },
+        callers: () => [this.callers.get(number)].filter((one) => one !== undefined),
+        sleep: (ms) => {
+          this.clocks.set(number, nowMs() + ms)
+          this.onSleep()
+          return turn()
+        },
+        log: this.log,
+        nowMs,
       })
       if (isStopped()) return
       this.notes.delete(number)
       this.outcomes.set(number, outcome)
-      this.states.set(number, { kind: 'running', clusterId: OURS })
+      if (outcome.kind === 'found')
+        this.states.set(number, { kind: 'running', clusterId: outcome.clusterId })
     } catch (error) {
       if (error !== STOPPED) throw error
     }
   }
 
-  /** The process ends; what it has on disk stays or not, which only matters once it runs. */
+  /** The process exits. Its note stays on disk. */
   stop(number: number): void {
     this.#lives.set(number, (this.#lives.get(number) ?? 0) + 1)
     this.states.delete(number)
   }
+
+  /** The cluster id of each member that has bootstrapped. */
+  get ids(): readonly ClusterId[] {
+    return [...this.outcomes.values()].flatMap((one) => (one.kind === 'found' ? one.clusterId : []))
+  }
 }
 
-test.each([1, 2, 3, 5])('%i members without data found the cluster together', async (count) => {
+test.each([1, 2, 3, 5])('%i members without data bootstrap under one new id', async (count) => {
+  const ids = new Set<ClusterId>()
   for (let seed = 1; seed <= 20; seed += 1) {
     const founders = new Founders(count, seed)
-    await Promise.all(founders.members.map((_, at) => founders.start(at + 1)))
-    expect([...founders.outcomes.values()]).toEqual(Array(count).fill('found'))
+    await founders.startAll()
+    expect(founders.ids).toEqual(Array(count).fill(founders.ids[0]))
+    for (const id of founders.ids) ids.add(id)
   }
+  expect(ids.size).toBe(20)
 })
 
 test('one that is emptied later joins, whichever other member is down', async () => {
   for (const down of [undefined, 2, 3]) {
     const founders = new Founders(3, 1)
-    await Promise.all([1, 2, 3].map((number) => founders.start(number)))
+    await founders.startAll()
     founders.stop(1)
     if (down !== undefined) founders.stop(down)
     await founders.start(1)
-    expect(founders.outcomes.get(1)).toBe('join')
+    expect(founders.outcomes.get(1)).toEqual({ kind: 'join' })
   }
 })
 
 test.each([
-  ['with its disk', false],
-  ['and loses its disk', true],
-])('one that is killed before it founds finds its way in, %s', async (_how, losesDisk) => {
+  [1, 'keeps'],
+  [1, 'loses'],
+  [3, 'keeps'],
+  [3, 'loses'],
+])('member %i is killed at any step and %s its disk: one cluster results', async (victim, disk) => {
   for (let seed = 1; seed <= 200; seed += 1) {
     const founders = new Founders(3, seed)
-    const others = [founders.start(1), founders.start(2)]
-    const first = founders.start(3)
-    for (let waits = seed % 40; waits > 0; waits -= 1) await Promise.resolve()
-    if (!founders.outcomes.has(3)) founders.stop(3)
-    if (losesDisk) founders.notes.delete(3)
-    await first
-    if (!founders.outcomes.has(3)) await founders.start(3)
-    await Promise.all(others)
-    expect([founders.outcomes.get(1), founders.outcomes.get(2)]).toEqual(['found', 'found'])
-    if (losesDisk) expect(founders.outcomes.has(3)).toBe(true)
-    else expect(founders.outcomes.get(3)).toBe('found')
+    const all = founders.startAll()
+    for (let waits = seed; waits > 0; waits -= 1) await Promise.resolve()
+    if (!founders.outcomes.has(victim)) {
+      founders.stop(victim)
+      if (disk === 'loses') founders.notes.delete(victim)
+      await founders.start(victim)
+    }
+    await all
+    expect(founders.outcomes.size).toBe(3)
+    expect(founders.ids.length).toBeGreaterThanOrEqual(disk === 'loses' ? 2 : 3)
+    expect(new Set(founders.ids).size).toBe(1)
   }
 })
 
-test('none founds while one of them is missing, or means another cluster', async () => {
-  const log = new KeptLog()
+test('none bootstraps while one of them is missing, or has other flags', async () => {
   const founders = new Founders(3, 1)
-  const alone = [founders.start(1, log), founders.start(2)]
-  const other = { clusterId: clusterId(8n), isReady: true } as const
+  const alone = [founders.start(1), founders.start(2)]
+  const other = { plannedId: clusterId(8n), agreedId: clusterId(8n), clientUrls: [] }
   founders.states.set(3, { kind: 'waiting', ...other })
   await Promise.all(alone.map((one) => expect(one).rejects.toThrow(/are missing: m3$/)))
-  expect(founders.clock).toBeGreaterThan(FOUNDERS_WAIT_MS / 100)
-  expect(log.lines.filter((line) => line.startsWith('there is no cluster yet'))).toHaveLength(1)
+  expect(founders.clocks.get(1)).toBeGreaterThanOrEqual(FOUNDERS_WAIT_MS)
+  expect(founders.log.lines.filter((line) => line.endsWith('missing: m3'))).toHaveLength(2)
+})
+
+test.each([1, 2, 3])('none bootstraps once a member with data has dialed member %i', async (to) => {
+  const founders = new Founders(3, 1)
+  founders.onSleep = () => {
+    if ((founders.clocks.get(to) ?? 0) < 2000) return
+    founders.callers.set(to, { clusterId: PLANNED, peerUrls: 'http://m4:2380' })
+  }
+  const results = await Promise.allSettled([1, 2, 3].map((number) => founders.start(number)))
+  expect(founders.ids).toEqual([])
+  expect(results[to - 1]).toMatchObject({
+    reason: { message: expect.stringMatching(/http:\/\/m4:2380 has data.*--force-new-cluster/) },
+  })
+})
+
+test('a cluster that appears at an unreachable URL of --join in time is joined', async () => {
+  const founders = new Founders(1, 1)
+  founders.unreachable = ['http://m2:2380']
+  founders.onSleep = () => {
+    if ((founders.clocks.get(1) ?? 0) < UNREACHABLE_WAIT_MS - 1000) return
+    founders.states.set(2, { kind: 'running', clusterId: PLANNED })
+  }
+  await founders.start(1)
+  expect(founders.outcomes.get(1)).toEqual({ kind: 'join' })
+})
+
+test('a URL of --join that stays unreachable delays the bootstrap, with a warning', async () => {
+  const founders = new Founders(1, 1)
+  founders.unreachable = ['http://m2:2380']
+  await founders.start(1)
+  expect(founders.ids).toHaveLength(1)
+  expect(founders.log.lines).toContain(
+    'bootstrapping a new cluster although URLs of --join are unreachable',
+  )
+})
+
+test.each([1, 3])('with 0.8.1 as member %i the id follows from the flags', async (old) => {
+  const founders = new Founders(3, 1)
+  const note = { plannedId: PLANNED, agreedId: PLANNED, clientUrls: undefined }
+  founders.states.set(old, { kind: 'waiting', ...note })
+  await Promise.all([1, 2, 3].filter((one) => one !== old).map((one) => founders.start(one)))
+  expect(founders.ids).toEqual([PLANNED, PLANNED])
 })
