@@ -56,7 +56,7 @@ export const clusteringFlags = [
     own: '0.3.0',
     help: 'User with the role root for --join, in place of a token.',
   },
-  { name: 'join-password', kind: 'text', help: 'Password of --join-user.' },
+  { name: 'join-password', kind: 'text', own: '0.3.0', help: 'Password of --join-user.' },
   {
     name: 'advertise-client-urls',
     kind: 'urls',
