@@ -2,6 +2,7 @@ import { type LeaseId, leaseId, NO_LEASE } from '../../base/ids.js'
 import { latin1FromBytes } from '../../base/latin1.js'
 import { Reader, WireError } from '../../wire/reader.js'
 import { Writer } from '../../wire/writer.js'
+import { NO_SLOT } from './key-index.js'
 import type { IndexedRows, IndexParts } from './restore-target.js'
 import type { StoreState } from './store-state.js'
 
@@ -16,7 +17,10 @@ const MARK_MAX = 0xffff_ffff
  * these revisions from the oldest on, main revisions as differences. A key with many revisions goes
  * on in the next parts. Format: docs/formats/backend.md.
  *
- * The store may change between two parts: each has its keys as they are when it is made.
+ * The store may change between two parts: each has its keys as they are when it is made. The
+ * revisions written for one key must have no gap. Revisions that a compaction removes afterwards do
+ * no harm, because a start repeats that compaction, but only if the tombstone that ends them is
+ * there too.
  */
 export class IndexPartWriter implements IndexParts {
   readonly #state: StoreState
@@ -38,13 +42,13 @@ export class IndexPartWriter implements IndexParts {
   next(): Uint8Array | 'lost' | undefined {
     const start = this.#nextKey
     if (start === undefined) return undefined
+    if (this.#writtenMain !== 0 && !this.#canContinue(start)) return 'lost'
     const writer = this.#writer
     let previous = ''
     this.#nextKey = undefined
     this.#room = this.#revisionsMax
     this.#state.index.walk(start, undefined, (key, slot) => {
-      const isGone = this.#writtenMain !== 0 && key !== start
-      if (isGone || this.#room <= 0 || writer.position >= PART_BYTES) {
+      if (this.#room <= 0 || writer.position >= PART_BYTES) {
         this.#nextKey = key
         return false
       }
@@ -54,8 +58,19 @@ export class IndexPartWriter implements IndexParts {
       if (this.#writtenMain !== 0) this.#nextKey = key
       return this.#writtenMain === 0
     })
-    if (writer.position === 0) return this.#writtenMain === 0 ? undefined : 'lost'
-    return writer.take()
+    return writer.position === 0 ? undefined : writer.take()
+  }
+
+  /**
+   * Whether a partly written key still has the revision that was written last. A compaction removes
+   * the oldest revisions first, so the key then has all later ones too.
+   */
+  #canContinue(key: string): boolean {
+    const { index } = this.#state
+    const slot = index.slotOf(key)
+    if (slot === NO_SLOT) return false
+    const link = index.chains.find(index.head(slot), this.#writtenMain)
+    return index.chains.main(link) === this.#writtenMain
   }
 
   #writeKey(key: string, previous: string): void {

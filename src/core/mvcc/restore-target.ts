@@ -42,8 +42,8 @@ export interface RestoreTarget {
 /** The parts of an index, made one by one. */
 export interface IndexParts {
   /**
-   * The next part; undefined at the end. 'lost': a compaction took the key that the last part ended
-   * in, and only new parts make a whole.
+   * The next part; undefined at the end. 'lost': a compaction removed the revision that the last
+   * part ended with, in the middle of a key. The caller has to start again from the first key.
    */
   next(): Uint8Array | 'lost' | undefined
 }

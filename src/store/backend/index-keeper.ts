@@ -14,7 +14,9 @@ import type {
 import { KEY_BUCKET_BYTE } from './buckets.js'
 import { IndexRound } from './index-round.js'
 import {
+  deleteHead,
   deletePart,
+  FORMER,
   type KeptIndex,
   PLACES,
   type Place,
@@ -64,6 +66,8 @@ export class IndexKeeper {
   #kept: KeptIndex | undefined
   /** Rows that had been added when that was begun. */
   #keptAdded = 0
+  /** The engine has the header of an index that the start rejected. */
+  #hasRejectedHead = false
   /** The index that is being written. */
   #round: IndexRound | undefined
   /** Behind the last part that may lie in each place. */
@@ -122,6 +126,7 @@ export class IndexKeeper {
         totals.restoreIndexed(outcome.rows, outcome.kept.lastMain)
       } else if (outcome.why !== undefined) {
         mark('backend/index-passed-over')
+        this.#hasRejectedHead = true
         onPassedOver(outcome.why)
       }
       this.#readRows(target, done)
@@ -215,6 +220,12 @@ export class IndexKeeper {
   maybeWrite(changes: Changes): boolean {
     const target = this.#target
     if (target === undefined) return false
+    if (this.#hasRejectedHead) {
+      // A small store gets no new index, and an earlier release would trust this one again.
+      this.#hasRejectedHead = false
+      deleteHead(changes)
+      return true
+    }
     if (this.#round === undefined) {
       const { totals, unkeptRowsMax } = this.#options
       const behind = this.#rowsBehind(target)
@@ -238,14 +249,21 @@ export class IndexKeeper {
     const outcome = round.write(changes)
     this.#ends[round.place] = Math.max(this.#ends[round.place], round.partCount)
     if (outcome === 'more') return
+    if (outcome === 'lost') {
+      this.#round = this.#begin(target)
+      return
+    }
     this.#round = undefined
-    if (outcome === 'lost') return
     this.#kept = outcome
     this.#keptAdded = round.addedCount
   }
 
   #begin(target: RestoreTarget): IndexRound | undefined {
-    const { lastMain, addedCount } = this.#options.totals
+    const { totals } = this.#options
+    const { addedCount } = totals
+    // In data imported from etcd a compaction may have removed the newest rows. A round below the
+    // compacted revision would be abandoned at each step.
+    const lastMain = Math.max(totals.lastMain, target.compactedRevision)
     const round = IndexRound.begin(target, {
       place: this.#kept?.place === 0 ? 1 : 0,
       ...{ lastMain, addedCount },
@@ -254,13 +272,13 @@ export class IndexKeeper {
     return round
   }
 
-  /** Removes parts that no index has any more, once there is one. */
+  /** Removes unused parts. The index of 0.2.0 to 0.4.0 stays until this release has its own. */
   #removeSome(changes: Changes, partsMax: number): boolean {
     const kept = this.#kept
-    if (kept === undefined) return false
     let room = partsMax
     for (const place of PLACES) {
-      const end = place === kept.place ? kept.partCount : 0
+      if (place === FORMER && kept === undefined) continue
+      const end = place === kept?.place ? kept.partCount : 0
       for (; room > 0 && this.#ends[place] > end; room--) {
         deletePart(changes, place, --this.#ends[place])
       }

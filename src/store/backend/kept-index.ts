@@ -1,5 +1,4 @@
 import { crc32c } from '../../base/crc32c.js'
-import { invariant } from '../../base/invariant.js'
 import type { IndexedRows, RestoreTarget } from '../../core/mvcc/restore-target.js'
 import type {
   EngineBatch,
@@ -9,8 +8,11 @@ import type {
 } from '../../ports/key-value-engine.js'
 import { FORMER_INDEX_BYTE, KEPT_INDEX_BYTE } from './buckets.js'
 
-/** Format of head and parts; another one is left aside. */
-const VERSION = 2
+/**
+ * Version of the header and the parts. An index of any other version is ignored. Version 2 has the
+ * same layout, but may lack the tombstone of a key, which no check of the index can detect.
+ */
+const VERSION = 3
 const VERSION_AT = 0
 const PLACE_AT = 4
 const PARTS_AT = 8
@@ -31,7 +33,7 @@ const FORMER_HEAD_KEY = new Uint8Array([FORMER_INDEX_BYTE])
  */
 export const PLACES = [0, 1, 2] as const
 export type Place = (typeof PLACES)[number]
-const FORMER: Place = 2
+export const FORMER: Place = 2
 const PREFIXES = [[KEPT_INDEX_BYTE, 1], [KEPT_INDEX_BYTE, 2], [FORMER_INDEX_BYTE]] as const
 
 /** What a kept index is. */
@@ -64,7 +66,6 @@ export function putHead(
   { place, partCount, lastMain }: KeptIndex,
   sum: number,
 ): void {
-  invariant(partCount > 0, 'an index that is worth keeping has parts')
   const bytes = new Uint8Array(HEAD_BYTES)
   const view = viewOf(bytes)
   view.setUint32(VERSION_AT, VERSION)
@@ -74,6 +75,11 @@ export function putHead(
   view.setBigUint64(LAST_MAIN_AT, BigInt(lastMain))
   view.setUint32(HEAD_SUM_AT, crc32c(bytes, 0, HEAD_SUM_AT))
   batch.put(HEAD_KEY, bytes)
+}
+
+/** Removes the header, so that no start reads the index, whichever release it is. */
+export function deleteHead(batch: Pick<EngineBatch, 'delete'>): void {
+  batch.delete(HEAD_KEY)
 }
 
 /** Removes a part that no index has any more; the first one of earlier versions with its head. */
@@ -112,9 +118,8 @@ export function readKeptIndex(
 ): void {
   const stored = engine.get(HEAD_KEY)
   const head = stored && decodeHead(stored)
-  if (head === undefined || head.lastMain < compactedMain) {
-    const why = head === undefined ? 'damaged, or of another version' : 'older than a compaction'
-    done(undefined, { why: stored && why })
+  if (typeof head !== 'object' || head.lastMain < compactedMain) {
+    done(undefined, { why: typeof head === 'object' ? 'older than a compaction' : head })
     return
   }
   const { place, partCount, lastMain } = head
@@ -172,14 +177,14 @@ const rangeOf = (place: Place, from: number, until = 0xffff_ffff): EngineRange =
   end: keyOfPart(place, until),
 })
 
-/** Undefined when it is damaged or of another version. */
-function decodeHead(bytes: Uint8Array): (KeptIndex & { readonly sum: number }) | undefined {
-  if (bytes.length !== HEAD_BYTES) return undefined
+/** Returns the header, or why it cannot be used. */
+function decodeHead(bytes: Uint8Array): (KeptIndex & { readonly sum: number }) | string {
+  if (bytes.length !== HEAD_BYTES) return 'damaged'
   const view = viewOf(bytes)
-  if (view.getUint32(HEAD_SUM_AT) !== crc32c(bytes, 0, HEAD_SUM_AT)) return undefined
-  if (view.getUint32(VERSION_AT) !== VERSION) return undefined
+  if (view.getUint32(HEAD_SUM_AT) !== crc32c(bytes, 0, HEAD_SUM_AT)) return 'damaged'
+  if (view.getUint32(VERSION_AT) !== VERSION) return 'written by another release'
   const place = PLACES.find((each) => each === view.getUint32(PLACE_AT))
-  if (place === undefined || place === FORMER) return undefined
+  if (place === undefined || place === FORMER) return 'damaged'
   return {
     place,
     partCount: view.getUint32(PARTS_AT),

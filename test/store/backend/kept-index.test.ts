@@ -344,6 +344,28 @@ describe('the kept index', () => {
     expect((await startOf(engines)).isKept).toBe(true)
   })
 
+  test('of version 2, which may lack tombstones, is ignored and then removed', async () => {
+    const engines = await closedFilled()
+    await change(engines, async (engine) => {
+      const [head] = (await keptEntries(engine)) as [EngineEntry]
+      const value = head.value.slice()
+      const view = new DataView(value.buffer)
+      view.setUint32(0, 2)
+      view.setUint32(24, crc32c(value, 0, 24))
+      await write(engine, head.key, value)
+    })
+    expect((await startOf(engines)).isKept).toBe(false)
+    const passedOver: string[] = []
+    const onIndexPassedOver = (why: string) => passedOver.push(why)
+    const { backend } = await openFixture({ engines, onIndexPassedOver })
+    expect(passedOver).toEqual(['written by another release'])
+    applied(backend, 2)
+    await flushed(backend)
+    await settled(backend)
+    engines.crash()
+    expect(await keptOf(engines)).toEqual([])
+  })
+
   test('is whole or that of before when power fails while it is written', async () => {
     for (let turns = 0; turns < 12; turns++) {
       const engines = await closedFilled()
