@@ -1,62 +1,86 @@
-import type { LogIndex, MemberId } from '../base/ids.js'
+import { idToHex, type LogIndex, type MemberId, ZERO_INDEX } from '../base/ids.js'
 import type { MemberAssembly } from './member-assembly.js'
 
-/** How long a member may stand still behind its snapshot before it is given up, ms. As in etcd. */
-const PATIENCE_MS = 30_000
-/** The log in memory is not kept for such members once it takes more, bytes of payload. */
-const KEPT_BYTES_MAX = 128 * 1024 ** 2
-/** Between two looks how far they have come, ms. */
-const LOOK_MS = 100
+/** Entries are no longer retained for a follower that has not responded for this long, ms. */
+const SILENCE_MS_MAX = 30_000
+/** Nor once the in-memory Raft log has more payload than this, bytes. */
+const RETAINED_BYTES_MAX = 128 * 1024 ** 2
+/** Nor beyond this many extra entries: a small entry takes far more memory than its payload. */
+const RETAINED_ENTRIES_MAX = 1_000_000
+/** Between two polls of the followers' progress, ms. */
+const POLL_MS = 100
 
 interface Receiver {
-  /** It has all entries up to this one, or will have with its snapshot. */
-  readonly index: LogIndex
-  /** When it had come so far, monotonic ms. */
-  readonly sinceMs: number
+  /** The follower has all entries up to this one, or will have them with its snapshot. */
+  index: LogIndex
+  /** The first of consecutive polls that found it inactive, monotonic ms. */
+  silentSinceMs: number | undefined
 }
 
 /**
- * Members that were sent a snapshot and lack what came behind it. Once that is cut from the log
- * they need another snapshot, and under load the next one again, for ever.
+ * Followers that were sent a snapshot and still need the entries after it. If the leader truncated
+ * those, the follower would need another snapshot, and under steady load another one after that.
+ * The entries are retained however long the transfer and the installation take, within a limit of
+ * memory.
  */
 export class CatchingUp {
   readonly #member: MemberAssembly
   readonly #receivers = new Map<MemberId, Receiver>()
-  #lookedMs = Number.NEGATIVE_INFINITY
+  #polledMs = Number.NEGATIVE_INFINITY
 
   constructor(member: MemberAssembly) {
     this.#member = member
   }
 
-  /** A snapshot that ends with this entry is on its way. */
+  /** A snapshot that ends with this entry is being sent to the follower. */
   add(id: MemberId, index: LogIndex): void {
-    this.#receivers.set(id, { index, sinceMs: this.#member.clock.monotonicMs() })
+    this.#receivers.set(id, { index, silentSinceMs: undefined })
   }
 
-  /** How much of the log may be cut when it would be up to `wanted`. */
-  cutFor(wanted: LogIndex): LogIndex {
+  /**
+   * The last entry that may be truncated from the Raft log: `wanted`, or less if a follower needs
+   * it. Entries up to `required` must go to free memory, whichever follower needs them.
+   */
+  cutFor(wanted: LogIndex, required: LogIndex = ZERO_INDEX): LogIndex {
     if (this.#receivers.size === 0) return wanted
-    this.#look(wanted)
+    const { clock, storage } = this.#member
+    const nowMs = clock.monotonicMs()
+    if (required > 0 || nowMs - this.#polledMs >= POLL_MS) this.#poll(wanted, nowMs)
+    const isFull = storage.payloadBytes > RETAINED_BYTES_MAX
+    const lowest = isFull ? wanted : Math.max(required, wanted - RETAINED_ENTRIES_MAX)
     let cut = wanted
-    for (const { index } of this.#receivers.values()) if (index < cut) cut = index
+    for (const [id, { index }] of this.#receivers) {
+      if (index < lowest) this.#abandon(id, index)
+      else if (index < cut) cut = index
+    }
     return cut
   }
 
-  /** Forgets members that follow again, and those that make no progress. */
-  #look(wanted: LogIndex): void {
-    const { clock, node, storage } = this.#member
-    const nowMs = clock.monotonicMs()
-    if (nowMs - this.#lookedMs < LOOK_MS) return
-    this.#lookedMs = nowMs
-    if (storage.payloadBytes > KEPT_BYTES_MAX) this.#receivers.clear()
-    const { progress } = node.status()
-    for (const [id, { index, sinceMs }] of this.#receivers) {
-      const receiver = progress.get(id)
-      if (receiver === undefined || receiver.match >= wanted) this.#receivers.delete(id)
-      else if (receiver.match > index) this.add(id, receiver.match)
-      else if (receiver.state !== 'snapshot' && nowMs - sinceMs > PATIENCE_MS) {
+  /** Drops the followers that have caught up, were removed, or do not respond. */
+  #poll(wanted: LogIndex, nowMs: number): void {
+    this.#polledMs = nowMs
+    const { progress } = this.#member.node.status()
+    for (const [id, receiver] of this.#receivers) {
+      const follower = progress.get(id)
+      if (follower === undefined || follower.match >= wanted) {
         this.#receivers.delete(id)
+        continue
       }
+      if (follower.match > receiver.index) receiver.index = follower.match
+      // A transfer has its own timeout. A follower that installs a snapshot responds to heartbeats.
+      const isActive = follower.state === 'snapshot' || follower.recentActive
+      receiver.silentSinceMs = isActive ? undefined : (receiver.silentSinceMs ?? nowMs)
+      if (nowMs - (receiver.silentSinceMs ?? nowMs) > SILENCE_MS_MAX) this.#receivers.delete(id)
     }
+  }
+
+  #abandon(id: MemberId, index: LogIndex): void {
+    this.#receivers.delete(id)
+    this.#member.log.warn(
+      'the Raft log reached its memory limit before a follower caught up, so the follower needs ' +
+        'another snapshot; if this repeats, reduce the write load, or give this member more ' +
+        'memory and raise --snapshot-catchup-entries',
+      { 'remote-peer-id': idToHex(id), 'remote-peer-index': index },
+    )
   }
 }

@@ -40,7 +40,7 @@ export class SnapshotExchange {
 
   /** Metadata and membership are taken at the very entry at which the content is frozen. */
   send(message: RaftMessage): void {
-    const { inbox, log, loop, network, snapshots, state, times } = this.#member
+    const { inbox, log, loop, network, node, snapshots, state, times } = this.#member
     let taken: Snapshot | undefined
     // Only this program reads its own form. What is not known to be of it gets etcd's.
     const form = network.isOfThisProgram(message.to) ? 'own' : 'etcd'
@@ -64,6 +64,7 @@ export class SnapshotExchange {
         // After a restart the store may be ahead of what was applied again: raft asks once more.
         if (this.#member.state.backend.consistentIndex > applied) return
         taken = snapshots.current(applied)
+        node.reportSnapshotIndex(message.to, applied)
         snapshots.catchingUp.add(message.to, applied)
       },
       form,

@@ -1,5 +1,5 @@
 import { buggify, mark } from '../base/buggify.js'
-import { addIndex, type LogIndex, logIndex } from '../base/ids.js'
+import { type LogIndex, logIndex } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { Snapshot } from '../wire/raftpb.js'
 import { CatchingUp } from './catching-up.js'
@@ -85,24 +85,19 @@ export class SnapshotKeeper {
   #cut(applied: LogIndex): void {
     if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#cutAll(applied)
     const { storage, settings, confState } = this.#member
-    if (storage.payloadBytes > (settings.logBytesMax ?? Number.POSITIVE_INFINITY)) {
-      this.#cutToBytes(applied)
-    }
-    const keep = settings.catchUpEntries
+    const { catchUpEntries: keep, logBytesMax = Number.POSITIVE_INFINITY } = settings
     const slackMax = settings.cutSlackEntries ?? 1
     const slack = buggify('member/cut-log-at-once') ? Math.min(1, slackMax) : slackMax
-    if (applied - storage.firstIndex() < keep + slack) return
-    const cut = this.catchingUp.cutFor(addIndex(applied, -keep))
+    let wanted = applied - keep
+    let required = 0
+    if (storage.payloadBytes > logBytesMax) {
+      required = Math.min(applied, storage.cutFor(logBytesMax))
+      // Down to half of the limit, so that this is not repeated for each entry.
+      wanted = Math.max(wanted, Math.min(applied, storage.cutFor(logBytesMax / 2)))
+    } else if (applied - storage.firstIndex() < keep + slack) return
+    const cut = this.catchingUp.cutFor(logIndex(wanted), logIndex(required))
     if (cut < storage.firstIndex()) return
     mark('member/log-cut')
-    storage.createSnapshot({ index: applied, data: NOTHING, confState })
-    storage.compact(cut)
-  }
-
-  /** Lets go of half of what is allowed, so that this is not done at each entry. */
-  #cutToBytes(applied: LogIndex): void {
-    const { storage, settings, confState } = this.#member
-    const cut = logIndex(Math.min(applied, storage.cutFor((settings.logBytesMax ?? 0) / 2)))
     storage.createSnapshot({ index: applied, data: NOTHING, confState })
     storage.compact(cut)
   }

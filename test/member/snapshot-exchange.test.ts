@@ -42,6 +42,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
   const member = memberWith({
     ...{ log, snapshots: snapshots as never, state: state as never, logWriter },
     loop: { appliedIndex: logIndex(5) },
+    node: { reportSnapshotIndex: (id, index) => story.push(`${id} gets ${index}`) },
     times: { begin: (work) => () => story.push(`timed ${work}`) },
     inbox: { snapshotSent: (id, outcome) => story.push(`${id}: ${outcome}`) },
     network: {
@@ -72,10 +73,10 @@ test('a snapshot goes in the form that its receiver reads', () => {
   const { send, story } = exchangeThat({})
   send(2n)
   const rest = ['sent 5', 'let go', 'timed store-snapshot', 'let go']
-  expect(story).toEqual(['2 needs from 5', 'as own', ...rest])
+  expect(story).toEqual(['2 gets 5', '2 needs from 5', 'as own', ...rest])
   story.length = 0
   send(3n)
-  expect(story).toEqual(['3 needs from 5', 'as etcd', ...rest])
+  expect(story).toEqual(['3 gets 5', '3 needs from 5', 'as etcd', ...rest])
 })
 
 test('raft learns of one that cannot be sent', () => {

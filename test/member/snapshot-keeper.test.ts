@@ -93,8 +93,18 @@ describe('at rest', () => {
 })
 
 describe('a member that was sent a snapshot', () => {
-  /** The first entry that is left of 1,000, of which 10 are kept anyway, by what the leader knows of the member. */
-  function firstLeft(match: number, { state = 'probe', waitedMs = 0, bytes = 0 } = {}): number {
+  /** A leader with 1,000 entries, of which it keeps 10 anyway; the snapshot ends at entry 500. */
+  function truncate(
+    match: number,
+    options: Partial<{
+      state: string
+      recentActive: boolean
+      waitedMs: number
+      bytes: number
+      logBytesMax: number
+    }> = {},
+  ): { first: number; warnings: number } {
+    const { state = 'probe', recentActive = false, waitedMs = 0, bytes = 0, logBytesMax } = options
     const storage = new MemoryStorage()
     const data = new Uint8Array(bytes)
     const entries = Array.from({ length: 1000 }, (_, at): Entry => {
@@ -102,32 +112,41 @@ describe('a member that was sent a snapshot', () => {
     })
     storage.append(entries)
     let nowMs = 0
-    const progress = new Map([[memberId(7n), { match, state }]])
+    let warnings = 0
+    const progress = new Map([[memberId(7n), { match, state, recentActive }]])
     const member = memberWith({
-      settings: { snapshotCount: 10_000, catchUpEntries: 10 },
+      settings: { snapshotCount: 10_000, catchUpEntries: 10, logBytesMax },
       ...{ storage, snapshotIndex: logIndex(0), confState: ConfState.create() },
       state: { membership: { downgrade: { isEnabled: false } } },
       node: { status: () => ({ progress }) as never },
       clock: { monotonicMs: () => nowMs },
       loop: { appliedBytes: 0 },
+      log: { warn: () => warnings++ },
     })
     const keeper = new SnapshotKeeper(member)
     keeper.catchingUp.add(memberId(7n), logIndex(500))
+    keeper.maybeSave(logIndex(1000), false)
     nowMs += waitedMs
     keeper.maybeSave(logIndex(1000), false)
-    return storage.firstIndex()
+    return { first: storage.firstIndex(), warnings }
   }
 
-  test('finds what comes behind it in the log, until it follows again', () => {
-    expect(firstLeft(0, { state: 'snapshot', waitedMs: 60_000 })).toBe(501)
-    expect(firstLeft(0, { waitedMs: 20_000 })).toBe(501)
-    expect(firstLeft(700)).toBe(701)
-    expect(firstLeft(995)).toBe(991)
+  test('finds the entries after it in the Raft log until it has caught up', () => {
+    expect(truncate(0, { state: 'snapshot', waitedMs: 60_000 }).first).toBe(501)
+    expect(truncate(0, { recentActive: true, waitedMs: 60_000 }).first).toBe(501)
+    expect(truncate(0, { waitedMs: 20_000 }).first).toBe(501)
+    expect(truncate(700).first).toBe(701)
+    expect(truncate(995)).toEqual({ first: 991, warnings: 0 })
   })
 
-  test('is given up when it does not come on, or would take too much memory', () => {
-    expect(firstLeft(0, { waitedMs: 31_000 })).toBe(991)
-    expect(firstLeft(0, { bytes: 200_000 })).toBe(991)
+  test('also on a member with little memory, if they fit', () => {
+    expect(truncate(0, { bytes: 1, logBytesMax: 500 })).toEqual({ first: 501, warnings: 0 })
+    expect(truncate(0, { bytes: 1, logBytesMax: 499 })).toEqual({ first: 991, warnings: 1 })
+  })
+
+  test('is abandoned when it does not respond, or would take too much memory', () => {
+    expect(truncate(0, { waitedMs: 31_000 }).first).toBe(991)
+    expect(truncate(0, { bytes: 200_000 })).toEqual({ first: 991, warnings: 1 })
   })
 })
 

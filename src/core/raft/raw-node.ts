@@ -229,6 +229,20 @@ export class RawNode {
   }
 
   /**
+   * The snapshot that is sent to `id` ends at `index`, later than the one in its MsgSnap. The
+   * leader then probes after `index`: the entries before it may be truncated by that time, and a
+   * probe there would start another snapshot.
+   */
+  reportSnapshotIndex(id: MemberId, index: LogIndex): void {
+    const { log, role, tracker } = this.#raft
+    invariant(index <= log.committed, 'a snapshot holds committed entries only')
+    const progress = role === 'leader' ? tracker.progress.get(id) : undefined
+    if (progress?.state === 'snapshot' && index > progress.pendingSnapshot) {
+      progress.becomeSnapshot(index)
+    }
+  }
+
+  /**
    * How sending the snapshot to `id` ended. Without a report a leader never probes that member
    * again.
    */
