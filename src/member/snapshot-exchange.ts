@@ -33,6 +33,8 @@ export class SnapshotExchange {
   readonly #member: MemberAssembly
   /** A received snapshot is being installed: there is no state to read meanwhile. */
   isReplacing = false
+  /** Defined while the backend is being replaced: what waits for the end of that. */
+  #afterReplacement: (() => void)[] | undefined
 
   constructor(member: MemberAssembly) {
     this.#member = member
@@ -98,15 +100,39 @@ export class SnapshotExchange {
     })
   }
 
+  /**
+   * Runs `done` once no backend is being replaced, at once in most cases. A shutdown must not close
+   * the engines while the new backend is opened and read.
+   */
+  afterReplacement(done: () => void): void {
+    if (this.#afterReplacement === undefined) done()
+    else this.#afterReplacement.push(done)
+  }
+
+  #endReplacement(): void {
+    const waiting = this.#afterReplacement ?? []
+    this.#afterReplacement = undefined
+    for (const done of waiting) done()
+  }
+
   #replace(snapshot: Snapshot, done: () => void): void {
     const { installState, log, reactions, snapshots } = this.#member
+    // The snapshot is in the WAL and its content is staged: the next start installs it.
+    if (this.#member.isStopped) return
+    this.#afterReplacement = []
     installState(snapshot, (problem, state) => {
       if (state !== undefined) log.info('applySnapshot: opened snapshot backend')
       failpoint('applyAfterOpenSnapshot')
       if (problem !== undefined || state === undefined) {
         this.#fail('failed to apply the snapshot', problem)
+        this.#endReplacement()
         return
       }
+      if (this.#member.isStopped) {
+        state.backend.close(() => this.#endReplacement())
+        return
+      }
+      this.#endReplacement()
       this.isReplacing = false
       snapshots.savedIndex = snapshot.metadata.index
       reactions.onReplaced(state, snapshot)

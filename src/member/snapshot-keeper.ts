@@ -150,7 +150,8 @@ export class SnapshotKeeper {
           fail(saveFailure)
           return
         }
-        this.savedIndex = applied
+        // A received snapshot may have overtaken this one.
+        if (applied > this.savedIndex) this.savedIndex = applied
         if (this.#member.makeRoom !== undefined) this.#member.scheduler.soon(this.#freeSaved)
         log.info('saved snapshot', { 'snapshot-index': applied })
         const cut = storage.firstIndex() - 1

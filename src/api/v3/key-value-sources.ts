@@ -2,6 +2,7 @@
 import type { RangeCursor, RangeSlice } from '../../core/mvcc/range-cursor.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import type { PieceTurns } from './answer-turns.js'
+import { failureOf } from './method.js'
 
 /** Key-values that are given at a time, bytes; a single one may be larger. */
 const PIECE_BYTES = 256 * 1024
@@ -58,13 +59,11 @@ export function storedKeyValues(
     readonly turns: PieceTurns
     /** Key-values to give at most. */
     readonly limit: number
-    /** Why the store cannot be read any more; undefined = it can. */
-    readonly problem: () => RpcFailure | undefined
     readonly onRead: (bytes: number) => void
     readonly onClosed: () => void
   },
 ): KeyValueSource {
-  const { turns, limit, problem, onRead, onClosed } = options
+  const { turns, limit, onRead, onClosed } = options
   let left = limit
   let isEnd = false
   let isClosed = false
@@ -76,10 +75,9 @@ export function storedKeyValues(
     onClosed()
   }
   const next: KeyValueSource['next'] = (done) => {
-    const failure = isClosed ? undefined : problem()
-    if (failure !== undefined || isClosed || isEnd || left === 0) {
+    if (isClosed || isEnd || left === 0) {
       close()
-      setImmediate(done, failure ?? [])
+      setImmediate(done, [])
       return
     }
     const give = (slice: RangeSlice): void => {
@@ -93,7 +91,12 @@ export function storedKeyValues(
       if (kvs.length === 0) next(done)
       else done(kvs)
     }
-    cursor.next(size, (slice) => turns.add(() => give(slice)))
+    cursor.next(size, (slice) => {
+      if ('code' in slice) {
+        close()
+        done(failureOf(slice.code))
+      } else turns.add(() => give(slice))
+    })
   }
   return { next, close }
 }

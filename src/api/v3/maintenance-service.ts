@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../base/errors.js'
+import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import { revision as toRevision } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
 import { SERVER_VERSION } from '../../base/version.js'
@@ -39,6 +39,7 @@ export function maintenanceMethods(context: ServiceContext): RpcMethod[] {
         member.defragment((failure) => {
           context.onDefragment?.(false)
           if (failure === undefined) call.reply({})
+          else if (failure instanceof DaemonError) call.fail(failureOf(failure.code))
           else call.fail({ status: 2, message: failure.message })
         })
       },
@@ -49,10 +50,11 @@ export function maintenanceMethods(context: ServiceContext): RpcMethod[] {
       { request: rpc.HashRequest, response: rpc.HashResponse },
       (_request, call) => {
         const onHashed = member.beginWork('hash')
-        member.backend.whole.hash((hash) => {
+        const refused = member.backend.whole.hash((hash) => {
           onHashed()
           call.reply({ header: member.header(member.currentRevision), hash })
         })
+        if (refused !== undefined) call.fail(failureOf(refused.code))
       },
     ),
     unary(

@@ -3,7 +3,7 @@
  * are served in between, and sent as their clients take them.
  */
 import { revision } from '../../base/ids.js'
-import type { KeysPage, RevisionFailure } from '../../core/mvcc/range-query.js'
+import type { KeysPage, ReadFailure } from '../../core/mvcc/range-query.js'
 import { evaluationOf, isInKeyOrder, type RangeReply } from '../../core/mvcc/range-request.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import { preEncodedBytes, preEncodedField } from '../../wire/codec.js'
@@ -81,7 +81,7 @@ function readRange(context: ServiceContext, asked: AskedRange): void {
 function answerKeys(
   context: ServiceContext,
   asked: AskedRange,
-  page: KeysPage | RevisionFailure,
+  page: KeysPage | ReadFailure,
 ): void {
   const { member } = context
   const { request, call, startedMs, query } = asked

@@ -115,7 +115,6 @@ function sendParts(
   cursor: RangeCursor,
 ): void {
   const { member } = context
-  const { store } = member
   const rights = rightsOf(member)
   let sent = 0
   let kvsMax = FIRST_KVS
@@ -124,18 +123,18 @@ function sendParts(
       cursor.close()
       return
     }
-    // While a client took its time, a received snapshot may have replaced the store that it reads.
-    if (!member.isServing || member.store !== store) {
-      cursor.close()
-      call.fail(failureOf('STOPPED'))
-      return
-    }
     if (rights.haveChanged()) {
       cursor.close()
       call.fail(failureOf('AUTH_OLD_REVISION'))
       return
     }
-    cursor.next(kvsMax, ({ kvs, isEnd }) => {
+    cursor.next(kvsMax, (slice) => {
+      if ('code' in slice) {
+        cursor.close()
+        call.fail(failureOf(slice.code))
+        return
+      }
+      const { kvs, isEnd } = slice
       const shown = asKeyValues(kvs)
       sent += kvs.length
       const bytes = kvs.reduce((sum, kv) => sum + kv.length, 0)

@@ -56,6 +56,10 @@ export class SlicedRange {
   read(): void {
     const { cursor } = this.#options
     cursor.next(this.#sliceSize, (slice) => {
+      if ('code' in slice) {
+        this.#refuse(failureOf(slice.code))
+        return
+      }
       const piece = (): void => this.#onSlice(slice)
       if (slice.kvs.length <= AT_ONCE_MAX) this.#turns.run(piece)
       else this.#turns.add(piece)
@@ -150,14 +154,11 @@ export class SlicedRange {
 
   #sourceInStore(): ReturnType<typeof storedKeyValues> {
     const { cursor, context } = this.#options
-    const { answers, member } = context
-    const { store } = member
+    const { answers } = context
     cursor.rewind()
     return storedKeyValues(cursor, {
       ...{ turns: this.#turns, limit: this.#count, onClosed: answers.beginReading() },
       onRead: (bytes) => answers.turnOver(bytes),
-      problem: () =>
-        member.isServing && member.store === store ? undefined : failureOf('STOPPED'),
     })
   }
 

@@ -102,7 +102,7 @@ export class Compaction {
   /** One scan at a time, however many compactions a member that catches up applies at once. */
   #hashNext(): void {
     const [bounds] = this.#hashing
-    if (bounds === undefined) return
+    if (bounds === undefined || this.#state.rows.isClosed) return
     const keepsTombstones = this.#options.keepsTombstoneAtRevision
     hashRows(this.#state, { ...bounds, keepsTombstones }, (hash) => {
       this.#remember(hash)

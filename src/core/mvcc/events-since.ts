@@ -1,5 +1,6 @@
 import { type Revision, revision } from '../../base/ids.js'
 import type { Row } from './rows.js'
+import type { StoreClosed } from './store-closed.js'
 import { eventOfRow, type StoreEvent } from './store-event.js'
 import type { StoreState } from './store-state.js'
 
@@ -17,6 +18,7 @@ export type EventsOutcome =
       nextRevision: Revision
     }>
   | Readonly<{ kind: 'compacted'; compactRevision: Revision }>
+  | StoreClosed
 
 /**
  * Reads rows and makes the events of them again. Compactions at or below `from` change nothing

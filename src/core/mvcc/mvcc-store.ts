@@ -13,7 +13,7 @@ import {
   type KeysPage,
   type RangeOutcome,
   type RangeQuery,
-  type RevisionFailure,
+  type ReadFailure,
   readableRevision,
   readKeysPage,
   readRange,
@@ -23,6 +23,7 @@ import type { IndexedRows, IndexParts, RestoreTarget } from './restore-target.js
 import { readMain } from './row-key.js'
 import type { Row, RowStore } from './rows.js'
 import type { HashSeed } from './slot-table.js'
+import { STORE_CLOSED } from './store-closed.js'
 import type { StoreCounts } from './store-counts.js'
 import type { StoreEvent } from './store-event.js'
 import { NEVER_COMPACTED, StoreState } from './store-state.js'
@@ -58,7 +59,7 @@ export interface HashKvResult extends KeyValueHash {
 /**
  * The multi-version store: all revisions of all keys since the last compaction. The index of keys
  * is in memory, values are rows behind `RowStore`. Synchronous, except where a result comes through
- * a callback.
+ * a callback. Once the backend closes, every read fails with `STORE_CLOSED`.
  */
 export class MvccStore implements RestoreTarget {
   readonly #state: StoreState
@@ -103,6 +104,11 @@ export class MvccStore implements RestoreTarget {
    */
   get counts(): StoreCounts {
     return this.#state.counts
+  }
+
+  /** Whether the backend is closed or closing. */
+  get isClosed(): boolean {
+    return this.#state.rows.isClosed === true
   }
 
   /** Keys that live now. */
@@ -190,6 +196,7 @@ export class MvccStore implements RestoreTarget {
 
   /** Reads a range at once. For more than some thousand keys use `openRange`. */
   range(query: RangeQuery): RangeOutcome {
+    if (this.isClosed) return STORE_CLOSED
     return readRange(this.#state, query, this.#state.currentRevision)
   }
 
@@ -197,7 +204,8 @@ export class MvccStore implements RestoreTarget {
    * Reads the keys of a range (not a single one) without their values, for an answer of at most
    * `bytesMax`. Undefined when it would have more, or needs rows: `range` gives those.
    */
-  keysPage(query: RangeQuery, bytesMax: number): KeysPage | RevisionFailure | undefined {
+  keysPage(query: RangeQuery, bytesMax: number): KeysPage | ReadFailure | undefined {
+    if (this.isClosed) return STORE_CLOSED
     return readKeysPage(this.#state, query, bytesMax)
   }
 
@@ -217,14 +225,17 @@ export class MvccStore implements RestoreTarget {
   }
 
   /** Reads a range (not a single key) in slices. */
-  openRange(query: RangeQuery): RangeCursor | RevisionFailure {
+  openRange(query: RangeQuery): RangeCursor | ReadFailure {
+    if (this.isClosed) return STORE_CLOSED
     const at = readableRevision(this.#state, query.revision ?? 0, this.#state.currentRevision)
     return typeof at === 'number' ? new RangeCursor(this.#state, query, at) : at
   }
 
   /** How many keys of the range live now; O(log n). `end` as in RangeQuery. */
   countNow(key: string, end: string): number {
-    const outcome = this.range({ key, end, isCountOnly: true })
+    // From the index alone, so it is right in a closed store too.
+    const state = this.#state
+    const outcome = readRange(state, { key, end, isCountOnly: true }, state.currentRevision)
     return outcome.kind === 'range' ? outcome.count : 0
   }
 
@@ -260,11 +271,10 @@ export class MvccStore implements RestoreTarget {
     wanted: Readonly<{ from: number; to: number; revisionsMax: number; bytesMax?: number }>,
     done: (outcome: EventsOutcome) => void,
   ): void {
-    if (wanted.from < this.#state.compactedRevision) {
+    if (this.isClosed) done(STORE_CLOSED)
+    else if (wanted.from < this.#state.compactedRevision) {
       done({ kind: 'compacted', compactRevision: this.compactedRevision })
-      return
-    }
-    readEvents(this.#state, wanted, done)
+    } else readEvents(this.#state, wanted, done)
   }
 
   /**
@@ -318,7 +328,8 @@ export class MvccStore implements RestoreTarget {
    * etcd's HashKV at a revision (0 = the current one), computed in slices; `done` never comes from
    * inside.
    */
-  hashKv(wanted: number, done: (outcome: HashKvResult) => void): RevisionFailure | undefined {
+  hashKv(wanted: number, done: (outcome: HashKvResult) => void): ReadFailure | undefined {
+    if (this.isClosed) return STORE_CLOSED
     const state = this.#state
     const currentRevision = this.currentRevision
     // A compaction leaves its hash, which is known even when a later one removed the rows.

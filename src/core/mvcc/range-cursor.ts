@@ -1,6 +1,7 @@
 import { invariant } from '../../base/invariant.js'
 import { keyHeads } from './key-heads.js'
 import { endBound, type RangeQuery } from './range-query.js'
+import { STORE_CLOSED, type StoreClosed } from './store-closed.js'
 import type { Pin, StoreState } from './store-state.js'
 import { withoutValue } from './stored-key-value.js'
 
@@ -59,9 +60,17 @@ export class RangeCursor {
     return this.#count
   }
 
-  /** Up to `kvsMax` further key-values; `done` is never called from inside. One call at a time. */
-  next(kvsMax: number, done: (slice: RangeSlice) => void): void {
+  /**
+   * Up to `kvsMax` further key-values; `done` is never called from inside. One call at a time. An
+   * open cursor does not keep the backend open, since a slow client would block the installation of
+   * a snapshot: any call may fail.
+   */
+  next(kvsMax: number, done: (slice: RangeSlice | StoreClosed) => void): void {
     invariant(!this.#isClosed, 'a closed range cursor is not read')
+    if (this.#state.rows.isClosed) {
+      this.#readRows([], () => done(STORE_CLOSED))
+      return
+    }
     const slots: number[] = []
     const links: number[] = []
     if (!this.#isEnd) this.#collect(kvsMax, slots, links)

@@ -1,6 +1,7 @@
 import { keyFields } from './key-fields.js'
 import { keyHeads } from './key-heads.js'
 import { type FoundKeys, NO_SLOT } from './key-index.js'
+import type { StoreClosed } from './store-closed.js'
 import type { StoreState } from './store-state.js'
 import { withoutValue } from './stored-key-value.js'
 
@@ -39,7 +40,8 @@ export interface RevisionFailure {
   readonly kind: 'failed'
   readonly code: 'COMPACTED' | 'FUTURE_REVISION'
 }
-export type RangeOutcome = RangeResult | RevisionFailure
+export type ReadFailure = RevisionFailure | StoreClosed
+export type RangeOutcome = RangeResult | ReadFailure
 
 const COMPACTED: RevisionFailure = { kind: 'failed', code: 'COMPACTED' }
 const FUTURE: RevisionFailure = { kind: 'failed', code: 'FUTURE_REVISION' }

@@ -2,7 +2,7 @@ import type { ErrorCode } from '../../base/errors.js'
 import { latin1FromBytes } from '../../base/latin1.js'
 import type { RangeRequest, RangeResponse } from '../../wire/rpc.js'
 import { isFiltered, isSortedByValue, type RangeOptions, RangeOrder } from './range-order.js'
-import type { RangeOutcome, RangeQuery, RangeResult, RevisionFailure } from './range-query.js'
+import type { RangeOutcome, RangeQuery, RangeResult, ReadFailure } from './range-query.js'
 import { asKeyValues } from './stored-key-value.js'
 
 /** A response without the fields that only the member knows. */
@@ -13,7 +13,7 @@ export interface RangeReply extends RangeResponse {
 /** The result of a RangeRequest. `revision` belongs in the response's header. */
 export type RangeEvaluation =
   | Readonly<{ kind: 'done'; revision: number; reply: RangeReply }>
-  | RevisionFailure
+  | ReadFailure
 
 /** Checks what a client may ask at all; undefined = fine. `key` is required. */
 export function checkRangeRequest(request: RangeRequest): ErrorCode | undefined {

@@ -39,6 +39,11 @@ export interface ManyTombstones {
 
 /** What the store needs of the backend: bucket `key` by revision, and bucket `meta`. */
 export interface RowStore {
+  /**
+   * True once the backend has begun to close: no further read may start. Reads in flight run to
+   * their end, and their callbacks may still call `getRow`. Absent = it never closes.
+   */
+  readonly isClosed?: boolean
   /** The value of a row that is not a tombstone; undefined when it is absent. Synchronous. */
   getRow(main: number, sub: number): Uint8Array | undefined
   /**

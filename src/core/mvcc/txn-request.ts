@@ -17,6 +17,7 @@ import type {
 import type { MvccStore } from './mvcc-store.js'
 import type { RangeOutcome, RangeQuery } from './range-query.js'
 import { evaluateRange } from './range-request.js'
+import { STORE_CLOSED, type StoreClosed } from './store-closed.js'
 import { asKeyValue, asKeyValues } from './stored-key-value.js'
 import { holds } from './txn-compare.js'
 import type { TransactionResult, WriteTransaction } from './write-transaction.js'
@@ -103,8 +104,12 @@ export function applyTxn(
 }
 
 /** Evaluates a transaction without puts, deletions or nested transactions, on the newest state. */
-export function readTxn(store: MvccStore, request: TxnRequest): WriteOutcome<TxnResponse> {
+export function readTxn(
+  store: MvccStore,
+  request: TxnRequest,
+): WriteOutcome<TxnResponse> | StoreClosed {
   invariant(isReadOnlyTxn(request), 'a transaction that writes goes through the log')
+  if (store.isClosed) return STORE_CLOSED
   return applyTxn(store, request, () => false)
 }
 

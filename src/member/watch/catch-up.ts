@@ -145,6 +145,8 @@ export class CatchUp {
 
   /** True when the batch wants what comes behind, and that is not in memory. */
   #takeRead(batch: CatchUpBatch, from: number, outcome: EventsOutcome): boolean {
+    // The watchers keep their positions and continue in the store that replaces the closed one.
+    if (outcome.kind === 'failed') return false
     if (outcome.kind === 'compacted') {
       // What was read before is whole. Who goes on below the compaction is cancelled then.
       if (batch.nextRevision === 0) this.#cancelBelow(batch, from, outcome.compactRevision)

@@ -1,4 +1,5 @@
 import type { Revision } from '../../base/ids.js'
+import type { StoreClosed } from '../../core/mvcc/store-closed.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 
 /** Events of past revisions, or why there are none. */
@@ -11,6 +12,7 @@ export type EventsOutcome =
       nextRevision: Revision
     }>
   | Readonly<{ kind: 'compacted'; compactRevision: Revision }>
+  | StoreClosed
 
 /** What watching needs of the store; `MvccStore` is one. */
 export interface WatchHistory {

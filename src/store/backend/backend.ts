@@ -93,7 +93,7 @@ export class Backend {
       ...{ engine, defer, writer, recent, small, totals, reads, cacheBytesMax },
     })
     const fail = (failure: Error): void => writer.fail(failure)
-    this.whole = new WholeStore({ engine, backend: this, reads, onFailure: fail })
+    this.whole = new WholeStore({ engine, backend: this, defer, reads, onFailure: fail })
     this.#indexKeeper = new IndexKeeper({
       ...{ engine, small, defer, unkeptRowsMax, totals },
       onPassedOver: this.#options.onIndexPassedOver,
@@ -178,11 +178,19 @@ export class Backend {
 
   /**
    * All of a small bucket in key order, buffer included, as of now; keys without the bucket's byte.
+   * For the start. A read error fails the backend, and `onFailure` is called instead of `done`.
    */
-  readBucket(bucket: Bucket, done: (entries: readonly EngineEntry[]) => void): void {
+  readBucket(
+    bucket: Bucket,
+    done: (entries: readonly EngineEntry[]) => void,
+    onFailure?: (failure: Error) => void,
+  ): void {
     this.#small.readAll(bucket, (failure, entries) => {
       if (failure === undefined) done(entries)
-      else this.#writer.fail(failure)
+      else {
+        this.#writer.fail(failure)
+        onFailure?.(failure)
+      }
     })
   }
 
@@ -238,7 +246,7 @@ export class Backend {
         done(failure)
         return
       }
-      defragment(this.#engine, (broken) => {
+      defragment(this.#engine, this.#reads, (broken) => {
         if (broken === undefined) this.#totals.peakBytes = this.#totals.inUseBytes
         done(broken)
       })
@@ -247,9 +255,9 @@ export class Backend {
 
   /**
    * Writes what is left, durably, keeps the index for the next start where that pays, and closes
-   * the engine once the reads under way have got to their end. No other call may follow but this
-   * one, which a stop makes while a snapshot takes the place of the store: it waits for the same
-   * end. The store must not change any more.
+   * the engine once the reads in flight have ended. From this call on, new reads fail with STOPPED
+   * and the store must not change. A second call waits for the same end: a shutdown makes one
+   * during the installation of a snapshot.
    */
   close(done: Completion): void {
     const closed = this.#closed
@@ -259,6 +267,7 @@ export class Backend {
     }
     this.#closers.push(done)
     if (this.#closers.length > 1) return
+    this.#reads.close()
     const finish = (failure: Error | undefined): void => {
       this.#closed = { failure }
       for (const each of this.#closers) each(failure)

@@ -1,16 +1,24 @@
 import { failpointText, passFailpoint } from '../../base/failpoints.js'
 import type { Completion, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { WHOLE_RANGE } from './buckets.js'
+import type { ReadGate } from './read-gate.js'
 
 /** Rewrites the engine's files without dead entries, in the background. */
-export function defragment(engine: KeyValueEngine, done: Completion): void {
+export function defragment(engine: KeyValueEngine, reads: ReadGate, done: Completion): void {
   const unopened = failpointText('defragOpenFileError')
   if (unopened !== undefined) {
     done(new Error(unopened))
     return
   }
   passFailpoint('defragBeforeCopy', () => {
+    const rejection = reads.rejection()
+    if (rejection !== undefined) {
+      done(rejection)
+      return
+    }
+    const end = reads.begin()
     engine.compactRange(WHOLE_RANGE, (broken) => {
+      end()
       const text = failpointText('defragdbFail')
       const failure = text === undefined ? broken : new Error(text)
       if (failure !== undefined) done(failure)

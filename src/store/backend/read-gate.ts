@@ -1,16 +1,32 @@
+import { DaemonError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 
-/** Counts the reads that are under way, and lets one task wait for their end. */
+/**
+ * Coordinates reads of the engine with closing it. Once the gate is closed no read may begin, and
+ * the engine stays open until the reads in flight have ended.
+ */
 export class ReadGate {
   readonly #defer: (task: () => void) => void
   #count = 0
   #onEnd: (() => void) | undefined
+  #isClosed = false
 
   constructor(defer: (task: () => void) => void) {
     this.#defer = defer
   }
 
-  /** Keeps the task waiting until what it returns is called, once. */
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  /** The retryable error for work that would begin now; undefined while the gate is open. */
+  rejection(): DaemonError | undefined {
+    if (!this.#isClosed) return undefined
+    const message = 'the backend is closed: the member is stopping or installing a snapshot'
+    return new DaemonError('STOPPED', { message })
+  }
+
+  /** Keeps the engine open until the result is called, once. */
   begin(): () => void {
     this.#count++
     return () => {
@@ -20,7 +36,14 @@ export class ReadGate {
     }
   }
 
-  /** Runs the task once no read is under way, in a later turn: a read may lead to the next one. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /**
+   * Runs the task once no read is in flight, in a later event-loop iteration: the callback of the
+   * last read may still fetch single rows.
+   */
   afterReads(task: () => void): void {
     this.#onEnd = task
     this.#defer(() => {

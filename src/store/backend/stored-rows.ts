@@ -71,6 +71,10 @@ export class StoredRows implements RowStore {
     this.#tombstoneKey[ROW_KEY_BYTES + 1] = TOMBSTONE_MARK
   }
 
+  get isClosed(): boolean {
+    return this.#reads.isClosed
+  }
+
   getRow(main: number, sub: number): Uint8Array | undefined {
     const recent = this.#recent.get(main, sub)
     if (recent !== undefined) return recent

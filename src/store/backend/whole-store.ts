@@ -1,3 +1,4 @@
+import type { DaemonError } from '../../base/errors.js'
 import type { LogIndex } from '../../base/ids.js'
 import { SharedRun } from '../../base/shared-run.js'
 import type {
@@ -18,6 +19,8 @@ export interface WholeStoreOptions {
     readonly writtenIndex: LogIndex
     flush(sync: boolean, done: Completion, onCut?: () => void): void
   }
+  /** Runs a task in a later event-loop iteration. */
+  readonly defer: (task: () => void) => void
   /** Keeps the engine open while it is read. */
   readonly reads: ReadGate
   /** The engine cannot be read. */
@@ -27,6 +30,9 @@ export interface WholeStoreOptions {
 /**
  * All buckets as they are at one moment: for another member, as a file, as a hash. What waits is
  * written first, and the engine frozen before the next batch begins. The store goes on meanwhile.
+ *
+ * Nothing starts on a closed backend. A snapshot or file that is open does not keep the engine
+ * open: its next read fails.
  */
 export class WholeStore {
   readonly #options: WholeStoreOptions
@@ -47,27 +53,23 @@ export class WholeStore {
     form: 'own' | 'etcd' = 'own',
   ): void {
     const { backend, engine } = this.#options
-    backend.flush(
-      false,
-      (failure) => {
-        if (failure !== undefined) {
-          done(failure, undefined)
-          return
-        }
-        // No other batch begins before this returns, so the engine is exactly at the index written
-        // last.
-        const index = backend.writtenIndex
-        if (form === 'own') {
-          done(undefined, { index, body: createSnapshotBody(engine) })
-          return
-        }
-        createDatabaseFile(engine).planned.then(
-          (body) => done(undefined, { index, body }),
-          (broken: Error) => done(broken, undefined),
-        )
-      },
-      onCut,
-    )
+    this.#flush((failure) => {
+      if (failure !== undefined) {
+        done(failure, undefined)
+        return
+      }
+      // No other batch begins before this returns, so the engine is exactly at the index written
+      // last.
+      const index = backend.writtenIndex
+      if (form === 'own') {
+        done(undefined, { index, body: createSnapshotBody(engine) })
+        return
+      }
+      createDatabaseFile(engine).planned.then(
+        (body) => done(undefined, { index, body }),
+        (broken: Error) => done(broken, undefined),
+      )
+    }, onCut)
   }
 
   /** Whether a thread is making a database file of the store. */
@@ -82,10 +84,10 @@ export class WholeStore {
   openDatabaseFile(
     done: (failure: Error | undefined, file: DatabaseFile | undefined) => void,
   ): () => void {
-    const { backend, engine } = this.#options
+    const { engine } = this.#options
     let isGivenUp = false
     let file: PlannedFile | undefined
-    backend.flush(false, (failure) => {
+    this.#flush((failure) => {
       if (failure !== undefined || isGivenUp) {
         done(failure, undefined)
         return
@@ -103,13 +105,24 @@ export class WholeStore {
     }
   }
 
-  /** etcd's Hash over all buckets. */
-  hash(done: (hash: number) => void): void {
-    const end = this.#options.reads.begin()
+  /** Brings the engine up to date. A later `close` flushes after this, so `done` finds it open. */
+  #flush(done: Completion, onCut?: () => void): void {
+    const { backend, defer, reads } = this.#options
+    const rejection = reads.rejection()
+    if (rejection === undefined) backend.flush(false, done, onCut)
+    else defer(() => done(rejection))
+  }
+
+  /** etcd's Hash over all buckets. Returns why it is not computed, and `done` is not called then. */
+  hash(done: (hash: number) => void): DaemonError | undefined {
+    const { reads } = this.#options
+    if (reads.isClosed) return reads.rejection()
+    const end = reads.begin()
     this.#hashes.ask((hash) => {
       end()
       if (hash !== undefined) done(hash)
     })
+    return undefined
   }
 
   /** Gives nothing when the engine fails, which ends the process. */

@@ -10,7 +10,7 @@ import { rangeStreamMethod } from '../../../src/api/v3/range-stream.js'
 import { bytesFromLatin1 } from '../../../src/base/latin1.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { RangeRequest, RangeStreamResponse } from '../../../src/wire/rpc.js'
-import { type Fixture, openFixture, put } from '../../store/backend/store-fixture.js'
+import { closed, type Fixture, openFixture, put } from '../../store/backend/store-fixture.js'
 
 const KEYS = 40
 
@@ -51,8 +51,8 @@ class SlowCall {
 async function begin(
   more: Parameters<typeof RangeRequest.create>[0] = {},
   valueAt: (at: number) => string = () => 'value',
-): Promise<{ call: SlowCall; member: { store: Fixture['store'] } }> {
-  const { store } = await openFixture()
+): Promise<{ call: SlowCall; backend: Fixture['backend'] }> {
+  const { store, backend } = await openFixture()
   for (let at = 0; at < KEYS; at++) put(store, `key${String(at).padStart(2, '0')}`, valueAt(at))
   const auth = { isEnabled: false, revision: 1 }
   const member = { store, auth, isServing: true, leaderId: 1n, isLearner: false, header: headerAt }
@@ -73,7 +73,7 @@ async function begin(
   }
   handle(RangeRequest.create({ ...range, serializable: true, ...more }), call)
   await call.read()
-  return { call, member }
+  return { call, backend }
 }
 
 const headerAt = (revision: number) => ({ clusterId: 1n, memberId: 2n, revision, raftTerm: 3 })
@@ -91,9 +91,9 @@ test('a range comes in parts, the last of which has the header and the count', a
 })
 
 test('a stream ends when the store that it reads was replaced', async () => {
-  const { call, member } = await begin()
+  const { call, backend } = await begin()
   const { length } = call.keys
-  member.store = (await openFixture()).store
+  await closed(backend)
   await call.read()
   expect([call.ending, call.keys.length]).toEqual(['etcdserver: server stopped', length])
 })

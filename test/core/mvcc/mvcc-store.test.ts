@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
-import type { RangeSlice } from '../../../src/core/mvcc/range-cursor.js'
+import type { RangeCursor, RangeSlice } from '../../../src/core/mvcc/range-cursor.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {
@@ -87,12 +87,17 @@ const eventsFrom = (store: MvccStore, from: number, revisionsMax: number): Promi
     store.eventsSince({ from, to: store.currentRevision, revisionsMax }, resolve)
   })
 
+const nextSlice = (cursor: RangeCursor, kvsMax: number): Promise<RangeSlice> =>
+  new Promise((resolve, reject) => {
+    cursor.next(kvsMax, (slice) => ('code' in slice ? reject(slice) : resolve(slice)))
+  })
+
 async function sliced(store: MvccStore, key: string, end: string, at: number): Promise<TwinKey[]> {
   const cursor = store.openRange({ key, end, revision: at })
   if (cursor instanceof Object && 'kind' in cursor) throw new Error(cursor.code)
   const found: TwinKey[] = []
   for (;;) {
-    const slice = await new Promise<RangeSlice>((resolve) => cursor.next(2, resolve))
+    const slice = await nextSlice(cursor, 2)
     found.push(...slice.kvs.map(decoded))
     if (slice.isEnd) break
   }
@@ -271,7 +276,7 @@ describe('compaction', () => {
     if ('kind' in cursor) throw new Error(cursor.code)
     expect(store.compact(7)).toBeUndefined()
     expect(store.compactSome(100)).toBe('waiting')
-    const slice = await new Promise<RangeSlice>((resolve) => cursor.next(10, resolve))
+    const slice = await nextSlice(cursor, 10)
     expect(slice.kvs.map((kv) => decoded(kv).value)).toEqual(['1', '1', '1'])
     cursor.close()
     // Who reads at the compacted revision loses nothing by it.
@@ -413,7 +418,7 @@ test('keys alone come in slices too, of the past from their rows', async () => {
     const found: unknown[] = []
     for (let round = 0; round < 2; round++) {
       for (let isEnd = false; !isEnd; ) {
-        const slice = await new Promise<RangeSlice>((resolve) => cursor.next(1, resolve))
+        const slice = await nextSlice(cursor, 1)
         found.push(...slice.kvs.map(decoded).map(({ key, value, mod }) => `${key}${value}${mod}`))
         isEnd = slice.isEnd
       }

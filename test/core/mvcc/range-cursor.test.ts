@@ -34,6 +34,7 @@ async function slices(cursor: RangeCursor, kvsMax: number): Promise<(readonly Ui
   for (let isEnd = false; !isEnd; ) {
     isEnd = await new Promise((resolve) =>
       cursor.next(kvsMax, (slice) => {
+        if ('code' in slice) throw new Error(slice.code)
         all.push(slice.kvs)
         resolve(slice.isEnd)
       }),

@@ -2,8 +2,9 @@
  * How the hub shares work and bounds memory: slow clients, catching up in passes, replaced stores,
  * counts.
  */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
+import { STORE_CLOSED } from '../../../src/core/mvcc/store-closed.js'
 import { WATCHERS_PER_PASS_MAX } from '../../../src/member/watch/watch-limits.js'
 import { setUp } from './setup.js'
 import { TestClient } from './test-client.js'
@@ -222,6 +223,20 @@ describe('a store replaced by a snapshot', () => {
     expect(seenBy(0)).toEqual([4, 5, 6, 7, 8, 9])
     expect(seenBy(1)).toEqual([])
     expect(seenBy(2)).toEqual([2, 3, 4, 5, 6, 7, 8, 9])
+  })
+
+  test('resumes a catch-up that the closed store rejected', () => {
+    const { hub, store, put, settle } = setUp()
+    for (let at = 0; at < 3; at++) put('a', '')
+    const client = new TestClient(hub)
+    client.create({ key: 'a', startRevision: revision(2) })
+    vi.spyOn(store, 'eventsSince').mockImplementationOnce((_wanted, done) => done(STORE_CLOSED))
+    hub.syncSome(0)
+    expect(revisionsOf(client)).toEqual([])
+    store.commit([{ key: 'a', value: '' }])
+    hub.resync()
+    settle()
+    expect(revisionsOf(client)).toEqual([2, 3, 4, 5])
   })
 
   test('cancels watchers whose next events it does not have', () => {

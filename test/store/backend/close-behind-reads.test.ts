@@ -41,9 +41,10 @@ test('a catch-up of watchers is read to its end', async () => {
   await end
 })
 
-test('so are hashes, one leading to the next, and many rows at once', async () => {
+test('so are hashes, and many rows at once', async () => {
   const fixture = await filled()
   const { backend, store } = fixture
+  const { hash } = await hashKvOf(store, ROWS)
   const mains = Array.from({ length: ROWS }, (_, at) => at + 2)
   const values = new Promise<number>((resolve) =>
     backend.rows.getRows(mains, new Array(ROWS).fill(0), (found) =>
@@ -52,20 +53,8 @@ test('so are hashes, one leading to the next, and many rows at once', async () =
   )
   const whole = new Promise<number>((resolve) => backend.whole.hash(resolve))
   const hashes = hashKvOf(store, ROWS).then(async ({ hash }) => hash)
-  const chained = new Promise<readonly number[]>((resolve) => {
-    const seen: number[] = []
-    const next = (): void => {
-      store.hashKv(ROWS, ({ hash }) => {
-        seen.push(hash)
-        if (seen.length === 3) resolve(seen)
-        else next()
-      })
-    }
-    next()
-  })
   const end = closed(backend)
-  const hash = await hashes
-  expect(await chained).toEqual([hash, hash, hash])
+  expect(await hashes).toBe(hash)
   expect(await values).toBe(ROWS)
   expect(await whole).toBeGreaterThan(0)
   await end

@@ -188,7 +188,7 @@ test('any interleaving restores what the model has', async () => {
     end: fc.constantFrom('close', 'crash', 'crash-when-idle', 'power-loss'),
   })
   await fc.assert(fc.asyncProperty(fc.array(run, { maxLength: 4 }), fc.boolean(), check), {
-    numRuns: Number(process.env.INDEX_RUNS ?? 300),
+    numRuns: 300,
   })
   expect(indexesRead).toBeGreaterThan(0)
 })
