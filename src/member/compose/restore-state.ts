@@ -64,8 +64,8 @@ const readBucket = (
   backend: Backend,
   bucket: 'lease' | 'alarm' | 'cluster' | 'members' | keyof StoredAuth,
 ): Promise<readonly EngineEntry[]> =>
-  new Promise((resolve) => {
-    backend.readBucket(bucket, resolve)
+  new Promise((resolve, reject) => {
+    backend.readBucket(bucket, resolve, reject)
   })
 
 /** Buckets of membership as its own code names their keys. */
