@@ -17,6 +17,11 @@ export class MemberLife {
     this.#member = member
   }
 
+  /** Whether the member has stopped for good. */
+  get isStopped(): boolean {
+    return this.#member.isStopped
+  }
+
   /** First steps after the parts are in place: peers, and what was committed before the restart. */
   start(): void {
     const { compactor, id: self, loop, network, state, upkeep } = this.#member
@@ -104,7 +109,8 @@ export class MemberLife {
     this.#member.state.backend.flush(true, (failure) => {
       if (failure !== undefined)
         log.error('failed to flush the backend', { error: failure.message })
-      logWriter.close(() => this.#member.state.backend.close(() => done()))
+      const closeBackend = (): void => this.#member.state.backend.close(() => done())
+      logWriter.close(() => this.#member.exchange.afterReplacement(closeBackend))
     })
   }
 }

@@ -52,6 +52,7 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
       proposals: { failAll: note('refuse proposals') },
       reads: { failAll: note('refuse reads') },
       loop: { writeDeferred: note('write the log'), stop: note('end the loop') },
+      exchange: { afterReplacement: (done: () => void) => done() },
       logWriter: { close: note('close the log') },
       state: { backend: { flush: note('write the store'), close: note('close the store') } },
       node: { tick: note('tick') },
