@@ -3,7 +3,7 @@ import type { HealthService } from '../../net/grpc/health.js'
 import type { Log } from '../../ports/log.js'
 
 interface Parts {
-  readonly member: Pick<Member, 'isServing'>
+  readonly member: { readonly life: Pick<Member['life'], 'isStopped'> }
   readonly health: Pick<HealthService, 'setStatus'>
   readonly log: Pick<Log, 'info'>
 }
@@ -14,7 +14,7 @@ interface Parts {
  */
 export function defragmentationHealth({ member, health, log }: Parts) {
   return (isRunning: boolean): void => {
-    if (!member.isServing) return
+    if (member.life.isStopped) return
     const status = isRunning ? 'NOT_SERVING' : 'SERVING'
     const reason = isRunning ? { reason: 'defrag is active' } : {}
     log.info('grpc service status changed', { service: '', status, ...reason })

@@ -73,11 +73,13 @@ test('the health service follows the defragmentation of a member that serves', (
   const said: string[] = []
   const health = { setStatus: (_service: string, status: string) => said.push(status) }
   const log = { info: () => undefined }
-  const member = { isServing: true }
+  const member = { isServing: true, life: { isStopped: false } }
   const announce = defragmentationHealth({ member, health, log } as never)
   announce(true)
-  announce(false)
+  // A snapshot installation waits for the defragmentation, which therefore ends during it.
   member.isServing = false
+  announce(false)
+  member.life.isStopped = true
   announce(false)
   expect(said).toEqual(['NOT_SERVING', 'SERVING'])
 })
