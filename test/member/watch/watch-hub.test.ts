@@ -229,7 +229,7 @@ describe('a store replaced by a snapshot', () => {
     const { hub, store, put, settle } = setUp()
     for (let at = 0; at < 3; at++) put('a', '')
     const client = new TestClient(hub)
-    client.create({ key: 'a', startRevision: revision(2) })
+    client.create({ key: 'a', from: 2 })
     vi.spyOn(store, 'eventsSince').mockImplementationOnce((_wanted, done) => done(STORE_CLOSED))
     hub.syncSome(0)
     expect(revisionsOf(client)).toEqual([])
