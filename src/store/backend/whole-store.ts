@@ -113,7 +113,7 @@ export class WholeStore {
     else defer(() => done(rejection))
   }
 
-  /** etcd's Hash over all buckets. Returns why it is not computed, and `done` is not called then. */
+  /** etcd's Hash over all buckets. On a closed backend it returns an error, without `done`. */
   hash(done: (hash: number) => void): DaemonError | undefined {
     const { reads } = this.#options
     if (reads.isClosed) return reads.rejection()
