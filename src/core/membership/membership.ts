@@ -76,6 +76,8 @@ export interface MembershipOptions {
   readonly downgrade?: DowngradeInfo | undefined
   /** The ids that have a row in the backend, which may name more members than there are. */
   readonly rowIds?: readonly MemberId[] | undefined
+  /** The ids that the backend lists as removed. */
+  readonly removedRowIds?: readonly MemberId[] | undefined
   /** Default LEARNERS_MAX. */
   readonly learnersMax?: number | undefined
 }
@@ -92,13 +94,28 @@ export class Membership {
   #version: Version | undefined
   #downgrade: DowngradeInfo
   #uncheckedRowIds: readonly MemberId[]
+  /** Every id whose addition the backend had applied when it was opened. */
+  #admittedIds: ReadonlySet<MemberId>
 
   constructor(options: MembershipOptions) {
     this.clusterId = options.clusterId
     this.#learnersMax = options.learnersMax ?? LEARNERS_MAX
     this.#downgrade = options.downgrade ?? NO_DOWNGRADE
     this.#uncheckedRowIds = options.rowIds ?? []
+    this.#admittedIds = new Set([...this.#uncheckedRowIds, ...(options.removedRowIds ?? [])])
     if (options.stored !== undefined) this.restore(options.stored)
+  }
+
+  /** An independent copy, for a dry run of changes. */
+  clone(): Membership {
+    const copy = new Membership({
+      clusterId: this.clusterId,
+      stored: { members: this.members(), removed: this.removedIds(), version: this.#version },
+      downgrade: this.#downgrade,
+      learnersMax: this.#learnersMax,
+    })
+    copy.#admittedIds = this.#admittedIds
+    return copy
   }
 
   /**
@@ -221,14 +238,15 @@ export class Membership {
 
   /**
    * Whether a committed ConfChange still makes sense, and what it then changes. Changes nothing.
+   * `isReplayed`: the backend applied the entry before the member restarted.
    */
-  validate(change: ConfChange): Verdict {
+  validate(change: ConfChange, { isReplayed = false } = {}): Verdict {
     const id = change.nodeId
     if (this.#removed.has(id)) return refused('ID_REMOVED')
     switch (change.type) {
       case 'ConfChangeAddNode':
       case 'ConfChangeAddLearnerNode':
-        return this.#validateAdd(change)
+        return this.#validateAdd(change, isReplayed)
       case 'ConfChangeRemoveNode':
         return this.#members.has(id) ? valid({ kind: 'remove', id }) : refused('ID_NOT_FOUND')
       case 'ConfChangeUpdateNode':
@@ -240,7 +258,7 @@ export class Membership {
     }
   }
 
-  #validateAdd(change: ConfChange): Verdict {
+  #validateAdd(change: ConfChange, isReplayed: boolean): Verdict {
     const id = change.nodeId
     const context = parseConfChangeContext(new TextDecoder().decode(change.context))
     if (context === undefined) return unreadable('failed to unmarshal confChangeContext')
@@ -254,10 +272,18 @@ export class Membership {
     if (known !== undefined) return refused('ID_EXISTS')
     if (this.#isUsedByOther(id, member.peerUrls)) return refused('PEER_URL_EXISTS')
     const addsLearner = member.isLearner && change.type === 'ConfChangeAddLearnerNode'
-    if (addsLearner && this.learners().length + 1 > this.#learnersMax) {
-      return refused('TOO_MANY_LEARNERS')
-    }
+    if (addsLearner && !this.#admitsLearner(id, isReplayed)) return refused('TOO_MANY_LEARNERS')
     return valid({ kind: 'add', member })
+  }
+
+  /**
+   * A replayed entry must have its original outcome, which the backend records. `--max-learners`
+   * may have changed since then, and a member that dropped a learner would also drop its promotion
+   * and compute the quorum without that voter.
+   */
+  #admitsLearner(id: MemberId, isReplayed: boolean): boolean {
+    if (isReplayed && this.#admittedIds.size > 0) return this.#admittedIds.has(id)
+    return this.learners().length < this.#learnersMax
   }
 
   #validateUpdate(change: ConfChange): Verdict {
