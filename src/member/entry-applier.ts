@@ -223,7 +223,7 @@ export class EntryApplier {
     const { log, node, proposals, state } = this.#member
     const { membership, membershipRows, store, v2 } = state
     const id = requestId(change.id)
-    const verdict = membership.validate(change)
+    const verdict = membership.validate(change, { isReplayed: !isNew })
     if (verdict.kind !== 'valid') {
       // Raft waits for each change to be applied. One that is refused is applied without a member.
       this.#setConfState(node.applyConfChange({ ...change, nodeId: NO_MEMBER }), isNew)

@@ -1,4 +1,4 @@
-import { type ClusterId, memberId, parseHexId } from '../../base/ids.js'
+import { type ClusterId, type MemberId, memberId, parseHexId } from '../../base/ids.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
 import { API_VERSION } from '../../base/version.js'
 import { Alarms } from '../../core/apply/alarms.js'
@@ -62,7 +62,7 @@ export interface RestoreOptions {
 
 const readBucket = (
   backend: Backend,
-  bucket: 'lease' | 'alarm' | 'cluster' | 'members' | keyof StoredAuth,
+  bucket: 'lease' | 'alarm' | MembershipBucket | keyof StoredAuth,
 ): Promise<readonly EngineEntry[]> =>
   new Promise((resolve, reject) => {
     backend.readBucket(bucket, resolve, reject)
@@ -141,13 +141,16 @@ async function restoredMembership(
     refuseLater(version)
     followVersion(backend, membershipRows, version)
   }
-  const rowIds = (await readBucket(backend, 'members'))
-    .map(({ key }) => parseHexId(latin1FromBytes(key)))
-    .filter((id) => id !== undefined)
+  const idsIn = async (bucket: MembershipBucket): Promise<readonly MemberId[]> =>
+    (await readBucket(backend, bucket))
+      .map(({ key }) => parseHexId(latin1FromBytes(key)))
+      .filter((id) => id !== undefined)
+      .map(memberId)
   return new Membership({
     clusterId: options.clusterId,
     stored: tree.stored,
-    rowIds: rowIds.map(memberId),
+    rowIds: await idsIn('members'),
+    removedRowIds: await idsIn('members_removed'),
     downgrade: rows.kind === 'read' ? rows.downgrade : undefined,
     learnersMax: options.settings.learnersMax,
   })
