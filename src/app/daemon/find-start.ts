@@ -89,7 +89,7 @@ export async function findStart(options: BootstrapOptions): Promise<StartPoint> 
   const mayBeginAnew = config.initialClusterState === 'new' || config.join?.hasFounders === true
   const isBegun = known !== undefined && !(isBlank(known) && mayBeginAnew)
   if (isBegun) {
-    return config.forceNewCluster ? forceNewCluster(known, { log: options.log }) : known
+    return config.forceNewCluster ? forceNewCluster(known, options) : known
   }
   const place = { dataDir: config.dataDir, walDir: walOptions.directory }
   const problem = problemWithoutLog(disk, place)

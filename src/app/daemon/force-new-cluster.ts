@@ -1,10 +1,12 @@
 import {
+  idToHex,
   type LogIndex,
   logIndex,
   type MemberId,
   NO_MEMBER,
   nextIndex,
   term,
+  ZERO_INDEX,
 } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import {
@@ -12,13 +14,21 @@ import {
   encodePromoteContext,
   parseConfChangeContext,
 } from '../../core/membership/cluster-member.js'
+import { dryRunChanges } from '../../core/membership/dry-run.js'
+import { Membership } from '../../core/membership/membership.js'
+import { readMembershipTree } from '../../core/membership/membership-tree.js'
 import { MemoryStorage } from '../../core/raft/memory-storage.js'
+import { V2Store } from '../../core/v2store/store.js'
 import { promisedVoid } from '../../member/compose/promised.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Log } from '../../ports/log.js'
 import { ConfChange, type Entry, type HardState } from '../../wire/raftpb.js'
+import { type RescueConfig, rescueHint } from './rescue-hint.js'
 
 type Role = 'voter' | 'learner'
+
+/** Stands in for this member's peer URL while another member has it. Nothing listens on port 0. */
+const TEMPORARY_PEER_URL = 'http://localhost:0'
 
 /** The entries from this one to the end of the log. */
 export function entriesFrom(storage: MemoryStorage, first: LogIndex): readonly Entry[] {
@@ -44,6 +54,30 @@ function membersAfter(start: StartPoint, entries: readonly Entry[]): Map<MemberI
   return members
 }
 
+/** Members and removed ids after the whole Raft log. Cost: parses the snapshot's v2 store. */
+function membershipAfter(start: StartPoint, entries: readonly Entry[]): Membership {
+  const { snapshot, clusterId } = start
+  const tree = new V2Store()
+  // An unreadable snapshot fails the start later, when the state is restored from it.
+  if (snapshot !== undefined && snapshot.data.length > 0) tree.recover(snapshot.data)
+  const read = readMembershipTree(tree)
+  const stored = read.kind === 'read' ? read.stored : undefined
+  return dryRunChanges({
+    membership: new Membership({ clusterId, stored, learnersMax: Number.POSITIVE_INFINITY }),
+    voters: snapshot?.metadata.confState.voters ?? [],
+    entries,
+    appliedIndex: ZERO_INDEX,
+  }).membership
+}
+
+function removedMemberError(id: MemberId, config: RescueConfig): Error {
+  return new Error(
+    `--force-new-cluster cannot be used on ${config.dataDir}: member ${idToHex(id)} was removed ` +
+      'from its cluster, and a removed member ID cannot be reused. Prefer the data directory of a ' +
+      `remaining member, which may have newer data; ${rescueHint(config)}`,
+  )
+}
+
 /** The peer URLs that the log gives this member, for a configuration that has lost it. */
 function ownUrls(start: StartPoint, entries: readonly Entry[]): readonly string[] {
   let urls: readonly string[] = ['http://localhost:2380']
@@ -67,8 +101,12 @@ function ownUrls(start: StartPoint, entries: readonly Entry[]): readonly string[
  * newest entries may have been acknowledged although the log does not say so.
  *
  * Nothing is written: the start may still be refused. Call `saveForced` before the member runs.
+ * Throws for a member that was removed from its cluster.
  */
-export function forceNewCluster(start: StartPoint, options: { readonly log: Log }): StartPoint {
+export function forceNewCluster(
+  start: StartPoint,
+  options: { readonly log: Log; readonly config: RescueConfig },
+): StartPoint {
   const { storage } = start
   const { hardState } = storage.initialState()
   const last = storage.lastIndex()
@@ -91,11 +129,20 @@ export function forceNewCluster(start: StartPoint, options: { readonly log: Log 
   }
   const members = membersAfter(start, known)
   // A voter first: a configuration without voters is none. A backup has another id.
-  if (!members.has(start.id)) {
-    const peerUrls = ownUrls(start, known)
+  const appendOwn = (type: ConfChange['type'], peerUrls: readonly string[]): void => {
     const member = { id: start.id, peerUrls, isLearner: false, name: '', clientUrls: [] }
     const context = new TextEncoder().encode(encodeMember(member))
-    append({ id: 0n, type: 'ConfChangeAddNode', nodeId: start.id, context })
+    append({ id: 0n, type, nodeId: start.id, context })
+  }
+  /** Peer URLs that this member can take only after their current owner is removed. */
+  let deferredUrls: readonly string[] | undefined
+  if (!members.has(start.id)) {
+    const membership = membershipAfter(start, known)
+    if (membership.isRemoved(start.id)) throw removedMemberError(start.id, options.config)
+    const peerUrls = ownUrls(start, known)
+    const isTaken = membership.peerUrls().some((url) => peerUrls.includes(url))
+    if (isTaken) deferredUrls = peerUrls
+    appendOwn('ConfChangeAddNode', isTaken ? [TEMPORARY_PEER_URL] : peerUrls)
   } else if (members.get(start.id) === 'learner') {
     const context = new TextEncoder().encode(encodePromoteContext(start.id))
     append({ id: 0n, type: 'ConfChangeAddNode', nodeId: start.id, context })
@@ -103,6 +150,7 @@ export function forceNewCluster(start: StartPoint, options: { readonly log: Log 
   for (const nodeId of [...members.keys()].sort((a, b) => (a < b ? -1 : 1))) {
     if (nodeId !== start.id) append({ id: 0n, type: 'ConfChangeRemoveNode', nodeId })
   }
+  if (deferredUrls !== undefined) appendOwn('ConfChangeUpdateNode', deferredUrls)
   const commit = logIndex(last + changes.length)
   const forced: HardState = { term: lastTerm, vote: NO_MEMBER, commit }
   const kept = new MemoryStorage()

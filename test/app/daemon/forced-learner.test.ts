@@ -13,6 +13,10 @@ import { ConfChange, Entry } from '../../../src/wire/raftpb.js'
 const VOTER = memberId(1n)
 const LEARNER = memberId(2n)
 const QUIET = { info: () => undefined } as unknown as Log
+const OPTIONS = {
+  log: QUIET,
+  config: { name: 'm', dataDir: 'data', walDir: 'wal', initialAdvertisePeerUrls: [] },
+}
 
 const additions = [VOTER, LEARNER].map((id, at) => {
   const isLearner = id === LEARNER
@@ -42,7 +46,7 @@ test.each([
     done()
   }
   const start = { id: LEARNER, storage, snapshot, wal: { save } } as unknown as StartPoint
-  await saveForced(forceNewCluster(start, { log: QUIET }), QUIET)
+  await saveForced(forceNewCluster(start, OPTIONS), QUIET)
   const membership = new Membership({ clusterId: clusterId(1n) })
   const voters = log.map(({ data }) => {
     const verdict = membership.validate(ConfChange.decode(data))
@@ -56,6 +60,6 @@ test('terms do not go back behind entries whose hard state was lost', () => {
   const storage = new MemoryStorage()
   storage.append([...additions, Entry.create({ term: term(5), index: logIndex(3) })])
   storage.setHardState({ term: term(4), vote: VOTER, commit: logIndex(2) })
-  const forced = forceNewCluster({ id: VOTER, storage } as StartPoint, { log: QUIET }).storage
+  const forced = forceNewCluster({ id: VOTER, storage } as StartPoint, OPTIONS).storage
   expect([forced.term(logIndex(4)), forced.initialState().hardState.term]).toEqual([5, 5])
 })
