@@ -45,6 +45,7 @@ import { joinDiscoveredCluster, type LocatedCluster, locateCluster } from './dis
 import { forceNewCluster } from './force-new-cluster.js'
 import { mayJoin } from './may-join.js'
 import { type Planned, REPLACE, refusalToFound } from './refuse-founding.js'
+import { reservedPathProblem } from './reserved-paths.js'
 
 /** Where a member's log and snapshots are. */
 export interface LogPlace {
@@ -92,7 +93,7 @@ export async function findStart(options: BootstrapOptions): Promise<StartPoint> 
     return config.forceNewCluster ? forceNewCluster(known, options) : known
   }
   const place = { dataDir: config.dataDir, walDir: walOptions.directory }
-  const problem = problemWithoutLog(disk, place)
+  const problem = reservedPathProblem(place) ?? problemWithoutLog(disk, place)
   if (problem !== undefined) throw new BootstrapError(problem)
   if (config.join !== undefined) return foundOrJoin(options, config.join, known)
   const located = await locateCluster(config, options.log)

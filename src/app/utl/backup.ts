@@ -15,7 +15,7 @@ import { CommandFailure } from '../command-line/command-failure.js'
 import type { FlagValues } from '../command-line/flag.js'
 import type { StoreAccess } from './file-guard.js'
 import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
-import { removeHalfMade } from './new-directory.js'
+import { assertOutputNamed, removeHalfMade } from './new-directory.js'
 import { hasOwnStore, openStoreOf, snapPath, walPath } from './open-store.js'
 import {
   type BucketChange,
@@ -140,6 +140,7 @@ const committedWithoutStore = (dataDir: string): number =>
 export async function backUp(options: BackupOptions, access: StoreAccess): Promise<void> {
   const { dataDir, backupDir, backupWalDir, withV3 } = options
   const { log } = access
+  assertOutputNamed(backupDir, 'backup-dir')
   const store = withV3 ? await openStoreOf(dataDir, access) : undefined
   try {
     const snapDir = snapPath(dataDir)

@@ -15,7 +15,7 @@ import { checkV2Content } from './check-v2store.js'
 import type { EtcdVersion } from './etcd-versions.js'
 import { LoweredLog } from './lower-version.js'
 import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
-import { removeHalfMade } from './new-directory.js'
+import { assertOutputNamed, removeHalfMade } from './new-directory.js'
 import { databasePath, hasOwnStore, openOwnStore, snapPath } from './open-store.js'
 import { statusOf } from './status.js'
 import { storageVersionChange } from './storage-version.js'
@@ -76,6 +76,7 @@ async function changesFor(
  */
 export async function exportDirectory(options: ExportOptions, log: Log): Promise<Exported> {
   const { dataDir, walDir, to, version } = options
+  assertOutputNamed(to, 'to')
   if (!hasOwnStore(dataDir)) {
     if (!existsSync(databasePath(dataDir))) throw goFailure('stat', dataDir, { code: 'ENOENT' })
     throw new CommandFailure(`${dataDir} is a data directory of etcd, which starts on it as it is`)

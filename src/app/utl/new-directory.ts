@@ -3,8 +3,9 @@ import { join, relative, resolve } from 'node:path'
 import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../platform/disk.js'
 import { statPath } from '../../platform/stat-path.js'
-import { CommandFailure, goFailure } from '../command-line/command-failure.js'
+import { CommandFailure, EXIT, goFailure } from '../command-line/command-failure.js'
 import { UNFINISHED } from '../daemon/half-made.js'
+import { reservedPathProblem } from '../daemon/reserved-paths.js'
 
 /** Where a member's data are. */
 export interface DataPlace {
@@ -56,7 +57,8 @@ export function removeHalfMade(dataDir: string): void {
   const marker = readMarker(dataDir)
   if (marker === undefined) {
     // It was killed between the last two steps.
-    const isLeft = existsSync(join(dataDir, UNFINISHED)) && !existsSync(markerPath(dataDir))
+    const isLeft =
+      existsSync(join(dataDir, UNFINISHED, 'member')) && !existsSync(markerPath(dataDir))
     if (isLeft) rmSync(join(dataDir, UNFINISHED), { recursive: true, force: true })
     return
   }
@@ -71,6 +73,33 @@ export function removeHalfMade(dataDir: string): void {
   rmSync(markerPath(dataDir))
 }
 
+/** Rejects an empty output path, typically an unset shell variable. */
+export function assertOutputNamed(path: string, flag: string): void {
+  if (path !== '') return
+  throw new CommandFailure(`--${flag} is empty: name the output directory`, EXIT.badArguments)
+}
+
+const namesIn = (directory: string): readonly string[] =>
+  statPath(directory)?.isDirectory() === true ? readdirSync(directory) : []
+
+function assertUsable(place: DataPlace): void {
+  const { dataDir, walDir } = place
+  const problem = reservedPathProblem(place)
+  if (problem !== undefined) throw new CommandFailure(problem, EXIT.badArguments)
+  if (namesIn(walDir).some((name) => name.endsWith('.wal'))) {
+    throw new CommandFailure(
+      `${JSON.stringify(walDir)} already contains a WAL: choose an empty WAL directory`,
+    )
+  }
+  const unfinished = join(dataDir, UNFINISHED)
+  if (existsSync(unfinished) && !existsSync(markerPath(dataDir))) {
+    throw new CommandFailure(
+      `${JSON.stringify(unfinished)} exists, and that name is needed for temporary files: ` +
+        'move it away or choose another output directory',
+    )
+  }
+}
+
 /**
  * Creates a data directory, complete or not at all. `fill` writes into a temporary folder, which is
  * renamed at the end. Until then a file has the name of the folder `member`, so that neither this
@@ -81,7 +110,9 @@ export async function makeDataDirectory<Result>(
   { dataDir, walDir }: DataPlace,
   fill: (place: DataPlace) => Promise<Result>,
 ): Promise<Result> {
+  assertUsable({ dataDir, walDir })
   const isNew = !existsSync(dataDir)
+  const namesBefore = new Set(namesIn(walDir))
   const marker = markerPath(dataDir)
   const unfinished = join(dataDir, UNFINISHED)
   const isWalInside = isInside(marker, walDir)
@@ -103,7 +134,7 @@ export async function makeDataDirectory<Result>(
     })
   } catch (error) {
     if (isWalNew) rmSync(walDir, { recursive: true, force: true })
-    else if (!isWalInside) emptyFolder(walDir)
+    else if (!isWalInside) removeAdded(walDir, namesBefore)
     rmSync(unfinished, { recursive: true, force: true })
     rmSync(marker, { force: true })
     if (isNew) rmSync(dataDir, { recursive: true, force: true })
@@ -116,6 +147,9 @@ export async function makeDataDirectory<Result>(
   return result
 }
 
-function emptyFolder(folder: string): void {
-  for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
+/** Removes what this run added to a directory that already existed. */
+function removeAdded(directory: string, namesBefore: ReadonlySet<string>): void {
+  for (const name of namesIn(directory)) {
+    if (!namesBefore.has(name)) rmSync(join(directory, name), { recursive: true })
+  }
 }

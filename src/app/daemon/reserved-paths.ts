@@ -1,0 +1,21 @@
+import { join, resolve, sep } from 'node:path'
+
+/** The backend directory and its temporary siblings, such as `member/leveldb.receiving`. */
+const BACKEND_DIRECTORY = /\/member\/leveldb(?:\.[^/]+)?(?:\/|$)/
+
+/**
+ * Why new data must not be written to these directories; undefined = it can be. A member deletes
+ * its backend directory when it installs a snapshot, and does not start when `proxy` exists.
+ */
+export function reservedPathProblem(place: {
+  readonly dataDir: string
+  readonly walDir: string
+}): string | undefined {
+  const { dataDir, walDir } = place
+  const inBackend = [dataDir, walDir].find((path) => BACKEND_DIRECTORY.test(resolve(path)))
+  if (inBackend !== undefined) {
+    return `${inBackend} is reserved for the backend of a member: choose another directory`
+  }
+  if (!(resolve(walDir) + sep).startsWith(resolve(join(dataDir, 'proxy')) + sep)) return undefined
+  return `${walDir} is reserved for the v2 proxy: choose another WAL directory`
+}
