@@ -64,7 +64,7 @@ import { publishMember } from './publish.js'
 import { closeStore } from './root-password.js'
 import { shareDescriptors } from './share-descriptors.js'
 import { memberFields, startingFields } from './starting-line.js'
-import { assertVoterRemains } from './state-checks.js'
+import { assertStateCanRun } from './state-checks.js'
 import { checkStoreFormat } from './store-format.js'
 import type { Tracing } from './tracing/start-tracing.js'
 
@@ -262,7 +262,7 @@ export class EtcdServer {
     }).catch((error: unknown) => {
       throw withCureForOne(error, start, { disk: nodeDisk, ...config })
     })
-    assertVoterRemains(member, start, config)
+    assertStateCanRun(member, start, config)
     const known = await knownByStore(member, config)
     const refusal = start.isNew ? undefined : await refusalOfDirectory(known, config, calls)
     if (refusal !== undefined) throw new Error(refusal)

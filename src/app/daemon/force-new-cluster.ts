@@ -73,8 +73,8 @@ function membershipAfter(start: StartPoint, entries: readonly Entry[]): Membersh
 function removedMemberError(id: MemberId, config: RescueConfig): Error {
   return new Error(
     `--force-new-cluster cannot be used on ${config.dataDir}: member ${idToHex(id)} was removed ` +
-      'from its cluster, and a removed member ID cannot be reused. Prefer the data directory of a ' +
-      `remaining member, which may have newer data; ${rescueHint(config)}`,
+      'from its cluster, and a removed member ID cannot be reused. Prefer the data directory of ' +
+      `a remaining member, which may have newer data; ${rescueHint(config)}`,
   )
 }
 

@@ -4,13 +4,29 @@ import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import { entriesFrom } from './force-new-cluster.js'
 import { type RescueConfig, rescueHint } from './rescue-hint.js'
+import { assertRevisionFits } from './revision-limit.js'
+
+type RestoredMember = Pick<Member, 'membership' | 'backend' | 'currentRevision'>
+
+/** Throws when the member cannot run. Call it before `saveForced` and before the first apply. */
+export function assertStateCanRun(
+  member: RestoredMember,
+  start: StartPoint,
+  config: RescueConfig,
+): void {
+  assertRevisionFits(member.currentRevision, {
+    source: config.dataDir,
+    etcdSetup: `run etcd on the output of "etcdutl export ${config.dataDir} --to NEW-DIR"`,
+  })
+  assertVoterRemains(member, start, config)
+}
 
 /**
  * Throws when the Raft log removes the last voter. Releases up to 0.8.1 wrote such logs with
- * `--force-new-cluster`. Call it before the member applies an entry and before `saveForced`.
+ * `--force-new-cluster`.
  */
-export function assertVoterRemains(
-  { membership, backend }: Pick<Member, 'membership' | 'backend'>,
+function assertVoterRemains(
+  { membership, backend }: RestoredMember,
   { snapshot, storage, forcedAfter }: StartPoint,
   config: RescueConfig,
 ): void {

@@ -11,10 +11,15 @@ import { nodeDisk } from '../../platform/disk.js'
 import type { Log } from '../../ports/log.js'
 import { WalMetadata } from '../../wire/disk-messages.js'
 import { ConfState } from '../../wire/raftpb.js'
-import { CommandFailure } from '../command-line/command-failure.js'
+import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import { checkInitialCluster, parseUrlsByName } from '../config/initial-cluster.js'
 import { dnsResolver } from '../config/resolve-host.js'
 import { parseServerUrls } from '../config/server-url.js'
+import {
+  assertRevisionFits,
+  BUMPED_REVISION_MAX,
+  markedRevision,
+} from '../daemon/revision-limit.js'
 import type { StoreAccess } from './file-guard.js'
 import { makeDataDirectory, removeHalfMade } from './new-directory.js'
 import { databasePath, openDatabase, snapPath } from './open-store.js'
@@ -96,11 +101,36 @@ function assertFree({ dataDir, walDir }: RestoreOptions): void {
   if (existsSync(walDir)) throw new CommandFailure(`wal-dir ${JSON.stringify(walDir)} exists`)
 }
 
+/** The revision up to which the backend is compacted. Throws when that is too high to run on. */
+async function compactedRevision(store: StoredRows, path: string): Promise<number> {
+  let compacted = 0
+  if (!store.buckets.includes('meta')) return compacted
+  for await (const row of store.rows('meta')) {
+    const marked = markedRevision(row)
+    assertRevisionFits(marked, { source: path })
+    compacted = Math.max(compacted, Number(marked))
+  }
+  return compacted
+}
+
 /** Raises the revision, so that clients never see a lower one than before the restore. */
-async function bumped(store: StoredRows, by: number, log: Log): Promise<Changes> {
-  let latest = 0
+async function bumped(
+  store: StoredRows,
+  { by, compacted }: { readonly by: number; readonly compacted: number },
+  log: Log,
+): Promise<Changes> {
+  // A compaction may have removed the newest rows, if they were deletions.
+  let latest = compacted
   for await (const { key } of store.rows('key')) latest = Math.max(latest, counterOf(key))
   const revision = latest + by
+  if (revision > BUMPED_REVISION_MAX) {
+    throw new CommandFailure(
+      `--bump-revision is too large: the revision is ${latest} and can be raised to at most ` +
+        `${BUMPED_REVISION_MAX}; choose a value above the number of writes since the snapshot, ` +
+        'such as 1000000000',
+      EXIT.badArguments,
+    )
+  }
   log.info('bumping latest revision', {
     'latest-revision': latest,
     'bump-amount': by,
@@ -123,8 +153,9 @@ async function changesFor(
 ): Promise<ReadonlyMap<string, BucketChange>> {
   const { bumpRevision, toRevision } = options
   const members = membership.members()
+  const compacted = await compactedRevision(store, options.path)
   const past = toRevision > 0 ? await changesBackTo(store, toRevision, log) : {}
-  const bump = bumpRevision > 0 ? await bumped(store, bumpRevision, log) : {}
+  const bump = bumpRevision > 0 ? await bumped(store, { by: bumpRevision, compacted }, log) : {}
   const place = [
     textRow('consistent_index', counterBytes(members.length)),
     textRow('term', counterBytes(1)),
