@@ -15,6 +15,7 @@ import { databaseEntries, indexOfDatabase } from '../../store/backend/database-e
 import { RECEIVING } from '../../store/backend/engine-names.js'
 import type { ReadRows } from '../../store/backend/read-rows.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
+import { assertRevisionFits, markedRevision } from './revision-limit.js'
 
 /** Bytes after which a batch goes to the engine. */
 const BATCH_BYTES = 1024 * 1024
@@ -55,6 +56,8 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<Co
   try {
     const { size: bytes } = fstatSync(file)
     const from = new BoltFile(readAhead(file, { path, bytes }), bytes)
+    for (const row of from.entries('meta'))
+      assertRevisionFits(markedRevision(row), { source: path })
     const found = indexOfDatabase(from)
     const index = found === undefined ? undefined : indexOf(found)
     const built = engines.buildInThread(RECEIVING, { path, bytes, index })
