@@ -22,6 +22,11 @@ export function wantedTime(text: string, nowMs: number, log: Log): number {
         `2026-03-01T13:00:00+01:00, got ${text}`,
     )
   }
+  // Date.parse reads February 31 as March 3.
+  const date = text.slice(0, 10)
+  if (!new Date(date).toISOString().startsWith(date)) {
+    throw refuse(`--to-time ${text} is not a valid time: that month has no such day`)
+  }
   const agoMs = nowMs - timeMs
   if (agoMs < -TOLERATED_MS) {
     throw refuse(

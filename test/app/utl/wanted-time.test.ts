@@ -19,3 +19,9 @@ test('a time to come, or without a zone, is refused', () => {
   )
   expect(() => wantedTime('2026-03-01T14:05:00', nowMs, log)).toThrow('a time with its zone')
 })
+
+test('a day that the month does not have is rejected', () => {
+  const parse = (text: string): number => wantedTime(text, nowMs, new MemoryLog())
+  expect(() => parse('2026-02-29T00:00:00Z')).toThrow('that month has no such day')
+  expect(parse('2024-02-29T00:00:00+01:00')).toBe(Date.UTC(2024, 1, 28, 23))
+})
