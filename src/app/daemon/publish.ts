@@ -49,6 +49,12 @@ export async function publishMember(publication: Publication): Promise<void> {
     const { failure } = result
     if (failure === undefined) break
     if (isEnding()) throw new Error('the server stopped before it was published')
+    if (failure === 'REQUEST_TOO_LARGE') {
+      throw new Error(
+        'cannot publish the name and client URLs of this member: the request is larger than ' +
+          '--max-request-bytes; raise that limit (0 does not mean unlimited)',
+      )
+    }
     // A restarted member that applies a long log takes nothing new yet; that is no failure.
     if (failure !== 'TOO_MANY_REQUESTS') {
       const line = 'failed to publish local member to cluster through raft'

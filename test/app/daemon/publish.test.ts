@@ -97,3 +97,11 @@ test.each([
   await vi.advanceTimersByTimeAsync(LONG_MS)
   expect([isAsked, forms]).toEqual([true, expected])
 })
+
+test('a request above --max-request-bytes fails the start and is not retried', async () => {
+  const outcomes: ProposalOutcome[] = [{ kind: 'failed', code: 'REQUEST_TOO_LARGE' }]
+  const { publication } = publicationOf({ version: '3.7.0', memberCount: 3, outcomes })
+  const result = publishMember(publication).then(() => 'published', String)
+  await vi.advanceTimersByTimeAsync(LONG_MS)
+  expect(await result).toContain('larger than --max-request-bytes')
+})
