@@ -149,7 +149,9 @@ export class NetworkChannel implements ClientChannel {
 
 function timeoutText(leftMs: number): string {
   const wholeMs = Math.max(1, Math.ceil(leftMs))
-  return wholeMs <= TIMEOUT_MS_MAX ? `${wholeMs}m` : `${Math.ceil(wholeMs / 1000)}S`
+  if (wholeMs <= TIMEOUT_MS_MAX) return `${wholeMs}m`
+  // Seconds have the same eight digits, which is more than three years.
+  return `${Math.min(Math.ceil(wholeMs / 1000), TIMEOUT_MS_MAX)}S`
 }
 
 /** The one response of a unary call, once its status has said that it counts. */
