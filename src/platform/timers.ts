@@ -4,7 +4,7 @@
  */
 
 /** Longest delay that a timer of Node.js takes, ms: almost 25 days. */
-const TIMER_MS_MAX = 2 ** 31 - 1
+export const TIMER_MS_MAX = 2 ** 31 - 1
 
 type Timer = NodeJS.Timeout
 

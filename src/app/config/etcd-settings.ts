@@ -232,7 +232,10 @@ export interface EtcdSettings {
   readonly peerCertAllowedHostname?: readonly string[] | undefined
   /** Talk to peers over TLS with a certificate made at start. Default `false`. */
   readonly peerAutoTls?: boolean | undefined
-  /** Years that certificates made by --auto-tls and --peer-auto-tls are valid. Default `1`. */
+  /**
+   * Years that certificates of --auto-tls and --peer-auto-tls are valid (at most 7000).
+   * Default `1`.
+   */
   readonly selfSignedCertValidity?: number | undefined
   /** Revocation list for peer certificates. */
   readonly peerCrlFile?: string | undefined
@@ -311,7 +314,12 @@ export interface EtcdSettings {
   readonly warningApplyDuration?: number | string | undefined
   /** Megabytes to be won that make the store be defragmented at start (0: never). Default `0`. */
   readonly bootstrapDefragThresholdMegabytes?: number | undefined
-  /** Most learners in the cluster. Default `1`. */
+  /**
+   * Maximum number of learners in the cluster.
+   * Each member checks it when it applies a membership change, so use the same value on all.
+   * A new member replays earlier changes: give it the highest value that the cluster has had.
+   * Default `1`.
+   */
   readonly maxLearners?: number | undefined
   /**
    * Remove a member that no one has heard of for this long, once another one has taken its

@@ -64,7 +64,10 @@ export const featuresFlags = [
     default: '1',
     since: '3.6',
     older: ['experimental-max-learners'],
-    help: 'Most learners in the cluster.',
+    help:
+      'Maximum number of learners in the cluster.\n' +
+      'Each member checks it when it applies a membership change, so use the same value on all.\n' +
+      'A new member replays earlier changes: give it the highest value that the cluster has had.',
   },
   {
     name: 'replace-dead-members-after',

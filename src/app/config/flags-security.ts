@@ -141,7 +141,7 @@ export const securityFlags = [
     kind: 'unsigned',
     default: '1',
     since: '3.5',
-    help: 'Years that certificates made by --auto-tls and --peer-auto-tls are valid.',
+    help: 'Years that certificates of --auto-tls and --peer-auto-tls are valid (at most 7000).',
   },
   {
     name: 'peer-crl-file',

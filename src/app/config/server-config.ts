@@ -1,3 +1,4 @@
+import { TIMER_MS_MAX } from '../../platform/timers.js'
 import { type AuthTokenConfig, parseAuthToken } from './auth-token.js'
 import { autoCompaction } from './auto-compaction.js'
 import { discoveryConfig } from './discovery-settings.js'
@@ -15,12 +16,18 @@ const MEBIBYTE = 1024 ** 2
 const SNAPSHOT_COUNT_DEFAULT = 100_000
 const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3
 const PEER_TIMEOUT_MS_MIN = 5000
+/** X.509 has no date after the year 9999. */
+const CERTIFICATE_YEARS_MAX = 7000
 const BCRYPT_COST_DEFAULT = 10
 const NO_COMPACTION = { kind: 'off' } as const
 const SIMPLE_TOKENS: AuthTokenConfig = { kind: 'simple', options: new Map() }
 
 /** For settings whose 0 stands for the default. */
 const orDefault = (given: number, whenZero: number): number => (given > 0 ? given : whenZero)
+
+/** For timeouts that reach plain Node.js timers, whose maximum of 24 days also means "never". */
+const timerMs = (givenMs: number): number => Math.min(givenMs, TIMER_MS_MAX)
+const peerTimeoutMs = (givenMs: number): number => timerMs(Math.max(givenMs, PEER_TIMEOUT_MS_MIN))
 
 function logLevel(settings: Settings): LogLevel {
   if (settings.get('debug')) return 'debug'
@@ -97,7 +104,10 @@ function security(settings: Settings) {
     tlsVersionMin: lowest === 'TLS1.3' ? lowest : 'TLS1.2',
     /** undefined = the highest there is. */
     tlsVersionMax: highest === 'TLS1.2' || highest === 'TLS1.3' ? highest : undefined,
-    selfSignedCertValidityYears: settings.get('self-signed-cert-validity') || 1,
+    selfSignedCertValidityYears: Math.min(
+      settings.get('self-signed-cert-validity') || 1,
+      CERTIFICATE_YEARS_MAX,
+    ),
     corsOrigins: settings.get('cors'),
     hostWhitelist: settings.get('host-whitelist'),
     authToken: token.kind === 'value' ? token.value : SIMPLE_TOKENS,
@@ -166,8 +176,8 @@ function consensus(settings: Settings) {
     initialElectionTickAdvance: settings.get('initial-election-tick-advance'),
     heartbeatIntervalMs: settings.get('heartbeat-interval'),
     electionTimeoutMs: settings.get('election-timeout'),
-    raftReadTimeoutMs: Math.max(settings.get('raft-read-timeout'), PEER_TIMEOUT_MS_MIN),
-    raftWriteTimeoutMs: Math.max(settings.get('raft-write-timeout'), PEER_TIMEOUT_MS_MIN),
+    raftReadTimeoutMs: peerTimeoutMs(settings.get('raft-read-timeout')),
+    raftWriteTimeoutMs: peerTimeoutMs(settings.get('raft-write-timeout')),
     /** Address that calls to peers leave from; undefined = the system's choice. */
     peerLocalAddress: isGateOn(gates, 'SetMemberLocalAddr')
       ? memberLocalAddress(settings.get('initial-advertise-peer-urls'))
@@ -239,9 +249,9 @@ function service(settings: Settings) {
       mode: settings.get('proxy'),
       failureWaitMs: settings.get('proxy-failure-wait'),
       refreshIntervalMs: settings.get('proxy-refresh-interval'),
-      dialTimeoutMs: settings.get('proxy-dial-timeout'),
+      dialTimeoutMs: timerMs(settings.get('proxy-dial-timeout')),
       writeTimeoutMs: settings.get('proxy-write-timeout'),
-      readTimeoutMs: settings.get('proxy-read-timeout'),
+      readTimeoutMs: timerMs(settings.get('proxy-read-timeout')),
     },
     log: logConfig(settings),
   } as const

@@ -1,5 +1,6 @@
 /** What the log says about settings that are taken, in the words of etcd 3.7. */
 import { isGateOn } from './feature-gates.js'
+import { flagTable } from './flag-table.js'
 import { type Notice, notice } from './notice.js'
 import { packageLevelNotices } from './package-levels.js'
 import type { ServerConfig } from './server-config.js'
@@ -26,6 +27,19 @@ function localAddressNotice({ peerLocalAddress, initialAdvertisePeerUrls }: Serv
   }
   const text = 'unable to set a member local address due to lack of suitable local addresses'
   return notice('warn', text, { 'advertise-peer-urls': urlTexts(initialAdvertisePeerUrls) })
+}
+
+/** A periodic task with such an interval runs in a tight loop. Usually the unit is missing. */
+function tinyDurationNotices(settings: Settings): readonly Notice[] {
+  const flags = flagTable
+    .filter((flag) => {
+      const value = settings.valueOf(flag)
+      return flag.kind === 'duration' && typeof value === 'number' && value > 0 && value < 1
+    })
+    .map(({ name }) => name)
+  if (flags.length === 0) return []
+  const hint = 'in a configuration file a number without a unit is nanoseconds; write 5m or 30s'
+  return [notice('warn', 'duration is below the timer resolution of 1ms', { flags, hint })]
 }
 
 /** To be logged for a configuration that is going to run. */
@@ -55,5 +69,6 @@ export function runNotices(settings: Settings, config: ServerConfig): readonly N
   }
   if (isGateOn(settings.get('feature-gates'), 'SetMemberLocalAddr'))
     notices.push(localAddressNotice(config))
+  notices.push(...tinyDurationNotices(settings))
   return [...notices, ...packageLevelNotices(settings), ...tlsNotices(settings)]
 }

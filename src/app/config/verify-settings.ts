@@ -24,6 +24,13 @@ const TLS_VERSIONS: readonly string[] = ['', 'TLS1.2', 'TLS1.3']
 
 const backups: Check = (settings) => {
   if (settings.get('backup-interval') <= 0) return '--backup-interval must be longer than 0s'
+  // Backups in a tight loop would replace all retained backups within seconds.
+  if (settings.get('backup-interval') < 1) {
+    return (
+      '--backup-interval must be at least 1ms; in a configuration file a number without a unit ' +
+      'is nanoseconds, so write a unit, as in 24h'
+    )
+  }
   if (settings.get('backup-log-interval') < 0) return '--backup-log-interval must not be negative'
   return settings.get('backup-retention') < 1 ? '--backup-retention must be at least 1' : undefined
 }

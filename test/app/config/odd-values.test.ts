@@ -67,3 +67,19 @@ test.each([
   const failed = notices.find(({ fields }) => fields.error !== undefined)
   expect(failed?.fields.flag, errorOf(outcome)).toBe(flag)
 })
+
+test.each([
+  ['--raft-read-timeout=720h', { raftReadTimeoutMs: 2 ** 31 - 1 }],
+  ['--raft-write-timeout=2562047h', { raftWriteTimeoutMs: 2 ** 31 - 1 }],
+  ['--proxy-dial-timeout=2147483648', { v2Proxy: { dialTimeoutMs: 2 ** 31 - 1 } }],
+  ['--self-signed-cert-validity=9999', { selfSignedCertValidityYears: 7000 }],
+])('%s is clamped to what can be represented', (flag, wanted) => {
+  expect(configOf(given([flag]))).toMatchObject(wanted)
+})
+
+test('a duration without its unit is warned of, and rejected for backups', () => {
+  const outcome = givenYaml('corrupt-check-time: 300\n')
+  const notices = outcome.kind === 'run' ? outcome.notices : []
+  expect(notices.map(({ fields }) => fields.flags)).toContainEqual(['corrupt-check-time'])
+  expect(errorOf(givenYaml('backup-interval: 3600\n'))).toContain('must be at least 1ms')
+})
