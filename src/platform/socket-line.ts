@@ -3,16 +3,22 @@
  * that, but libuv can send a descriptor through a local socket, as `child_process` does between
  * processes: the receiver gets a descriptor of its own. Both ends must know that descriptors come,
  * so the sending end is made anew around the descriptor of the accepted connection.
+ *
+ * Each descriptor is attached to a message that holds the socket's id. At the open-file limit the
+ * kernel delivers the message without the descriptor, so the receiver learns which socket was lost.
  */
 import { randomBytes } from 'node:crypto'
 import { createServer, type Server, Socket } from 'node:net'
-import { tmpdir } from 'node:os'
+import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { getSystemErrorName } from 'node:util'
 import { invariant } from '../base/invariant.js'
 
 /** The type of a `Pipe` that takes descriptors. */
 const WITH_DESCRIPTORS = 2
 const SECRET_BYTES = 32
+/** A message is one 32-bit socket id in hexadecimal. */
+const MESSAGE_BYTES = 8
 
 /** The part of libuv's handles that is used here. */
 interface Handle {
@@ -53,6 +59,14 @@ export interface SocketLineAddress {
  */
 const spent: Socket[] = []
 
+/** A socket that waits to be sent. */
+interface Outgoing {
+  readonly id: number
+  readonly socket: Socket
+  readonly given: Handle
+  readonly done: (error: Error | undefined) => void
+}
+
 /** The end that gives sockets away. */
 export class SocketLine {
   readonly address: SocketLineAddress
@@ -62,11 +76,13 @@ export class SocketLine {
   #line: Socket | undefined
   #handle: Handle | undefined
   readonly #requestType = writeRequestType()
-
   /**
-   * `onOpen`: sockets can be given. `onFailure`: the line is broken, and what was given and has not
-   * arrived is lost.
+   * The first one is being written. They go one at a time because libuv stalls the writes that are
+   * queued after a failed one. The connection limit bounds their number.
    */
+  readonly #outgoing: Outgoing[] = []
+
+  /** `onOpen`: sockets can be sent. `onFailure`: the line could not be opened. */
   constructor(onOpen: () => void, onFailure: (error: Error) => void) {
     this.#onOpen = onOpen
     this.#onFailure = onFailure
@@ -81,25 +97,19 @@ export class SocketLine {
   }
 
   /**
-   * Gives a socket away, of which nothing more is read here; false = it is closed already, or the
-   * line is not open. What was read before is the caller's to hand over.
+   * Sends a socket with a 32-bit `id` and closes this thread's descriptor. The caller hands over
+   * any bytes that it has already read. `done` is called once; after an error the connection is
+   * closed and the receiver never sees the id. Returns false, without calling `done`, if the socket
+   * is already closed or the line is not open.
    */
-  send(socket: Socket): boolean {
+  send(socket: Socket, id: number, done: Outgoing['done']): boolean {
     const given = handleOf(socket)
     if (given === undefined || this.#handle === undefined) return false
     given.readStop()
     // Whatever is done with the socket from now on, it does not read.
     Reflect.set(socket, '_handle', null)
-    const request = new this.#requestType()
-    request.oncomplete = (status) => {
-      // The other thread has a descriptor of its own.
-      given.close()
-      socket.destroy()
-      if (status < 0) this.#fail(status)
-    }
-    const code = this.#handle.writeLatin1String(request, 's', given)
-    if (code !== 0) this.#fail(code)
-    return code === 0
+    if (this.#outgoing.push({ id, socket, given, done }) === 1) this.#writeNext()
+    return true
   }
 
   close(): void {
@@ -108,10 +118,20 @@ export class SocketLine {
     this.#line?.destroy()
   }
 
-  #fail(code: number): void {
-    if (this.#handle === undefined) return
-    this.close()
-    this.#onFailure(new Error(`a socket could not be handed over: error ${code}`))
+  #writeNext(): void {
+    const [next] = this.#outgoing
+    if (next === undefined) return
+    const request = new this.#requestType()
+    request.oncomplete = (status) => {
+      this.#outgoing.shift()
+      this.#writeNext()
+      next.given.close()
+      next.socket.destroy()
+      next.done(status < 0 ? new Error(`sendmsg: ${getSystemErrorName(status)}`) : undefined)
+    }
+    const message = next.id.toString(16).padStart(MESSAGE_BYTES, '0')
+    const code = this.#handle?.writeLatin1String(request, message, next.given)
+    if (code !== 0) process.nextTick(request.oncomplete, code ?? -constants.errno.EPIPE)
   }
 
   /** The first who says the secret is the other thread. */
@@ -158,20 +178,28 @@ function writeRequestType(): new () => WriteRequest {
   return (Reflect.get(process, 'binding') as Binding)('stream_wrap').WriteWrap
 }
 
-/** The other end: gets the sockets in their order, none of which reads yet. */
+/**
+ * The receiving end. Calls `onSocket` once for each id that was sent, with a socket that does not
+ * read yet, or with undefined if the descriptor was lost. The result closes when the line does.
+ */
 export function receiveSockets(
   { path, secret }: SocketLineAddress,
-  onSocket: (socket: Socket) => void,
+  onSocket: (id: number, socket: Socket | undefined) => void,
 ): Socket {
   const handle = new (pipeType())(WITH_DESCRIPTORS)
   const line = new Socket({ handle, manualStart: true } as object)
   handle.onread = (bytes) => {
     const received = handle.pendingHandle ?? undefined
     handle.pendingHandle = null
-    if (bytes === undefined) line.destroy()
-    else if (received !== undefined) {
-      onSocket(new Socket({ handle: received, manualStart: true } as object))
+    // The kernel ends a read after a message with a descriptor, even if it drops the descriptor.
+    // In a read of any other length, the owner of a descriptor would be a guess.
+    if (bytes?.byteLength !== MESSAGE_BYTES) {
+      received?.close()
+      line.destroy()
+      return
     }
+    const id = Number.parseInt(Buffer.from(bytes).toString('latin1'), 16)
+    onSocket(id, received && new Socket({ handle: received, manualStart: true } as object))
   }
   line.connect({ path }, () => line.write(secret, 'latin1'))
   return line

@@ -11,7 +11,7 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close()
 })
 
-async function openLine(onSocket: (socket: Socket) => void): Promise<SocketLine> {
+async function openLine(onSocket: Parameters<typeof receiveSockets>[1]): Promise<SocketLine> {
   const line = await new Promise<SocketLine>((resolve, reject) => {
     const made: SocketLine = new SocketLine(() => resolve(made), reject)
     open.push(receiveSockets(made.address, onSocket))
@@ -23,7 +23,9 @@ async function openLine(onSocket: (socket: Socket) => void): Promise<SocketLine>
 /** What clients read after they have said something to a server whose connections go through `line`. */
 async function askThrough(line: SocketLine, texts: readonly string[]): Promise<readonly string[]> {
   const server = createServer({ pauseOnConnect: true }, (socket) => {
-    expect(line.send(socket)).toBe(true)
+    // The id is the client's port, so that the receiver can check it against the socket.
+    const id = 0xffff_0000 + (socket.remotePort ?? 0)
+    expect(line.send(socket, id, (error) => expect(error).toBeUndefined())).toBe(true)
   })
   servers.push(server)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -45,8 +47,12 @@ async function askThrough(line: SocketLine, texts: readonly string[]): Promise<r
   )
 }
 
-test('each connection is answered by who received it', async () => {
-  const line = await openLine((socket) => {
+test('each socket arrives with its id and can be answered by the receiver', async () => {
+  const line = await openLine((id, socket) => {
+    if (socket === undefined || id !== 0xffff_0000 + (socket.remotePort ?? 0)) {
+      socket?.end('wrong id')
+      return
+    }
     socket.on('data', (chunk) => socket.write(`received ${chunk.toString()}`))
     socket.on('end', () => socket.end())
     socket.resume()
@@ -66,6 +72,6 @@ test('a line takes nothing once it is closed', async () => {
   open.push(connect(port, '127.0.0.1'))
   const socket = await accepted
   open.push(socket)
-  expect(line.send(socket)).toBe(false)
+  expect(line.send(socket, 1, () => undefined)).toBe(false)
   expect(socket.destroyed).toBe(false)
 })

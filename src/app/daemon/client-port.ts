@@ -117,7 +117,7 @@ export class ClientPort {
   async bind(limits: ConnectionLimits): Promise<void> {
     const { config, log } = this.#options
     this.#limits = limits
-    this.#threads = await createClientThreads(config, log)
+    this.#threads = await createClientThreads(config, log, limits.clients)
     log.info('configuring client listeners', {
       'listen-client-urls': urlTexts(config.listenClientUrls),
     })

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js'
 import type { Log } from '../../ports/log.js'
 
 /** A listening socket as its limit sees it. */
@@ -17,7 +18,7 @@ const QUIET_MS = 60_000
  * they stop to accept, and go on once there is room again.
  */
 export class ConnectionLimit {
-  readonly #max: number
+  #max: number
   readonly #log: Log
   readonly #gates = new Set<Gate>()
   #count = 0
@@ -31,6 +32,17 @@ export class ConnectionLimit {
 
   get isFull(): boolean {
     return this.#isFull
+  }
+
+  /** How many connections may be open at once. */
+  get max(): number {
+    return this.#max
+  }
+
+  /** Permanently sets descriptors aside for another use. Call it before connections are accepted. */
+  reserve(count: number): void {
+    invariant(count < this.#max, 'a reservation leaves a descriptor for connections')
+    this.#max -= count
   }
 
   join(gate: Gate): void {

@@ -2,7 +2,10 @@ import { openFilesMax } from '../../platform/open-files.js'
 import type { Log } from '../../ports/log.js'
 import { ConnectionLimit } from './connection-limit.js'
 
-/** Descriptors that clients never get, as in etcd: for log, store, snapshots and other members. */
+/**
+ * Descriptors that clients never get, as in etcd: for the WAL, the backend, snapshots, peers, and
+ * the threads that hash passwords or write a backup. Client threads reserve theirs in addition.
+ */
 const RESERVED = 150
 /** How many of those are for the connections of other members, each of which has about eight. */
 const PEERS_MIN = 64

@@ -10,7 +10,11 @@ import type { RpcMethod } from '../../ports/rpc.js'
 import type { ServerConfig } from '../config/server-config.js'
 import type { ThreadService } from '../threads/client-thread-handle.js'
 import type { ClientThreads } from '../threads/client-threads.js'
-import { automaticThreadCount } from '../threads/thread-count.js'
+import {
+  automaticThreadCount,
+  THREAD_DESCRIPTORS,
+  threadCountWithin,
+} from '../threads/thread-count.js'
 import type { FromThread } from '../threads/thread-messages.js'
 import type { ConnectionLimit } from './connection-limit.js'
 import type { Identities } from './daemon-tls.js'
@@ -38,13 +42,25 @@ export interface ThreadsAtPort {
     | undefined
 }
 
-/** The threads that `--client-threads` stands for; undefined = none. */
+/**
+ * The threads that `--client-threads` stands for; undefined = none. Their descriptors are deducted
+ * from `limit`. If the limit is too low for all of them, fewer run.
+ */
 export async function createClientThreads(
   config: ServerConfig,
   log: Log,
+  limit: ConnectionLimit | undefined,
 ): Promise<ClientThreads | undefined> {
   const isOnDemand = config.clientThreads < 0
-  const count = isOnDemand ? threadsThatFit(config) : config.clientThreads
+  const wanted = isOnDemand ? threadsThatFit(config) : config.clientThreads
+  const count = limit === undefined ? wanted : Math.min(wanted, threadCountWithin(limit.max))
+  if (count < wanted) {
+    log.warn('the open-file limit is too low for --client-threads; raise it to run all threads', {
+      'client-threads': wanted,
+      'client-threads-running': count,
+    })
+  }
+  limit?.reserve(count * THREAD_DESCRIPTORS)
   if (count === 0) return undefined
   const { ClientThreads } = await import('../threads/client-threads.js')
   return new ClientThreads({ count, isOnDemand, log })

@@ -43,6 +43,14 @@ export interface Arrival {
   readonly serveHere: () => void
 }
 
+/** Notified of the failures of one client thread. */
+export interface ClientThreadEvents {
+  /** Called once, with the reason why the thread exited, unless it was closed. */
+  readonly onEnd: (reason: unknown) => void
+  /** One connection was closed because its descriptor did not reach the thread. */
+  readonly onLost: (reason: string) => void
+}
+
 /** One client thread, as the main thread sees it. States: starting → serving → ended. */
 export class ClientThreadHandle {
   /** Resolves once the thread takes connections, or has ended. */
@@ -52,22 +60,23 @@ export class ClientThreadHandle {
   readonly #incoming: RingReader
   readonly #outgoing: RingWriter
   readonly #bell: MessageChannel
-  readonly #onEnd: (reason: unknown) => void
+  readonly #events: ClientThreadEvents
   #settle: () => void = () => undefined
   #service: ThreadService | undefined
   #link: FrameLink | undefined
   #dispatcher: CallDispatcher | undefined
   #tunnels: Tunnels | undefined
   #state: 'starting' | 'serving' | 'ended' = 'starting'
-  #nextId = 0
+  #takenCount = 0
+  /** Connections that the thread has, or that are in transit to it. */
   #connections = 0
   /** Connections that came while it starts, each with what lets it read again. */
   readonly #held: Readonly<{ arrival: Arrival; letGo: () => void }>[] = []
   #drained: (() => void) | undefined
 
-  /** `onEnd` is called once, with why the thread ended, unless it was closed. May throw. */
-  constructor(program: URL, onEnd: (reason: unknown) => void) {
-    this.#onEnd = onEnd
+  /** Throws if the thread cannot be created. */
+  constructor(program: URL, events: ClientThreadEvents) {
+    this.#events = events
     this.settled = new Promise((resolve) => {
       this.#settle = resolve
     })
@@ -96,7 +105,11 @@ export class ClientThreadHandle {
       else this.#service?.onReport(message)
     })
     this.#worker.once('error', (error) => this.#end(error))
-    this.#worker.once('exit', (code) => this.#end(new Error(`it ended with code ${code}`)))
+    this.#worker.once('exit', (code) => {
+      this.#end(new Error(`it ended with code ${code}`))
+      // Only now are the thread's descriptors closed.
+      while (this.#connections > 0) this.#onClosed()
+    })
   }
 
   /** Connections that the thread has, or that wait for it. */
@@ -106,7 +119,7 @@ export class ClientThreadHandle {
 
   /** Connections that it was given so far. */
   get takenCount(): number {
-    return this.#nextId
+    return this.#takenCount
   }
 
   /** `counts` is where it counts; only this thread does. */
@@ -121,6 +134,7 @@ export class ClientThreadHandle {
       onFrame: (head, bytes, start, end) => {
         if (dispatcher.onFrame(head, bytes, start, end)) return
         if (head.kind === TO_MEMBER.CLOSED) this.#onClosed()
+        else if (head.kind === TO_MEMBER.LOST) this.#onLost('no free file descriptor')
         else if (head.kind === TO_MEMBER.SLOW) {
           const who = Buffer.from(bytes.subarray(start, end)).toString()
           service.onSlow(methods[head.tag]?.path ?? '', head.number, who)
@@ -138,14 +152,10 @@ export class ClientThreadHandle {
 
   /** Gives the thread a connection, once it has started. If it never does, see `serveHere`. */
   take(arrival: Arrival): void {
-    const { socket, head, protocol } = arrival
+    const { socket } = arrival
     if (this.#state === 'starting') this.#held.push({ arrival, letGo: holdSocket(socket) })
     else if (this.#state === 'ended') arrival.serveHere()
-    else if (this.#sockets.send(socket)) {
-      this.#connections++
-      this.#service?.limit?.add()
-      this.#link?.send(TO_THREAD.CONNECTION, this.#nextId++, head, 0, protocol)
-    } else socket.destroy()
+    else this.#handOver(arrival)
   }
 
   refuseNew(): void {
@@ -171,6 +181,26 @@ export class ClientThreadHandle {
     this.#worker.postMessage(message)
   }
 
+  #handOver({ socket, head, protocol }: Arrival): void {
+    const id = this.#takenCount++ >>> 0
+    const onSent = (error: Error | undefined): void => {
+      if (this.#state === 'ended') return
+      if (error === undefined) this.#link?.send(TO_THREAD.CONNECTION, id, head, 0, protocol)
+      else this.#onLost(error.message)
+    }
+    if (!this.#sockets.send(socket, id, onSent)) {
+      socket.destroy()
+      return
+    }
+    this.#connections++
+    this.#service?.limit?.add()
+  }
+
+  #onLost(reason: string): void {
+    this.#onClosed()
+    this.#events.onLost(reason)
+  }
+
   #passHeld(): void {
     for (const { arrival, letGo } of this.#held.splice(0)) {
       if (arrival.socket.destroyed) continue
@@ -188,7 +218,7 @@ export class ClientThreadHandle {
     if (this.#state === 'ended') return
     this.#release()
     void this.#worker.terminate()
-    this.#onEnd(reason)
+    this.#events.onEnd(reason)
   }
 
   /** Its connections are gone, and all that they asked for. */
@@ -200,7 +230,6 @@ export class ClientThreadHandle {
     this.#bell.port1.close()
     this.#dispatcher?.cancelAll()
     this.#tunnels?.destroyAll()
-    while (this.#connections > 0) this.#onClosed()
     this.#passHeld()
     this.#drained?.()
     this.#settle()

@@ -20,11 +20,19 @@ const link = new FrameLink({
   onFrame: (head, bytes, start, end) => server?.onFrame(head, bytes, start, end),
 })
 
+/** Without this failure, connections would wait forever for a thread that cannot receive them. */
+function onLineClosed(): never {
+  throw new Error('the local socket that delivers connections closed; check the open-file limit')
+}
+
 port.on('message', (message: ToThread) => {
   switch (message.kind) {
     case 'serve':
       server = new ThreadServer(link, message.settings, report)
-      receiveSockets(places.sockets, (socket) => server?.onSocket(socket))
+      receiveSockets(places.sockets, (id, socket) => server?.onSocket(id, socket)).once(
+        'close',
+        onLineClosed,
+      )
       link.start()
       report({ kind: 'serving' })
       break

@@ -12,6 +12,8 @@ const RESTART_PAUSE_MS_MAX = 300_000
 export const CONNECTIONS_EACH = 8
 /** On demand: a thread that had no connection for so long ends, ms. */
 const UNUSED_MS = 60_000
+/** Minimum interval between two warnings about lost connections, ms. */
+const LOST_WARNING_INTERVAL_MS = 60_000
 
 export interface ClientThreadsOptions {
   /** With `isOnDemand` the most that run. */
@@ -45,6 +47,8 @@ export class ClientThreads {
   #keptCount = 0
   #isStopping = false
   #restartPauseMs = RESTART_PAUSE_MS
+  #lostCount = 0
+  #lostWarnedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ClientThreadsOptions) {
     this.#options = options
@@ -127,7 +131,10 @@ export class ClientThreads {
     if (this.#isStopping) return undefined
     let thread: ClientThreadHandle
     try {
-      thread = new ClientThreadHandle(this.#program, (reason) => this.#onFailure(at, reason))
+      thread = new ClientThreadHandle(this.#program, {
+        onEnd: (reason) => this.#onFailure(at, reason),
+        onLost: (reason) => this.#onLost(reason),
+      })
     } catch (error) {
       this.#onFailure(at, error)
       return undefined
@@ -150,6 +157,17 @@ export class ClientThreads {
       void thread.close()
     }
     setTimeout(look, this.#options.unusedMs ?? UNUSED_MS).unref()
+  }
+
+  #onLost(reason: string): void {
+    this.#lostCount++
+    const nowMs = performance.now()
+    if (nowMs - this.#lostWarnedMs < LOST_WARNING_INTERVAL_MS) return
+    this.#lostWarnedMs = nowMs
+    this.#options.log.warn(
+      'closed a connection that could not be passed to a client thread; raise the open-file limit',
+      { error: reason, 'connections-lost': this.#lostCount },
+    )
   }
 
   #onFailure(at: number, reason: unknown): void {

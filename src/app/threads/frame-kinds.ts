@@ -24,6 +24,8 @@ export const TO_MEMBER = {
   TUNNEL: 10,
   /** A unary call took long: `tag` is its method, `number` the milliseconds, the content who. */
   SLOW: 11,
+  /** The descriptor of connection `id` did not reach the thread. Sent instead of `CLOSED`. */
+  LOST: 12,
 } as const
 
 /** From the member to a client thread. */
@@ -40,7 +42,7 @@ export const TO_THREAD = {
   /** A response in pieces begins; `number` is its length. Then come `PIECE` and `END`. */
   PIECES: 6,
   PIECE: 7,
-  /** A connection comes by the socket line; the content was read from it. `tag` is its protocol. */
+  /** Socket `id` was sent by the socket line. `tag` is its protocol, the content its first bytes. */
   CONNECTION: 8,
 } as const
 

@@ -16,15 +16,9 @@ import { CallRelay } from './call-relay.js'
 import { PROTOCOL, TO_MEMBER, TO_THREAD } from './frame-kinds.js'
 import type { FrameHead, FrameLink } from './frame-link.js'
 import { SharedCounts } from './shared-counts.js'
+import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
 import type { FromThread, ThreadSettings } from './thread-messages.js'
 import { Tunnels } from './tunnels.js'
-
-/** A connection as the main thread announced it. */
-interface Announced {
-  readonly id: number
-  readonly protocol: number
-  readonly head: Uint8Array
-}
 
 /**
  * What a client thread does: TLS, HTTP/2 and gRPC for the connections that it is given. Whole
@@ -40,9 +34,7 @@ export class ThreadServer {
   readonly #tls: Server | undefined
   readonly #firstBytes = new FirstBytes({})
   readonly #open = new Set<Socket>()
-  /** Sockets and what was said of them come in the same order, by two ways. */
-  readonly #announced: Announced[] = []
-  readonly #arrived: Socket[] = []
+  readonly #handoffs = new SocketHandoffs((handoff, socket) => this.#serve(handoff, socket))
 
   constructor(link: FrameLink, settings: ThreadSettings, report: (message: FromThread) => void) {
     this.#settings = settings
@@ -71,14 +63,13 @@ export class ThreadServer {
     if (this.#relay.onFrame(head, bytes, start, end)) return
     if (head.kind === TO_THREAD.CONNECTION) {
       const { id, tag: protocol } = head
-      this.#announced.push({ id, protocol, head: bytes.subarray(start, end) })
-      this.#serveArrived()
+      this.#handoffs.onMetadata({ id, protocol, head: bytes.subarray(start, end) })
     } else this.#tunnels.onFrame(head, bytes, start, end)
   }
 
-  onSocket(socket: Socket): void {
-    this.#arrived.push(socket)
-    this.#serveArrived()
+  /** `socket` is undefined if the descriptor of this connection was lost. */
+  onSocket(id: number, socket: Socket | undefined): void {
+    this.#handoffs.onSocket(id, socket)
   }
 
   refuseNew(): void {
@@ -99,14 +90,11 @@ export class ThreadServer {
     error: (message, fields) => this.#report({ kind: 'log', level: 'error', message, fields }),
   }
 
-  #serveArrived(): void {
-    while (this.#announced.length > 0 && this.#arrived.length > 0) {
-      const announced = this.#announced.shift() as Announced
-      this.#serve(this.#arrived.shift() as Socket, announced)
+  #serve({ id, protocol, head }: Handoff, socket: Socket | undefined): void {
+    if (socket === undefined) {
+      this.#link.send(TO_MEMBER.LOST, id)
+      return
     }
-  }
-
-  #serve(socket: Socket, { id, protocol, head }: Announced): void {
     this.#track(socket)
     socket.once('close', () => this.#link.send(TO_MEMBER.CLOSED, id))
     if (protocol === PROTOCOL.HTTP2) this.#serveGrpc(socket, head)

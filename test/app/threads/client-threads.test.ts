@@ -2,6 +2,7 @@
 // of the echo service, and clients with a connection each.
 import { type AddressInfo, createConnection, createServer } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
+import { ConnectionLimit } from '../../../src/app/daemon/connection-limit.js'
 import { FirstBytes } from '../../../src/app/daemon/first-bytes.js'
 import {
   ClientThreads,
@@ -13,6 +14,7 @@ import { parseEndpoint } from '../../../src/client/endpoint.js'
 import { NetworkChannel } from '../../../src/client/network-channel.js'
 import { GrpcServer } from '../../../src/net/grpc/server.js'
 import type { Codec } from '../../../src/wire/codec.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
 import { EchoState, echoMethods, Note, type NoteValue } from '../../net/grpc/echo-service.js'
 
 const BUILT = new URL('../../../dist/bundle/client-thread.mjs', import.meta.url)
@@ -28,7 +30,7 @@ afterEach(async () => {
   for (const close of closers.splice(0).reverse()) await close()
 })
 
-async function startPort(options: Partial<ClientThreadsOptions> = {}) {
+async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: ConnectionLimit) {
   const nothing = () => undefined
   const logged: string[] = []
   const error = (message: string) => void logged.push(message)
@@ -40,7 +42,7 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}) {
     ...{ receiveBytesMax: 1 << 24, http2Limits: {}, tls: undefined, hasPages: false, slowMs: 1e9 },
   }
   const unused = { onTunnel: nothing, onReport: nothing, onSlow: nothing, onError: nothing }
-  await threads.serve({ settings, methods, limit: undefined, ...unused }, [])
+  await threads.serve({ settings, methods, limit, ...unused }, [])
   const grpc = new GrpcServer({ methods, onError: nothing })
   const here = new Set<unknown>()
   const server = createServer({ pauseOnConnect: true }, (accepted) => {
@@ -184,4 +186,36 @@ test('threads of a fixed number run from the start and take every connection', a
   expect(shares()).toEqual([0, 0, 0])
   await connect(2)
   expect(shares()).toEqual([0, 1, 1])
+})
+
+test('a lost descriptor closes one connection, and later clients get their own responses', async () => {
+  // As at the open-file limit, the first message arrives without its descriptor.
+  const text = `import ${JSON.stringify(BUILT.href)}
+    let count = 0
+    Object.defineProperty(process.binding('pipe_wrap').Pipe.prototype, 'pendingHandle', {
+      get() { return this.received },
+      set(handle) { if (handle && count++ === 0) handle.close(); else this.received = handle },
+    })`
+  const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
+  const limit = new ConnectionLimit(3, new MemoryLog())
+  const { shares, logged, port } = await startPort({ count: 1, isOnDemand: false, program }, limit)
+  /** Sends a ping with the preface. Resolves to the payload of its echo; '' if the connection closes. */
+  const ping = (payload: string): Promise<string> =>
+    new Promise((resolve) => {
+      const socket = createConnection({ host: '127.0.0.1', port })
+      closers.push(() => socket.destroy())
+      let received = ''
+      socket.on('data', (chunk) => {
+        received += chunk.toString('latin1')
+        const echo = /client-\d/.exec(received)
+        if (echo !== null) resolve(echo[0])
+      })
+      socket.on('error', () => undefined).on('close', () => resolve(''))
+      const frames = `\0\0\0\x04\0\0\0\0\0\0\0\x08\x06\0\0\0\0\0${payload}`
+      socket.write(`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${frames}`, 'latin1')
+    })
+  const echoes = [await ping('client-1'), await ping('client-2'), await ping('client-3')]
+  expect(echoes).toEqual(['', 'client-2', 'client-3'])
+  await vi.waitFor(() => expect([shares(), limit.isFull]).toEqual([[0, 2], false]), PATIENCE)
+  expect(logged).toEqual([expect.stringContaining('could not be passed to a client thread')])
 })
