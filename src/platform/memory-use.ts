@@ -1,15 +1,32 @@
 import { readFileSync } from 'node:fs'
 
 /**
+ * The last samples. Linux reports memory use through files, and a moment without a free descriptor
+ * must not turn a periodic sample into an uncaught exception.
+ */
+let lastResidentBytes = 0
+let lastAnonymousBytes: number | undefined
+
+/** Resident set size of the process; the previous sample if it cannot be read now. */
+export function residentBytes(): number {
+  try {
+    lastResidentBytes = process.memoryUsage.rss()
+  } catch {
+    // No file descriptor is free.
+  }
+  return lastResidentBytes
+}
+
+/**
  * Bytes that the process keeps and the system cannot take back: what counts against the limit of a
- * container. Elsewhere than on Linux all that is resident.
+ * container. Elsewhere than on Linux all that is resident. Never throws.
  */
 export function anonymousBytes(): number {
   try {
     const kibibytes = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'latin1'))
-    if (kibibytes !== null) return Number(kibibytes[1]) * 1024
+    if (kibibytes !== null) lastAnonymousBytes = Number(kibibytes[1]) * 1024
   } catch {
-    // No such file: no Linux.
+    // This is not Linux, or no file descriptor is free.
   }
-  return process.memoryUsage.rss()
+  return lastAnonymousBytes ?? residentBytes()
 }

@@ -3,6 +3,7 @@ import type { MetricName } from '../../../api/ops/metric-families.js'
 import type { Metrics } from '../../../api/ops/metrics.js'
 import { SAMPLE_INTERVAL_MS, type Sample } from '../../../api/v3/overview/member-history.js'
 import type { Member } from '../../../member/member.js'
+import { residentBytes } from '../../../platform/memory-use.js'
 
 type Series = ReturnType<Metrics['plainSeries']>
 
@@ -82,7 +83,7 @@ export class HistorySampler {
       storeKibibytes: backend.sizeBytes / 1024,
       watchers: hub.watcherCount,
       leases: state.lessor.size,
-      memoryKibibytes: process.memoryUsage.rss() / 1024,
+      memoryKibibytes: residentBytes() / 1024,
     }
   }
 }
