@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../base/errors.js'
+import { NOBODY } from '../core/auth/authorise.js'
 import {
   clusterVersionOf,
   formatVersion,
@@ -7,8 +8,10 @@ import {
   type Version,
 } from '../core/membership/cluster-version.js'
 import { isDowngraded, type OtherServer, refusalToDowngrade } from '../core/membership/downgrade.js'
+import type { CallerPlace } from '../ports/rpc.js'
 import { DowngradeInfoSetRequest } from '../wire/raft-request.js'
 import { askOthers } from './ask-others.js'
+import type { ProposalDone } from './intake.js'
 import type { MemberAssembly } from './member-assembly.js'
 
 /** Between two looks whether a downgrade is complete, ms (`--downgrade-check-time`). */
@@ -45,7 +48,7 @@ export class DowngradeService {
     })
   }
 
-  enable(target: string, done: Done): void {
+  enable(target: string, done: Done, place?: CallerPlace): void {
     const end: Done = (failure) => {
       if (failure !== undefined) {
         this.#member.log.warn('reject downgrade request', { target, reason: failure })
@@ -55,25 +58,29 @@ export class DowngradeService {
     this.validate(target, (failure) => {
       const version = parseTarget(target)
       if (failure !== undefined || version === undefined) end(failure)
-      else this.#propose({ enabled: true, ver: formatVersion(version) }, end)
+      else this.#propose({ enabled: true, ver: formatVersion(version) }, end, place)
     })
   }
 
-  cancel(done: Done): void {
+  cancel(done: Done, place?: CallerPlace): void {
     this.#member.reads.linearize((failure) => {
       if (failure !== undefined) done(failure)
       else if (!this.#member.state.membership.downgrade.isEnabled) done('NO_INFLIGHT_DOWNGRADE')
-      else this.#propose({ enabled: false, ver: '' }, done)
+      else this.#propose({ enabled: false, ver: '' }, done, place)
     })
   }
 
   /** Members of etcd 3.4 end at such an entry, so none is proposed while one may be there. */
-  #propose(info: { readonly enabled: boolean; readonly ver: string }, done: Done): void {
+  #propose(
+    info: { readonly enabled: boolean; readonly ver: string },
+    done: Done,
+    place?: CallerPlace,
+  ): void {
     const propose = (): void => {
       const encoded = DowngradeInfoSetRequest.encode(info)
-      this.#member.intake.propose('downgradeInfoSet', encoded, (outcome) =>
-        done(outcome.kind === 'failed' ? outcome.code : undefined),
-      )
+      const ended: ProposalDone = (outcome) =>
+        done(outcome.kind === 'failed' ? outcome.code : undefined)
+      this.#member.intake.propose('downgradeInfoSet', encoded, ended, NOBODY, place)
     }
     if (takesV3Entries(this.#member.state.membership.version)) {
       propose()

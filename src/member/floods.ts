@@ -1,10 +1,11 @@
+import { isCallerGone } from '../base/caller-gone.js'
 import { NO_CLIENT } from '../base/client-turns.js'
 import type { ErrorCode } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import type { Clock, Scheduler } from '../ports/clock.js'
 import type { Log } from '../ports/log.js'
 import type { CallerPlace } from '../ports/rpc.js'
-import type { Proposal, ProposalOutcome } from './proposals.js'
+import { CANCELLED, type Proposal, type ProposalOutcome } from './proposals.js'
 
 /** A client with more large writes under way floods the member. Pools of workers have fewer. */
 export const FLOOD_WRITES_MIN = 128
@@ -104,6 +105,24 @@ export class Floods {
     this.#propose(write)
   }
 
+  /** Fails the held writes whose callers have left. Takes time linear in the held writes. */
+  dropCancelled(): void {
+    const cancelled: LargeWrite[] = []
+    let kept: Held | undefined
+    for (let held = this.#oldest; held !== undefined; held = held.next) {
+      if (!isCallerGone(held.write.place)) {
+        kept = held
+        continue
+      }
+      if (kept === undefined) this.#oldest = held.next
+      else kept.next = held.next
+      this.heldBytes -= held.write.bytes
+      cancelled.push(held.write)
+    }
+    this.#newest = kept
+    for (const write of cancelled) this.#end(write, CANCELLED)
+  }
+
   /** Ends the writes that are held. */
   failAll(code: ErrorCode): void {
     this.#cancelTimer?.()
@@ -144,8 +163,7 @@ export class Floods {
     this.#cancelTimer?.()
     while (this.#oldest !== undefined && this.#oldest.dueMs <= untilMs) {
       const write = this.#take(this.#oldest)
-      // It would overwrite what its client has written since it gave up.
-      if (write.place.isCancelled === true) this.#end(write, { kind: 'failed', code: 'CANCELED' })
+      if (isCallerGone(write.place)) this.#end(write, CANCELLED)
       else this.#propose(write)
     }
     const next = this.#oldest

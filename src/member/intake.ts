@@ -1,4 +1,5 @@
 import { buggify, mark } from '../base/buggify.js'
+import { isCallerGone, type WaitingCaller } from '../base/caller-gone.js'
 import type { ErrorCode } from '../base/errors.js'
 import { NO_MEMBER, type RequestId } from '../base/ids.js'
 import { KEYS_NAMESPACE } from '../base/v2-paths.js'
@@ -17,8 +18,14 @@ import {
 } from './member-settings.js'
 import { MembershipChanges } from './membership-changes.js'
 import type { MembershipDone, ProposedChange } from './membership-service.js'
-import { type Proposal, type ProposalOutcome, SMALL_PROPOSAL_BYTES_MAX } from './proposals.js'
+import {
+  CANCELLED,
+  type Proposal,
+  type ProposalOutcome,
+  SMALL_PROPOSAL_BYTES_MAX,
+} from './proposals.js'
 import { clientOf, WaitingProposals } from './waiting-proposals.js'
+import { WriteFences } from './write-fences.js'
 
 /** Whether the operation's texts come out of their bytes as they went in. */
 const isWellFormed = ({ Path, Val, PrevValue }: V2Operation): boolean =>
@@ -27,13 +34,19 @@ const isWellFormed = ({ Path, Val, PrevValue }: V2Operation): boolean =>
 /** The v2 API takes turns with the clients of v3 as one client. */
 const V2_CLIENTS: CallerPlace = { remoteAddress: 'v2' }
 
+/** Rare requests that are scheduled like the member's own work, whichever connection sent them. */
+const ADMINISTRATIVE: ReadonlySet<Operation> = new Set([
+  ...(['alarm', 'compaction', 'downgradeInfoSet'] as const),
+  ...(['authenticate', 'authUserAdd', 'authUserChangePassword'] as const),
+])
+
 /** Requests that may make the state larger. */
 const ADDING: ReadonlySet<Operation> = new Set(['put', 'txn', 'leaseGrant'])
 const ADDING_V2: ReadonlySet<string> = new Set(['PUT', 'POST'])
 
 type ProposalOptions = Pick<
   Proposal,
-  'done' | 'operation' | 'v2' | 'v3' | 'isOfLeadership' | 'place' | 'username'
+  'done' | 'operation' | 'v2' | 'v3' | 'isOfLeadership' | 'place' | 'client' | 'username'
 >
 
 export type ProposalDone = (outcome: ProposalOutcome) => void
@@ -42,7 +55,7 @@ export type ProposalDone = (outcome: ProposalOutcome) => void
  * Takes proposals in: each becomes one log entry. What comes in one turn is given to raft together;
  * what raft does not take now (no leader, a leader that hands over), what a leader that may be gone
  * would lose, and what would be too many bytes under way, waits until it is taken or its time is
- * over.
+ * over. A proposal whose caller has left is never given to raft.
  */
 export class Intake {
   readonly #member: MemberAssembly
@@ -56,6 +69,7 @@ export class Intake {
   #formerUntilMs = 0
   readonly #doubts: LeaderDoubts
   readonly #changes: MembershipChanges
+  readonly #fences: WriteFences
   /** Something may wait that this member decided as the leader. */
   #hasDecisions = false
 
@@ -65,12 +79,13 @@ export class Intake {
     this.#waiting = new WaitingProposals(member.settings.logBytesMax)
     this.#doubts = new LeaderDoubts(member)
     this.#changes = new MembershipChanges(member)
+    this.#fences = new WriteFences(member)
   }
 
   /**
    * One v3 operation, already encoded; `caller` is who may have to be allowed it. `put` is what the
    * bytes of a put were decoded to: this member then need not do it again. `place` is where a
-   * client asks from, who may have to wait a turn.
+   * client asks from, who may have to wait a turn, and may cancel.
    */
   propose(
     operation: Operation,
@@ -80,7 +95,14 @@ export class Intake {
     place?: CallerPlace,
     put?: PutRequest,
   ): void {
-    this.#propose(operation, encoded, caller, { done, operation, put, place })
+    const scheduled = operation !== 'put' && ADMINISTRATIVE.has(operation) ? undefined : place
+    this.#propose(operation, encoded, caller, {
+      done,
+      operation,
+      put,
+      place: scheduled,
+      client: place,
+    })
   }
 
   /**
@@ -102,7 +124,7 @@ export class Intake {
     { username, authRevision }: Caller,
     options: ProposalOptions & { readonly put?: PutRequest | undefined },
   ): void {
-    const { done, place, put, isOfLeadership = false } = options
+    const { done, place, client, put, isOfLeadership = false } = options
     const isAdding = ADDING.has(operation)
     const isTooMuch = isAdding && this.#member.isShortOfMemory?.(encoded.length) === true
     const refusal = isTooMuch ? 'TOO_MANY_REQUESTS' : this.#refusal(operation)
@@ -118,7 +140,7 @@ export class Intake {
       return
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
-    const proposal = { done, operation, v3, isOfLeadership, place, username }
+    const proposal = { done, operation, v3, isOfLeadership, place, client, username }
     if (data.length <= SMALL_PROPOSAL_BYTES_MAX || place === undefined) {
       this.#enqueue(id, data, proposal)
     } else this.#enqueueLarge(id, data, proposal, place)
@@ -169,7 +191,7 @@ export class Intake {
   }
 
   /** One request of the v2 API; its id is set here. */
-  proposeV2(operation: V2Operation, done: ProposalDone): void {
+  proposeV2(operation: V2Operation, done: ProposalDone, client?: WaitingCaller): void {
     const isAdding = ADDING_V2.has(operation.Method) && operation.Path.startsWith(KEYS_NAMESPACE)
     const isTooMuch = isAdding && this.#member.isShortOfMemory?.(operation.Val.length) === true
     const refusal = isTooMuch ? 'TOO_MANY_REQUESTS' : this.#refusal()
@@ -179,7 +201,12 @@ export class Intake {
     }
     const id = this.#member.requestIds.next()
     const known = isWellFormed(operation) ? operation : undefined
-    this.#enqueue(id, encodeV2Operation(operation, id), { done, v2: known, place: V2_CLIENTS })
+    this.#enqueue(id, encodeV2Operation(operation, id), {
+      done,
+      v2: known,
+      place: V2_CLIENTS,
+      client,
+    })
   }
 
   /** One change of membership. */
@@ -209,6 +236,7 @@ export class Intake {
   /** Gives raft what waits, as far as what is under way leaves room. */
   submit(): void {
     if (this.#waiting.count === 0) return
+    this.#liftFences()
     this.#submitSome()
     if (this.#waiting.count > 0) this.#member.hasInput = true
     else this.#hasDecisions = false
@@ -222,8 +250,9 @@ export class Intake {
       mark('member/leader-in-doubt')
       return
     }
-    // Deposed in this very turn, raft would pass them on to the next leader.
-    if (this.#hasDecisions && node.basicStatus().softState.role !== 'leader') this.onDemoted()
+    // Raft is asked because this member may have been deposed in this event-loop iteration.
+    const isForwarding = node.basicStatus().softState.role !== 'leader'
+    if (this.#hasDecisions && isForwarding) this.onDemoted()
     for (;;) {
       const submission = this.#waiting.next(
         proposals.bytes - this.#waiting.bytes - formerBytes,
@@ -231,23 +260,49 @@ export class Intake {
         proposals.largeBytes - formerBytes,
       )
       if (submission === undefined) break
-      if (node.propose(submission.datas) !== 'ok') {
+      if (submission.datas.length > 0 && node.propose(submission.datas) !== 'ok') {
         mark('member/proposal-waits')
         return
       }
       submission.taken()
+      if (isForwarding) this.#fences.onForwarded(submission.proposals)
+      for (const proposal of submission.cancelled) this.#cancel(proposal)
     }
   }
 
-  /** Ends what is late. */
+  /** Releases everything that a proposal was counted for, unless it has already ended. */
+  #cancel({ id }: Proposal): void {
+    const { proposals } = this.#member
+    if (proposals.get(id) === undefined) return
+    this.failedCount++
+    proposals.settle(id, CANCELLED)
+  }
+
+  #liftFences(): void {
+    if (this.#fences.isEmpty) return
+    for (const connection of this.#fences.lift()) this.#waiting.unfence(connection)
+  }
+
+  /** The connection of a write, if the write must wait for a cancelled one before it. */
+  #fencedConnection({ client }: Proposal): string | undefined {
+    const connection = this.#fences.isEmpty ? undefined : client?.remoteAddress
+    return connection !== undefined && this.#fences.has(connection) ? connection : undefined
+  }
+
+  /** Fails the proposals that have timed out, and the queued ones whose callers have left. */
   expire(nowMs: number): void {
     this.#doubts.tick(nowMs)
     if (nowMs >= this.#formerUntilMs) this.#formerBytes = 0
-    const { proposals } = this.#member
+    const { floods, proposals } = this.#member
     if (proposals.count > 0)
       proposals.expire(nowMs, ({ startedMs }) => this.#timeoutCode(startedMs))
     if (this.#changes.areOpen) this.#changes.submit(nowMs)
-    if (this.#waiting.count > 0) this.#waiting.drop(({ id }) => proposals.get(id) !== undefined)
+    if (floods.heldBytes > 0) floods.dropCancelled()
+    this.#liftFences()
+    if (this.#waiting.count === 0) return
+    const isWanted = ({ id, client }: Proposal): boolean =>
+      proposals.get(id) !== undefined && !isCallerGone(client)
+    for (const proposal of this.#waiting.drop(isWanted)) this.#cancel(proposal)
   }
 
   #enqueue(id: RequestId, data: Uint8Array, options: ProposalOptions): void {
@@ -262,7 +317,7 @@ export class Intake {
     if (options.place !== undefined && data.length <= SMALL_PROPOSAL_BYTES_MAX)
       floods.onSmallWrite(clientOf(proposal), proposal.startedMs)
     proposals.add(proposal)
-    this.#waiting.add(proposal)
+    this.#waiting.add(proposal, this.#fencedConnection(proposal))
     if (options.isOfLeadership === true) this.#hasDecisions = true
     this.#member.hasInput = true
     loop.poke()
@@ -271,7 +326,7 @@ export class Intake {
   #proposal(id: RequestId, data: Uint8Array, options: ProposalOptions): Proposal {
     const startedMs = this.#member.clock.monotonicMs()
     this.#doubts.onTime(startedMs)
-    const { done, operation, v2, v3, isOfLeadership = false, place, username } = options
+    const { done, operation, v2, v3, isOfLeadership = false, place, client, username } = options
     const deadlineMs = startedMs + this.#timeoutMs
     return {
       id,
@@ -281,6 +336,7 @@ export class Intake {
       v3,
       isOfLeadership,
       place,
+      client,
       username,
       startedMs,
       deadlineMs,

@@ -1,3 +1,4 @@
+import type { WaitingCaller } from '../base/caller-gone.js'
 import type { ErrorCode } from '../base/errors.js'
 import {
   type ClusterId,
@@ -253,9 +254,9 @@ export class Member {
     else tenants.propose(operation, encoded, done, caller, place, put)
   }
 
-  /** Proposes a request of the v2 API; its id is set here. */
-  proposeV2(operation: V2Operation, done: ProposalDone): void {
-    this.#parts.intake.proposeV2(operation, done)
+  /** Proposes a request of the v2 API, unless `client` leaves first; its id is set here. */
+  proposeV2(operation: V2Operation, done: ProposalDone, client?: WaitingCaller): void {
+    this.#parts.intake.proposeV2(operation, done, client)
   }
 
   /**

@@ -1,9 +1,11 @@
 import { mark } from '../base/buggify.js'
+import { isCallerGone, type WaitingCaller } from '../base/caller-gone.js'
 import type { ErrorCode } from '../base/errors.js'
 import { NO_MEMBER, type RequestId } from '../base/ids.js'
 import type { ConfChange } from '../wire/raftpb.js'
 import type { MemberAssembly } from './member-assembly.js'
 import type { ProposedChange } from './membership-service.js'
+import { CANCELLED } from './proposals.js'
 
 /** Changes under way at once; more are refused. The log takes one after the other. */
 export const CHANGES_MAX = 100
@@ -13,6 +15,7 @@ const LEADERLESS_TIMEOUTS = 3
 interface Change {
   readonly confChange: ConfChange
   readonly refusal: () => ErrorCode | undefined
+  readonly client: WaitingCaller | undefined
   readonly startedMs: number
   /** When raft took it last; undefined = not yet. */
   proposedMs: number | undefined
@@ -41,9 +44,9 @@ export class MembershipChanges {
 
   /** Takes a change whose proposal waits for its outcome already. */
   add(change: ProposedChange, id: RequestId, context: Uint8Array, nowMs: number): void {
-    const { type, nodeId, refusal = () => undefined } = change
+    const { type, nodeId, client, refusal = () => undefined } = change
     const confChange = { id, type, nodeId, context }
-    this.#open.set(id, { confChange, refusal, startedMs: nowMs, proposedMs: undefined })
+    this.#open.set(id, { confChange, refusal, client, startedMs: nowMs, proposedMs: undefined })
     this.areOpen = true
     this.submit(nowMs)
   }
@@ -52,11 +55,18 @@ export class MembershipChanges {
   submit(nowMs: number): void {
     for (const [id, change] of this.#open) {
       if (this.#member.proposals.get(id) === undefined) this.#open.delete(id)
+      else if (isCallerGone(change.client)) this.#cancel(id, change)
       else if (this.#member.leadership.leaderId === NO_MEMBER)
         this.#endWithoutLeader(id, change, nowMs)
       else if (this.#isDue(change, nowMs)) this.#propose(id, change, nowMs)
     }
     this.areOpen = this.#open.size > 0
+  }
+
+  /** A change that Raft has taken may still be applied, so it waits for its outcome. */
+  #cancel(id: RequestId, { proposedMs }: Change): void {
+    this.#open.delete(id)
+    if (proposedMs === undefined) this.#member.proposals.settle(id, CANCELLED)
   }
 
   #endWithoutLeader(id: RequestId, { startedMs, proposedMs }: Change, nowMs: number): void {

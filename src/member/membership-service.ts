@@ -1,3 +1,4 @@
+import { isCallerGone, type WaitingCaller } from '../base/caller-gone.js'
 import { type ErrorCode, errors } from '../base/errors.js'
 import { idToHex, type MemberId } from '../base/ids.js'
 import {
@@ -32,6 +33,8 @@ export interface ProposedChange {
   readonly context: string
   /** Why it must not be proposed as things are then. Default: it always may. */
   readonly refusal?: () => ErrorCode | undefined
+  /** Once this client has left, the change is neither proposed nor repeated. */
+  readonly client?: WaitingCaller | undefined
 }
 
 const TOO_FEW_HEALTHY = 'not enough healthy members'
@@ -90,7 +93,7 @@ export class MembershipService {
     return check(state.membership.members(), member, this.#connections())
   }
 
-  add(member: ClusterMember, done: MembershipDone): void {
+  add(member: ClusterMember, done: MembershipDone, client?: WaitingCaller): void {
     const refusal = this.#strictRefusal(member)
     if (refusal !== undefined) {
       const isUnhealthy = refusal === 'UNHEALTHY_CLUSTER'
@@ -103,7 +106,7 @@ export class MembershipService {
     const context = encodeAddContext(member)
     const refusalNow = (): ErrorCode | undefined => this.#strictRefusal(member)
     const change = { type: additionOf(member), nodeId: member.id, context, refusal: refusalNow }
-    this.#propose(change, done)
+    this.#propose({ ...change, client }, done)
   }
 
   #refusalToRemove(id: MemberId): ErrorCode | undefined {
@@ -116,18 +119,23 @@ export class MembershipService {
     return isChecked ? checkRemove(membership.members(), id, this.#connections()) : undefined
   }
 
-  remove(id: MemberId, done: MembershipDone): void {
-    this.removeUnless(() => false, id, done)
+  remove(id: MemberId, done: MembershipDone, client?: WaitingCaller): void {
+    this.removeUnless(() => false, id, done, client)
   }
 
   /** Removes a member, except when it is back at the moment of the proposal. */
-  removeUnless(isBack: () => boolean, id: MemberId, done: MembershipDone): void {
+  removeUnless(
+    isBack: () => boolean,
+    id: MemberId,
+    done: MembershipDone,
+    client?: WaitingCaller,
+  ): void {
     const check = (): ErrorCode | undefined =>
       isBack() ? 'UNHEALTHY_CLUSTER' : this.#refusalToRemove(id)
     const refusal = check()
     if (refusal === undefined) {
       const change = { type: 'ConfChangeRemoveNode', nodeId: id, context: '' } as const
-      this.#propose({ ...change, refusal: check }, done)
+      this.#propose({ ...change, refusal: check, client }, done)
       return
     }
     if (refusal === 'UNHEALTHY_CLUSTER') {
@@ -143,22 +151,27 @@ export class MembershipService {
   }
 
   /** A learner stays a learner. Members of etcd before 3.5.31 take that from the context. */
-  update(id: MemberId, peerUrls: readonly string[], done: MembershipDone): void {
+  update(
+    id: MemberId,
+    peerUrls: readonly string[],
+    done: MembershipDone,
+    client?: WaitingCaller,
+  ): void {
     const isLearner = this.#member.state.membership.member(id)?.isLearner ?? false
     const context = encodeMember({ id, peerUrls, isLearner, name: '', clientUrls: [] })
-    this.#propose({ type: 'ConfChangeUpdateNode', nodeId: id, context }, done)
+    this.#propose({ type: 'ConfChangeUpdateNode', nodeId: id, context, client }, done)
   }
 
   /**
    * Only the leader knows how far a learner has come; others ask it, with the caller's token. A
    * leader applies what is committed first: another member may have reported the learner as added.
    */
-  promote(id: MemberId, done: MembershipDone, token?: string): void {
+  promote(id: MemberId, done: MembershipDone, token?: string, client?: WaitingCaller): void {
     const { leadership, leases, loop, node, scheduler } = this.#member
     const mustWait =
       leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
     if (!mustWait) {
-      this.#promoteNow(id, done, token)
+      this.#promoteNow(id, done, token, client)
       return
     }
     leases.confirmLeadership((failure) => {
@@ -167,15 +180,21 @@ export class MembershipService {
         return
       }
       // Raft learns what was applied after the reads, and takes no change before that.
-      scheduler.soon(() => this.#promoteNow(id, done, token))
+      scheduler.soon(() => this.#promoteNow(id, done, token, client))
     })
   }
 
-  #promoteNow(id: MemberId, done: MembershipDone, token: string | undefined): void {
+  #promoteNow(
+    id: MemberId,
+    done: MembershipDone,
+    token: string | undefined,
+    client: WaitingCaller | undefined,
+  ): void {
     const { leaderCalls, leadership, state } = this.#member
     if (!leadership.isLeader) {
       const urls = state.membership.member(leadership.leaderId)?.peerUrls
       if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
+      else if (isCallerGone(client)) done({ kind: 'failed', code: 'CANCELED' })
       else leaderCalls.promote(urls, id, done, token)
       return
     }
@@ -185,7 +204,7 @@ export class MembershipService {
     if (refusal !== undefined) end({ kind: 'failed', code: refusal })
     else {
       const context = encodePromoteContext(id)
-      this.#propose({ type: 'ConfChangeAddNode', nodeId: id, context }, end)
+      this.#propose({ type: 'ConfChangeAddNode', nodeId: id, context, client }, end)
     }
   }
 

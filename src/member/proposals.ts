@@ -9,6 +9,9 @@ import type { V2Operation } from '../wire/v2-request.js'
 /** What a proposal came to: what applying it gave, or why it was never (known to be) applied. */
 export type ProposalOutcome = ApplyOutcome
 
+/** The outcome of a write that was never proposed because its caller had left. */
+export const CANCELLED: ProposalOutcome = { kind: 'failed', code: 'CANCELED' }
+
 /** A proposal whose entry has not been applied here yet. */
 export interface Proposal {
   readonly id: RequestId
@@ -25,6 +28,8 @@ export interface Proposal {
    * cluster's own work.
    */
   readonly place?: CallerPlace | undefined
+  /** The call that waits for it. Once its caller has left, it is not given to Raft. */
+  readonly client?: Partial<CallerPlace> | undefined
   /** Who asked; '' or undefined = that is not known. */
   readonly username?: string | undefined
   /** Decided by a leader: not to be given to raft any more once it leads no more. */

@@ -1,4 +1,5 @@
 import { buggify, mark } from '../base/buggify.js'
+import { isCallerGone } from '../base/caller-gone.js'
 import { ClientTurns, NO_CLIENT } from '../base/client-turns.js'
 import { type Proposal, SMALL_PROPOSAL_BYTES_MAX } from './proposals.js'
 
@@ -56,8 +57,13 @@ export const clientOf = ({ username, place }: Pick<Proposal, 'username' | 'place
 
 /** What is given to raft in one step. */
 export interface Submission {
+  /** Empty if the callers of all its proposals have left. */
   readonly datas: readonly Uint8Array[]
-  /** Raft took it: it waits no more. */
+  /** The proposals that `datas` belong to. */
+  readonly proposals: readonly Proposal[]
+  /** Proposals that were skipped because their callers have left. */
+  readonly cancelled: readonly Proposal[]
+  /** Raft took it: removes `proposals` and `cancelled` from the queue. */
   readonly taken: () => void
 }
 
@@ -69,6 +75,8 @@ export interface Submission {
 export class WaitingProposals {
   readonly #small: Lane
   readonly #large: Lane
+  /** Proposals that wait for a fence (`WriteFences`), by connection. They count in their lanes. */
+  readonly #fenced = new Map<string, Proposal[]>()
   /** Proposals that wait. Written here alone. */
   count = 0
   /** Bytes of small ones that went while the oldest large one waited. */
@@ -96,14 +104,23 @@ export class WaitingProposals {
     return lane.bytes + heldBytes + bytes <= lane.waitingBytesMax
   }
 
-  add(proposal: Proposal): void {
+  /** With `fencedConnection`, the proposal is not submitted until `unfence` is called for it. */
+  add(proposal: Proposal, fencedConnection?: string): void {
     const { length } = proposal.data
     const lane = this.#laneOf(length)
-    if (lane.behind === undefined) lane.proposals.push(proposal)
-    else lane.behind.add(clientOf(proposal), proposal)
+    if (fencedConnection === undefined) append(lane, proposal)
+    else if (this.#fenced.get(fencedConnection)?.push(proposal) === undefined)
+      this.#fenced.set(fencedConnection, [proposal])
     lane.newestMs = proposal.startedMs
     this.count++
     lane.bytes += length
+  }
+
+  /** Queues the fenced proposals of a connection, in their order. */
+  unfence(connection: string): void {
+    for (const proposal of this.#fenced.get(connection) ?? [])
+      append(this.#laneOf(proposal.data.length), proposal)
+    this.#fenced.delete(connection)
   }
 
   /**
@@ -128,17 +145,19 @@ export class WaitingProposals {
   /** Lets go of those that `isKept` is false for, and returns them. */
   drop(isKept: (proposal: Proposal) => boolean): readonly Proposal[] {
     const dropped: Proposal[] = []
+    const keeps = (proposal: Proposal): boolean => {
+      if (isKept(proposal)) return true
+      dropped.push(proposal)
+      this.#laneOf(proposal.data.length).bytes -= proposal.data.length
+      return false
+    }
     for (const lane of [this.#small, this.#large]) {
-      const before = dropped.length
-      if (lane.behind !== undefined) dropped.push(...lane.behind.drop(isKept))
-      if (!lane.proposals.every(isKept)) {
-        for (const proposal of lane.proposals) if (!isKept(proposal)) dropped.push(proposal)
-        lane.proposals = lane.proposals.filter(isKept)
-      }
-      for (let at = before; at < dropped.length; at++)
-        lane.bytes -= bytesOf(dropped[at] as Proposal)
+      lane.proposals = lane.proposals.filter(keeps)
+      lane.behind?.drop(keeps)
       refill(lane)
     }
+    for (const [connection, fenced] of this.#fenced)
+      this.#fenced.set(connection, fenced.filter(keeps))
     this.count -= dropped.length
     return dropped
   }
@@ -156,24 +175,38 @@ export class WaitingProposals {
     const isMuch = lane.bytes > SUBMIT_BYTES_MAX || buggify('member/early-turns')
     if (isMuch && lane.behind === undefined) takeTurns(lane)
     const datas: Uint8Array[] = []
+    const proposals: Proposal[] = []
+    const cancelled: Proposal[] = []
     let bytes = 0
-    for (const { data } of lane.proposals) {
+    for (const proposal of lane.proposals) {
+      if (isCallerGone(proposal.client)) {
+        cancelled.push(proposal)
+        continue
+      }
+      const { data } = proposal
       const isFull = bytes + data.length > bytesMax || buggify('member/propose-one')
       if (datas.length > 0 && isFull) break
       datas.push(data)
+      proposals.push(proposal)
       bytes += data.length
     }
     const taken = (): void => {
-      lane.proposals =
-        datas.length === lane.proposals.length ? [] : lane.proposals.slice(datas.length)
+      const count = proposals.length + cancelled.length
+      lane.proposals = count === lane.proposals.length ? [] : lane.proposals.slice(count)
       lane.bytes -= bytes
+      for (const proposal of cancelled) lane.bytes -= bytesOf(proposal)
       if (lane.behind !== undefined) refill(lane)
-      this.count -= datas.length
+      this.count -= count
       const hasPassed = lane === this.#small && this.#large.proposals.length > 0
       this.#passedByBytes = hasPassed ? this.#passedByBytes + bytes : 0
     }
-    return { datas, taken }
+    return { datas, proposals, cancelled, taken }
   }
+}
+
+function append(lane: Lane, proposal: Proposal): void {
+  if (lane.behind === undefined) lane.proposals.push(proposal)
+  else lane.behind.add(clientOf(proposal), proposal)
 }
 
 /** More waits than goes in one step: from now on clients take turns, until all are through. */

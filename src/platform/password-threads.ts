@@ -7,6 +7,7 @@
 
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
+import { isCallerGone, type WaitingCaller } from '../base/caller-gone.js'
 import type { CheckOutcome, HashOutcome, PasswordFailure, Passwords } from '../ports/passwords.js'
 import { builtProgram } from './built-program.js'
 import { RightPasswords } from './right-passwords.js'
@@ -31,6 +32,7 @@ type Result = { readonly kind: 'result'; readonly value: unknown } | PasswordFai
 interface Waiting {
   readonly job: PasswordJob
   readonly done: (result: Result) => void
+  readonly caller: WaitingCaller | undefined
 }
 
 export interface PasswordThreadsOptions {
@@ -67,7 +69,7 @@ export class PasswordThreads implements Passwords {
   readonly #isKept: () => boolean
   readonly #program: URL
   readonly #threads = new Set<Thread>()
-  readonly #waiting: Waiting[] = []
+  #waiting: Waiting[] = []
   readonly #right = new RightPasswords()
   /** Who asks for a check that is under way already, by its digest. */
   readonly #sharing = new Map<string, ((result: Result) => void)[]>()
@@ -96,23 +98,28 @@ export class PasswordThreads implements Passwords {
   /** The same threads, which hash at another cost. */
   withCost(cost: number): Passwords {
     return {
-      hash: (password, done) => this.#hash(password, cost, done),
+      hash: (password, done, caller) => this.#hash(password, cost, done, caller),
       check: (hash, password, done) => this.check(hash, password, done),
     }
   }
 
-  hash(password: string, done: (outcome: HashOutcome) => void): void {
-    this.#hash(password, this.#cost, done)
+  hash(password: string, done: (outcome: HashOutcome) => void, caller?: WaitingCaller): void {
+    this.#hash(password, this.#cost, done, caller)
   }
 
-  #hash(password: string, cost: number, done: (outcome: HashOutcome) => void): void {
+  #hash(
+    password: string,
+    cost: number,
+    done: (outcome: HashOutcome) => void,
+    caller?: WaitingCaller,
+  ): void {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
       setImmediate(done, { kind: 'too-long' })
       return
     }
-    this.#ask({ kind: 'hash', password, cost }, (result) =>
-      done(result.kind === 'result' ? { kind: 'hash', hash: String(result.value) } : result),
-    )
+    const onResult = (result: Result): void =>
+      done(result.kind === 'result' ? { kind: 'hash', hash: String(result.value) } : result)
+    this.#ask({ kind: 'hash', password, cost }, onResult, caller)
   }
 
   check(hash: string, password: string, done: (outcome: CheckOutcome) => void): void {
@@ -143,17 +150,28 @@ export class PasswordThreads implements Passwords {
     await Promise.all(threads.map(({ worker }) => worker.terminate()))
   }
 
-  #ask(job: PasswordJob, done: (result: Result) => void): void {
+  #ask(job: PasswordJob, done: (result: Result) => void, caller?: WaitingCaller): void {
+    this.#dropCancelled()
     if (this.#isClosed) setImmediate(done, { kind: 'failed', reason: 'closed' })
     else if (this.#waiting.length >= this.#waitingMax) setImmediate(done, { kind: 'busy' })
     else {
-      this.#waiting.push({ job, done })
+      this.#waiting.push({ job, done, caller })
       this.#advance()
     }
   }
 
+  /** Jobs whose callers have left give up their slots in the queue and are not run. */
+  #dropCancelled(): void {
+    this.#waiting = this.#waiting.filter(({ caller, done }) => {
+      if (!isCallerGone(caller)) return true
+      setImmediate(done, { kind: 'failed', reason: 'request cancelled' })
+      return false
+    })
+  }
+
   /** Gives what waits to threads that are idle, or new. */
   #advance(): void {
+    this.#dropCancelled()
     while (this.#waiting.length > 0) {
       const idle = [...this.#threads].find(({ current }) => current === undefined)
       if (idle === undefined && this.#threads.size >= this.#threadsMax) return

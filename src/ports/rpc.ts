@@ -41,6 +41,11 @@ export interface CallContext {
    */
   readonly isCancelled: boolean
   /**
+   * True if the call is made for a client that has left, but must still get a response. A write
+   * that has not been proposed yet fails with CANCELED.
+   */
+  readonly isAbandoned?: boolean | undefined
+  /**
    * Runs once, when `isCancelled` becomes true before the call was finished; replaces an earlier
    * listener.
    */
@@ -147,9 +152,12 @@ export type RpcMethod =
   | ServerStreamMethod<unknown, unknown>
   | ClientStreamMethod<unknown, unknown>
 
-/** Where a request came from and, if that is known, how long its client waits. */
+/**
+ * Where a request came from and, if that is known, whether and how long its client waits. The
+ * member takes over `onCancel` of a call whose write it proposes.
+ */
 export type CallerPlace = Pick<CallContext, 'remoteAddress'> &
-  Partial<Pick<CallContext, 'deadlineMs' | 'isCancelled'>>
+  Partial<Pick<CallContext, 'deadlineMs' | 'isCancelled' | 'isAbandoned' | 'onCancel'>>
 
 /** Notified of every call, for metrics. Must be quick and must not throw. */
 export interface RpcObserver {

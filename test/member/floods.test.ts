@@ -114,3 +114,14 @@ test('a stop ends each held write once, and leaves no timer', () => {
   floods.failAll('STOPPED')
   expect([proposed, codes, scheduler.later_]).toEqual([[], ['STOPPED', 'STOPPED'], []])
 })
+
+test('held writes whose clients have left release their bytes before they are due', () => {
+  const { floods, proposed, add, wait, codes } = setup()
+  floods.onSmallWrite('quiet', 0)
+  for (const isCancelled of [true, false, true, true, false, true]) add(1, { isCancelled })
+  floods.dropCancelled()
+  expect([floods.heldBytes, codes]).toEqual([2 * BYTES, Array(4).fill('CANCELED')])
+  add(1)
+  for (let count = 0; count < 10 && floods.heldBytes > 0; count++) wait('quiet')
+  expect([proposed.length, floods.heldBytes]).toEqual([3, 0])
+})

@@ -24,6 +24,7 @@ interface Situation {
 
 function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
   const member = memberWith({
+    floods: { heldBytes: 0 },
     id: SELF,
     settings: { electionTimeoutMs: ELECTION_MS, requestBytesMax: 1000 },
     node: {

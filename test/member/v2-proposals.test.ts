@@ -16,6 +16,7 @@ function createIntake(): { intake: Intake; proposals: Proposals; datas: Uint8Arr
   const member = memberWith({
     settings: { electionTimeoutMs: 1000 },
     node: {
+      basicStatus: () => ({ softState: { role: 'leader' } }),
       committed: logIndex(0),
       propose: (given: readonly Uint8Array[]) => {
         datas.push(...given)

@@ -29,6 +29,7 @@ function setup(logBytesMax?: number) {
   const member = memberWith({
     settings: { electionTimeoutMs: 1000, requestBytesMax: 2 * MEGABYTE, logBytesMax },
     node: {
+      basicStatus: () => ({ softState: { role: 'leader' } }),
       committed: logIndex(0),
       propose: (datas: readonly Uint8Array[]) => {
         taken.push(...datas)

@@ -55,6 +55,19 @@ describe.skipIf(!existsSync(PROGRAM))('hashing in threads', () => {
 })
 
 describe('bounds and failures', () => {
+  test('a hash whose caller has left gives up its slot in the queue', async () => {
+    const stuck = program('setInterval(() => {}, 1e6)')
+    const threads = start({ program: stuck, threadsMax: 1, waitingMax: 1 })
+    const outcomes: string[] = []
+    const caller = { isCancelled: false }
+    threads.hash('a', ({ kind }) => outcomes.push(`a ${kind}`))
+    threads.hash('b', ({ kind }) => outcomes.push(`b ${kind}`), caller)
+    caller.isCancelled = true
+    threads.hash('c', ({ kind }) => outcomes.push(`c ${kind}`))
+    await new Promise((resolve) => setImmediate(resolve))
+    expect(outcomes).toEqual(['b failed'])
+  })
+
   test('as many wait as may; the next is refused, never at once', async () => {
     const threads = start({
       program: program('setInterval(() => {}, 1e6)'),

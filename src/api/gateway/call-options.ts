@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream'
 import type { MemoryCallOptions } from '../../net/grpc/memory-call.js'
 import { parseTimeout } from '../../net/grpc/timeout.js'
 import { canonicalName } from '../../net/http1/canonical-name.js'
+import { HttpCaller } from '../../net/http1/http-caller.js'
 import { ownCredentials } from '../../net/http1/own-credentials.js'
 import type { Requester } from '../../net/http1/reply.js'
 import { bytesFromBase64 } from './json-base64.js'
@@ -16,7 +17,7 @@ const TIMEOUT_LENGTH_MAX = 19
 /** The same for a request that has no header of its own for gRPC. */
 export function quickOptionsOf({ authorization, socket }: Requester): MemoryCallOptions {
   const metadata = authorization === '' ? NO_METADATA : { authorization }
-  return { metadata, remoteAddress: addressOf(socket) }
+  return { metadata, remoteAddress: addressOf(socket), client: new HttpCaller(socket) }
 }
 
 const NO_METADATA = {}
@@ -44,7 +45,7 @@ export function callOptionsOf(request: IncomingMessage): MemoryCallOptions {
       metadata[name.slice(METADATA.length)] = name.endsWith('-bin') ? binary(name, value) : value
     }
   }
-  const options = { metadata, remoteAddress: addressOf(socket) }
+  const options = { metadata, remoteAddress: addressOf(socket), client: new HttpCaller(socket) }
   const given = headers['grpc-timeout']
   if (typeof given !== 'string' || given === '') return options
   const timeoutMs = parseTimeout(given, TIMEOUT_LENGTH_MAX)

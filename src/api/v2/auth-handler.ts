@@ -17,6 +17,7 @@ import {
 } from '../../net/http1/answer.js'
 import { addGoQuery, Form } from '../../net/http1/go-form.js'
 import type { Target } from '../../net/http1/go-path.js'
+import { HttpCaller } from '../../net/http1/http-caller.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
 import { ResponseReply } from '../../net/http1/reply.js'
 import type { Log } from '../../ports/log.js'
@@ -36,6 +37,7 @@ interface Exchange {
   readonly before: HeaderList
   /** What every answer has once it is known who asks. */
   readonly headers: HeaderList
+  readonly client: HttpCaller
 }
 
 /** An answer; nothing for one without a body. */
@@ -104,8 +106,9 @@ export class AuthHandler {
       return
     }
     const headers = [...before, 'X-Etcd-Cluster-Id', this.#source.clusterIdText]
-    const exchange = { request, response, target, before, headers }
-    if (isEnable) this.#serve(exchange, 'GET,PUT,DELETE', () => this.#enable(request))
+    const client = new HttpCaller(request.socket)
+    const exchange = { request, response, target, before, headers, client }
+    if (isEnable) this.#serve(exchange, 'GET,PUT,DELETE', () => this.#enable(exchange))
     else if (name === undefined) {
       this.#serve(exchange, 'GET', () =>
         kind === 'users' ? this.#users(target) : this.#roles(target),
@@ -163,9 +166,9 @@ export class AuthHandler {
     }
   }
 
-  async #enable({ method }: IncomingMessage): Promise<Page> {
+  async #enable({ request: { method }, client }: Exchange): Promise<Page> {
     if (method === 'GET') return page(`{"enabled":${this.#store.isEnabled}}`)
-    await (method === 'PUT' ? this.#store.enable() : this.#store.disable())
+    await (method === 'PUT' ? this.#store.enable(client) : this.#store.disable(client))
     return EMPTY
   }
 
@@ -197,10 +200,11 @@ export class AuthHandler {
     return page(`{"roles":[${roles.map(encodeRole).join(',')}]}`)
   }
 
-  async #user({ request, target }: Exchange, name: string): Promise<Page> {
-    if (request.method === 'PUT') return this.#putUser(request, name)
+  async #user(exchange: Exchange, name: string): Promise<Page> {
+    const { request, target, client } = exchange
+    if (request.method === 'PUT') return this.#putUser(exchange, name)
     if (request.method === 'DELETE') {
-      await this.#store.deleteUser(name)
+      await this.#store.deleteUser(name, client)
       return EMPTY
     }
     const user = this.#store.user(name)
@@ -209,7 +213,7 @@ export class AuthHandler {
     return page(encodeShownUser(user, roles))
   }
 
-  async #putUser(request: IncomingMessage, name: string): Promise<Page> {
+  async #putUser({ request, client }: Exchange, name: string): Promise<Page> {
     const asked = parseUserRequest(await readJson(request))
     if (asked === undefined) throw AuthFailure.refused('INVALID_JSON')
     if (asked.user !== name) throw AuthFailure.refused('USER_NAME_MISMATCH')
@@ -217,30 +221,31 @@ export class AuthHandler {
     const hasRoles = (asked.roles?.length ?? 0) > 0
     if (isUpdate) {
       if (hasRoles) throw AuthFailure.refused('USER_AMBIGUOUS')
-      return page(encodePublicUser(await this.#store.updateUser(asked)))
+      return page(encodePublicUser(await this.#store.updateUser(asked, client)))
     }
-    if (hasRoles) return page(encodePublicUser(await this.#store.createUser(asked)))
-    const { user, isNew } = await this.#store.createOrUpdateUser(asked)
+    if (hasRoles) return page(encodePublicUser(await this.#store.createUser(asked, client)))
+    const { user, isNew } = await this.#store.createOrUpdateUser(asked, client)
     return page(encodePublicUser(user), isNew ? 201 : 200)
   }
 
-  async #role({ request }: Exchange, name: string): Promise<Page> {
-    if (request.method === 'PUT') return this.#putRole(request, name)
+  async #role(exchange: Exchange, name: string): Promise<Page> {
+    const { request, client } = exchange
+    if (request.method === 'PUT') return this.#putRole(exchange, name)
     if (request.method === 'GET') return page(encodeRole(this.#store.role(name)))
-    await this.#store.deleteRole(name)
+    await this.#store.deleteRole(name, client)
     return EMPTY
   }
 
-  async #putRole(request: IncomingMessage, name: string): Promise<Page> {
+  async #putRole({ request, client }: Exchange, name: string): Promise<Page> {
     const asked = parseRoleRequest(await readJson(request))
     if (asked === undefined) throw AuthFailure.refused('INVALID_JSON')
     if (asked.role !== name) throw AuthFailure.refused('ROLE_NAME_MISMATCH')
     if (isEmptyPermissions(asked.grant) && isEmptyPermissions(asked.revoke)) {
-      await this.#store.createRole(asked)
+      await this.#store.createRole(asked, client)
       return page(encodeRole(asked), 201)
     }
     if (!isEmptyPermissions(asked.permissions)) throw AuthFailure.refused('ROLE_AMBIGUOUS')
-    return page(encodeRole(await this.#store.updateRole(asked)))
+    return page(encodeRole(await this.#store.updateRole(asked, client)))
   }
 }
 

@@ -1,8 +1,10 @@
 /**
  * Users, roles and whether they count, as etcd's v2 API manages them: read, decided by the rules of
- * src/core/auth, and written through the log. Failures are `AuthFailure`s.
+ * src/core/auth, and written through the log. Failures are `AuthFailure`s. A change fails
+ * if its `client` leaves before it is proposed.
  */
 
+import type { WaitingCaller } from '../../base/caller-gone.js'
 import { compareGo } from '../../base/go-json.js'
 import type { V2AuthErrorCode } from '../../base/v2-auth-errors.js'
 import { V2_CODES, type V2ErrorCode } from '../../base/v2-errors.js'
@@ -26,7 +28,7 @@ import {
 } from '../../core/auth/v2-user.js'
 import type { V2Store } from '../../core/v2store/store.js'
 import type { Log } from '../../ports/log.js'
-import type { CheckOutcome, Passwords } from '../../ports/passwords.js'
+import type { CheckOutcome, HashOutcome, Passwords } from '../../ports/passwords.js'
 import { AuthFailure } from './auth-failure.js'
 import { AuthTree, isStoreError } from './auth-tree.js'
 import type { V2Source } from './source.js'
@@ -122,12 +124,12 @@ export class AuthStore {
   }
 
   /** Makes a user; its password is the hash afterwards. */
-  async createUser(request: V2UserRequest): Promise<V2User> {
+  async createUser(request: V2UserRequest, client?: WaitingCaller): Promise<V2User> {
     const { user: name, password, roles } = withRootRole(request)
     if (password === '') throw AuthFailure.refused('EMPTY_PASSWORD', name)
-    const user: V2User = { user: name, password: await this.#hash(password), roles }
+    const user: V2User = { user: name, password: await this.#hash(password, client), roles }
     await this.#tree
-      .putUser(name, encodeUser(user), false)
+      .putUser(name, encodeUser(user), false, client)
       .catch(instead(V2_CODES.keyExists, 'USER_EXISTS', name))
     this.#log.info('created a user', { 'user-name': name })
     return user
@@ -136,61 +138,62 @@ export class AuthStore {
   /** Makes a user, or changes one that is there: a password alone does not say which is meant. */
   async createOrUpdateUser(
     request: V2UserRequest,
+    client?: WaitingCaller,
   ): Promise<{ readonly user: V2User; readonly isNew: boolean }> {
     const isThere = await isFound(this.#quorumUser(request.user))
     return isThere
-      ? { user: await this.updateUser(request), isNew: false }
-      : { user: await this.createUser(request), isNew: true }
+      ? { user: await this.updateUser(request, client), isNew: false }
+      : { user: await this.createUser(request, client), isNew: true }
   }
 
-  async updateUser(request: V2UserRequest): Promise<V2User> {
+  async updateUser(request: V2UserRequest, client?: WaitingCaller): Promise<V2User> {
     const { user: name, password } = request
     const user = await this.#quorumUser(name)
-    const hash = password === '' ? undefined : await this.#hash(password)
+    const hash = password === '' ? undefined : await this.#hash(password, client)
     const outcome = updateUser(user, request, hash)
     if (outcome.kind === 'refused') throw new AuthFailure(outcome)
-    await this.#tree.putUser(name, encodeUser(outcome.user), true)
+    await this.#tree.putUser(name, encodeUser(outcome.user), true, client)
     this.#log.info('updated a user', { 'user-name': name })
     return outcome.user
   }
 
-  async deleteUser(name: string): Promise<void> {
+  async deleteUser(name: string, client?: WaitingCaller): Promise<void> {
     if (name === ROOT_USER_NAME && this.isEnabled) throw AuthFailure.refused('ROOT_USER_IN_USE')
     await this.#tree
-      .deleteUser(name)
+      .deleteUser(name, client)
       .catch(instead(V2_CODES.keyNotFound, 'USER_TO_DELETE_NOT_FOUND', name))
     this.#log.info('deleted a user', { 'user-name': name })
   }
 
-  async createRole(role: V2Role): Promise<void> {
+  async createRole(role: V2Role, client?: WaitingCaller): Promise<void> {
     const name = role.role
     if (name === ROOT_ROLE_NAME) throw AuthFailure.refused('ROLE_IS_ROOT', name)
     await this.#tree
-      .putRole(name, encodeRole(role), false)
+      .putRole(name, encodeRole(role), false, client)
       .catch(instead(V2_CODES.keyExists, 'ROLE_EXISTS', name))
     this.#log.info('created a new role', { 'role-name': name })
   }
 
-  async updateRole(change: V2Role): Promise<V2Role> {
+  async updateRole(change: V2Role, client?: WaitingCaller): Promise<V2Role> {
     const name = change.role
     if (name === ROOT_ROLE_NAME) throw AuthFailure.refused('ROLE_IS_ROOT', name)
     const outcome = updateRole(await this.#quorumRole(name), change)
     if (outcome.kind === 'refused') throw new AuthFailure(outcome)
-    await this.#tree.putRole(name, encodeRole(outcome.role), true)
+    await this.#tree.putRole(name, encodeRole(outcome.role), true, client)
     this.#log.info('updated a new role', { 'role-name': name })
     return outcome.role
   }
 
-  async deleteRole(name: string): Promise<void> {
+  async deleteRole(name: string, client?: WaitingCaller): Promise<void> {
     if (name === ROOT_ROLE_NAME) throw AuthFailure.refused('ROLE_IS_ROOT', name)
     await this.#tree
-      .deleteRole(name)
+      .deleteRole(name, client)
       .catch(instead(V2_CODES.keyNotFound, 'ROLE_TO_DELETE_NOT_FOUND', name))
     this.#log.info('delete a new role', { 'role-name': name })
   }
 
   /** Turns authentication on; unless there is a guest role, makes one that may do everything. */
-  async enable(): Promise<void> {
+  async enable(client?: WaitingCaller): Promise<void> {
     if (this.isEnabled) throw AuthFailure.refused('ALREADY_ENABLED')
     if (!(await isFound(this.#quorumUser(ROOT_USER_NAME)))) {
       throw AuthFailure.refused('NO_ROOT_USER')
@@ -198,15 +201,15 @@ export class AuthStore {
     if (!(await isFound(this.#quorumRole(GUEST_ROLE_NAME)))) {
       const fields = { 'role-name': GUEST_ROLE_NAME }
       this.#log.info('no guest role access found; creating default', fields)
-      await this.createRole(DEFAULT_GUEST_ROLE)
+      await this.createRole(DEFAULT_GUEST_ROLE, client)
     }
-    await this.#tree.setEnabled(true)
+    await this.#tree.setEnabled(true, client)
     this.#log.info('enabled auth')
   }
 
-  async disable(): Promise<void> {
+  async disable(client?: WaitingCaller): Promise<void> {
     if (!this.isEnabled) throw AuthFailure.refused('ALREADY_DISABLED')
-    await this.#tree.setEnabled(false)
+    await this.#tree.setEnabled(false, client)
     this.#log.info('disabled auth')
   }
 
@@ -233,14 +236,15 @@ export class AuthStore {
     return parsed(parseStoredRole(json))
   }
 
-  #hash(password: string): Promise<string> {
+  #hash(password: string, client: WaitingCaller | undefined): Promise<string> {
     return new Promise((resolve, reject) => {
-      this.#passwords.hash(password, (outcome) => {
+      const done = (outcome: HashOutcome): void => {
         if (outcome.kind === 'hash') resolve(outcome.hash)
         else if (outcome.kind === 'failed') reject(AuthFailure.internal(outcome.reason))
         else if (outcome.kind === 'busy') reject(AuthFailure.internal('too many passwords wait'))
         else reject(AuthFailure.internal('password length exceeds 72 bytes'))
-      })
+      }
+      this.#passwords.hash(password, done, client)
     })
   }
 }

@@ -3,6 +3,7 @@
  * `/2/roles/NAME`. Reads are local or go through the log; writes always do, with etcd's very
  * requests, so that members of both kinds see the same.
  */
+import type { WaitingCaller } from '../../base/caller-gone.js'
 import { compareGo } from '../../base/go-json.js'
 import { V2_CODES, type V2ErrorCode } from '../../base/v2-errors.js'
 import { AUTH_NAMESPACE } from '../../base/v2-paths.js'
@@ -10,7 +11,7 @@ import type { V2Event } from '../../core/v2store/event.js'
 import type { V2Result } from '../../core/v2store/operations.js'
 import { type V2Operation, V2Request } from '../../wire/v2-request.js'
 import { AuthFailure } from './auth-failure.js'
-import type { V2Source } from './source.js'
+import type { V2Outcome, V2Source } from './source.js'
 
 const ENABLED = `${AUTH_NAMESPACE}/enabled`
 const USERS = `${AUTH_NAMESPACE}/users/`
@@ -52,9 +53,9 @@ export class AuthTree {
   }
 
   /** Turns it on or off. */
-  async setEnabled(isEnabled: boolean): Promise<void> {
+  async setEnabled(isEnabled: boolean, client?: WaitingCaller): Promise<void> {
     await this.#prepare()
-    await this.#put(ENABLED, String(isEnabled), true)
+    await this.#put(ENABLED, String(isEnabled), true, client)
   }
 
   /** The JSON of a user as this member has it; fails with 100 when there is none. */
@@ -85,24 +86,34 @@ export class AuthTree {
   }
 
   /** Fails with 105 when a user must be new and is not, with 100 when it is missing. */
-  async putUser(name: string, json: string, mustExist: boolean): Promise<void> {
+  async putUser(
+    name: string,
+    json: string,
+    mustExist: boolean,
+    client?: WaitingCaller,
+  ): Promise<void> {
     await this.#prepare()
-    await this.#put(USERS + name, json, mustExist)
+    await this.#put(USERS + name, json, mustExist, client)
   }
 
-  async putRole(name: string, json: string, mustExist: boolean): Promise<void> {
+  async putRole(
+    name: string,
+    json: string,
+    mustExist: boolean,
+    client?: WaitingCaller,
+  ): Promise<void> {
     await this.#prepare()
-    await this.#put(ROLES + name, json, mustExist)
+    await this.#put(ROLES + name, json, mustExist, client)
   }
 
-  async deleteUser(name: string): Promise<void> {
+  async deleteUser(name: string, client?: WaitingCaller): Promise<void> {
     await this.#prepare()
-    await this.#delete(USERS + name)
+    await this.#delete(USERS + name, client)
   }
 
-  async deleteRole(name: string): Promise<void> {
+  async deleteRole(name: string, client?: WaitingCaller): Promise<void> {
     await this.#prepare()
-    await this.#delete(ROLES + name)
+    await this.#delete(ROLES + name, client)
   }
 
   /** Makes the directories, before the first change that comes through this member. */
@@ -134,23 +145,24 @@ export class AuthTree {
     }
   }
 
-  async #put(Path: string, Val: string, mustExist: boolean): Promise<void> {
-    await this.#propose({ Method: 'PUT', Path, Val, PrevExist: mustExist })
+  async #put(Path: string, Val: string, mustExist: boolean, client?: WaitingCaller): Promise<void> {
+    await this.#propose({ Method: 'PUT', Path, Val, PrevExist: mustExist }, client)
   }
 
-  async #delete(Path: string): Promise<void> {
-    await this.#propose({ Method: 'DELETE', Path, PrevExist: true })
+  async #delete(Path: string, client?: WaitingCaller): Promise<void> {
+    await this.#propose({ Method: 'DELETE', Path, PrevExist: true }, client)
   }
 
-  #propose(operation: Partial<V2Operation>): Promise<V2Event> {
+  #propose(operation: Partial<V2Operation>, client?: WaitingCaller): Promise<V2Event> {
     return new Promise((resolve, reject) => {
-      this.#source.propose(V2Request.create(operation), (outcome) => {
+      const done = (outcome: V2Outcome): void => {
         if (outcome.kind === 'failed') reject(AuthFailure.internal(outcome.reason))
         else if (outcome.result.kind === 'event') resolve(outcome.result.event)
         else if (outcome.result.kind === 'error') {
           reject(new AuthFailure({ kind: 'store', error: outcome.result.error }))
         } else reject(AuthFailure.internal('received response with no Event/Watcher'))
-      })
+      }
+      this.#source.propose(V2Request.create(operation), done, client)
     })
   }
 }

@@ -11,6 +11,7 @@ import { bufferText } from '../../net/http1/buffer-text.js'
 import { type FormBody, formKind, parseFormBody } from '../../net/http1/form-body.js'
 import { addGoQuery, detached, Form } from '../../net/http1/go-form.js'
 import type { Target } from '../../net/http1/go-path.js'
+import { HttpCaller } from '../../net/http1/http-caller.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
 import { type Reply, ResponseReply } from '../../net/http1/reply.js'
 import { AUDIT_BLOCKED, type V2Audit } from './audit.js'
@@ -18,7 +19,7 @@ import { v2ErrorAnswer, v2EventAnswer } from './key-answer.js'
 import type { KeyFigures } from './key-figures.js'
 import { KEYS_PREFIX, type KeyOperation, parseKeyRequest, storePath } from './key-request.js'
 import { KeyWaiters } from './key-waiters.js'
-import type { V2Source } from './source.js'
+import type { V2Outcome, V2Source } from './source.js'
 import type { Access } from './v2-access.js'
 
 const ALLOWED = 'HEAD,GET,PUT,POST,DELETE'
@@ -151,21 +152,27 @@ export class KeysHandler {
       return
     }
     const { operation, noValueOnSuccess } = parsed
+    const isWrite = method !== 'GET' && method !== 'HEAD'
+    const client = isWrite ? new HttpCaller(reply.socket) : undefined
     if (!this.#access.isEnforced) {
-      this.#execute(exchange, operation, noValueOnSuccess)
+      this.#execute(exchange, operation, noValueOnSuccess, client)
       return
     }
     const key = target.path.slice(KEYS_PREFIX.length)
-    const isWrite = method !== 'GET' && method !== 'HEAD'
     const access = { key, isWrite, isRecursive: operation.Recursive }
     void this.#access.mayUse(reply, access).then((verdict) => {
-      if (verdict === 'allowed') this.#execute(exchange, operation, noValueOnSuccess)
+      if (verdict === 'allowed') this.#execute(exchange, operation, noValueOnSuccess, client)
       else if (verdict === 'overloaded') this.#fail(exchange, errors.TOO_MANY_REQUESTS.message)
       else v2ErrorAnswer(reply, headers, createV2Error(UNAUTHORISED, NO_CREDENTIALS, 0))
     })
   }
 
-  #execute(exchange: Exchange, operation: KeyOperation, noValueOnSuccess: boolean): void {
+  #execute(
+    exchange: Exchange,
+    operation: KeyOperation,
+    noValueOnSuccess: boolean,
+    client: HttpCaller | undefined,
+  ): void {
     const { method, reply, headers } = exchange
     const isWait = method === 'GET' && operation.Wait && !operation.Quorum
     if (isWait) this.#figures?.waited()
@@ -177,7 +184,7 @@ export class KeysHandler {
       this.waiters.open(reply, headers, operation)
     } else if (method === 'GET' || method === 'HEAD') {
       this.#read(exchange, operation.Path, operation.Recursive, operation.Sorted)
-    } else this.#propose(exchange, operation, noValueOnSuccess)
+    } else this.#propose(exchange, operation, noValueOnSuccess, client)
   }
 
   #read(exchange: Exchange, path: string, isRecursive: boolean, isSorted: boolean): void {
@@ -186,12 +193,18 @@ export class KeysHandler {
     this.#answer(exchange, result, false)
   }
 
-  #propose(exchange: Exchange, operation: KeyOperation, noValueOnSuccess: boolean): void {
+  #propose(
+    exchange: Exchange,
+    operation: KeyOperation,
+    noValueOnSuccess: boolean,
+    client?: HttpCaller,
+  ): void {
     const isOfAll = operation.PrevExist !== true || this.#source.isAmongItsOwn()
-    this.#source.propose(isOfAll ? operation : proposedAmongEtcd(operation), (outcome) => {
+    const done = (outcome: V2Outcome): void => {
       if (outcome.kind === 'applied') this.#answer(exchange, outcome.result, noValueOnSuccess)
       else this.#fail(exchange, outcome.reason)
-    })
+    }
+    this.#source.propose(isOfAll ? operation : proposedAmongEtcd(operation), done, client)
   }
 
   #answer(exchange: Exchange, result: V2ApplyResult, noValueOnSuccess: boolean): void {

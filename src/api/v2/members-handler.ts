@@ -13,6 +13,7 @@ import {
   type HeaderList,
   JSON_TYPE,
 } from '../../net/http1/answer.js'
+import { HttpCaller } from '../../net/http1/http-caller.js'
 import { JSON_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
 import { ResponseReply } from '../../net/http1/reply.js'
 import { answerNotAdmitted } from './auth-handler.js'
@@ -40,6 +41,7 @@ export function encodeV2Member(member: ClusterMember): string {
 interface Exchange {
   readonly response: ServerResponse
   readonly headers: HeaderList
+  readonly client: HttpCaller
 }
 
 export class MembersHandler {
@@ -67,12 +69,13 @@ export class MembersHandler {
       answerMessage(response, 403, before, USE_V3)
       return
     }
+    const client = new HttpCaller(request.socket)
     if (method === 'GET' || !this.#access.isEnforced) {
-      this.#serve(request, response, path, before)
+      this.#serve(request, response, path, before, client)
       return
     }
     void this.#access.mayAdminister(new ResponseReply(response), path).then((verdict) => {
-      if (verdict === 'allowed') this.#serve(request, response, path, before)
+      if (verdict === 'allowed') this.#serve(request, response, path, before, client)
       else answerNotAdmitted(response, before, verdict)
     })
   }
@@ -82,9 +85,10 @@ export class MembersHandler {
     response: ServerResponse,
     path: string,
     before: HeaderList,
+    client: HttpCaller,
   ): void {
     const headers = [...before, 'X-Etcd-Cluster-Id', this.#source.clusterIdText]
-    const exchange = { response, headers }
+    const exchange = { response, headers, client }
     const rest = path.slice(MEMBERS_PREFIX.length).replace(/^\//, '')
     switch (request.method) {
       case 'POST':
@@ -92,13 +96,18 @@ export class MembersHandler {
         return
       case 'DELETE':
         this.#withId(exchange, rest, (id) =>
-          this.#source.removeMember(id, (outcome) => this.#changed(exchange, id, outcome)),
+          this.#source.removeMember(id, (outcome) => this.#changed(exchange, id, outcome), client),
         )
         return
       case 'PUT':
         this.#withId(exchange, rest, (id) =>
           this.#withUrls(request, exchange, (urls) =>
-            this.#source.updateMember(id, urls, (outcome) => this.#changed(exchange, id, outcome)),
+            this.#source.updateMember(
+              id,
+              urls,
+              (outcome) => this.#changed(exchange, id, outcome),
+              client,
+            ),
           ),
         )
         return
@@ -162,14 +171,15 @@ export class MembersHandler {
   #add(exchange: Exchange, urls: readonly string[]): void {
     const { response, headers } = exchange
     const member = this.#source.newMember(urls)
-    this.#source.addMember(member, (outcome) => {
+    const done = (outcome: V2MembershipOutcome): void => {
       if (outcome.kind !== 'changed') {
         this.#changed(exchange, member.id, outcome)
         return
       }
       const json = [...headers, 'Content-Type', JSON_TYPE]
       answer(response, 201, json, `${encodeV2Member(member)}\n`)
-    })
+    }
+    this.#source.addMember(member, done, exchange.client)
   }
 
   #changed({ response, headers }: Exchange, id: MemberId, outcome: V2MembershipOutcome): void {

@@ -1,4 +1,5 @@
 /** What the v2 API needs of the member that it speaks for. */
+import type { WaitingCaller } from '../../base/caller-gone.js'
 import type { MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { V2ApplyResult } from '../../core/v2store/apply-request.js'
@@ -43,8 +44,11 @@ export interface V2Source {
   /** Whether no member of the cluster is known to run etcd. */
   isAmongItsOwn(): boolean
 
-  /** Puts one request through the log; `done` comes once, within the request timeout. */
-  propose(operation: KeyOperation, done: (outcome: V2Outcome) => void): void
+  /**
+   * Proposes one request; `done` is called once, within the request timeout. Like a membership
+   * change, the request fails if `client` leaves before Raft has taken it.
+   */
+  propose(operation: KeyOperation, done: (outcome: V2Outcome) => void, client?: WaitingCaller): void
 
   /** Whether the v3 API asks its callers who they are: then it alone changes the cluster. */
   isV3AuthEnabled(): boolean
@@ -57,12 +61,21 @@ export interface V2Source {
   leaderSinceMs(): number
   /** A member that is to be added, with the id that it gets. */
   newMember(peerUrls: readonly string[]): ClusterMember
-  addMember(member: ClusterMember, done: (outcome: V2MembershipOutcome) => void): void
-  removeMember(id: MemberId, done: (outcome: V2MembershipOutcome) => void): void
+  addMember(
+    member: ClusterMember,
+    done: (outcome: V2MembershipOutcome) => void,
+    client?: WaitingCaller,
+  ): void
+  removeMember(
+    id: MemberId,
+    done: (outcome: V2MembershipOutcome) => void,
+    client?: WaitingCaller,
+  ): void
   updateMember(
     id: MemberId,
     peerUrls: readonly string[],
     done: (outcome: V2MembershipOutcome) => void,
+    client?: WaitingCaller,
   ): void
 
   /** Append requests to and from the others. */

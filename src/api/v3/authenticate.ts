@@ -123,7 +123,7 @@ function authenticate(
       } else if (attemptsLeft > 1) authenticate(context, credentials, call, attemptsLeft - 1)
       else call.fail(failureOf('AUTH_OLD_REVISION'))
     }
-    member.propose('authenticate', entry, onApplied, NOBODY)
+    member.propose('authenticate', entry, onApplied, NOBODY, call)
   })
 }
 

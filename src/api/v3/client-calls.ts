@@ -30,11 +30,13 @@ type WatchInit = Encodable<typeof rpc.WatchCreateRequest>
 /** Calls of the v3 API in the name of the client whose call is being answered. */
 export class ClientCalls {
   readonly #channel: MemoryChannel
+  readonly #call: CallContext
   readonly #identity: MemoryCallOptions
   readonly #cancelled = new AbortController()
 
   constructor(channel: MemoryChannel, call: CallContext) {
     this.#channel = channel
+    this.#call = call
     const metadata: Record<string, string> = {}
     for (const key of IDENTITY) {
       const value = call.metadata(key)
@@ -45,7 +47,7 @@ export class ClientCalls {
     call.onCancel(() => this.cancel())
   }
 
-  /** Ends what is waited for; what changes keys is done nevertheless. */
+  /** Cancels the calls in flight, except those of `txnToCompletion` and `cleanupTxn`. */
   cancel(): void {
     this.#cancelled.abort()
   }
@@ -63,12 +65,26 @@ export class ClientCalls {
     return this.#channel.unary(RANGE, request, this.#cancellable())
   }
 
+  /** A write that is cancelled with the client's call. */
   txn(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
+    return this.#channel.unary(TXN, request, this.#cancellable())
+  }
+
+  /**
+   * A write that may have to be undone. It is dropped if the client leaves before it is proposed;
+   * otherwise its result is returned even after a cancellation.
+   */
+  txnToCompletion(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
+    return this.#channel.unary(TXN, request, { ...this.#identity, client: this.#call })
+  }
+
+  /** A write that cleans up after the client, so it is made even if the client has left. */
+  cleanupTxn(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
     return this.#channel.unary(TXN, request, this.#identity)
   }
 
   delete(key: Uint8Array): Promise<rpc.DeleteRangeResponse> {
-    return this.#channel.unary(DELETE, { key }, this.#identity)
+    return this.#channel.unary(DELETE, { key }, this.#cancellable())
   }
 
   /** The caller's lease, or a new one for who has none. */
@@ -93,6 +109,6 @@ export class ClientCalls {
   }
 
   #cancellable(): MemoryCallOptions {
-    return { ...this.#identity, signal: this.#cancelled.signal }
+    return { ...this.#identity, client: this.#call, signal: this.#cancelled.signal }
   }
 }

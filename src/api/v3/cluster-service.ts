@@ -54,8 +54,8 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
           member: { ...shown(added) },
           ...allOf(member),
         }))
-        if (inviteOfCaller(member, caller) === undefined) member.members.add(added, done)
-        else addInvited(context, caller, added, done)
+        if (inviteOfCaller(member, caller) === undefined) member.members.add(added, done, call)
+        else addInvited(context, caller, added, done, call)
       },
     ),
     unary(
@@ -67,7 +67,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
         const done = answer<Encodable<typeof rpc.MemberRemoveResponse>>(call, () => allOf(member))
         const invite = inviteOfCaller(member, caller)
         const refusal = invite && refusalOfRemoval(member, invite, id)
-        if (refusal === undefined) member.members.remove(id, done)
+        if (refusal === undefined) member.members.remove(id, done, call)
         else done({ kind: 'failed', code: refusal })
       },
     ),
@@ -80,6 +80,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
           request.ID as MemberId,
           request.peerURLs,
           answer<Encodable<typeof rpc.MemberUpdateResponse>>(call, () => allOf(member)),
+          call,
         ),
     ),
     unary(
@@ -91,6 +92,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
           request.ID as MemberId,
           answer<Encodable<typeof rpc.MemberPromoteResponse>>(call, () => allOf(member)),
           tokenOf(call),
+          call,
         ),
     ),
     unary(

@@ -37,7 +37,10 @@ async function campaign(
   const place = await takePlace(calls, name, lease, value)
   const { key, created, header, earlierValue } = place
   if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0) {
-    await proclaim(calls, place, { value, lease })
+    await proclaim(calls, place, { value, lease }).catch((error: unknown) => {
+      // A cancelled candidate must reach `waitForTurn`, which removes it from the queue.
+      if (!calls.isCancelled) throw error
+    })
   }
   // A caller that lost its key while it waited does not lead; etcd reports that it won.
   if ((await waitForTurn(calls, name, place)) === undefined) return refuse(NOT_LEADER)

@@ -8,6 +8,7 @@ import { idToHex, type MemberId } from '../../base/ids.js'
 import type { Caller } from '../../core/auth/authorise.js'
 import { type Invite, inviteOf, isExpired } from '../../core/auth/invite.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
+import type { CallerPlace } from '../../ports/rpc.js'
 import { AuthUserAddRequest, AuthUserDeleteRequest } from '../../wire/rpc.js'
 import type { MembershipOutcome, ServedMember } from './served-member.js'
 import type { ServiceContext } from './service-context.js'
@@ -56,12 +57,13 @@ const NOT_ADDED: readonly ErrorCode[] = [
   'UNHEALTHY_CLUSTER',
 ]
 
-/** Adds a learner, and uses the caller's invite up. */
+/** Adds a learner and uses up the caller's invite. From then on a cancellation has no effect. */
 export function addInvited(
   { member, log }: Pick<ServiceContext, 'member' | 'log'>,
   { username }: Caller,
   added: ClusterMember,
   done: (outcome: MembershipOutcome) => void,
+  place?: CallerPlace,
 ): void {
   const fail = (code: ErrorCode): void => done({ kind: 'failed', code })
   const refusal = added.isLearner ? member.members.refusalToAdd(added) : 'PERMISSION_DENIED'
@@ -90,5 +92,5 @@ export function addInvited(
       done(outcome)
     })
   }
-  member.propose('authUserDelete', deletion, onUsed, asRoot())
+  member.propose('authUserDelete', deletion, onUsed, asRoot(), place)
 }

@@ -53,7 +53,7 @@ export async function takePlace(
   const put = rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key, value, lease }) })
   const get = rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create({ key }) })
   const first = rpc.RequestOp.create({ requestRange: firstOf(name) })
-  const { succeeded, header, responses } = await calls.txn({
+  const { succeeded, header, responses } = await calls.txnToCompletion({
     compare: [isStill({ key, created: revision(0) })],
     success: [put, first],
     failure: [get, first],
@@ -82,16 +82,20 @@ export async function waitForTurn(
     return kvs[0]?.createRevision === place.created ? { header } : undefined
   } catch (error) {
     // Without a leader the key stays until its lease ends.
-    await leave(calls, place).catch(() => undefined)
+    await calls.cleanupTxn(removalOf(place)).catch(() => undefined)
     throw error
   }
 }
 
 /** Gives the place up, if it is still the same. */
 export function leave(calls: ClientCalls, place: Place): Promise<rpc.TxnResponse> {
+  return calls.txn(removalOf(place))
+}
+
+function removalOf(place: Place): rpc.TxnRequestInit {
   const requestDeleteRange = rpc.DeleteRangeRequest.create({ key: place.key })
   const success = [rpc.RequestOp.create({ requestDeleteRange })]
-  return calls.txn({ compare: [isStill(place)], success })
+  return { compare: [isStill(place)], success }
 }
 
 async function waitForEarlier(calls: ClientCalls, name: Uint8Array, own: Revision): Promise<void> {

@@ -211,5 +211,5 @@ function answerCompaction(
     if (outcome.kind === 'failed' || !isPhysical) answer(outcome)
     else member.whenCompacted(at, () => answer(outcome))
   }
-  member.propose('compaction', encoded, done, caller)
+  member.propose('compaction', encoded, done, caller, call)
 }

@@ -28,7 +28,7 @@ export function maintenanceMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Maintenance/Alarm',
       { request: rpc.AlarmRequest, response: rpc.AlarmResponse },
       (_request, call, bytes, caller) =>
-        member.propose('alarm', bytes, answerProposal(context, call), caller),
+        member.propose('alarm', bytes, answerProposal(context, call), caller, call),
     ),
     unary(
       context,
@@ -113,12 +113,13 @@ function downgrade(
       member.downgrades.validate(target, done)
       return
     case 'ENABLE':
-      member.downgrades.enable(target, done)
+      member.downgrades.enable(target, done, call)
       return
     case 'CANCEL':
       // As since etcd 3.6, there is nothing wrong with ending what is not under way.
-      member.downgrades.cancel((failure) =>
-        done(failure === 'NO_INFLIGHT_DOWNGRADE' ? undefined : failure),
+      member.downgrades.cancel(
+        (failure) => done(failure === 'NO_INFLIGHT_DOWNGRADE' ? undefined : failure),
+        call,
       )
       return
     case 'UNKNOWN':

@@ -1,4 +1,6 @@
 /** The methods that set a password: the asked member hashes it, and the log gets the hash. */
+import { isCallerGone } from '../../base/caller-gone.js'
+import type { HashOutcome } from '../../ports/passwords.js'
 import type { RpcFailure, RpcMethod, UnaryCall } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
 import { answerProposal, failureOf, type ServiceContext, unary } from './method.js'
@@ -28,7 +30,7 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
         whenAllowed(context, call, { asked, encoded, caller }, (allowed) => {
           const propose = (password: LoggedPassword): void => {
             const logged = rpc.AuthUserAddRequest.encode({ ...request, ...password })
-            member.propose('authUserAdd', logged, answerProposal(context, call), allowed)
+            member.propose('authUserAdd', logged, answerProposal(context, call), allowed, call)
           }
           // Without a name it is refused when it is applied: nothing needs to be hashed.
           const needsNone = request.name === '' || request.options?.noPassword === true
@@ -49,7 +51,13 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
         whenAllowed(context, call, { asked, encoded, caller }, (allowed) => {
           const propose = (password: LoggedPassword): void => {
             const logged = rpc.AuthUserChangePasswordRequest.encode({ ...request, ...password })
-            member.propose('authUserChangePassword', logged, answerProposal(context, call), allowed)
+            member.propose(
+              'authUserChangePassword',
+              logged,
+              answerProposal(context, call),
+              allowed,
+              call,
+            )
           }
           if (request.password === '') propose(request)
           else withPassword(context, request.password, call, propose)
@@ -67,7 +75,7 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
 function withPassword(
   { member, passwords }: Pick<ServiceContext, 'member' | 'passwords'>,
   password: string,
-  call: Pick<UnaryCall<unknown>, 'fail'>,
+  call: Pick<UnaryCall<unknown>, 'fail' | 'isCancelled' | 'isAbandoned'>,
   go: (logged: LoggedPassword) => void,
 ): void {
   const { version } = member.membership
@@ -75,10 +83,12 @@ function withPassword(
     go({ password, hashedPassword: '' })
     return
   }
-  passwords.hash(password, (outcome) => {
-    if (outcome.kind === 'hash')
+  const onHashed = (outcome: HashOutcome): void => {
+    if (isCallerGone(call)) call.fail(failureOf('CANCELED'))
+    else if (outcome.kind === 'hash')
       go({ password: '', hashedPassword: Buffer.from(outcome.hash).toString('base64') })
     else if (outcome.kind === 'too-long') call.fail(TOO_LONG)
     else call.fail(failureOf(outcome.kind === 'busy' ? 'TOO_MANY_REQUESTS' : 'INTERNAL'))
-  })
+  }
+  passwords.hash(password, onHashed, call)
 }

@@ -1,4 +1,5 @@
 /** Rights that can be decided only while a call is handled. */
+import { isCallerGone } from '../../base/caller-gone.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type Caller, type GuardedRequest, NOBODY } from '../../core/auth/authorise.js'
 import type { CallContext, UnaryCall } from '../../ports/rpc.js'
@@ -79,7 +80,7 @@ export const isAllowed = ({ member }: Context, { asked, caller }: AskedChange): 
 /**
  * Runs `go` if the caller may make the change, and otherwise fails the call. A right that was
  * granted at another member a moment ago may not have arrived here: who seems to have none is
- * looked at again once this member is in step.
+ * looked at again once this member is in step. A call that is cancelled meanwhile is dropped.
  */
 export function whenAllowed(
   context: Context,
@@ -100,15 +101,26 @@ export function whenAllowed(
     return
   }
   waitingBytes.set(member, waiting + bytes)
-  const kept = encoded.slice()
+  const { operation } = asked
+  let held: Uint8Array | undefined = encoded.slice()
+  const release = (): void => {
+    if (held !== undefined) waitingBytes.set(member, (waitingBytes.get(member) ?? 0) - bytes)
+    held = undefined
+  }
+  call.onCancel(release)
   member.linearize((failure) => {
-    waitingBytes.set(member, (waitingBytes.get(member) ?? 0) - bytes)
+    const kept = held
+    release()
+    if (kept === undefined || isCallerGone(call)) {
+      call.fail(failureOf('CANCELED'))
+      return
+    }
     const now = failure ?? context.access.authenticate(call)
     if (typeof now === 'string') {
       call.fail(failureOf(now))
       return
     }
-    const refusal = member.authorise(now, openOperation(asked.operation, kept))
+    const refusal = member.authorise(now, openOperation(operation, kept))
     if (refusal === undefined) go(now, kept)
     else call.fail(failureOf(refusal))
   })

@@ -1,5 +1,6 @@
 /** What the v3 API needs of the member that it speaks for. Types only; the member has all of it. */
 
+import type { WaitingCaller } from '../../base/caller-gone.js'
 import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.js'
 import type { Alarms } from '../../core/apply/alarms.js'
@@ -97,7 +98,7 @@ export interface ServedMember {
   /**
    * Puts one encoded request through the log; `done` comes once, within the request timeout. `put`:
    * what the bytes of a put were decoded to. With a `place` the requests that wait there take turns
-   * with those of others.
+   * with those of others, and a request whose caller leaves before it is proposed is dropped.
    */
   propose(
     operation: Operation,
@@ -157,17 +158,22 @@ export interface ServedMember {
     newMember(peerUrls: readonly string[], isLearner: boolean): ClusterMember
     /** Why `add` would fail as things are now; undefined = nothing speaks against it. */
     refusalToAdd(member: ClusterMember): ErrorCode | undefined
-    add(member: ClusterMember, done: MembershipDone): void
-    remove(id: MemberId, done: MembershipDone): void
-    update(id: MemberId, peerUrls: readonly string[], done: MembershipDone): void
-    promote(id: MemberId, done: MembershipDone, token?: string): void
+    add(member: ClusterMember, done: MembershipDone, client?: WaitingCaller): void
+    remove(id: MemberId, done: MembershipDone, client?: WaitingCaller): void
+    update(
+      id: MemberId,
+      peerUrls: readonly string[],
+      done: MembershipDone,
+      client?: WaitingCaller,
+    ): void
+    promote(id: MemberId, done: MembershipDone, token?: string, client?: WaitingCaller): void
   }
   moveLeader(target: MemberId, done: Done): void
   /** The way to the minor version below. */
   readonly downgrades: {
     validate(target: string, done: Done): void
-    enable(target: string, done: Done): void
-    cancel(done: Done): void
+    enable(target: string, done: Done, place?: CallerPlace): void
+    cancel(done: Done, place?: CallerPlace): void
   }
 
   // Maintenance.

@@ -1,6 +1,6 @@
 /** The member of this process as the v2 API sees it. */
 
-import type { V2MembershipOutcome, V2Source } from '../../api/v2/source.js'
+import type { V2MembershipOutcome, V2Outcome, V2Source } from '../../api/v2/source.js'
 import {
   type FollowerStatistics,
   NO_TRAFFIC,
@@ -11,6 +11,7 @@ import { idToHex, type MemberId } from '../../base/ids.js'
 import type { V2ApplyResult } from '../../core/v2store/apply-request.js'
 import type { Member } from '../../member/member.js'
 import type { MembershipOutcome } from '../../member/membership-service.js'
+import type { ProposalOutcome } from '../../member/proposals.js'
 import type { Clock } from '../../ports/clock.js'
 
 export interface MemberSourceOptions {
@@ -31,6 +32,12 @@ export interface MemberSourceOptions {
 /** The text that etcd's v2 API has for a failed proposal. Two differ from those of the v3 API. */
 function failureText(code: ErrorCode): string {
   return code === 'CANCELED' ? 'etcdserver: request cancelled' : errors[code].message
+}
+
+function v2Outcome(outcome: ProposalOutcome): V2Outcome {
+  if (outcome.kind === 'failed') return { kind: 'failed', reason: failureText(outcome.code) }
+  // What a v2 entry gives is the result of applying it (src/core/v2store/apply-request.ts).
+  return { kind: 'applied', result: outcome.response as V2ApplyResult }
 }
 
 function membershipOutcome(
@@ -67,27 +74,27 @@ export function createMemberSource(options: MemberSourceOptions): V2Source {
     term: () => member.term,
     isVersionDecided: () => member.membership.version !== undefined,
     isAmongItsOwn: () => member.isAmongItsOwn,
-    propose: (operation, done) =>
-      member.proposeV2(operation, (outcome) => {
-        if (outcome.kind === 'failed') {
-          done({ kind: 'failed', reason: failureText(outcome.code) })
-          return
-        }
-        // What a v2 entry gives is the result of applying it (src/core/v2store/apply-request.ts).
-        done({ kind: 'applied', result: outcome.response as V2ApplyResult })
-      }),
+    propose: (operation, done, client) =>
+      member.proposeV2(operation, (outcome) => done(v2Outcome(outcome)), client),
     isV3AuthEnabled: () => member.auth.isEnabled,
     members: () => member.membership.members(),
     leaderId: () => member.leaderId,
     leaderSinceMs: options.leaderSinceMs,
     newMember: (peerUrls) => member.members.newMember(peerUrls, false),
-    addMember: (added, done) =>
-      member.members.add(added, (outcome) => done(membershipOutcome(member, added.id, outcome))),
-    removeMember: (id, done) =>
-      member.members.remove(id, (outcome) => done(membershipOutcome(member, id, outcome))),
-    updateMember: (id, peerUrls, done) =>
-      member.members.update(id, peerUrls, (outcome) =>
-        done(membershipOutcome(member, id, outcome)),
+    addMember: (added, done, client) =>
+      member.members.add(
+        added,
+        (outcome) => done(membershipOutcome(member, added.id, outcome)),
+        client,
+      ),
+    removeMember: (id, done, client) =>
+      member.members.remove(id, (outcome) => done(membershipOutcome(member, id, outcome)), client),
+    updateMember: (id, peerUrls, done, client) =>
+      member.members.update(
+        id,
+        peerUrls,
+        (outcome) => done(membershipOutcome(member, id, outcome)),
+        client,
       ),
     traffic,
     followers,

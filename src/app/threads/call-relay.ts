@@ -9,7 +9,7 @@ import type { Reader } from '../../wire/reader.js'
 import type { Writer } from '../../wire/writer.js'
 import { CallerNumbers } from './caller-numbers.js'
 import { HAS_DEADLINE, sharedClockOffsetMs, TO_MEMBER, TO_THREAD } from './frame-kinds.js'
-import type { FrameHead, FrameLink } from './frame-link.js'
+import { FRAME_HEAD_BYTES, type FrameHead, type FrameLink } from './frame-link.js'
 import { RelayedPieces } from './relayed-pieces.js'
 
 /** Requests that the member has not taken, bytes; beyond it new calls are refused. */
@@ -46,6 +46,13 @@ interface RelayedCall {
   pieces: RelayedPieces | undefined
 }
 
+/** A call with one request that waits for space in the ring. */
+interface QueuedCall {
+  readonly tag: number
+  readonly call: ServerCall
+  readonly request: Uint8Array
+}
+
 /** The methods of a thread's gRPC server: each hands its calls to the member. */
 export class CallRelay {
   readonly methods: readonly RpcMethod[]
@@ -53,12 +60,16 @@ export class CallRelay {
   readonly #callers: CallerNumbers
   readonly #calls: (RelayedCall | undefined)[] = []
   readonly #free: number[] = []
+  /** Oldest first. Calls wait here, not as bytes in the link, so that a cancelled one is dropped. */
+  readonly #queued = new Set<QueuedCall>()
+  #queuedBytes = 0
   readonly #clockOffsetMs = sharedClockOffsetMs()
 
   constructor(link: FrameLink, methods: readonly RelayedMethod[]) {
     this.#link = link
     this.#callers = new CallerNumbers(link)
     this.methods = methods.map(({ path, kind }, tag) => this.#methodOf(path, kind, tag))
+    link.onDrain(() => this.#sendQueued())
   }
 
   /** The connection is closed. */
@@ -133,21 +144,47 @@ export class CallRelay {
   }
 
   #call(tag: number, call: ServerCall, request: Uint8Array): void {
-    if (this.#begin(TO_MEMBER.CALL, tag, call, request) === undefined) call.fail(TOO_MANY)
+    if (this.#link.waitingBytes === 0 && this.#queued.size === 0)
+      this.#begin(TO_MEMBER.CALL, tag, call, request)
+    else if (this.#isFull) call.fail(TOO_MANY)
+    else {
+      const queued = { tag, call, request: new Uint8Array(request) }
+      this.#queued.add(queued)
+      this.#queuedBytes += FRAME_HEAD_BYTES + request.length
+      call.onCancel(() => this.#dequeue(queued))
+      this.#sendQueued()
+    }
+  }
+
+  #sendQueued(): void {
+    if (this.#queued.size === 0) return
+    for (const queued of this.#queued) {
+      if (this.#link.waitingBytes > 0) return
+      this.#dequeue(queued)
+      this.#begin(TO_MEMBER.CALL, queued.tag, queued.call, queued.request)
+    }
+  }
+
+  #dequeue(queued: QueuedCall): void {
+    if (this.#queued.delete(queued)) this.#queuedBytes -= FRAME_HEAD_BYTES + queued.request.length
+  }
+
+  get #isFull(): boolean {
+    return this.#link.waitingBytes + this.#queuedBytes > WAITING_BYTES_MAX
   }
 
   #open(tag: number, call: ServerCall): RequestListener<unknown> {
-    const slot = this.#begin(TO_MEMBER.OPEN, tag, call, undefined)
-    if (slot === undefined) {
+    if (this.#isFull) {
       call.fail(TOO_MANY)
       return { onRequest: () => undefined, onRequestsEnd: () => undefined }
     }
+    const slot = this.#begin(TO_MEMBER.OPEN, tag, call, undefined)
     const relayed = this.#at(slot)
     const isOpen = (): boolean => this.#calls[slot] === relayed
     return {
       onRequest: (request) => {
         if (!isOpen()) return
-        if (this.#link.waitingBytes <= WAITING_BYTES_MAX) {
+        if (!this.#isFull) {
           this.#link.send(TO_MEMBER.REQUEST, slot, request as Uint8Array)
           return
         }
@@ -160,15 +197,9 @@ export class CallRelay {
     }
   }
 
-  /** Hands a call to the member; undefined = too much waits for it. */
-  #begin(
-    kind: number,
-    tag: number,
-    call: ServerCall,
-    request: Uint8Array | undefined,
-  ): number | undefined {
+  /** Hands a call to the member and returns its slot. */
+  #begin(kind: number, tag: number, call: ServerCall, request: Uint8Array | undefined): number {
     const link = this.#link
-    if (link.waitingBytes > WAITING_BYTES_MAX) return undefined
     const caller = this.#callers.of(call)
     const slot = this.#free.pop() ?? this.#calls.length
     const relayed: RelayedCall = { call, pieces: undefined }

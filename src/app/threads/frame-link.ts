@@ -64,6 +64,7 @@ export class FrameLink {
   #sharedStart = 0
   #isScheduled = false
   #isClosed = false
+  #drainListener: (() => void) | undefined
   /** A frame of which not all has come. */
   #partial: Uint8Array | undefined
   #partialBytes = 0
@@ -84,6 +85,11 @@ export class FrameLink {
   /** Bytes that found no room in the ring. */
   get waitingBytes(): number {
     return this.#waitingBytes
+  }
+
+  /** Calls `listener` after each wakeup that leaves no bytes waiting; replaces an earlier one. */
+  onDrain(listener: () => void): void {
+    this.#drainListener = listener
   }
 
   /** Looks for frames now and from now on. */
@@ -214,6 +220,7 @@ export class FrameLink {
       this.#sendWaiting()
       if (this.#outgoing.takeSleeper()) this.#bell.ring()
     }
+    if (this.#waiting.length === 0) this.#drainListener?.()
     let turnBytes = 0
     while (!this.#isClosed) {
       const bytes = this.#incoming.take(TAKEN_BYTES_MAX)

@@ -1,3 +1,4 @@
+import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import { InvariantViolation, invariant } from '../../base/invariant.js'
 import type {
   GrpcStatus,
@@ -29,6 +30,8 @@ export interface MemoryCallOptions extends ClientCallOptions {
   /** For whom the call is made, when it is for a client that came another way. */
   readonly remoteAddress?: string
   readonly peerCertificate?: PeerCertificate | undefined
+  /** That client. Unlike an aborted `signal`, its departure does not end the call. */
+  readonly client?: WaitingCaller
 }
 
 /** Gets a response, `undefined` behind the last one, or why there is none. */
@@ -157,6 +160,10 @@ export class MemoryCall implements DeadlineEntry, UnaryCall<unknown>, StreamCall
   }
 
   // The handler's side.
+
+  get isAbandoned(): boolean {
+    return isCallerGone(this.#options.client)
+  }
 
   metadata(key: string): string | undefined {
     return this.#options.metadata?.[key]

@@ -3,7 +3,8 @@
 import { expect, test } from 'vitest'
 import { proposeAllowed } from '../../../src/api/v3/permission.js'
 import { NOBODY } from '../../../src/core/auth/authorise.js'
-import { PutRequest } from '../../../src/wire/rpc.js'
+import { PutRequest, PutResponse } from '../../../src/wire/rpc.js'
+import { PlayedCall } from './played-call.js'
 
 const MEGABYTE = 1024 * 1024
 
@@ -16,7 +17,10 @@ test('requests without the right wait up to a limit, and get their refusal in th
   }
   const context = { member, access: { authenticate: () => NOBODY } }
   const failures: number[] = []
-  const call = { fail: ({ status }: { status: number }) => failures.push(status) }
+  const call = {
+    onCancel: () => undefined,
+    fail: ({ status }: { status: number }) => failures.push(status),
+  }
   const request = PutRequest.create({ key: new Uint8Array([1]), value: new Uint8Array(MEGABYTE) })
   const change = {
     asked: { operation: 'put', request },
@@ -33,4 +37,29 @@ test('requests without the right wait up to a limit, and get their refusal in th
   expect(failures.filter((status) => status === 7).length).toBeGreaterThan(50)
   ask()
   expect(waiting).toHaveLength(1)
+})
+
+test('a request that is cancelled before the second check frees its bytes and is not proposed', () => {
+  const waiting: (() => void)[] = []
+  const proposed: unknown[] = []
+  let refusal: string | undefined = 'PERMISSION_DENIED'
+  const member = {
+    auth: { isEnabled: true },
+    authorise: () => refusal,
+    linearize: (done: (failure: undefined) => void) => waiting.push(() => done(undefined)),
+    propose: (operation: unknown) => proposed.push(operation),
+  }
+  const context = { member, access: { authenticate: () => NOBODY } }
+  const request = PutRequest.create({ key: new Uint8Array([1]), value: new Uint8Array(MEGABYTE) })
+  const asked = { operation: 'put', request }
+  const change = { asked, encoded: PutRequest.encode(request), caller: NOBODY }
+  for (let count = 0; count < 100; count++) {
+    const call = new PlayedCall(PutResponse)
+    proposeAllowed(context as never, call, change as never, () => undefined)
+    call.cancel()
+  }
+  expect(waiting).toHaveLength(100)
+  refusal = undefined
+  for (const caughtUp of waiting) caughtUp()
+  expect(proposed).toEqual([])
 })

@@ -5,7 +5,9 @@ import { CallDispatcher } from '../../../src/app/threads/call-dispatcher.js'
 import { CallRelay } from '../../../src/app/threads/call-relay.js'
 import { parseEndpoint } from '../../../src/client/endpoint.js'
 import { NetworkChannel } from '../../../src/client/network-channel.js'
+import type { RpcMethod } from '../../../src/ports/rpc.js'
 import type { Codec } from '../../../src/wire/codec.js'
+import { PlayedCall } from '../../api/v3/played-call.js'
 import {
   EchoState,
   echoMethods,
@@ -107,4 +109,27 @@ test('streams in both directions, and a handler that waits for a slow client', a
   await count.end()
   await until(() => state.drained > 0)
   expect(await countsOf(count.responses)).toHaveLength(300)
+})
+
+test('a call that is cancelled while the ring is full never reaches the member', async () => {
+  const handled: unknown[] = []
+  const handle = (note: NoteValue): void => void handled.push(note.count)
+  const methods = [{ ...called('Unary'), kind: 'unary', handle }] as unknown as RpcMethod[]
+  const links = linkPair({
+    thread: (head, bytes, start, end) => void relay.onFrame(head, bytes, start, end),
+    member: (head, bytes, start, end) => void dispatcher.onFrame(head, bytes, start, end),
+  })
+  const relay = new CallRelay(links.thread, methods)
+  const dispatcher = new CallDispatcher({ link: links.member, methods, onError: () => undefined })
+  const [method] = relay.methods
+  const origin = { connection: { socket: {} }, head: { fields: [] } }
+  const calls = [1, 2, 3, 4].map((count) => {
+    const call = Object.assign(new PlayedCall(Note), origin)
+    const request = Note.encode({ count, blob: new Uint8Array(100_000) })
+    if (method?.kind === 'unary') method.handle(request, call, request)
+    return call
+  })
+  calls[2]?.cancel()
+  await until(() => handled.includes(4))
+  expect(handled).toEqual([1, 2, 4])
 })

@@ -50,6 +50,10 @@ export class TracedCall implements UnaryCall<unknown>, StreamCall<unknown> {
     return this.#call.isCancelled
   }
 
+  get isAbandoned(): boolean | undefined {
+    return this.#call.isAbandoned
+  }
+
   get queuedBytes(): number {
     return this.#call.queuedBytes
   }
