@@ -39,7 +39,7 @@ export class ConnectionLimit {
     return this.#max
   }
 
-  /** Permanently sets descriptors aside for another use. Call it before connections are accepted. */
+  /** Sets descriptors aside for another use. Call it before any connection is accepted. */
   reserve(count: number): void {
     invariant(count < this.#max, 'a reservation leaves a descriptor for connections')
     this.#max -= count

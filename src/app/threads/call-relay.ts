@@ -60,7 +60,7 @@ export class CallRelay {
   readonly #callers: CallerNumbers
   readonly #calls: (RelayedCall | undefined)[] = []
   readonly #free: number[] = []
-  /** Oldest first. Calls wait here, not as bytes in the link, so that a cancelled one is dropped. */
+  /** Oldest first. Unlike bytes in the link, a call here can be dropped when it is cancelled. */
   readonly #queued = new Set<QueuedCall>()
   #queuedBytes = 0
   readonly #clockOffsetMs = sharedClockOffsetMs()

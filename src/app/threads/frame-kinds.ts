@@ -42,7 +42,7 @@ export const TO_THREAD = {
   /** A response in pieces begins; `number` is its length. Then come `PIECE` and `END`. */
   PIECES: 6,
   PIECE: 7,
-  /** Socket `id` was sent by the socket line. `tag` is its protocol, the content its first bytes. */
+  /** Socket `id` is on the socket line. `tag` is its protocol, the content its first bytes. */
   CONNECTION: 8,
 } as const
 
