@@ -3,6 +3,11 @@ import { resolve } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { defineConfig } from 'vitest/config'
 import { withBuiltModules } from './tools/built-modules.mjs'
+import { testSeed } from './tools/test-seed.mjs'
+
+// Workers inherit the variable, so a commit made during a run does not change the seed.
+process.env.TEST_SEED = String(testSeed())
+process.stderr.write(`Randomized tests use TEST_SEED=${process.env.TEST_SEED}\n`)
 
 /** Some tests wait for a clock or a disk; meanwhile another one computes. */
 const maxWorkers = availableParallelism() + 1
@@ -36,6 +41,7 @@ const node = {
   testTimeout: 60_000,
   hookTimeout: 60_000,
   env: withoutExtraRoots,
+  alias: [{ find: /^fast-check$/, replacement: resolve(import.meta.dirname, 'tools/examples.ts') }],
 }
 const apart = [
   'test/interop/**',
@@ -58,7 +64,6 @@ export default defineConfig({
   test: {
     projects: [
       withBuiltModules({
-        resolve: { alias: [{ find: /^fast-check$/, replacement: resolve('tools/examples.ts') }] },
         test: {
           ...node,
           name: 'unit',

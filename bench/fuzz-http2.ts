@@ -1,7 +1,7 @@
 /**
  * Mutated frames, header blocks and messages against one server, over sockets that exist in memory only: no
  * crash, no hang, no growth. `fuzzHttp2` is called with a small count by the tests; for the long run:
- * `npx vitest run --project unit test/net/grpc/fuzz` with FUZZ_CASES=1000000 (and FUZZ_SEED=... to repeat one).
+ * `npx vitest run --project unit test/net/grpc/fuzz` with FUZZ_CASES=1000000 (and TEST_SEED=... to repeat one).
  */
 import { Duplex } from 'node:stream'
 import { GrpcServer } from '../src/net/grpc/server.js'

@@ -1,11 +1,14 @@
 /**
- * fast-check as the unit tests get it. Each run of a property draws new examples, so `npm test` tries a quarter of them; with
- * EXAMPLES=all, as in CI, it tries all. EXAMPLES=few gives mutation tests the same few each time.
+ * fast-check as all tests import it, seeded with the test seed. `npm test` tries the first quarter of a property's examples;
+ * with EXAMPLES=all, as in CI, it tries all. EXAMPLES=few limits mutation tests to a few.
  */
 import fc, {
   type Parameters,
   type StringConstraints,
 } from '../node_modules/fast-check/lib/fast-check.js'
+import { testSeed } from './test-seed.mjs'
+
+fc.configureGlobal({ seed: testSeed() })
 
 const SHARE = 1 / 4
 /** A property with no more examples than this keeps all of them. */
@@ -17,7 +20,7 @@ const USUAL = 100
 function parametersOf<Example>(given: Parameters<Example> = {}): Parameters<Example> {
   const { numRuns = USUAL } = given
   if (process.env.EXAMPLES === 'all') return given
-  if (process.env.EXAMPLES === 'few') return { ...given, seed: 1, numRuns: Math.min(numRuns, FEW) }
+  if (process.env.EXAMPLES === 'few') return { ...given, numRuns: Math.min(numRuns, FEW) }
   return { ...given, numRuns: Math.max(Math.min(numRuns, SHARED_MIN), Math.ceil(numRuns * SHARE)) }
 }
 

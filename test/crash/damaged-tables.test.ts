@@ -3,7 +3,7 @@
 // that LevelDB compacts as soon as it is opened. A bit of a table is changed; the member is started some times with a
 // disk that is slow for the check, and killed, most often when LevelDB has written the tables anew. Then it is started
 // to its end: it refuses and names the damage, or every key has the value that was acknowledged. CRASH_DAMAGE_SECONDS
-// (20) says how long rounds begin, CRASH_SEED repeats the choices.
+// (20) says how long rounds begin, TEST_SEED repeats the choices.
 import { createHash } from 'node:crypto'
 import {
   closeSync,
@@ -19,6 +19,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { Cluster } from '../interop/support/cluster.js'
 import type { MemberProcess } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
@@ -27,7 +28,7 @@ import { V3Client } from '../interop/support/v3-client.js'
 import { createRandom, pick } from './random.js'
 
 const SECONDS = Number(process.env.CRASH_DAMAGE_SECONDS ?? 20)
-const SEED = Number(process.env.CRASH_SEED ?? Date.now() % 1_000_000)
+const SEED = testSeed()
 const VALUE_BYTES = 1024 * 1024
 /** With what is in the log by then, LevelDB has enough of them to compact at the next opening. */
 const TABLES = 5
@@ -56,7 +57,7 @@ const soundValue = (key: string): string =>
     .digest('hex')
     .repeat(VALUE_BYTES / 64)
 
-describeWith(['daemon', 'etcdctl'], `a changed bit in a table (CRASH_SEED=${SEED})`, () => {
+describeWith(['daemon', 'etcdctl'], `a changed bit in a table (TEST_SEED=${SEED})`, () => {
   const random = createRandom(SEED)
   let cluster: Cluster
   let member: MemberProcess

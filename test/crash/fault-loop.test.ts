@@ -1,12 +1,13 @@
 // Goal: whatever happens to members, disks, clocks and the network between them, clients see one linearizable store,
 // watchers see every event once, and members agree. Method: rounds (CRASH_ROUNDS) on three members; each disturbs them
 // in one way (faults.ts) while clients note calls and answers, unknown ones too, then lets them get well and judges
-// the round with both checkers of the simulator, the watches and the hashes. CRASH_SEED repeats the choices,
+// the round with both checkers of the simulator, the watches and the hashes. TEST_SEED repeats the choices,
 // CRASH_FAULTS (names, comma-separated) limits them. Beside watchers that go on where they stopped, CRASH_WATCHERS
 // others begin anew all the time, anywhere; a revision that one of them does not get is asked of every member at once.
 import { appendFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { ROOT } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
@@ -28,7 +29,7 @@ import type { Revisions } from './watched-stream.js'
 import { writeHistory } from './write-history.js'
 
 const ROUNDS = Number(process.env.CRASH_ROUNDS ?? 30)
-const SEED = Number(process.env.CRASH_SEED ?? Date.now() % 1_000_000)
+const SEED = testSeed()
 const NAMES = process.env.CRASH_FAULTS?.split(',') ?? [...FAULTS.keys()]
 const ROAMING = Number(process.env.CRASH_WATCHERS ?? 6)
 const CLIENTS = 6
@@ -44,7 +45,7 @@ const PREFIX = 'fault/'
 /** Revision 1 is that of an empty store: no event has it. */
 const FIRST_REVISION = 2
 
-describeWith(['daemon', 'etcdctl'], `members disturbed in every way (CRASH_SEED=${SEED})`, () => {
+describeWith(['daemon', 'etcdctl'], `members disturbed in every way (TEST_SEED=${SEED})`, () => {
   let arena: Arena
   const clients: RecordingClient[] = []
   const watchers: ResumingWatcher[] = []

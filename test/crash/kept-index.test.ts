@@ -3,12 +3,13 @@
 // the member at a random moment of that, or of the changes. A second member gets the same changes and is never killed:
 // after each start both list the same keys with the same revisions, which come from the index, and have the same HashKV.
 import { describe, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { freePlace, loneMembers, type Place, serves } from '../interop/support/lone-members.js'
 import { pause } from '../interop/support/until.js'
 import { createRandom } from './random.js'
 
 const ROUNDS = Number(process.env.KEPT_INDEX_ROUNDS ?? 6)
-const SEED = Number(process.env.CRASH_SEED ?? Date.now() % 1_000_000)
+const SEED = testSeed()
 /** An index is written once 10,000 rows are not in it. */
 const KEYS = 3000
 const CHANGES_PER_ROUND = 4
@@ -48,7 +49,7 @@ const listOf = (place: Place): Promise<Answer> =>
 const revisionOf = async (place: Place): Promise<number> =>
   Number((await ask(place, 'kv/range', { key: base64('none') })).header.revision)
 
-describe(`an index that is being written (CRASH_SEED=${SEED})`, () => {
+describe(`an index that is being written (TEST_SEED=${SEED})`, () => {
   const members = loneMembers('kept-index', ['--max-txn-ops', String(KEYS)])
 
   test(`${ROUNDS} kills`, async () => {

@@ -1,8 +1,9 @@
 // Goal: nothing that was acknowledged is lost, and every watcher sees every event once, whatever is killed. Method:
 // rounds (CRASH_ROUNDS, default 30) on three members: writers and watchers run through all of them while one is
-// killed with SIGKILL and started again, or, every fifth round, removed, wiped and added again. CRASH_SEED repeats
+// killed with SIGKILL and started again, or, every fifth round, removed, wiped and added again. TEST_SEED repeats
 // the choice of members.
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { Cluster } from '../interop/support/cluster.js'
 import type { MemberProcess } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
@@ -14,7 +15,7 @@ import { ResumingWatcher } from './resuming-watcher.js'
 import { Writer } from './writer.js'
 
 const ROUNDS = Number(process.env.CRASH_ROUNDS ?? 30)
-const SEED = Number(process.env.CRASH_SEED ?? Date.now() % 1_000_000)
+const SEED = testSeed()
 const WRITERS = 8
 const KEYS_PER_WRITER = 20
 /** How long writes go on with a member down, and after it is back, in milliseconds. */
@@ -43,7 +44,7 @@ async function wipeAndReAdd(cluster: Cluster, member: MemberProcess): Promise<vo
   await cluster.healthy(60_000)
 }
 
-describeWith(['daemon', 'etcdctl'], `members killed in a loop (CRASH_SEED=${SEED})`, () => {
+describeWith(['daemon', 'etcdctl'], `members killed in a loop (TEST_SEED=${SEED})`, () => {
   let cluster: Cluster
   const history = new History()
   const writers: Writer[] = []

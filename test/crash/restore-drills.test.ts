@@ -1,6 +1,6 @@
 // Goal: a restore gives exactly what was asked for, or says that it cannot. Method: a member that saves itself all the time,
 // whose directory is put back, whose clock is set, and restores that are killed; what comes back is compared row by row with
-// what the member had. RESTORE_DRILLS sets the rounds of each (default 2), CRASH_SEED repeats the choices.
+// what the member had. RESTORE_DRILLS sets the rounds of each (default 2), TEST_SEED repeats the choices.
 import { spawn } from 'node:child_process'
 import { cpSync, existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,6 +11,7 @@ import { runUtl } from '../../src/app/utl/etcdutl-main.js'
 import { openDatabase, openOwnStore } from '../../src/app/utl/open-store.js'
 import { counterOf, type StoredRows } from '../../src/app/utl/stored-rows.js'
 import { nodeDisk } from '../../src/platform/disk.js'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { Cluster } from '../interop/support/cluster.js'
 import { endingOf, type MemberProcess, ROOT } from '../interop/support/member-process.js'
@@ -19,7 +20,7 @@ import { pause, until } from '../interop/support/until.js'
 import { createRandom } from './random.js'
 
 const ROUNDS = Number(process.env.RESTORE_DRILLS ?? 2)
-const SEED = Number(process.env.CRASH_SEED ?? Date.now() % 1_000_000)
+const SEED = testSeed()
 const SAVED = '../saved'
 /** By how much the clock is set, ms: less than a drill takes, so that some times are certain. */
 const STEP_MS = 4000
@@ -49,7 +50,7 @@ async function utl(...words: readonly string[]): Promise<{ code: number; said: s
   return { code: await runUtl(words, { out: () => undefined, err }), said }
 }
 
-describeWith(['daemon'], `restores (CRASH_SEED=${SEED})`, () => {
+describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
   const below = createRandom(SEED)
   let cluster: Cluster | undefined
   afterEach(async () => {

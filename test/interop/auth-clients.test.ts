@@ -2,7 +2,6 @@
 // Node.js and Python on three members whose tokens end after a second without use, while users change and the leader
 // dies; once with simple tokens, once with JSON Web Tokens that all members can verify.
 import { execFile } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -20,7 +19,7 @@ import { describeWith } from './support/requirements.js'
 import { pause, until } from './support/until.js'
 
 const secretFile = join(temporaryFolder('auth-clients-secret'), 'secret')
-writeFileSync(secretFile, randomBytes(32))
+writeFileSync(secretFile, '0123456789abcdef'.repeat(2))
 
 /** What a program printed, its errors too. */
 const run = (program: string, ...args: readonly string[]): Promise<string> =>

@@ -10,6 +10,7 @@ import { statusOf } from '../../src/app/utl/status.js'
 import { revisionBytes } from '../../src/app/utl/stored-rows.js'
 import { writeDatabase } from '../../src/app/utl/write-files.js'
 import { encodeKeyValue } from '../../src/core/mvcc/stored-key-value.js'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { Prng } from '../simulation/world/prng.js'
 import { describeWith, placeOf } from './support/requirements.js'
 
@@ -46,7 +47,8 @@ describeWith(['etcdutl-3.7'], 'files of random stores', () => {
       mkdirSync(base, { recursive: true })
       const folder = mkdtempSync(`${base}bolt-stores-`)
       try {
-        for (let seed = 1; seed <= STORES; seed += 1) {
+        const first = testSeed()
+        for (let seed = first; seed < first + STORES; seed += 1) {
           const path = `${folder}/${seed}.db`
           await writeDatabase(path, randomStore(seed))
           const words = ['snapshot', 'status', path, '-w', 'json']

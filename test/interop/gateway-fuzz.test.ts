@@ -1,8 +1,9 @@
 // Goal: whatever a client of the JSON gateway sends, it is answered as by etcd 3.7. Method: random requests made from
 // the description of the API, each to a single etcd 3.7 and to a single member of ours; status, headers and body are
-// compared, ids and terms aside. GATEWAY_REQUESTS=20000 GATEWAY_SEED=5 sends others.
+// compared, ids and terms aside. GATEWAY_REQUESTS=20000 TEST_SEED=5 sends others.
 import { Agent, request as send } from 'node:http'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { Prng } from '../simulation/world/prng.js'
 import { Cluster } from './support/cluster.js'
 import { type GatewayRequest, GatewayRequests, type OpenApi } from './support/gateway-requests.js'
@@ -10,7 +11,7 @@ import { plainJson } from './support/plain-json.js'
 import { describeWith } from './support/requirements.js'
 
 const COUNT = Number(process.env.GATEWAY_REQUESTS ?? 300)
-const SEED = Number(process.env.GATEWAY_SEED ?? 1)
+const SEED = testSeed()
 /** After so many the rest is no news. */
 const DIFFERENCES_MAX = 10
 

@@ -1,6 +1,6 @@
 // Goal: no process ends because a caller does, at whatever moment and in whatever way. Method: every port of a member and
 // of each proxy gets callers that send a part of a request and then close, reset or half-close, while look-ups of names
-// take their time. The seed is in the title (RUDE_SEED chooses another); afterwards all must serve.
+// take their time. The seed is in the title (TEST_SEED chooses another); afterwards all must serve.
 import { once } from 'node:events'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect as connectHttp2 } from 'node:http2'
@@ -8,6 +8,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { createRandom, pick } from '../crash/random.js'
 import type { CertificateFiles } from './support/certificates.js'
 import { temporaryFolder } from './support/cluster.js'
@@ -19,7 +20,7 @@ import { describeWith } from './support/requirements.js'
 import { endRudely, RudeProxy } from './support/rude-proxy.js'
 import { pause, until } from './support/until.js'
 
-const SEED = Number(process.env.RUDE_SEED ?? 1)
+const SEED = testSeed()
 const CALLS_PER_DOOR = 60
 const AT_ONCE = 24
 /** What a caller does between its last byte and its end, ms. */
@@ -28,10 +29,15 @@ const PAUSES = [0, 0, 1, 5, 20, 100]
 /** Makes look-ups as slow as those of a resolver in trouble, for a process that requires it. */
 const SLOW_DNS = `
 const dns = require('node:dns').promises
+let state = ${SEED}
+const nextDelayMs = () => {
+  state = (Math.imul(state, 1664525) + 1013904223) >>> 0
+  return 100 + (state / 2 ** 32) * 400
+}
 for (const name of ['lookup', 'lookupService']) {
   const real = dns[name]
   dns[name] = async (...args) => {
-    await new Promise((resolve) => setTimeout(resolve, 100 + Math.random() * 400))
+    await new Promise((resolve) => setTimeout(resolve, nextDelayMs()))
     return real.apply(dns, args)
   }
 }

@@ -1,9 +1,10 @@
 // Goal: a member whose peers could not reach it for long, and then only through a network that drops and cuts what it
 // accepts, becomes part of its cluster once the network is calm. Method: three members behind ports that treat their
-// connections rudely; the third one starts late and needs a snapshot. The seed is in the title (RUDE_SEED).
+// connections rudely; the third one starts late and needs a snapshot. The seed is in the title (TEST_SEED).
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { createRandom } from '../crash/random.js'
 import { temporaryFolder } from './support/cluster.js'
 import { mustEtcdctl, PATIENCE } from './support/etcdctl.js'
@@ -14,7 +15,7 @@ import { type Mood, RudeProxy } from './support/rude-proxy.js'
 import { pause, until } from './support/until.js'
 import { V3Client } from './support/v3-client.js'
 
-const SEED = Number(process.env.RUDE_SEED ?? 1)
+const SEED = testSeed()
 const NAMES = ['a', 'b', 'late'] as const
 /** More than the log keeps behind its snapshots, so that the late member gets one. */
 const KEYS = 1200

@@ -1,16 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { testSeed } from '../../tools/test-seed.mjs'
 import { reportFailure } from './failure-report.js'
 import { completed, type SimulationOptions, swarm } from './options.js'
 import { runSimulation } from './simulation.js'
 
 // Goal: whole clusters keep etcd's promises under every fault that the simulated world has, and what a seed does it does
-// again. Method: seeds that failed once, and further ones for a minute: by default always the same, in CI those of the
-// commit. A failure names the command that shows it.
+// again. Method: seeds that failed once, and further ones for a minute: they start at the test seed.
+// A failure names the command that shows it.
 const REPLAYED_SEEDS = 20
 const REPLAYED_SAFETY_SECONDS = 6
-/** Where the further seeds begin, unless SIM_SEED says otherwise: `.ci/run` draws it from the commit. */
-const FIRST_SEED = 9_000_000
 const FURTHER_SEEDS_MAX = 30
 const FURTHER_SECONDS = 60
 
@@ -49,7 +48,7 @@ describe('a run', () => {
   })
 
   test('of further seeds is sound', async () => {
-    const first = Number(process.env.SIM_SEED ?? FIRST_SEED)
+    const first = testSeed()
     const startedMs = Date.now()
     let runs = 0
     while (runs < FURTHER_SEEDS_MAX && Date.now() - startedMs < FURTHER_SECONDS * 1000) {

@@ -29,7 +29,7 @@ export default defineConfig({
   },
   test: {
     environment: 'node',
-    env: { EXAMPLES: 'few' },
+    env: { EXAMPLES: 'few', TEST_SEED: '1' },
     isolate: false,
     maxWorkers: 1,
     // One trial starts many processes. The sandbox is made anew for each trial, and this with it.

@@ -19,10 +19,15 @@ import type { PeerNetwork } from '../../../src/ports/peer-network.js'
 import type { RpcMethod } from '../../../src/ports/rpc.js'
 import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
 import type { Codec } from '../../../src/wire/codec.js'
+import { testSeed } from '../../../tools/test-seed.mjs'
+import { createRandom } from '../../crash/random.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { MemoryDisk } from '../../store/wal/memory-disk.js'
 import { MemoryLog } from '../v2/memory-log.js'
 import { QuickPasswords } from '../v2/quick-passwords.js'
+
+/** Shared by all members of a process, so that no two of them issue the same token. */
+const random = createRandom(testSeed())
 
 const TICK_MS = 100
 const ELECTION_TICKS = 10
@@ -134,7 +139,7 @@ export async function startLocalMember(
   const passwords = new QuickPasswords()
   const tokens = new SimpleTokens({
     clock: { monotonicMs: () => nowMs },
-    entropy: { below: (bound) => Math.floor(Math.random() * bound) },
+    entropy: { below: random },
     ttlMs: 300_000,
     appliedIndex: () => member.appliedIndex,
   })

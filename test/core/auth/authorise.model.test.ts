@@ -7,6 +7,7 @@ import { authorise, type GuardedRequest } from '../../../src/core/auth/authorise
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { Permission } from '../../../src/wire/mvccpb.js'
 import * as rpc from '../../../src/wire/rpc.js'
+import { testSeed } from '../../../tools/test-seed.mjs'
 import { Prng } from '../../simulation/world/prng.js'
 
 const PAIRS = Number(process.env.AUTH_PAIRS ?? 5000)
@@ -171,7 +172,7 @@ function draw(world: World): readonly [GuardedRequest, readonly Need[]] {
 test('rights and requests are judged as by a look at every permission', () => {
   let allowed = 0
   let denied = 0
-  for (let seed = 1; allowed + denied < PAIRS; seed++) {
+  for (let seed = testSeed(); allowed + denied < PAIRS; seed++) {
     const world = new World(seed)
     const lessor = {
       keysOf: (id: bigint) => world.leases.get(id) ?? [],

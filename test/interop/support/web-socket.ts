@@ -1,6 +1,12 @@
-import { createHash, randomBytes } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { request } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { testSeed } from '../../../tools/test-seed.mjs'
+import { createRandom } from '../../crash/random.js'
+
+const random = createRandom(testSeed())
+const seededBytes = (length: number): Buffer =>
+  Buffer.from(Array.from({ length }, () => random(256)))
 
 const ACCEPT_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
 export const OPCODE = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const
@@ -33,7 +39,7 @@ export class WebSocketClient {
     url: string,
     headers: Readonly<Record<string, string>> = {},
   ): Promise<WebSocketClient> {
-    const key = randomBytes(16).toString('base64')
+    const key = seededBytes(16).toString('base64')
     return new Promise((resolve, reject) => {
       const asked = request(url, {
         headers: {
@@ -87,7 +93,7 @@ export class WebSocketClient {
         (length >> 8) & 255,
         length & 255,
       )
-    const mask = isMasked ? randomBytes(4) : Buffer.alloc(0)
+    const mask = isMasked ? seededBytes(4) : Buffer.alloc(0)
     const body = Buffer.from(payload.map((byte, at) => byte ^ (mask[at % 4] ?? 0)))
     this.#socket.write(Buffer.concat([Buffer.from(head), mask, body]))
   }

@@ -1,10 +1,11 @@
 /** Mutated input of a printed seed: the server neither throws nor grows, and still answers what is right. */
 import { expect, test } from 'vitest'
 import { fuzzHttp2 } from '../../../bench/fuzz-http2.js'
+import { testSeed } from '../../../tools/test-seed.mjs'
 import { EchoState, echoMethods } from './echo-service.js'
 
 const cases = Number(process.env.FUZZ_CASES ?? 4000)
-const seed = Number(process.env.FUZZ_SEED ?? Date.now() & 0x7fff_ffff)
+const seed = testSeed()
 
 test(`${cases} mutated pieces of seed ${seed} harm no other client`, {
   timeout: 3_600_000,

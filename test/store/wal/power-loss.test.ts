@@ -5,6 +5,7 @@
 import { expect, test } from 'vitest'
 import { validSnapshots } from '../../../src/store/wal/valid-snapshots.js'
 import { Wal } from '../../../src/store/wal/wal.js'
+import { testSeed } from '../../../tools/test-seed.mjs'
 import { SimulatedDisk } from '../../simulation/world/disk.js'
 import { Prng } from '../../simulation/world/prng.js'
 import { BEGINNING, DIRECTORY, entryAt, METADATA, stateOf } from './wal-under-test.js'
@@ -56,7 +57,8 @@ function run(seed: number): void {
 }
 
 test('a log survives a loss of power in the middle of several writes', () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  const first = testSeed()
+  for (let seed = first; seed < first + SEEDS; seed++) {
     try {
       run(seed)
     } catch (error) {

@@ -1,0 +1,5 @@
+/**
+ * `TEST_SEED` if it is set. Otherwise a seed derived from the commit in `root`, or from its package.json if there is no
+ * repository. Throws if `TEST_SEED` is not an integer from 0 to 2^31 - 1.
+ */
+export function testSeed(env?: Readonly<Record<string, string | undefined>>, root?: string): number
