@@ -95,7 +95,7 @@ try {
     throw new Error('the clean clone could not be built')
   }
   const built = new Set(readdirSync(folder))
-  const runAnew = (session) => {
+  const runInCleanClone = (session) => {
     for (const name of readdirSync(folder)) {
       if (!built.has(name)) rmSync(join(folder, name), { recursive: true, force: true })
     }
@@ -103,12 +103,7 @@ try {
   }
   for (const session of SESSIONS) {
     if (wanted.length > 0 && !session.pages.some((page) => wanted.includes(page))) continue
-    let found = await runAnew(session)
-    if (found.length > 0) {
-      // Fixed ports may be taken for a moment: what fails twice counts.
-      process.stdout.write(`${found.join('\n')}\n=== once more\n`)
-      found = await runAnew(session)
-    }
+    const found = await runInCleanClone(session)
     process.stdout.write(
       `${session.pages.join(', ')}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`,
     )

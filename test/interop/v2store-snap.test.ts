@@ -104,7 +104,6 @@ const STEPS: readonly Step[] = [
   ['PUT', '/z', { value: '' }],
 ]
 const TTLS = [100, 200, 1, 300]
-const RECORDINGS_MAX = 8
 
 async function run(url: string): Promise<void> {
   for (const [method, path, form] of STEPS) {
@@ -175,15 +174,10 @@ describe.skipIf(!hasBinary)('beside a real etcd', () => {
   test('the log replayed gives the bytes of its snapshots', async () => {
     const folder = join(root, `v2store-snap-${process.pid}`)
     try {
-      let recorded = await record(folder)
-      // The replay takes it that all went within a second: where it did not, another try does.
-      for (let again = 1; recorded.differences.length > 0 && again < RECORDINGS_MAX; again++) {
-        rmSync(folder, { recursive: true })
-        recorded = await record(folder)
-      }
-      const { entries, names, differences } = recorded
-      expect(differences).toEqual([])
+      const { entries, names, differences } = await record(folder)
       if (process.env.UPDATE_GOLDEN === '1') {
+        // The remaining TTLs match only if etcd applied all entries within one second. The golden file must have them.
+        expect(differences, 'the recording was too slow; run it again').toEqual([])
         const last = readSnapshot(join(folder, 'member/snap', [...names].sort().at(-1) ?? ''))
         const part = entries.filter((entry) => entry.index <= last.index)
         const lines = part.map((entry) => Buffer.from(Entry.encode(entry)).toString('base64'))
