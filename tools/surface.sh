@@ -12,24 +12,30 @@ W=$(mktemp -d); cd "$W" || exit 2; pids=()
 trap 'for p in "${pids[@]}"; do kill -9 "$p" 2>/dev/null; done; cd /; rm -rf "$W"' EXIT
 for v in $(env | sed -n 's/^\(ETCD_[A-Z_]*\|GOFAIL_[A-Z_]*\|NODE_OPTIONS\|NODE_ENV\|[a-zA-Z]*_proxy\|[A-Z]*_PROXY\)=.*/\1/p'); do unset "$v"; done
 H=127.0.0.1
-# Eleven ports that are free now.
+# Eleven free ports below the ephemeral range, where an outgoing connection could take one before it is used. The manual's
+# ports start at 12379, and those of the test suites at 20000.
 read -ra P < <(node -e '
 const { createServer } = require("node:net")
-const servers = Array.from({ length: 11 }, () => createServer().listen(0, "127.0.0.1"))
-Promise.all(servers.map((one) => new Promise((done) => one.on("listening", done)))).then(() => {
-  console.log(servers.map((one) => one.address().port).join(" "))
-  for (const one of servers) one.close()
-})')
+const isFree = (port) => new Promise((done) => {
+  const server = createServer().on("error", () => done(false))
+  server.listen(port, "127.0.0.1", () => server.close(() => done(true)))
+})
+async function main() {
+  const ports = []
+  for (let port = 10100 + (process.pid % 100) * 20; ports.length < 11; port++) if (await isFree(port)) ports.push(port)
+  console.log(ports.join(" "))
+}
+main()')
 title() { printf '\n## %s\n' "$1"; }
 list() { sed -n "/^#:$1\$/,/^#:end\$/p" "$SELF" | sed '1d;$d;s/^#//'; }
 # The same words on every machine and at every start.
 plain() { sed -E "s#\b(${P[0]}|${P[1]}|${P[2]}|${P[3]}|${P[4]}|${P[5]}|${P[6]}|${P[7]}|${P[8]}|${P[9]}|${P[10]})\b#PORT#g; s#$W#DIR#g; s/\b[0-9a-f]{12,16}\b/ID/g; s/\b[0-9]{15,20}\b/ID/g; s/v[0-9]+\.[0-9]+\.[0-9]+\b/vX/g; s#linux/[a-z0-9]+#OS/ARCH#; s/term [0-9]+/term N/g; s/[0-9-]{10}T[0-9:.]+Z/TIME/g"; }
-run() { timeout 20 "$BIN" "$@" </dev/null; }
+run() { timeout 60 "$BIN" "$@" </dev/null; }
 # Starts BIN with the flags given; LOG line to wait for first.
 start() { # NAME LINE FLAGS...
   local name=$1 line=$2; shift 2
   "$BIN" "$@" </dev/null >"$name.out" 2>"$name.log" & pid=$!; pids+=("$pid")
-  for _ in $(seq 300); do
+  for _ in $(seq 600); do
     grep -qF -- "$line" "$name.log" "$name.out" && return 0
     kill -0 "$pid" 2>/dev/null || break; sleep 0.1
   done
@@ -50,24 +56,24 @@ for sub in $(list subcommands | tr ' ' '+'); do title "etcd ${sub//+/ }"; run ${
 { sed -nE 's/^  --([^ ]+).*/\1/p' help.txt; list flags; } | sort -u >flags.txt
 title "Flags that are known but not in --help ($(grep -c '^  --' help.txt) are there)"
 # Every run fails: by the flag itself, or by --initial-cluster-state.
-flag() { timeout 20 "$BIN" "--$1=%zz" --initial-cluster-state=%zz </dev/null 2>&1 | grep -v "Running: " | head -n 1 | sed -E "s/.*\"error\":\"(.*)\"\}\$/\1/; s/^invalid value .%zz. for flag -initial-cluster-state: .*/taken/; s/^/--$1: /"; }
+flag() { timeout 60 "$BIN" "--$1=%zz" --initial-cluster-state=%zz </dev/null 2>&1 | grep -v "Running: " | head -n 1 | sed -E "s/.*\"error\":\"(.*)\"\}\$/\1/; s/^invalid value .%zz. for flag -initial-cluster-state: .*/taken/; s/^/--$1: /"; }
 env_of() { echo "ETCD_$(echo "$1" | tr 'a-z-' 'A-Z_')"; }
 key() { # a.b -> a: {b: VALUE}
   local text="${1//./: {}: $2" dots="${1//[^.]/}"
   echo "$text${dots//./\}}" >"key-$1.yml"
   [ "$1" = listen-peer-urls ] || echo 'listen-peer-urls: "%zz"' >>"key-$1.yml"
-  timeout 20 "$BIN" --config-file "key-$1.yml" </dev/null 2>&1 | tail -n 1 | sed -nE "s/.*cannot unmarshal array into Go struct field ([^ ]+) of type ([^\"]+).*/$1: \2/p"; }
+  timeout 60 "$BIN" --config-file "key-$1.yml" </dev/null 2>&1 | tail -n 1 | sed -nE "s/.*cannot unmarshal array into Go struct field ([^ ]+) of type ([^\"]+).*/$1: \2/p"; }
 export -f flag key; export BIN
 sed -nE 's/^  --([^ ]+).*/\1/p' help.txt | sort | comm -13 - flags.txt | xargs -P 3 -I{} bash -c 'flag {} >flag-{}.txt'; cat flag-*.txt | plain | sort -u
 title 'Environment variables known'
-env $(while read -r f; do echo "$(env_of "$f")=%zz"; done <flags.txt) ETCD_SURELY_UNKNOWN=1 timeout 20 "$BIN" </dev/null 2>&1 | sed -nE 's/.*"unrecognized environment variable","environment-variable":"([^=]+)=.*/\1/p' | sort >unknown.txt
+env $(while read -r f; do echo "$(env_of "$f")=%zz"; done <flags.txt) ETCD_SURELY_UNKNOWN=1 timeout 60 "$BIN" </dev/null 2>&1 | sed -nE 's/.*"unrecognized environment variable","environment-variable":"([^=]+)=.*/\1/p' | sort >unknown.txt
 while read -r f; do env_of "$f"; done <flags.txt | sort -u | comm -23 - unknown.txt
 title 'Keys of --config-file, with their types'
 { cat flags.txt; list keys; } | sort -u >keys.txt
 xargs -P 4 -I{} bash -c 'key {} "[[1]]" >keytype-{}.txt' <keys.txt; cat keytype-*.txt | plain | sort -u
 
 title 'Exit codes'
-code() { local what=$1; shift; timeout 20 "$@" </dev/null >code.log 2>&1; echo "$what: $? $(tail -n 1 code.log | grep -oE '"(msg|error)":"([^"\\]|\\.)*"' | plain | tr '\n' ' ')"; }
+code() { local what=$1; shift; timeout 60 "$@" </dev/null >code.log 2>&1; echo "$what: $? $(tail -n 1 code.log | grep -oE '"(msg|error)":"([^"\\]|\\.)*"' | plain | tr '\n' ' ')"; }
 U="--listen-client-urls=http://$H:${P[0]} --advertise-client-urls=http://$H:${P[0]} --listen-peer-urls=http://$H:${P[1]} --initial-advertise-peer-urls=http://$H:${P[1]} --initial-cluster=default=http://$H:${P[1]}"
 code 'unknown flag' "$BIN" --surely-unknown; code 'unknown word' "$BIN" surely-unknown
 code 'flag without a value' "$BIN" --name; code 'no such config file' "$BIN" --config-file "$W/none.yml"
@@ -79,7 +85,7 @@ title 'A member: files that a first start and 60 writes make'
 start member 'ready to serve client requests' $U --data-dir "$W/m" --snapshot-count 20 --listen-metrics-urls "http://$H:${P[2]}" || exit 1
 code 'port that is taken' "$BIN" $U --data-dir "$W/taken"
 for i in $(seq 60); do curl -s -o /dev/null -XPUT "http://$H:${P[0]}/v2/keys/dir/k$((i % 5))" -d value=v; done
-sleep 1
+for _ in $(seq 30); do sleep 1; compgen -G 'm/member/snap/*.snap' >/dev/null && break; done
 ( cd m && find . -printf '%M %P\n' | sed -E 's/[0-9a-f]{16}/HEX16/g; s/[0-9]{6}/NUM6/g' | sort -u -k2 )
 
 # METHOD PATH -> status, content type, header names, shape of JSON
@@ -92,7 +98,7 @@ let text = ''; process.stdin.on('data', (c) => (text += c)).on('end', () => {
 JS
 probe() { # PORT "METHOD PATH DATA"
   local method path data; read -r method path data <<<"$2"
-  local args=(-s -m 5 -X "$method" -D head.txt -o body.txt); [ "$method" = HEAD ] && args=(-s -m 5 -I -D head.txt -o body.txt)
+  local args=(-s -m 30 -X "$method" -D head.txt -o body.txt); [ "$method" = HEAD ] && args=(-s -m 30 -I -D head.txt -o body.txt)
   [ -n "$data" ] && args+=(--data "$data"); [ "${data:0:1}" = '{' ] && args+=(-H 'Content-Type: application/json')
   : >body.txt; : >head.txt; curl "${args[@]}" "http://$H:$1$path"
   printf '%s %s -> %s%s\n' "$method" "$path" "$(tr -d '\r' <head.txt | awk 'NR==1{s=$2} tolower($1)=="content-type:"{sub(/^[^ ]* /,"");t=$0} END{print (s==""?"no answer":s), t}')" \
@@ -103,16 +109,21 @@ routes() { title "$1"; while IFS= read -r line; do probe "$2" "$line"; done < <(
 routes 'HTTP on the client port' ${P[0]} client
 routes 'HTTP on the peer port' ${P[1]} peer
 routes 'HTTP on --listen-metrics-urls' ${P[2]} metrics
-families() { curl -s -m 10 "http://$H:$1" | sed -nE 's/^# TYPE //p' | sort -u; }
+families() { curl -s -m 30 "http://$H:$1" | sed -nE 's/^# TYPE //p' | sort -u; }
 title 'Metrics of a member'; families ${P[2]}/metrics
 
 title 'gRPC services and methods, and how each answers an empty request'
-G="$GRPCURL -plaintext -max-time 3"
+G="$GRPCURL -plaintext -max-time 30"
 $G $H:${P[0]} list | sort >services.txt
 while read -r s; do $G $H:${P[0]} list "$s" | sort; done <services.txt >methods.txt
 while read -r m; do
-  case $m in *ServerReflectionInfo) echo "$m"; continue ;; esac
-  echo "$m $($G -d '{}' $H:${P[0]} "$m" 2>&1 | sed -nE 's/^  (Code|Message): +//p' | plain | tr '\n' ' ' | sed -E 's/context deadline exceeded|received context error.*|stream terminated by.*//')"
+  # Calls that never return get a short deadline; the others must not time out on a busy machine.
+  case $m in
+    *ServerReflectionInfo) echo "$m"; continue ;;
+    *.Watch | *.Observe | *.Lock | *.Calls) seconds=6 ;;
+    *) seconds=30 ;;
+  esac
+  echo "$m $($GRPCURL -plaintext -max-time $seconds -d '{}' $H:${P[0]} "$m" 2>&1 | sed -nE 's/^  (Code|Message): +//p' | plain | tr '\n' ' ' | sed -E 's/context deadline exceeded|received context error.*|stream terminated by.*//')"
 done <methods.txt
 title 'gRPC schemas'
 while read -r s; do $G -proto-out-dir "$W/proto" $H:${P[0]} describe "$s" </dev/null >/dev/null 2>&1; done <services.txt
@@ -126,7 +137,7 @@ console.log([...out].join("\n"))' | plain | sed -E 's/\[peers.*//; s/voters=\([0
 start again 'ready to serve client requests' $U --data-dir "$W/m" && stop INT
 title 'Names of failpoints (GOFAIL_HTTP)'
 export GOFAIL_HTTP=$H:${P[3]}; start fail 'ready to serve client requests' $U --data-dir "$W/m"; unset GOFAIL_HTTP
-curl -s -m 5 "http://$H:${P[3]}/" | sed 's/=.*//' | sort; member=$pid
+curl -s -m 30 "http://$H:${P[3]}/" | sed 's/=.*//' | sort; member=$pid
 title 'etcd grpc-proxy start'
 start gp 'started gRPC proxy' grpc-proxy start --endpoints "$H:${P[0]}" --listen-addr "$H:${P[4]}" --advertise-client-url "$H:${P[4]}" || sleep 2
 proxy=$pid; while IFS= read -r line; do probe ${P[4]} "$line"; done < <(list proxy)
