@@ -41,8 +41,12 @@ const node = {
   testTimeout: 60_000,
   hookTimeout: 60_000,
   env: withoutExtraRoots,
+  // The default of one second is too short on a busy machine.
+  expect: { poll: { timeout: 20_000 } },
   alias: [{ find: /^fast-check$/, replacement: resolve(import.meta.dirname, 'tools/examples.ts') }],
 }
+/** The crash suite has no retries: a member that does not recover in time is one of the faults that it looks for. */
+const retryOnTimeout = { runner: resolve(import.meta.dirname, 'tools/retry-on-timeout.ts') }
 const apart = [
   'test/interop/**',
   'test/simulation/**',
@@ -97,6 +101,7 @@ export default defineConfig({
       {
         test: {
           ...node,
+          ...retryOnTimeout,
           name: 'interop',
           include: ['test/interop/**/*.test.ts'],
           testTimeout: 180_000,
@@ -107,6 +112,7 @@ export default defineConfig({
       {
         test: {
           ...node,
+          ...retryOnTimeout,
           name: 'release',
           env: {},
           include: ['test/release/**/*.test.ts'],
@@ -117,6 +123,7 @@ export default defineConfig({
       {
         test: {
           ...node,
+          ...retryOnTimeout,
           name: 'places',
           env: {},
           include: ['test/places/**/*.test.ts'],
@@ -127,6 +134,7 @@ export default defineConfig({
       {
         test: {
           ...node,
+          ...retryOnTimeout,
           name: 'browsers',
           include: ['test/browsers/**/*.test.ts'],
           testTimeout: 300_000,

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { endingOf } from '../interop/support/member-process.js'
 import { freePort } from '../interop/support/ports.js'
 import { placeOf } from '../interop/support/requirements.js'
-import { until } from '../interop/support/until.js'
+import { until, untilReady } from '../interop/support/until.js'
 
 /** Each command by its name in Marionette, with its method and path in WebDriver. */
 const COMMANDS = {
@@ -82,7 +82,7 @@ export async function startFirefox(processes: BrowserProcesses): Promise<DrivenB
     await once(socket, 'connect')
     return socket
   }
-  const ask = marionette(await until('Firefox listens', connected, START_MS))
+  const ask = marionette(await untilReady('Firefox listens', connected, START_MS))
   await ask('NewSession', {})
   return { send: (command, parameters = {}) => ask(command, parameters) }
 }
@@ -136,7 +136,7 @@ export async function startWebKit(processes: BrowserProcesses): Promise<DrivenBr
     if (!response.ok) throw new Error(`${path}: ${JSON.stringify(value)}`)
     return value
   }
-  await until('the driver listens', () => ask('GET', 'status'), START_MS)
+  await untilReady('the driver listens', () => ask('GET', 'status'), START_MS)
   const { sessionId } = (await ask('POST', 'session', { capabilities: {} })) as {
     sessionId: string
   }

@@ -11,7 +11,7 @@ import { temporaryFolder } from './support/cluster.js'
 import { type MemberKind, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 const folder = temporaryFolder('auth-certificates')
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
@@ -74,7 +74,10 @@ describeWith(['daemon', 'etcd-3.5'], 'certificates as users', () => {
     }
     try {
       member.start()
-      await until('it serves', async () => !String(await root.ask('KV/Range', A)).startsWith('14'))
+      await untilReady(
+        'it serves',
+        async () => !String(await root.ask('KV/Range', A)).startsWith('14'),
+      )
       for (const [name, asked] of [
         ['Auth/UserAdd', { name: 'root', password: 'p' }],
         ['Auth/UserAdd', { name: 'ann', options: { no_password: true } }],

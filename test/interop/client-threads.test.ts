@@ -10,7 +10,7 @@ import { etcdctl, PATIENCE } from './support/etcdctl.js'
 import { MANY_PROCESSORS, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 const SCHEMES = ['http', 'https'] as const
 const THREADS = [0, 2, 'default'] as const
@@ -37,7 +37,7 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
     })
     members.set(`${scheme} ${threads}`, member)
     member.start()
-    await until('it serves', async () => (await ask(member, 'get', 'a')).startsWith('0 '))
+    await untilReady('it serves', async () => (await ask(member, 'get', 'a')).startsWith('0 '))
   }
 
   beforeAll(async () => {

@@ -11,7 +11,7 @@ import { temporaryFolder } from './support/cluster.js'
 import { endingOf, OURS, spawnLogged } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 const names = configForms({
   ...{ folder: '', client: '', peer: '', metrics: '', pages: '' },
@@ -71,7 +71,7 @@ describeWith(['daemon'], 'a member starts with the settings of', () => {
         if (member.exitCode !== null) return true
         return (await health(form, address)).includes('true')
       }
-      await until('a healthy member', isHealthy, 60_000)
+      await untilReady('a healthy member', isHealthy, 60_000)
       expect(member.exitCode, readFileSync(log, 'utf8').slice(-2000)).toBe(null)
     } finally {
       member.kill('SIGTERM')

@@ -14,7 +14,7 @@ import { logsOnFailure } from './support/logs-on-failure.js'
 import { endingOf, spawnLogged } from './support/member-process.js'
 import { docsLocation, startNginx } from './support/nginx.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console of --auto-tls', () => {
   const flags = ['--auto-tls', '--peer-auto-tls']
@@ -41,7 +41,7 @@ describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console of --auto-
     proxy = nginx.process
     proxied = `${nginx.url}/etcd/console`
     browser = await startBrowser()
-    await until('the member is healthy', async () => (await health()) === 200)
+    await untilReady('the member is healthy', async () => (await health()) === 200)
   })
   afterAll(async () => {
     await browser?.close()

@@ -7,7 +7,7 @@ import { damageStore } from './support/damage-store.js'
 import { logsOnFailure } from './support/logs-on-failure.js'
 import type { MemberKind, MemberProcess } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
-import { pause, until } from './support/until.js'
+import { pause, until, untilReady } from './support/until.js'
 
 const SOUND = 'the-sound-value'
 const DAMAGED = 'the-other-value'
@@ -37,7 +37,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
     member.start()
     // Its health may be gone by then.
     const version = async (): Promise<boolean> => (await fetch(`${member.clientUrl}/version`)).ok
-    await until('it serves', version)
+    await untilReady('it serves', version)
   }
 
   const numberOf = async (of: Cluster, member: MemberProcess): Promise<bigint> =>

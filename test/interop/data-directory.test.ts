@@ -8,7 +8,7 @@ import { etcdctl } from './support/etcdctl.js'
 import { ETCDCTL_35, type MemberKind, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 const NOBODY = 65_534
 
@@ -58,7 +58,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl-3.5'], 'a data directory with more 
       within: ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'],
     })
     member.start()
-    await until('it serves', async () => (await fetch(`${clientUrl}/health`)).ok)
+    await untilReady('it serves', async () => (await fetch(`${clientUrl}/health`)).ok)
     await member.stop()
     chownSync(join(own, 'data', 'member'), 0, 0)
     member.start()

@@ -10,7 +10,7 @@ import { etcdctl, mustEtcdctl, V2_PATIENCE } from './support/etcdctl.js'
 import { type MemberKind, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 const KEYS = 30
 /** Low, so that the log goes on from a snapshot. */
@@ -49,7 +49,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
       args: api === '2' ? [...V2_PATIENCE, ...args] : args,
     })
   const serving = (member: MemberProcess): Promise<boolean> =>
-    until(`${member.name} serves`, async () => (await fetch(`${member.clientUrl}/health`)).ok)
+    untilReady(`${member.name} serves`, async () => (await fetch(`${member.clientUrl}/health`)).ok)
   const put = async (member: MemberProcess, key: string, value: string): Promise<void> => {
     const body = new URLSearchParams({ value })
     const response = await fetch(`${member.clientUrl}/v2/keys/${key}`, { method: 'PUT', body })

@@ -8,7 +8,7 @@ import { mustEtcdctl } from './support/etcdctl.js'
 import type { MemberKind, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 const REFUSED = 'failed to bootstrap; discovery token was already used'
 
@@ -174,7 +174,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     const tls = ['--cacert', authority.caFile, '--cert', client.certFile, '--key', client.keyFile]
     const guarded = (args: readonly string[]): Promise<string> =>
       mustEtcdctl({ endpoints: [clientUrl], args: [...tls, ...args] })
-    await until('the service serves', () => guarded(['endpoint', 'health']).then(() => true))
+    await untilReady('the service serves', () => guarded(['endpoint', 'health']).then(() => true))
     await guarded(['put', registry('t', '_config/size'), '1'])
     await guarded(['user', 'add', 'root:secret'])
     await guarded(['user', 'grant-role', 'root', 'root'])

@@ -10,7 +10,7 @@ import { ETCDCTL_35, type MemberKind, MemberProcess } from './support/member-pro
 import { OpensslAuthority } from './support/openssl-authority.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a member', () => {
   const folder = temporaryFolder('doors')
@@ -55,7 +55,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
       )
     })
   const serves = (member: MemberProcess): Promise<boolean> =>
-    until('it serves', async () => (await ask(member.clientUrl, ['put', 'a', 'b'])) === 'OK')
+    untilReady('it serves', async () => (await ask(member.clientUrl, ['put', 'a', 'b'])) === 'OK')
 
   test('a client that comes before the member has joined gets a deadline', async () => {
     const others = `,gone=http://127.0.0.1:${await freePort()}`

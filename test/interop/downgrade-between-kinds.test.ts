@@ -8,7 +8,7 @@ import { logsOnFailure } from './support/logs-on-failure.js'
 import { onlyLong } from './support/long-run.js'
 import { type MemberKind, MemberProcess, onPath } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 describeWith(
   ['daemon', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7', 'etcdctl-3.6', 'etcdctl-3.7'],
@@ -95,7 +95,10 @@ describeWith(
         const ours = new MemberProcess({ ...at, flags: of.joinFlags() })
         of.members[turn] = ours
         ours.start()
-        await until(`${ours.name} serves`, async () => (await fetch(`${clientUrl}/version`)).ok)
+        await untilReady(
+          `${ours.name} serves`,
+          async () => (await fetch(`${clientUrl}/version`)).ok,
+        )
         await of.ctl(['put', 'after', `${turn}`], { at: of.members[0] ?? ours })
       }
       expect((await of.memberList()).filter(({ isLearner }) => isLearner)).toHaveLength(1)

@@ -13,7 +13,7 @@ import { mustEtcdctl, V2_PATIENCE } from './support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 import {
   askV2,
   enableV2Auth,
@@ -77,7 +77,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     of.map(({ name, options }) => `${name}=${options.peerUrl}`).join(','),
   ]
   const serving = (member: MemberProcess): Promise<boolean> =>
-    until(`${member.name} serves`, async () => (await fetch(`${member.clientUrl}/health`)).ok)
+    untilReady(`${member.name} serves`, async () => (await fetch(`${member.clientUrl}/health`)).ok)
   const ctl = (member: MemberProcess, ...args: string[]): Promise<string> =>
     mustEtcdctl({
       ...{ program: ETCDCTL_23, api: '2', endpoints: [member.clientUrl] },

@@ -18,7 +18,7 @@ import {
 } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 const OURS = join(ROOT, 'bin/etcdutl')
 const PAGE = 4096
@@ -163,7 +163,7 @@ describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', ()
       flags: ['--initial-cluster', `m1=${peerUrl}`, '--snapshot-count', '20'],
     })
     member.start()
-    await until('etcd serves', async () => (await fetch(`${clientUrl}/health`)).ok)
+    await untilReady('etcd serves', async () => (await fetch(`${clientUrl}/health`)).ok)
     await fill(clientUrl, join(places.go, 'saved.db'))
     await member.stop()
     cpSync(join(folder, 'member/data'), join(places.go, 'm1'), { recursive: true })

@@ -10,7 +10,7 @@ import { mustEtcdctl } from './support/etcdctl.js'
 import { ETCDCTL_35, type MemberKind, MemberProcess, ROOT } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 const OURS = join(ROOT, 'bin/etcdutl')
 
@@ -34,7 +34,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', ()
     const member = new MemberProcess({ kind, name: 'n', folder: join(folder, own), ...at, flags })
     members.push(member)
     member.start()
-    await until(`${kind} serves`, async () => (await fetch(`${at.clientUrl}/health`)).ok)
+    await untilReady(`${kind} serves`, async () => (await fetch(`${at.clientUrl}/health`)).ok)
     return member
   }
   const ctl = ({ clientUrl }: MemberProcess, ...args: readonly string[]): Promise<string> =>

@@ -9,7 +9,7 @@ import { Cluster, temporaryFolder } from './support/cluster.js'
 import { etcdctl } from './support/etcdctl.js'
 import { exchange, exchangeForAnswer } from './support/raw-http.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 const NOISE = Buffer.from(Array.from({ length: 1000 }, (_, at) => (at * 167 + 13) % 256))
@@ -45,7 +45,7 @@ function inside(url: string, protocol: string, bytes: string | Uint8Array): Prom
 }
 
 const ready = async (cluster: Cluster, flags: readonly string[] = []): Promise<void> => {
-  await until('it serves', async () => {
+  await untilReady('it serves', async () => {
     const args = [...flags, '--command-timeout', '2s', 'put', 'a', 'b']
     return (await etcdctl({ endpoints: cluster.endpoints, args })).code === 0
   })

@@ -13,7 +13,7 @@ import { freePort } from './support/ports.js'
 import { ProxyProcess } from './support/proxy-process.js'
 import { describeWith } from './support/requirements.js'
 import { runTranscript, type Step } from './support/transcript.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 import { V3Client, type WatchStream } from './support/v3-client.js'
 
 const plain = (...lines: readonly string[]): readonly Step[] => lines.map((line) => ({ line }))
@@ -286,7 +286,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
       const pages = ['--metrics-addr', `http://${metrics}`]
       const address = await start('tls', ...upstream, ...listen, ...pages)
       const args = ['--cacert', authority.caFile, 'put', 'a', '1']
-      await until('it serves', async () => {
+      await untilReady('it serves', async () => {
         const { code } = await etcdctl({ endpoints: [address], args })
         return code === 0
       })

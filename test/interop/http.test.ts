@@ -11,7 +11,7 @@ import { type MemberProcess, OURS } from './support/member-process.js'
 import { plainJson } from './support/plain-json.js'
 import { exchange, type RawResponse, request } from './support/raw-http.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 import { V3Client } from './support/v3-client.js'
 
 /** Headers that tell something; the others are the HTTP library's own affair. */
@@ -232,7 +232,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'the host whitelist', () => {
       const answers = await Promise.all(
         clusters.map(async ({ members: [member] }) => {
           if (member === undefined) throw new Error('no member')
-          await until(`${member.name} serves`, async () => {
+          await untilReady(`${member.name} serves`, async () => {
             const health = await request(member.clientUrl, '/health', { host: 'good.example' })
             return health.status === 200
           })

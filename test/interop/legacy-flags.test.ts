@@ -9,7 +9,7 @@ import { mustEtcdctl } from './support/etcdctl.js'
 import { endingOf, OURS, spawnLogged } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 
 describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
   let folder = ''
@@ -33,7 +33,7 @@ describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
       await endingOf(child)
       rmSync(join(folder, 'data'), { recursive: true, force: true })
     }
-    await until('it serves', async () => (await fetch(`http://127.0.0.1:${port}/health`)).ok)
+    await untilReady('it serves', async () => (await fetch(`http://127.0.0.1:${port}/health`)).ok)
   }
 
   const etcdctl = (port: number, ...args: readonly string[]): Promise<string> =>

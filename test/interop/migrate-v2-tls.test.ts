@@ -11,7 +11,7 @@ import { mustEtcdctl, V2_PATIENCE } from './support/etcdctl.js'
 import { type MemberKind, OURS } from './support/member-process.js'
 import { OpensslAuthority } from './support/openssl-authority.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', () => {
   const folder = temporaryFolder('migrate-tls')
@@ -68,7 +68,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
       })
       clusters.set(kind, cluster)
       await cluster.startAll([kind])
-      await until(`${kind} serves`, () => ctl(kind, '2', 'set', '/app/first', kind))
+      await untilReady(`${kind} serves`, () => ctl(kind, '2', 'set', '/app/first', kind))
       await ctl(kind, '2', 'set', '/app/inner/second', 'two')
       // Users come with the version of the cluster, which is decided some time after the start.
       await until(`${kind} has users`, () => ctl(kind, '2', 'user', 'list'))

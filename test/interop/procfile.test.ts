@@ -9,7 +9,7 @@ import { mustEtcdctl } from './support/etcdctl.js'
 import { endingOf, ROOT, spawnLogged } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 /** Process ids of everything that `pid` started, directly or not. */
 function descendants(pid: number): readonly number[] {
@@ -68,7 +68,7 @@ for (const [name, command, needs] of [
       })
       let children: readonly number[] = []
       try {
-        await until(
+        await untilReady(
           'three healthy members',
           async () => {
             const health = ['endpoint', 'health']

@@ -13,7 +13,7 @@ import { onlyLong } from './support/long-run.js'
 import { type MemberKind, MemberProcess, ROOT } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 /** The versions that a cluster of ours can go down to, one after the other. */
 const STEPS_DOWN = ['3.6', '3.5', '3.4']
@@ -85,7 +85,7 @@ describeWith(
         return member
       }
       const serves = ({ clientUrl }: MemberProcess): Promise<boolean> =>
-        until('a member serves', async () => (await fetch(`${clientUrl}/health`)).ok, 30_000)
+        untilReady('a member serves', async () => (await fetch(`${clientUrl}/health`)).ok, 30_000)
 
       const running = places.map((at) => run(kind, at, `${kind}-${at.name}`))
       await Promise.all(running.map(serves))

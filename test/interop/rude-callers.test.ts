@@ -18,7 +18,7 @@ import { freePort } from './support/ports.js'
 import { ProxyProcess } from './support/proxy-process.js'
 import { describeWith } from './support/requirements.js'
 import { endRudely, RudeProxy } from './support/rude-proxy.js'
-import { pause, until } from './support/until.js'
+import { pause, until, untilReady } from './support/until.js'
 
 const SEED = testSeed()
 const CALLS_PER_DOOR = 60
@@ -139,7 +139,7 @@ describeWith(['daemon', 'openssl'], `rude callers, seed ${SEED}`, () => {
       environment: { NODE_OPTIONS: `--require ${join(folder, 'slow-dns.cjs')}` },
     })
     member.start()
-    await until('the member serves', async () => (await fetch(`${clientUrl}/health`)).ok)
+    await untilReady('the member serves', async () => (await fetch(`${clientUrl}/health`)).ok)
     const discovery = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`)
     const [v2, grpcProxy, gateway, service] = await Promise.all([
       place('v2-proxy', 'v2 proxy started listening on client requests', (port) => [

@@ -12,7 +12,7 @@ import { MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
 import { type Mood, RudeProxy } from './support/rude-proxy.js'
-import { pause, until } from './support/until.js'
+import { pause, until, untilReady } from './support/until.js'
 import { V3Client } from './support/v3-client.js'
 
 const SEED = testSeed()
@@ -61,7 +61,7 @@ describeWith(['daemon', 'etcdctl'], `rude peers, seed ${SEED}`, () => {
     await Promise.all([toA.become('pass'), toB.become('pass')])
     a.start()
     b.start()
-    await until('two of three serve', async () => (await fetch(`${a.clientUrl}/health`)).ok)
+    await untilReady('two of three serve', async () => (await fetch(`${a.clientUrl}/health`)).ok)
     const client = new V3Client(a.clientUrl)
     for (let from = 0; from < KEYS; from += AT_ONCE) {
       const batch = Array.from({ length: AT_ONCE }, (_, at) => client.put(`k${from + at}`, 'v'))
@@ -75,7 +75,7 @@ describeWith(['daemon', 'etcdctl'], `rude peers, seed ${SEED}`, () => {
     await become('cut')
     await pause(RUDE_MS)
     await become('pass')
-    await until('it serves', async () => (await fetch(`${late.clientUrl}/health`)).ok, 30_000)
+    await untilReady('it serves', async () => (await fetch(`${late.clientUrl}/health`)).ok, 30_000)
     const args = [...PATIENCE, 'get', `k${KEYS - 1}`, '--print-value-only']
     expect(await mustEtcdctl({ endpoints: [late.clientUrl], args })).toBe('v')
     for (const member of members) {

@@ -12,7 +12,7 @@ import { IS_LONG } from './support/long-run.js'
 import { type MemberKind, MemberProcess, onPath, ROOT } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 import { V3Client } from './support/v3-client.js'
 
 const VERSIONS = ['3.4', '3.5', '3.6', '3.7', 'ours'] as const
@@ -68,7 +68,7 @@ describeWith(
       const member = new MemberProcess(at)
       members.push(member)
       member.start()
-      await until(`${kind} serves`, async () => (await fetch(`${clientUrl}/health`)).ok)
+      await untilReady(`${kind} serves`, async () => (await fetch(`${clientUrl}/health`)).ok)
       return member
     }
 

@@ -13,7 +13,7 @@ import { packFolder, unpackFolder } from './support/folder-archive.js'
 import { MemberProcess, ROOT } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 import { askV2, enableV2Auth, setV2, treeOf, usersOf } from './support/v2-content.js'
 
 const golden = join(ROOT, 'test/golden/stored-data')
@@ -28,7 +28,7 @@ async function startMember(folder: string, flags: readonly string[] = []): Promi
   const first = [...flags, '--initial-cluster', `keeper=${peerUrl}`]
   const member = new MemberProcess({ ...options, flags: first })
   member.start()
-  await until('the member serves', async () => {
+  await untilReady('the member serves', async () => {
     if (!member.isRunning) throw new Error(`it ended: ${member.log(3000)}`)
     return (await fetch(`${clientUrl}/health`)).ok
   })

@@ -9,7 +9,7 @@ import { freePlace, loneMembers, type Place } from './support/lone-members.js'
 import { onlyLong } from './support/long-run.js'
 import { type MemberProcess, onPath } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 import { V3Client } from './support/v3-client.js'
 
 const KEYS = 60
@@ -70,7 +70,7 @@ function compare(version: Version): void {
     expect(await hashOf(ours)).toBe(hash)
     await ctl(ours, 'put', 'after', 'the change')
     await ours.restart()
-    await until('it serves again', async () => (await fetch(`${at.clientUrl}/health`)).ok)
+    await untilReady('it serves again', async () => (await fetch(`${at.clientUrl}/health`)).ok)
     expect(await ctl(ours, 'get', 'after')).toBe('after\nthe change')
     await expectAll(ours, lease)
   })

@@ -13,7 +13,7 @@ import { OpensslAuthority } from './support/openssl-authority.js'
 import { freePort } from './support/ports.js'
 import { ProxyProcess } from './support/proxy-process.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 const KINDS = ['etcd', 'ours'] as const
 
@@ -68,7 +68,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
       rows.push(`${name}: good ${who[0]}, bad ${who[1]}`)
     }
     authority.writeList(list)
-    await until('it serves', () => canRead(endpoint, good))
+    await untilReady('it serves', () => canRead(endpoint, good))
     expect(await canRead(endpoint, bad)).toBe(false)
     await row('a list in DER')
     rmSync(list)

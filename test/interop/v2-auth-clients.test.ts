@@ -15,7 +15,7 @@ import { etcdctl, mustEtcdctl, V2_PATIENCE } from './support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, MemberProcess } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith, type Requirement } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 type Line = string | { readonly line: string; readonly stdin: string }
 
@@ -279,12 +279,12 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
         })
         clusters.push(cluster)
         await cluster.startAll([kind])
-        await until(`${kind} serves`, async () => {
+        await untilReady(`${kind} serves`, async () => {
           const { status } = await asked(cluster, { as: 'root', path: '/health' })
           return status === 200
         })
         // Its entry counts as one of the v2 API.
-        await until(`${kind} knows the version of the cluster`, async () => {
+        await untilReady(`${kind} knows the version of the cluster`, async () => {
           const { body } = await asked(cluster, { as: 'root', path: '/version' })
           return !body.includes('not_decided')
         })

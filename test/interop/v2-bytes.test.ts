@@ -6,7 +6,7 @@ import { Cluster } from './support/cluster.js'
 import { logsOnFailure } from './support/logs-on-failure.js'
 import type { MemberProcess } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 import { askV2 } from './support/v2-content.js'
 
 const KEYS = 60
@@ -84,7 +84,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'v2 keys of any bytes', () => {
     if (ours === undefined) throw new Error('no member of ours')
     await ours.kill()
     ours.start()
-    await until(
+    await untilReady(
       'it serves',
       async () => (await ask(ours, 'GET', '', '?quorum=true')).status === 200,
     )

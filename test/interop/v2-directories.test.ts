@@ -5,7 +5,7 @@ import { API_VERSION } from '../../src/base/version.js'
 import { Cluster } from './support/cluster.js'
 import type { MemberKind, MemberProcess } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { untilReady } from './support/until.js'
 import { askV2, setV2 } from './support/v2-content.js'
 
 const NOT_A_FILE = '"cause":"nodePath /1/d : Not a file ()"'
@@ -18,7 +18,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'updating a directory', 
     cluster = await Cluster.start({ name: 'v2-directories', kinds, flags: ['--enable-v2'] })
     const { members } = cluster
     for (const { clientUrl, name } of members) {
-      await until(`${name} knows the version`, async () =>
+      await untilReady(`${name} knows the version`, async () =>
         (await (await fetch(`${clientUrl}/version`)).text()).includes(`"etcdcluster":"${version}"`),
       )
     }

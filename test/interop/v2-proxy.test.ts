@@ -13,7 +13,7 @@ import { freePort } from './support/ports.js'
 import { ProxyProcess } from './support/proxy-process.js'
 import { asToday } from './support/redirects.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 
 /** Longer than a busy machine takes from one request to the next, which must find it left alone. */
 const FAILURE_WAIT_MS = 5000
@@ -231,7 +231,7 @@ describeWith(['etcdctl', 'daemon'], 'the v2 proxy over TLS', () => {
         args: [...V2_PATIENCE, ...args, 'set', '/tls', 'works'],
         api: '2',
       })
-    await until('the member serves', async () => (await set(files)).code === 0)
+    await untilReady('the member serves', async () => (await set(files)).code === 0)
     expect(await set(files)).toMatchObject({ stdout: 'works\n', code: 0 })
     expect((await set(files.slice(0, 2))).code).not.toBe(0)
     const refusal = 'rejected connection on client endpoint'

@@ -10,7 +10,7 @@ import { type Knock, knock } from './support/knock.js'
 import { type MemberKind, MemberProcess, ROOT } from './support/member-process.js'
 import { freePort } from './support/ports.js'
 import { describeWith } from './support/requirements.js'
-import { until } from './support/until.js'
+import { until, untilReady } from './support/until.js'
 import { inviteVisitors, type Visitors } from './support/visitors.js'
 
 const KINDS = ['etcd-3.5', 'ours'] as const
@@ -116,7 +116,7 @@ describeWith(['daemon', 'etcd-3.5'], 'who gets in', () => {
     houses.set(`${setting} ${kind}`, { member, urls })
     member.start()
     const isReady = async (): Promise<boolean> => (await knock(urls.metrics)) === '200'
-    await until(`${setting} of ${kind} serves`, isReady, 60_000)
+    await untilReady(`${setting} of ${kind} serves`, isReady, 60_000)
     if (!WITH_USERS.includes(setting)) return
     const how = { shown: visitors.shown.get('good'), host: 'good.test' }
     await until(`${setting} of ${kind} has users`, () => makeUsers(urls.client, how), 60_000)

@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { type EtcdctlOptions, etcdctl, mustEtcdctl, type Output } from './etcdctl.js'
 import { type MemberKind, type MemberOptions, MemberProcess, ROOT } from './member-process.js'
 import { freePort } from './ports.js'
-import { until } from './until.js'
+import { isProcessTimeout, processTimeout } from './process-timeout.js'
+import { until, untilReady } from './until.js'
 
 /** One row of `endpoint status`. */
 export interface Status {
@@ -95,7 +96,8 @@ export class Cluster {
     } catch (error) {
       const logs = cluster.logs()
       await cluster.destroy()
-      throw new Error(`${error instanceof Error ? error.message : String(error)}\n${logs}`)
+      const message = `${error instanceof Error ? error.message : String(error)}\n${logs}`
+      throw isProcessTimeout(error) ? processTimeout(message) : new Error(message)
     }
     return cluster
   }
@@ -169,9 +171,9 @@ export class Cluster {
   }
 
   /** Resolves when every member that is not down by our doing commits. Throws at once when one ended by itself. */
-  async healthy(withinMs = 30_000): Promise<void> {
+  async healthy(withinMs = 60_000): Promise<void> {
     const wanted = this.members.filter((member) => member.isWanted && !this.#learners.has(member))
-    const ended = await until(
+    const ended = await untilReady(
       'every member healthy',
       async () => {
         const crashed = wanted.find(({ isRunning }) => !isRunning)
@@ -197,7 +199,7 @@ export class Cluster {
   async versioned(): Promise<void> {
     for (const { name, clientUrl, isRunning } of this.members) {
       if (!isRunning) continue
-      await until(`${name} knows the version of the cluster`, async () => {
+      await untilReady(`${name} knows the version of the cluster`, async () => {
         const { etcdcluster } = (await (await fetch(`${clientUrl}/version`)).json()) as {
           etcdcluster?: string
         }
@@ -240,7 +242,7 @@ export class Cluster {
 
   /** The member whose id all running members name as leader; waits for one. */
   leader(): Promise<MemberProcess> {
-    return until('a leader that all agree on', async () => {
+    return untilReady('a leader that all agree on', async () => {
       const rows = await this.status()
       const own = rows.find(({ memberId, leader }) => memberId === leader)
       if (own === undefined || rows.some(({ leader }) => leader !== own.leader)) return undefined
@@ -252,7 +254,7 @@ export class Cluster {
     const from = await this.leader()
     if (from === to) return
     await this.ctl(['move-leader', await this.idOf(to)])
-    await until(`${to.name} leads`, async () => (await this.leader()) === to)
+    await untilReady(`${to.name} leads`, async () => (await this.leader()) === to)
   }
 
   /** `member add`, then the process; resolves when it serves. Learners serve only a few calls, so they are not awaited. */

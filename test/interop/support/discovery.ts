@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { temporaryFolder } from './cluster.js'
 import { type MemberKind, type MemberOptions, MemberProcess } from './member-process.js'
 import { freePort } from './ports.js'
-import { until } from './until.js'
+import { untilReady } from './until.js'
 
 /** A line of a log in zap's JSON shape: message and fields. */
 export type LogLine = Readonly<Record<string, unknown>> & { readonly msg: string }
@@ -60,7 +60,7 @@ export class Company {
   /** Resolves when these members, or all, answer that they are healthy. */
   async healthy(members: readonly MemberProcess[] = this.members): Promise<void> {
     for (const { clientUrl, name } of members) {
-      await until(`${name} healthy`, async () => {
+      await untilReady(`${name} healthy`, async () => {
         const answer = await fetch(`${clientUrl}/health`, { signal: AbortSignal.timeout(2000) })
         return (await answer.text()).includes('"true"')
       })

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { processTimeout } from './process-timeout.js'
 
 /** Debian's, 3.4; INTEROP_ETCDCTL puts another in its place. */
 const ETCDCTL = process.env.INTEROP_ETCDCTL ?? '/usr/bin/etcdctl'
@@ -31,6 +32,9 @@ const AFTERMATH_MS = 150
 export const PATIENCE = ['--dial-timeout', '10s', '--command-timeout', '15s'] as const
 /** The client of API 2 gives up after 2 s (2.3: after 1): a busy machine may take longer. */
 export const V2_PATIENCE = ['--timeout', '10s', '--total-timeout', '15s'] as const
+
+/** etcdctl's final error when no response came in time. Its warnings about earlier attempts do not match. */
+const TIMED_OUT = /^Error: +(context deadline exceeded|etcdserver: request timed out)/m
 
 /** Runs etcdctl. Only the variables named here reach it. Output bytes are kept as latin1 characters. */
 export function etcdctl(options: EtcdctlOptions): Promise<Output> {
@@ -72,7 +76,8 @@ export async function mustEtcdctl(options: EtcdctlOptions): Promise<string> {
   const args = [...(options.api === '2' ? [] : PATIENCE), ...options.args]
   const { stdout, stderr, code } = await etcdctl({ ...options, args })
   if (code !== 0 && options.enough === undefined) {
-    throw new Error(`etcdctl ${options.args.join(' ')} ended with ${code}: ${stdout}${stderr}`)
+    const message = `etcdctl ${options.args.join(' ')} ended with ${code}: ${stdout}${stderr}`
+    throw TIMED_OUT.test(stderr) ? processTimeout(message) : new Error(message)
   }
   return stdout.replace(/\n$/, '')
 }

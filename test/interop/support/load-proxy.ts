@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { endingOf, programOf, spawnLogged } from './member-process.js'
-import { until } from './until.js'
+import { untilReady } from './until.js'
 
 /** What may stand between clients and a member. */
 export type LoadProxyKind = 'nginx' | 'haproxy' | 'grpc-proxy'
@@ -96,7 +96,7 @@ export class LoadProxy {
     const log = join(route.folder, `${kind}.log`)
     const child = spawnLogged(commandOf(kind, route), { log, cwd: route.folder })
     const proxy = new LoadProxy(child, `127.0.0.1:${route.listenPort}`, log)
-    await until(`${kind} listens`, async () => {
+    await untilReady(`${kind} listens`, async () => {
       if (child.exitCode !== null) throw new Error(`it ended: ${proxy.log()}`)
       return accepts(route.listenPort)
     })

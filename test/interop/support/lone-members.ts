@@ -4,7 +4,7 @@ import { afterAll, afterEach } from 'vitest'
 import { temporaryFolder } from './cluster.js'
 import { type MemberKind, MemberProcess } from './member-process.js'
 import { freePort } from './ports.js'
-import { until } from './until.js'
+import { untilReady } from './until.js'
 
 /** Where a member listens. */
 export interface Place {
@@ -18,7 +18,7 @@ export const freePlace = async (): Promise<Place> => ({
 })
 
 export const serves = ({ clientUrl }: Place): Promise<boolean> =>
-  until(`${clientUrl} serves`, async () => (await fetch(`${clientUrl}/health`)).ok)
+  untilReady(`${clientUrl} serves`, async () => (await fetch(`${clientUrl}/health`)).ok)
 
 /** Clusters of one member, for the tests of one `describe`: they end with the test, their folder with the last one. */
 export function loneMembers(name: string, more: readonly string[] = []) {

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { endingOf, spawnLogged } from './member-process.js'
-import { until } from './until.js'
+import { untilReady } from './until.js'
 
 const run = promisify(execFile)
 
@@ -34,7 +34,7 @@ export class PrivateNetwork {
       { log: join(folder, 'dnsmasq.log'), cwd: folder },
     )
     const network = new PrivateNetwork(server)
-    await until('the private DNS server answers', async () => {
+    await untilReady('the private DNS server answers', async () => {
       const { stdout } = await network.run(['cat', '/proc/net/udp'])
       return stdout.includes(':0035 ')
     })

@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Ending, endingOf, type MemberKind, programOf, spawnLogged } from './member-process.js'
-import { until } from './until.js'
+import { untilReady } from './until.js'
 
 export interface ProxyOptions {
   readonly kind: MemberKind
@@ -39,7 +39,7 @@ export class ProxyProcess {
   /** Starts it and waits for this in its log. */
   async startUntil(text: string): Promise<void> {
     this.start()
-    await until(`${this.name} says ${text}`, () => {
+    await untilReady(`${this.name} says ${text}`, () => {
       if (!this.isRunning) throw new Error(`it ended: ${this.log()}`)
       return this.log().includes(text)
     })

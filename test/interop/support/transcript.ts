@@ -4,7 +4,7 @@ import { temporaryFolder } from './cluster.js'
 import { etcdctl, PATIENCE } from './etcdctl.js'
 import { type MemberKind, MemberProcess } from './member-process.js'
 import { ProxyProcess } from './proxy-process.js'
-import { until } from './until.js'
+import { untilReady } from './until.js'
 import { V3Client } from './v3-client.js'
 
 /**
@@ -117,7 +117,7 @@ export async function runTranscript(
   const proxy = between && proxyBetween(between, place, folder)
   try {
     member.start()
-    await until(`${kind} serves`, async () => (await fetch(`${place.clientUrl}/health`)).ok)
+    await untilReady(`${kind} serves`, async () => (await fetch(`${place.clientUrl}/health`)).ok)
     await proxy?.startUntil('proxy client requests')
     const captured = new Map<string, string>()
     const texts: string[] = []

@@ -1,6 +1,7 @@
 import * as grpc from '@grpc/grpc-js'
 import * as protoLoader from '@grpc/proto-loader'
 import { ROOT } from './member-process.js'
+import { processTimeout } from './process-timeout.js'
 
 /** 64-bit numbers come as decimal strings and bytes as Buffers: nothing is lost on the way. */
 const definition = protoLoader.loadSync('etcd/api/etcdserverpb/rpc.proto', {
@@ -112,6 +113,8 @@ export class V3Client {
         { deadline: Date.now() + timeoutMs },
         (error, response) => {
           if (error === null && response !== undefined) resolve(response)
+          else if (error?.code === grpc.status.DEADLINE_EXCEEDED)
+            reject(Object.assign(processTimeout(error.message), error))
           else reject(error ?? new Error('no response'))
         },
       )
