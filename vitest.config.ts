@@ -116,7 +116,7 @@ export default defineConfig({
           name: 'release',
           env: {},
           include: ['test/release/**/*.test.ts'],
-          testTimeout: 300_000,
+          testTimeout: 600_000,
           hookTimeout: 120_000,
         },
       },

@@ -1,25 +1,30 @@
 #!/usr/bin/env bash
-# Builds an earlier version of this project, as a program `etcd-released` in a folder, from which test/release updates a
-# cluster. Needs that version's commit in the clone. About a minute the first time.
-# Usage: tools/released.sh FOLDER [COMMIT], by default the last commit of version 0.2.0.
+# Builds each release in test/release/releases.txt for the upgrade and rollback tests, as etcd-released-VERSION and
+# etcdctl-released-VERSION in DIRECTORY.
+# The first build of a release takes about a minute. The clone must have the commits of the releases.
+# Usage: tools/released.sh DIRECTORY
 set -euo pipefail
+mkdir -p "${1:?usage: tools/released.sh DIRECTORY}"
+DIRECTORY=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
-readonly COMMIT=$(git rev-parse --verify --quiet "${2:-9ab0b94}^{commit}" || true)
-if [ -z "$COMMIT" ]; then
-  echo "the clone lacks the commit ${2:-9ab0b94}; fetch the whole history" >&2
-  exit 1
-fi
-readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
-readonly PROGRAM="$FOLDER/etcd-released"
-readonly SOURCE="$FOLDER/released-$COMMIT"
-if [ -x "$PROGRAM" ] && grep -q "$COMMIT" "$PROGRAM"; then exit 0; fi
+mapfile -t releases < <(grep '^[0-9]' test/release/releases.txt)
 
-rm -rf "$SOURCE"
-mkdir "$SOURCE"
-git archive "$COMMIT" | tar -x -C "$SOURCE"
-(cd "$SOURCE" && npm ci --ignore-scripts --no-audit --no-fund && npm run build)
-cat >"$PROGRAM" <<EOF
-#!/bin/sh
-exec node '$SOURCE/bin/etcd' "\$@"
-EOF
-chmod +x "$PROGRAM"
+for release in "${releases[@]}"; do
+  read -r version commit _ <<<"$release"
+  program="$DIRECTORY/etcd-released-$version"
+  source="$DIRECTORY/released-$commit"
+  if [ -x "$program" ] && grep -q "$commit" "$program"; then continue; fi
+  if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
+    echo "cannot build $version: commit $commit is not in this clone; run git fetch --unshallow" >&2
+    exit 1
+  fi
+  rm -rf "$source"
+  mkdir "$source"
+  git archive "$commit" | tar -x -C "$source"
+  (cd "$source" && npm ci --ignore-scripts --no-audit --no-fund && npm run build)
+  # etcd comes last: its presence marks a complete build.
+  for name in etcdctl etcd; do
+    printf '#!/bin/sh\nexec node %s "$@"\n' "'$source/bin/$name'" >"$DIRECTORY/$name-released-$version"
+    chmod +x "$DIRECTORY/$name-released-$version"
+  done
+done

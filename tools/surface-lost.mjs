@@ -1,47 +1,69 @@
 /**
- * Compares two texts of tools/surface.sh: what the first offers and the second does not is lost, unless a line of the third
- * file names it with a reason. Usage: node tools/surface-lost.mjs RELEASED NOW CHANGES. Ends with 1 when something is lost.
+ * Lists what a release offered and the current program does not. Exits with 1 if anything is lost.
  *
- * A line of CHANGES is `SECTION | PATTERN | REASON`; both are regular expressions for a whole title and a whole line.
+ * Usage: node tools/surface-lost.mjs NOW                    compares with every release in test/release/releases.txt
+ *        node tools/surface-lost.mjs RELEASED NOW CHANGES   compares with one recorded surface
+ *
+ * RELEASED and NOW are outputs of tools/surface.sh. CHANGES lists intended differences as `SECTION | LINE | REASON`, where
+ * SECTION and LINE are regular expressions for a whole section title and a whole line.
  */
 import { readFileSync } from 'node:fs'
+import { RELEASES } from './releases.mjs'
 
-const [released, now, changes] = process.argv.slice(2)
-
-/** Lines by the title that they stand under. */
+/** The lines of a surface by section title. */
 function sections(file) {
   const found = new Map()
   let lines = new Set()
   for (const line of readFileSync(file, 'utf8').split('\n')) {
     if (line.startsWith('## ')) {
       lines = new Set()
-      // One title counts the flags that --help has.
+      // One title includes the number of flags in --help.
       found.set(line.slice(3).replace(/ \(\d+ are there\)$/, ''), lines)
     } else if (line.trim() !== '') lines.add(line)
   }
   return found
 }
 
-const allowed = readFileSync(changes, 'utf8')
-  .split('\n')
-  .filter((line) => line !== '' && !line.startsWith('#'))
-  .map((line) => line.split(' | ').map((part) => part.trim()))
-  .map(([section, pattern]) => ({
-    section: new RegExp(`^(?:${section})$`),
-    pattern: new RegExp(`^(?:${pattern})$`),
-  }))
-
-const offered = sections(now)
-let count = 0
-for (const [title, lines] of sections(released)) {
-  const rules = allowed.filter(({ section }) => section.test(title))
-  const left = offered.get(title) ?? new Set()
-  const lost = [...lines].filter(
-    (line) => !left.has(line) && !rules.some(({ pattern }) => pattern.test(line)),
-  )
-  if (lost.length > 0)
-    process.stdout.write(`${title}\n${lost.map((line) => `  - ${line}\n`).join('')}`)
-  count += lost.length
+function rulesIn(file) {
+  return readFileSync(file, 'utf8')
+    .split('\n')
+    .filter((line) => line !== '' && !line.startsWith('#'))
+    .map((line) => line.split(' | ').map((part) => part.trim()))
+    .map(([section, pattern]) => ({
+      section: new RegExp(`^(?:${section})$`),
+      pattern: new RegExp(`^(?:${pattern})$`),
+    }))
 }
-process.stdout.write(`${count} lines of the released surface are lost\n`)
-process.exitCode = count === 0 ? 0 : 1
+
+function compare({ name, released, now, changes }) {
+  const allowed = changes.flatMap(rulesIn)
+  const offered = sections(now)
+  let count = 0
+  for (const [title, lines] of sections(released)) {
+    const rules = allowed.filter(({ section }) => section.test(title))
+    const left = offered.get(title) ?? new Set()
+    const lost = [...lines].filter(
+      (line) => !left.has(line) && !rules.some(({ pattern }) => pattern.test(line)),
+    )
+    if (lost.length > 0)
+      process.stdout.write(`${title}\n${lost.map((line) => `  - ${line}\n`).join('')}`)
+    count += lost.length
+  }
+  process.stdout.write(`${count} lines of ${name} are lost\n`)
+  if (count > 0) process.exitCode = 1
+}
+
+const args = process.argv.slice(2)
+if (args.length === 1) {
+  for (const [index, { version, surface }] of RELEASES.entries()) {
+    // A change since a later release is also a change since this one.
+    const changes = RELEASES.slice(index).map((release) => release.changes)
+    compare({ name: `the surface of ${version}`, released: surface, now: args[0], changes })
+  }
+} else if (args.length === 3) {
+  const [released, now, changes] = args
+  compare({ name: 'the released surface', released, now, changes: [changes] })
+} else {
+  process.stderr.write('usage: node tools/surface-lost.mjs NOW | RELEASED NOW CHANGES\n')
+  process.exitCode = 2
+}

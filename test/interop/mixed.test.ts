@@ -6,7 +6,7 @@ import { Cluster } from './support/cluster.js'
 import { LightWriter } from './support/light-writer.js'
 import { logsOnFailure } from './support/logs-on-failure.js'
 import { onlyLong } from './support/long-run.js'
-import type { MemberKind } from './support/member-process.js'
+import type { MemberKind, ReleasedKind } from './support/member-process.js'
 import { describeWith } from './support/requirements.js'
 import { until } from './support/until.js'
 import { prefixEnd, V3Client } from './support/v3-client.js'
@@ -83,7 +83,7 @@ async function checkKills(cluster: Cluster): Promise<void> {
   for (const { clientUrl } of cluster.members) expect(await writer.lostAt(clientUrl)).toEqual([])
 }
 
-type Mixed = Exclude<MemberKind, 'released'>
+type Mixed = Exclude<MemberKind, ReleasedKind>
 type Mix = readonly [title: string, kinds: readonly Mixed[], added: Mixed, version: string]
 const mixes: readonly Mix[] = [
   ['two of etcd and one of ours', ['etcd', 'etcd', 'ours'], 'ours', '3.4.0'],

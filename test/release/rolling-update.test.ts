@@ -1,98 +1,75 @@
-// Goal: a cluster of the last release is updated one member at a time while clients write, goes back the same way, and
-// keeps what it had. Method: three members of the release with keys of both APIs, a lease and v2 users; each is stopped,
-// and started by the other version on the same data, the leader last.
-import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+// Goal: a cluster of each earlier release can be upgraded one member at a time while clients write, and rolled back the same
+// way, without losing data. Method: three members of the release store every kind of data. Each member is stopped and
+// restarted with the other version on the same data directory, the leader last.
+import { afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../src/base/version.js'
+import { RELEASES } from '../../tools/releases.mjs'
 import { Cluster } from '../interop/support/cluster.js'
 import { LightWriter } from '../interop/support/light-writer.js'
-import { MemberProcess, ROOT } from '../interop/support/member-process.js'
+import { logsOnFailure } from '../interop/support/logs-on-failure.js'
+import type { MemberKind } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { until } from '../interop/support/until.js'
+import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
+import { apiVersionOf, downgradeTo, restartAs, untilClusterVersion } from './support/versions.js'
 
-const FLAGS = ['--enable-v2=true', '--snapshot-count', '200']
-/** Writes between two updates, so that each member has news to catch up with. */
+/** Writes between two restarts, so that each member has entries to catch up with. */
 const WRITES_BETWEEN = 60
-/** A busy machine stalls; a write that fails does so earlier or never. */
-const PATIENCE_MS = 15_000
-/** The versions that the cluster goes down to before the last release can start again. */
-const STEPS_DOWN = ['3.6', '3.5']
+/** Long enough for a stall of a busy machine. */
+const WRITE_TIMEOUT_MS = 15_000
 
-describeWith(['daemon', 'etcdctl', 'etcd-released'], 'an update from the last release', () => {
-  let cluster: Cluster
-  let writer: LightWriter
-
-  beforeAll(async () => {
-    const kinds = ['released', 'released', 'released'] as const
-    cluster = await Cluster.start({ name: 'update', kinds, flags: FLAGS })
-    writer = new LightWriter(cluster.endpoints)
-  })
-  afterAll(async () => {
-    await writer.stop()
-    await cluster.destroy()
-  })
-
-  const v2 = async (method: string, key: string, value?: string): Promise<string> => {
-    const body = value === undefined ? {} : { body: new URLSearchParams({ value }) }
-    const answer = await fetch(`${cluster.endpoints[0]}/v2/keys/${key}`, { method, ...body })
-    return ((await answer.json()) as { node: { value: string } }).node.value
-  }
-
-  /** Stops a member and starts the program of another version in its place. */
-  async function replace(name: string, kind: 'ours' | 'released'): Promise<void> {
-    const before = cluster.member(name)
-    expect(await before.stop()).toEqual({ code: null, signal: 'SIGTERM' })
-    const after = new MemberProcess({ ...before.options, kind })
-    cluster.members[cluster.members.indexOf(before)] = after
-    after.start(cluster.joinFlags())
-    await cluster.healthy()
-  }
-
-  async function replaceAll(kind: 'ours' | 'released'): Promise<void> {
-    const leader = (await cluster.leader()).name
-    const names = cluster.members.map(({ name }) => name)
-    for (const name of [...names.filter((one) => one !== leader), leader]) {
-      const count = writer.acknowledgedCount
-      await until('writes go on', async () => writer.acknowledgedCount > count + WRITES_BETWEEN)
-      const staying = cluster.members.filter((member) => member.name !== name)
-      const steady = new LightWriter(
-        staying.map(({ clientUrl }) => clientUrl),
-        PATIENCE_MS,
-      )
-      steady.start()
-      await replace(name, kind)
+async function replaceAll(cluster: Cluster, writer: LightWriter, kind: MemberKind): Promise<void> {
+  const leader = await cluster.leader()
+  for (const member of [...cluster.members.filter((one) => one !== leader), leader]) {
+    const count = writer.acknowledgedCount
+    await until('writes continue', () => writer.acknowledgedCount > count + WRITES_BETWEEN, 60_000)
+    const staying = cluster.endpoints.filter((endpoint) => endpoint !== member.clientUrl)
+    const isLeader = (await cluster.leader()) === member
+    const steady = new LightWriter(staying, WRITE_TIMEOUT_MS)
+    steady.start()
+    try {
+      expect(await member.stop()).toEqual({ code: null, signal: 'SIGTERM' })
+      await restartAs(cluster, member, kind)
+    } finally {
       await steady.stop()
-      // Writes that the last leader had taken may be lost with it; all others are made.
-      if (name !== leader) expect(steady.failedCount).toBe(0)
-      expect((await cluster.hashes()).size).toBe(1)
     }
+    // Writes in flight at a leader may fail when it stops. Restarting a follower fails none.
+    if (!isLeader) expect(steady.failedCount).toBe(0)
+    expect((await cluster.hashes()).size).toBe(1)
   }
+}
 
-  const allAt = async (version: string): Promise<void> => {
-    for (const { clientUrl, name } of cluster.members)
-      await until(`${name} is at ${version}`, async () => {
-        const shown = (await (await fetch(`${clientUrl}/version`)).json()) as object
-        return 'etcdcluster' in shown && shown.etcdcluster === `${version}.0`
-      })
-  }
+for (const { version } of RELEASES) {
+  const released = `released-${version}` as const
 
-  test('loses nothing and agrees at every step', async () => {
-    await cluster.ctl(['put', 'old', 'value'])
-    const lease = /lease (\w+) granted/.exec(await cluster.ctl(['lease', 'grant', '600']))?.[1]
-    await cluster.ctl(['put', 'leased', 'value', '--lease', lease ?? ''])
-    await v2('PUT', 'old', 'value of v2')
-    writer.start()
-    await replaceAll('ours')
-    await allAt(API_VERSION)
-    for (const version of STEPS_DOWN) {
-      await cluster.ctl(['downgrade', 'enable', version], { program: join(ROOT, 'bin/etcdctl') })
-      await allAt(version)
-    }
-    await replaceAll('released')
-    await writer.stop()
-    for (const { clientUrl } of cluster.members) expect(await writer.lostAt(clientUrl)).toEqual([])
-    expect(await cluster.ctl(['get', 'old', '--print-value-only'])).toBe('value')
-    expect(await cluster.ctl(['lease', 'timetolive', lease ?? '', '--keys'])).toMatch(/\[leased\]/)
-    expect(await v2('GET', 'old')).toBe('value of v2')
+  describeWith(['daemon', 'etcdctl', `etcd-${released}`], `a cluster of ${version}`, () => {
+    let cluster: Cluster | undefined
+    let writer: LightWriter | undefined
+    afterEach(async () => {
+      await writer?.stop()
+      await cluster?.destroy()
+    })
+    logsOnFailure(() => cluster)
+
+    test('is upgraded and rolled back under load, and loses nothing', async () => {
+      const kinds = [released, released, released]
+      cluster = await Cluster.start({ name: 'upgrade', kinds, flags: CONTENT_FLAGS })
+      const releasedApi = await apiVersionOf(cluster)
+      const content = new StoredContent(cluster, version)
+      await content.create({ withAuth: false })
+      writer = new LightWriter(cluster.endpoints)
+      writer.start()
+
+      await replaceAll(cluster, writer, 'ours')
+      await untilClusterVersion(cluster, API_VERSION)
+      await content.verify()
+      await content.change()
+
+      await downgradeTo(cluster, releasedApi)
+      await replaceAll(cluster, writer, released)
+      await writer.stop()
+      await content.verify()
+      for (const endpoint of cluster.endpoints) expect(await writer.lostAt(endpoint)).toEqual([])
+    })
   })
-})
+}

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { recordExit } from './process-timeout.js'
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 /** The machine's etcd, 3.4; INTEROP_ETCD puts another in its place, to hold the whole suite against that version. */
@@ -53,12 +54,10 @@ export const GO_READS = onPath('go-reads')
 export const ETCD_23 = onPath('etcd-2.3')
 export const ETCDCTL_23 = onPath('etcdctl-2.3')
 
-/** What tools/released.sh builds; '' where it was not run. */
-export const RELEASED = onPath('etcd-released')
+/** An earlier release of this project, such as `released-0.8.1`. tools/released.sh builds them. */
+export type ReleasedKind = `released-${string}`
 
-/**
- * Whose program a member runs: the machine's etcd, one of another version, ours, or ours as it was in the last release.
- */
+/** The program that a member runs: the machine's etcd, another version of etcd, ours, or an earlier release of ours. */
 export type MemberKind =
   | 'etcd'
   | 'etcd-3.5'
@@ -66,20 +65,20 @@ export type MemberKind =
   | 'etcd-3.7'
   | 'etcd-2.3'
   | 'ours'
-  | 'released'
+  | ReleasedKind
 
-const programs: Readonly<Record<MemberKind, readonly string[]>> = {
+const programs: Readonly<Partial<Record<MemberKind, readonly string[]>>> = {
   etcd: [ETCD],
   'etcd-3.5': [ETCD_35],
   'etcd-3.6': [ETCD_36],
   'etcd-3.7': [ETCD_37],
   'etcd-2.3': [ETCD_23],
   ours: OURS,
-  released: [RELEASED],
 }
 
 /** The command, without flags, that starts a member of this kind. */
-export const programOf = (kind: MemberKind): readonly string[] => programs[kind]
+export const programOf = (kind: MemberKind): readonly string[] =>
+  programs[kind] ?? [onPath(`etcd-${kind}`)]
 
 /** How a process ended: its exit code, or the signal that ended it. */
 export interface Ending {
@@ -137,6 +136,7 @@ export function spawnLogged(
   })
   closeSync(output)
   alive.add(child)
+  child.once('exit', recordExit)
   child.once('exit', () => alive.delete(child))
   child.once('error', () => alive.delete(child))
   return child

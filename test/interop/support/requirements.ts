@@ -17,7 +17,7 @@ import {
   GO_READS,
   OURS,
   onPath,
-  RELEASED,
+  type ReleasedKind,
 } from './member-process.js'
 
 /** What a test needs beside Node and npm, and the file whose presence shows that it is installed. */
@@ -50,7 +50,6 @@ const places = {
   haproxy: '/usr/sbin/haproxy',
   'python3-grpcio': '/usr/lib/python3/dist-packages/grpc/__init__.py',
   'go-reads': GO_READS,
-  'etcd-released': RELEASED,
   'python3-etcd3': '/usr/lib/python3/dist-packages/etcd3/__init__.py',
   'python3-etcd3gw': '/usr/lib/python3/dist-packages/etcd3gw/__init__.py',
   'python3-etcd': '/usr/lib/python3/dist-packages/etcd/__init__.py',
@@ -69,10 +68,11 @@ const places = {
   fish: '/usr/bin/fish',
 } as const
 
-export type Requirement = keyof typeof places
+export type Requirement = keyof typeof places | `etcd-${ReleasedKind}`
 
 /** Where it lies; '' when it is not there. */
-export const placeOf = (need: Requirement): string => places[need] ?? ''
+export const placeOf = (need: Requirement): string =>
+  (places as Partial<Record<Requirement, string>>)[need] ?? onPath(need)
 
 /** What of `needs` is missing on this machine. */
 export function missing(needs: readonly Requirement[]): readonly Requirement[] {

@@ -1,0 +1,32 @@
+// Goal: the surface check protects what each release added. Method: the newest recorded surface stands in for the current
+// one, whole and with one line removed.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { RELEASES } from '../../tools/releases.mjs'
+
+const root = resolve(import.meta.dirname, '../..')
+const newest = readFileSync(RELEASES.at(-1)?.surface ?? '', 'utf8')
+
+function check(surface: string): Readonly<{ stdout: string; status: number | null }> {
+  mkdirSync(join(root, '.tmp'), { recursive: true })
+  const directory = mkdtempSync(join(root, '.tmp/surface-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const file = join(directory, 'surface.txt')
+  writeFileSync(file, surface)
+  const tool = join(root, 'tools/surface-lost.mjs')
+  return spawnSync(process.execPath, [tool, file], { encoding: 'utf8' })
+}
+
+test('the newest release keeps the surface of all releases', () => {
+  const stdout = RELEASES.map(({ version }) => `0 lines of the surface of ${version} are lost\n`)
+  expect(check(newest)).toMatchObject({ stdout: stdout.join(''), status: 0 })
+})
+
+test('losing a variable that was added after 0.2.0 fails the check', () => {
+  const { stdout, status } = check(newest.replace('\nETCD_JOIN_TOKEN\n', '\n'))
+  expect(stdout).toContain('0 lines of the surface of 0.2.0 are lost')
+  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.8.1 are lost')
+  expect(status).toBe(1)
+})

@@ -1,0 +1,68 @@
+// Goal: a data directory can move between each earlier release and the working tree, after a graceful shutdown and after
+// kill -9. Method: a single member, so that no peer can supply what it lost. It has authentication enabled and stores every
+// kind of data. Each version verifies what the other one wrote, and then compacts and rewrites the keys.
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
+import { Level } from 'level'
+import { afterEach, expect, test } from 'vitest'
+import { API_VERSION } from '../../src/base/version.js'
+import { RELEASES } from '../../tools/releases.mjs'
+import { Cluster } from '../interop/support/cluster.js'
+import { logsOnFailure } from '../interop/support/logs-on-failure.js'
+import type { MemberProcess } from '../interop/support/member-process.js'
+import { describeWith } from '../interop/support/requirements.js'
+import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
+import { apiVersionOf, downgradeTo, restartAs, untilClusterVersion } from './support/versions.js'
+
+/** The engine keys of the persisted key index start with 0x0e, or 0x0f up to 0.4.0 (docs/formats/backend.md). */
+const INDEX_KEYS = { gte: Buffer.of(0x0e), lt: Buffer.of(0x10), limit: 1 }
+
+/** Reads a copy, because opening LevelDB would change the directory under test. */
+async function hasPersistedIndex(stopped: MemberProcess): Promise<boolean> {
+  const copy = join(stopped.options.folder, 'leveldb-copy')
+  cpSync(join(stopped.dataDir, 'member/leveldb'), copy, { recursive: true })
+  const engine = new Level<Buffer, Buffer>(copy, { keyEncoding: 'buffer' })
+  try {
+    return (await engine.keys(INDEX_KEYS).all()).length > 0
+  } finally {
+    await engine.close()
+  }
+}
+
+for (const { version } of RELEASES) {
+  const released = `released-${version}` as const
+
+  describeWith(['daemon', 'etcdctl', `etcd-${released}`], `a data directory of ${version}`, () => {
+    let cluster: Cluster | undefined
+    afterEach(() => cluster?.destroy())
+    logsOnFailure(() => cluster)
+
+    test.each([
+      'stop',
+      'kill',
+    ] as const)('survives an upgrade, a rollback and a second upgrade, each after a %s', async (shutdown) => {
+      cluster = await Cluster.start({ name: 'data', kinds: [released], flags: CONTENT_FLAGS })
+      const releasedApi = await apiVersionOf(cluster)
+      const content = new StoredContent(cluster, version)
+      await content.create({ withAuth: true })
+      let member = cluster.member(`${released}1`)
+
+      await member[shutdown]()
+      if (shutdown === 'stop') expect(await hasPersistedIndex(member)).toBe(true)
+      member = await restartAs(cluster, member, 'ours')
+      await content.verify()
+      await content.change()
+
+      await untilClusterVersion(cluster, API_VERSION)
+      await downgradeTo(cluster, releasedApi, content.rootFlags)
+      await member[shutdown]()
+      member = await restartAs(cluster, member, released)
+      await content.verify()
+      await content.change()
+
+      await member[shutdown]()
+      await restartAs(cluster, member, 'ours')
+      await content.verify()
+    })
+  })
+}

@@ -1,0 +1,11 @@
+export interface Release {
+  readonly version: string
+  readonly commit: string
+  /** Path of the release's recorded public surface. */
+  readonly surface: string
+  /** Path of the list of intended differences from that surface. */
+  readonly changes: string
+}
+
+/** The releases that the working tree must stay compatible with, oldest first. */
+export const RELEASES: readonly Release[]
