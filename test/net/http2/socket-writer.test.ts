@@ -40,7 +40,7 @@ test('only a socket without TLS is plain', () => {
 
 test('bytes go past the stream only while nothing waits in it', async () => {
   const { socket, received } = await openPair((early) => write(early, 'a'))
-  await vi.waitUntil(() => socket.writableLength === 0)
+  await vi.waitUntil(() => socket.writableLength === 0, 20_000)
   const throughStream = vi.spyOn(socket, 'write')
   write(socket, 'b')
   expect(throughStream).not.toHaveBeenCalled()

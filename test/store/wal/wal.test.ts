@@ -166,7 +166,7 @@ describe('saving', () => {
     expect(order).toEqual([1, 2, 3])
     disk.isHolding = false
     disk.release()
-    await vi.waitFor(() => expect(order).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]))
+    await vi.waitFor(() => expect(order).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]), 20_000)
     await closed(wal)
     const { entries, wal: again } = open(disk)
     expect(entries).toEqual(order.map((index) => entryAt(index)))

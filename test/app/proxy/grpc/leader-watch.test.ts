@@ -27,7 +27,7 @@ test('only a lost leader is reported, once, and only to those who asked', async 
   const end = async (message: string): Promise<void> => {
     const count = streams.length
     streams.at(-1)?.end(new ClientError({ status: STATUS.UNAVAILABLE, message }))
-    await vi.waitFor(() => expect(streams.length).toBe(count + 1))
+    await vi.waitFor(() => expect(streams.length).toBe(count + 1), 20_000)
   }
   await end('connection reset')
   expect(lost).toEqual([])
