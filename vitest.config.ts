@@ -38,8 +38,9 @@ const longComputations = [
 
 const node = {
   environment: 'node' as const,
-  testTimeout: 60_000,
-  hookTimeout: 60_000,
+  // These only detect a hang. The longest property tests take a minute on a busy machine.
+  testTimeout: 180_000,
+  hookTimeout: 120_000,
   env: withoutExtraRoots,
   // The default of one second is too short on a busy machine.
   expect: { poll: { timeout: 20_000 } },
@@ -104,8 +105,6 @@ export default defineConfig({
           ...retryOnTimeout,
           name: 'interop',
           include: ['test/interop/**/*.test.ts'],
-          testTimeout: 180_000,
-          hookTimeout: 120_000,
           maxWorkers: Number(process.env.INTEROP_WORKERS ?? 1),
         },
       },
@@ -117,7 +116,6 @@ export default defineConfig({
           env: {},
           include: ['test/release/**/*.test.ts'],
           testTimeout: 600_000,
-          hookTimeout: 120_000,
         },
       },
       {
@@ -127,7 +125,6 @@ export default defineConfig({
           name: 'places',
           env: {},
           include: ['test/places/**/*.test.ts'],
-          testTimeout: 180_000,
           fileParallelism: false,
         },
       },
@@ -138,7 +135,6 @@ export default defineConfig({
           name: 'browsers',
           include: ['test/browsers/**/*.test.ts'],
           testTimeout: 300_000,
-          hookTimeout: 120_000,
           fileParallelism: false,
         },
       },
@@ -157,7 +153,6 @@ export default defineConfig({
           name: 'crash',
           include: ['test/crash/**/*.test.ts'],
           testTimeout: 900_000,
-          hookTimeout: 120_000,
           fileParallelism: false,
         },
       },

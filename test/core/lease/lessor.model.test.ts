@@ -169,4 +169,4 @@ test('a lessor does what a naive twin does', () => {
     }),
     { numRuns: Number(process.env.LEASE_RUNS ?? 150) },
   )
-}, 60_000)
+})

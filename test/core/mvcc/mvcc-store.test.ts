@@ -237,7 +237,7 @@ test('equals a list of all states through any history', async () => {
     }),
     { numRuns: 60 },
   )
-}, 60_000)
+})
 
 describe('leases', () => {
   test('a put hangs the key on its lease, another put or a deletion takes it off', async () => {

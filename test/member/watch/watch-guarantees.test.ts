@@ -151,4 +151,4 @@ test('whatever happens, watches keep their guarantees', () => {
   fc.assert(fc.property(fc.array(command, { maxLength: 150, size: 'max' }), play), {
     numRuns: Number(process.env.WATCH_RUNS ?? 200),
   })
-}, 60_000)
+})
