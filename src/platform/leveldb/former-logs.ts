@@ -18,7 +18,10 @@ async function syncFile(path: string): Promise<void> {
  * fails then would take changes from in front of those that were synced.
  */
 export async function syncFormerLogs(directory: string): Promise<void> {
-  const logs = (await readdir(directory)).filter((name) => LOG.test(name))
+  // Directories are placeholders of deleted logs: see `ObsoleteFiles`.
+  const logs = (await readdir(directory, { withFileTypes: true }))
+    .filter((entry) => !entry.isDirectory() && LOG.test(entry.name))
+    .map(({ name }) => name)
   const number = (name: string): number => Number.parseInt(name, 10)
   logs.sort((a, b) => number(a) - number(b))
   for (const name of logs.slice(0, -1)) {

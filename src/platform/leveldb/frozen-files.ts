@@ -55,7 +55,10 @@ export function freezeFiles(database: FilesOfLevel): FrozenFiles & { close(): vo
 const numberOf = (name: string): number => Number.parseInt(name, 10)
 
 function openLogs(directory: string): FrozenFiles['logs'] {
-  const names = readdirSync(directory).filter((name) => /^\d+\.log$/.test(name))
+  // Directories are placeholders of deleted logs: see `ObsoleteFiles`.
+  const names = readdirSync(directory, { withFileTypes: true })
+    .filter((entry) => !entry.isDirectory() && /^\d+\.log$/.test(entry.name))
+    .map(({ name }) => name)
   const newest = names.sort((a, b) => numberOf(a) - numberOf(b)).slice(-LIVE_LOGS_MAX)
   return newest.flatMap((name) => {
     try {
@@ -70,7 +73,7 @@ function openLogs(directory: string): FrozenFiles['logs'] {
 }
 
 /** Level 0 has tables that overlap, the later numbers newer; the others are in order. */
-function tablesIn(listed: string): readonly (readonly string[])[] {
+export function tablesIn(listed: string): readonly (readonly string[])[] {
   const levels: number[][] = []
   for (const line of listed.split('\n')) {
     const table = TABLE.exec(line)?.[1]

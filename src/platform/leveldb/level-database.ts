@@ -11,6 +11,7 @@ import type {
   PlannedFile,
 } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
+import { UNUSED_RANGE } from '../../store/backend/buckets.js'
 import { complete, completeVoid } from './completions.js'
 import { DatabaseThread } from './database-thread.js'
 import { syncFormerLogs } from './former-logs.js'
@@ -19,6 +20,7 @@ import { FrozenLevel } from './frozen-level.js'
 import { FrozenRows } from './frozen-rows.js'
 import { type Database, LevelIterator } from './level-iterator.js'
 import { ManyReads } from './many-reads.js'
+import { ObsoleteFiles, type ObsoleteFilesOptions } from './obsolete-files.js'
 
 /**
  * `level` has a class for browsers and one for Node; only the latter has these, and it is the one
@@ -32,6 +34,9 @@ interface NativeDatabase extends FilesOfLevel {
 /** Database files that are made at the same time by threads; others take the main one. */
 const DATABASE_THREADS_MAX = 2
 
+/** What a change takes in the memtable apart from its value, roughly. */
+const CHANGE_BYTES = 48
+
 /** Called with how long LevelDB took to write a batch, ms. */
 export type OnWritten = (tookMs: number) => void
 
@@ -44,6 +49,8 @@ export interface EngineHooks {
   readonly log: Log | undefined
   readonly onWritten: OnWritten | undefined
   readonly onClosed: () => unknown
+  /** Undefined = obsolete files are deleted at once. */
+  readonly retention?: ObsoleteFilesOptions | undefined
 }
 
 /** One open LevelDB database. */
@@ -54,6 +61,7 @@ export class LevelEngine implements KeyValueEngine {
   readonly #native: NativeDatabase
   readonly #hooks: EngineHooks
   readonly #manyReads: ManyReads
+  readonly #obsolete: ObsoleteFiles | undefined
   readonly #threads = new Set<DatabaseThread>()
   #isClosing = false
   readonly databaseFile?: () => PlannedFile
@@ -67,6 +75,10 @@ export class LevelEngine implements KeyValueEngine {
     this.#native = database as unknown as NativeDatabase
     this.#hooks = hooks
     this.#manyReads = new ManyReads(database)
+    // LevelDB deletes obsolete files after each flush, and flushes before any manual compaction.
+    this.#obsolete =
+      hooks.retention &&
+      new ObsoleteFiles(this.#native, hooks.retention, () => this.#compact(UNUSED_RANGE))
   }
 
   get isThreadBusy(): boolean {
@@ -85,7 +97,7 @@ export class LevelEngine implements KeyValueEngine {
   }
 
   batch(): EngineBatch {
-    return new LevelBatch(this.#database, this.#manyReads, this.#hooks)
+    return new LevelBatch(this.#database, this.#manyReads, this.#hooks, this.#obsolete)
   }
 
   iterator(
@@ -119,14 +131,31 @@ export class LevelEngine implements KeyValueEngine {
   }
 
   compactRange(range: EngineRange, done: Completion): void {
-    const compact = (): Promise<void> => this.#native.compactRange(range.start, range.end)
-    completeVoid(this.#manyReads.besideCompaction(compact), done)
+    const obsolete = this.#obsolete
+    if (obsolete === undefined || range === UNUSED_RANGE) {
+      obsolete?.beforeFlush()
+      completeVoid(this.#compact(range), done)
+      return
+    }
+    // A defragmentation is asked for to free disk space, so it retains nothing.
+    const compacted = obsolete.suspend().then(() => this.#compact(range))
+    completeVoid(
+      compacted.finally(() => obsolete.resume()),
+      done,
+    )
+  }
+
+  #compact({ start, end }: EngineRange): Promise<void> {
+    return this.#manyReads.besideCompaction(() => this.#native.compactRange(start, end))
   }
 
   close(done: Completion): void {
     this.#isClosing = true
     // Another store may have the directory next, with files of the same names.
-    const ended = Promise.all([...this.#threads].map((thread) => thread.end()))
+    const ended = Promise.all([
+      ...[...this.#threads].map((thread) => thread.end()),
+      this.#obsolete?.suspend(),
+    ])
     completeVoid(ended.then(() => this.#database.close()).then(this.#hooks.onClosed), done)
   }
 
@@ -176,10 +205,18 @@ class LevelBatch implements EngineBatch {
   readonly #raw: RawBatch
   readonly #manyReads: ManyReads
   readonly #hooks: EngineHooks
+  readonly #obsolete: ObsoleteFiles | undefined
+  #valueBytes = 0
   /** Changes so far. */
   count = 0
 
-  constructor(database: Database, manyReads: ManyReads, hooks: EngineHooks) {
+  constructor(
+    database: Database,
+    manyReads: ManyReads,
+    hooks: EngineHooks,
+    obsolete?: ObsoleteFiles,
+  ) {
+    this.#obsolete = obsolete
     this.#batch = database.batch()
     this.#raw = this.#batch as unknown as RawBatch
     this.#manyReads = manyReads
@@ -187,6 +224,7 @@ class LevelBatch implements EngineBatch {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
+    this.#valueBytes += value.length
     // Node's batch gets the first row at once, so that it knows that it is not empty.
     if (this.count++ === 0) this.#batch.put(key, value)
     else this.#raw._put(key, value)
@@ -202,7 +240,9 @@ class LevelBatch implements EngineBatch {
     const { directory, onWritten } = this.#hooks
     const startedMs = performance.now()
     const write = (): Promise<void> => this.#batch.write({ ...{ sync } })
+    this.#obsolete?.beforeWrite(this.#valueBytes + this.count * CHANGE_BYTES)
     const written = this.#manyReads.beforeWrite(write).then(async () => {
+      this.#obsolete?.poll()
       if (sync) await syncFormerLogs(directory)
       onWritten?.(performance.now() - startedMs)
     })

@@ -11,9 +11,12 @@ import type {
   KeyValueEngines,
 } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
+import { LIVE } from '../../store/backend/engine-names.js'
 import { builtProgram } from '../built-program.js'
 import { nodeDisk } from '../disk.js'
+import type { RetentionPolicy } from '../retention-policy.js'
 import { complete, completeVoid } from './completions.js'
+import { repairCopy } from './copy-repair.js'
 import { buildLevel } from './level-builder.js'
 import { checkLevelDirectory } from './level-check.js'
 import { LevelEngine, type OnWritten } from './level-database.js'
@@ -40,6 +43,10 @@ const OPEN_OPTIONS = {
 /** A smaller file is taken over before a thread has started. */
 const THREAD_BYTES_MIN = 16 * 1024 * 1024
 
+/** Memtables that may stay in memory for the sake of a copy, and the same with little memory. */
+const PINNED_MEMTABLES_MAX = 8
+const PINNED_MEMTABLES_MAX_SMALL = 3
+
 /** Says what is damaged; nothing is opened while it is there. */
 const DAMAGED = 'leveldb.damaged'
 
@@ -56,6 +63,7 @@ export class LevelEngines implements KeyValueEngines {
   readonly #checks: TableChecks
   readonly #onWritten: OnWritten | undefined
   readonly #memory: EngineMemory | undefined
+  readonly #retention: RetentionPolicy | undefined
   readonly #openNames = new Set<string>()
   /** Settles when the last change of the directories that was asked for has ended. */
   #changed: Promise<unknown> = Promise.resolve()
@@ -66,8 +74,18 @@ export class LevelEngines implements KeyValueEngines {
   readonly #justBuilt = new Set<string>()
   #isClosed = false
 
-  /** The parent is created when it is missing. Repairs are reported to `log`. */
-  constructor(parent: string, log?: Log, onWritten?: OnWritten, memory?: EngineMemory) {
+  /**
+   * The parent is created when it is missing. Repairs are reported to `log`. `retention` delays the
+   * deletion of the live engine's obsolete files.
+   */
+  constructor(
+    parent: string,
+    log?: Log,
+    onWritten?: OnWritten,
+    memory?: EngineMemory,
+    retention?: RetentionPolicy,
+  ) {
+    this.#retention = retention
     this.#parent = parent
     this.#memory = memory
     this.#onWritten = onWritten
@@ -192,6 +210,7 @@ export class LevelEngines implements KeyValueEngines {
   async #open(name: string): Promise<KeyValueEngine> {
     await mkdir(this.#parent, { recursive: true, mode: 0o700 })
     const directory = join(this.#parent, name)
+    await repairCopy(directory, this.#log)
     const checked = checkLevelDirectory(nodeDisk, directory, this.#log)
     await this.#checks.begin(directory, this.#justBuilt.delete(name) ? [] : checked.tables)
     if (this.#isClosed) throw new Error('store: closed')
@@ -217,7 +236,13 @@ export class LevelEngines implements KeyValueEngines {
     const overheadBytes = await overheadOf(directory)
     this.#openNames.add(name)
     const onClosed = (): unknown => this.#openNames.delete(name)
+    const policy = name === LIVE ? this.#retention : undefined
+    const memtablesMax = this.#memory ? PINNED_MEMTABLES_MAX_SMALL : PINNED_MEMTABLES_MAX
     return new LevelEngine(database, {
+      retention: policy && {
+        ...{ policy, memtablesMax },
+        program: this.#memory === undefined ? builtProgram('log-watch-worker') : undefined,
+      },
       ...{ directory, overheadBytes, onWritten: this.#onWritten, onClosed, log: this.#log },
       wasCut: checked.wasCut,
       // As with the checks: a thread takes as much memory as a small store.

@@ -160,7 +160,7 @@ function tablesIn(directory: string): readonly TableFile[] {
     .filter(isTable)
     .flatMap((name) => {
       const path = join(directory, name)
-      const bytes = statPath(path)?.size
-      return bytes === undefined ? [] : [{ path, bytes }]
+      const found = statPath(path)
+      return found?.isFile() === true ? [{ path, bytes: found.size }] : []
     })
 }
