@@ -40,6 +40,7 @@ const WORKERS = [
   'platform/failpoint-worker',
   'platform/leveldb/database-worker',
   'platform/leveldb/take-over-worker',
+  'platform/leveldb/log-watch-worker',
   'app/threads/client-thread',
 ]
 
