@@ -6,6 +6,8 @@ export const RECEIVING = 'leveldb.receiving'
 export const INSTALLING = 'leveldb.installing'
 /** The live engine before an installation. */
 export const REPLACED = 'leveldb.replaced'
+/** etcd's database file after its import: with the WAL, it can replace a lost live engine. */
+export const IMPORTED_DATABASE = 'imported.db'
 
 const STAGED = /^leveldb\.([0-9a-f]{16})\.staged$/
 
