@@ -6,13 +6,14 @@ import type { Disk, DiskDone, DiskError, DiskFile } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import { SnapshotError } from './snapshot-error.js'
-import { decodeSnapshotFile, snapshotFileParts } from './snapshot-file.js'
+import { decodeSnapshotFile, encodeSnapshotFile, snapshotFileParts } from './snapshot-file.js'
 import {
   parseDatabaseName,
   parseSnapshotName,
   type SnapshotPosition,
   snapshotName,
 } from './snapshot-name.js'
+import type { SpareSnapshot } from './spare-snapshot.js'
 
 /** Unfinished files, which a start removes. */
 const UNFINISHED = /^(tmp|db\.tmp)/
@@ -28,6 +29,8 @@ export interface SnapshotFilesOptions {
   readonly directory: string
   readonly log?: Log
   readonly observer?: SnapshotFileObserver
+  /** Follows the newest snapshot, and replaces its file when that is lost. */
+  readonly spare?: SpareSnapshot
 }
 
 /** Called with how long the parts of a save took, ms. */
@@ -42,6 +45,7 @@ export class SnapshotFiles {
   readonly #directory: string
   readonly #log: Log | undefined
   readonly #observer: SnapshotFileObserver | undefined
+  readonly #spare: SpareSnapshot | undefined
   #isSaving = false
 
   constructor(options: SnapshotFilesOptions) {
@@ -49,6 +53,7 @@ export class SnapshotFiles {
     this.#directory = options.directory
     this.#log = options.log
     this.#observer = options.observer
+    this.#spare = options.spare
   }
 
   /**
@@ -102,6 +107,7 @@ export class SnapshotFiles {
       else {
         const took = { encodingMs: encodedMs - startedMs, writingMs: nowMs() - encodedMs }
         this.#observer?.saved(took)
+        this.#writeSpare(snapshot)
       }
       done(failure)
     })
@@ -126,15 +132,51 @@ export class SnapshotFiles {
 
   /**
    * The newest snapshot that is whole and that `isBacked` is true for: whether the write-ahead log
-   * has a record of it. One that cannot be read is renamed to `<name>.broken`, and the one before
-   * is tried. Undefined when there is none: etcd's `snap: no available snapshot`.
+   * has a record of it. One that cannot be read is renamed to `<name>.broken`; the spare or the one
+   * before is tried. Undefined when there is none: etcd's `snap: no available snapshot`.
    */
   loadNewest(isBacked: (snapshot: SnapshotPosition) => boolean): Snapshot | undefined {
+    const spareName = this.#restoreFromSpare()
     for (const name of this.list()) {
       const snapshot = this.#readOrSetAside(name)
-      if (snapshot !== undefined && isBacked(snapshot.metadata)) return snapshot
+      if (snapshot === undefined || !isBacked(snapshot.metadata)) continue
+      if (name !== spareName) this.#writeSpare(snapshot)
+      return snapshot
     }
     return undefined
+  }
+
+  /** Writes the spare's snapshot file again if it is missing or corrupt. Returns its name. */
+  #restoreFromSpare(): string | undefined {
+    const snapshot = this.#spare?.read()
+    if (snapshot === undefined) return undefined
+    const name = snapshotName(snapshot.metadata)
+    const path = this.#path(name)
+    // A release without spares may have saved newer snapshots, and purged this one.
+    const isNeedless = (one: string): boolean =>
+      one >= name && parseSnapshotName(one) !== undefined && this.#readOrSetAside(one) !== undefined
+    if (this.#disk.list(this.#directory).some(isNeedless)) return name
+    const unfinished = this.#path(`tmp.${name}`)
+    const file = this.#disk.open(unfinished, { create: true, isDurable: true })
+    try {
+      file.writeSync(encodeSnapshotFile(snapshot), 0)
+    } finally {
+      file.close()
+    }
+    this.#disk.rename(unfinished, path)
+    this.#disk.syncDirectory(this.#directory)
+    this.#log?.warn('restored a missing or corrupt snap file from its spare copy', { path })
+    return name
+  }
+
+  #writeSpare(snapshot: Snapshot): void {
+    try {
+      this.#spare?.write(snapshot)
+    } catch (error) {
+      this.#log?.warn('failed to write the spare copy of a snap file', {
+        error: asDiskError(error).message,
+      })
+    }
   }
 
   /**

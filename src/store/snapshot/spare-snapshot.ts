@@ -1,0 +1,53 @@
+import type { Disk } from '../../ports/disk.js'
+import type { Snapshot } from '../../wire/raftpb.js'
+import { SnapshotError } from './snapshot-error.js'
+import { decodeSnapshotFile, encodeSnapshotFile } from './snapshot-file.js'
+
+/** Name of the spare in `member/`. */
+export const SPARE_SNAPSHOT = 'snapshot.spare'
+/** Snapshots of a v2 store that holds only the membership are smaller than this. */
+export const SPARE_BYTES_MAX = 1024 * 1024
+
+/**
+ * A second copy of the newest snapshot, outside of `member/snap`. The backend has the membership
+ * too, but only a snapshot has the v2 store, or proves that it is empty. The spare is overwritten
+ * in place and never synced: its checksum tells whether it can be used.
+ */
+export class SpareSnapshot {
+  readonly #disk: Disk
+  readonly #path: string
+
+  constructor(disk: Disk, memberDirectory: string) {
+    this.#disk = disk
+    this.#path = `${memberDirectory}/${SPARE_SNAPSHOT}`
+  }
+
+  /** Undefined when the spare is missing or corrupt. Throws DiskError. */
+  read(): Snapshot | undefined {
+    if (this.#disk.stat(this.#path) === undefined) return undefined
+    try {
+      return decodeSnapshotFile(this.#disk.read(this.#path))
+    } catch (error) {
+      if (error instanceof SnapshotError) return undefined
+      throw error
+    }
+  }
+
+  /** A snapshot that is too large to be written twice leaves no spare. Throws DiskError. */
+  write(snapshot: Snapshot): void {
+    if (snapshot.data.length > SPARE_BYTES_MAX) {
+      this.remove()
+      return
+    }
+    const file = this.#disk.open(this.#path, { create: true, isDurable: false })
+    try {
+      file.writeSync(encodeSnapshotFile(snapshot), 0)
+    } finally {
+      file.close()
+    }
+  }
+
+  remove(): void {
+    if (this.#disk.stat(this.#path) !== undefined) this.#disk.remove(this.#path)
+  }
+}
