@@ -258,14 +258,24 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
         /^store: .*\.ldb at offset \d+: block checksum mismatch/,
       ))
 
-    test('a table that is too short is refused', () =>
-      expectRefused(
+    /** LevelDB may still have the inputs of the compaction that wrote the table: they replace it. */
+    async function expectReplacedOrRefused(damage: () => void, why: RegExp): Promise<void> {
+      const outcome = await startWith(damage)
+      if (outcome.kind === 'refused') expect(outcome.error).toMatch(why)
+      else {
+        expect(filesOf(store(), /^MANIFEST.*\.broken$/)).not.toEqual([])
+        expect((await cluster.hashes()).size).toBe(1)
+      }
+    }
+
+    test('a table that is too short is replaced, or refused', () =>
+      expectReplacedOrRefused(
         () => truncateSync(newest(store(), /\.ldb$/), 6000),
         /^store: .*\.ldb at offset 6000: the file has 6000 bytes instead of \d+/,
       ))
 
-    test('a table that is missing is refused', () =>
-      expectRefused(
+    test('a table that is missing is replaced, or refused', () =>
+      expectReplacedOrRefused(
         () => rmSync(newest(store(), /\.ldb$/)),
         /^store: .*\.ldb at offset 0: the file is missing/,
       ))
@@ -297,11 +307,11 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
     test('a log that is missing is repaired, or refused', () =>
       expectMendedOrRefused((path) => rmSync(path)))
 
-    test('a store of before the snapshot is refused', () =>
-      expectRefused(() => {
+    test('a backend older than the snapshot is rolled forward from the WAL, or refused', () =>
+      expectMendedOrRefused(() => {
         rmSync(store(), { recursive: true })
         cpSync(earlierStore, store(), { recursive: true })
-      }, BEHIND))
+      }))
 
     async function expectMendedOrRefused(damage: (path: string) => void): Promise<void> {
       const outcome = await startWith(() => damage(newest(store(), /\.log$/)))

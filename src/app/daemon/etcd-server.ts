@@ -15,8 +15,10 @@ import type { TableThreads } from '../../platform/leveldb/table-threads.js'
 import { systemClock, systemEntropy, turnScheduler } from '../../platform/system.js'
 import { sleep } from '../../platform/timers.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
+import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
+import { SpareSnapshot } from '../../store/snapshot/spare-snapshot.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { urlTexts } from '../config/server-url.js'
 import { promoteWhenInStep } from '../join/promotion.js'
@@ -29,6 +31,7 @@ import { withBoundPorts } from './bound-urls.js'
 import { watchCertificateEnds } from './certificate-ends.js'
 import { ClientPort } from './client-port.js'
 import { Closers } from './closers.js'
+import { createCopyProtection } from './copy-protection.js'
 import { CorruptionChecker } from './corruption-checker.js'
 import { createIdentities } from './daemon-tls.js'
 import { touchDataDirectory } from './data-directory.js'
@@ -37,6 +40,7 @@ import { warnOfForeignDirectory } from './foreign-directory.js'
 import { giveBackAtRest } from './give-back.js'
 import { problemOfHalfMade } from './half-made.js'
 import { watchHeap } from './heap-room.js'
+import { hasBackend, retireDatabase } from './imported-database.js'
 import {
   knownByStore,
   nameToPublish,
@@ -46,15 +50,10 @@ import {
 import { withCureForOne } from './lone-member-cure.js'
 import { openMemberBackups } from './member-backups.js'
 import { snapshotFileObserver } from './member-figures.js'
-import {
-  type MemberPhases,
-  openLog,
-  openStore,
-  prepareStore,
-  restoreMember,
-} from './member-phases.js'
+import { type MemberPhases, prepareStore, restoreMember } from './member-phases.js'
 import { MemoryGuard, memoryBudget, memoryLimit } from './memory-budget.js'
 import { checkPlaceOfData } from './misplaced-data.js'
+import { openData } from './open-data.js'
 import { warnOfOpenV2Keys, withEnabled } from './open-v2-keys.js'
 import { MemberOverview } from './overview/member-overview.js'
 import { OwnTimers } from './own-timers.js'
@@ -234,13 +233,15 @@ export class EtcdServer {
     })
     this.#config = config
     this.#log.info('starting an etcd server', startingFields(config))
-    const snapshots = this.#prepareDirectories()
+    const services = { clock: this.#clock, timers: this.#timers, closers: this.#closers }
+    const copyProtection = createCopyProtection(config, services)
+    const snapshots = this.#prepareDirectories(copyProtection.disk)
     const identities = await createIdentities(config, this.#log)
     this.#peerPort.open(identities.peer)
     const phases: MemberPhases = {
       ...{ config, log: this.#log, metrics: this.#metrics, clock: this.#clock },
       ...{ entropy: this.#entropy, traffic: this.#traffic, timers: this.#timers },
-      ...{ closers: this.#closers, identities, snapshots },
+      ...{ closers: this.#closers, identities, snapshots, copyProtection },
       tracer: tracing?.tracer,
       authObserver: withEnabled(tokens, () => {
         this.#clientPort.preparePasswords()
@@ -252,8 +253,7 @@ export class EtcdServer {
       ...this.#watchMemory(),
     }
     const engines = prepareStore(phases, begunChecks)
-    const start = await openLog(phases)
-    const store = await openStore(phases, start, engines)
+    const { start, store } = await openData(phases, engines)
     const backups = await openMemberBackups(phases, start)
     const slowRequests = new SlowestRequests(() => this.#clock.monotonicMs())
     const { member, transport, calls } = await restoreMember(phases, start, store, {
@@ -274,6 +274,10 @@ export class EtcdServer {
     const checker = new CorruptionChecker({ member, calls, log: this.#log })
     if (config.corruptionChecks.atStart && !start.isNew) await checker.checkAtStart()
     if (start.forcedAfter !== undefined) await this.#leaveOldCluster(member, start)
+    // After the refusals: until here etcd can still run on the directory.
+    const lastIndex = start.forcedAfter ?? start.storage.lastIndex()
+    retireDatabase({ disk: nodeDisk, ...config }, lastIndex, this.#log)
+    copyProtection.start()
     const overview = new MemberOverview({
       ...{ member, transport, calls, slowRequests },
       ...{ metrics: this.#metrics, clock: this.#clock, timers: this.#timers },
@@ -366,7 +370,7 @@ export class EtcdServer {
     await this.#clientPort.bind(limits)
   }
 
-  #prepareDirectories(): SnapshotFiles {
+  #prepareDirectories(disk: Disk): SnapshotFiles {
     const { dataDir, walDir } = this.#config
     const directory = join(dataDir, 'member', 'snap')
     const problem = problemOfPlatform(process.platform) ?? problemOfHalfMade(nodeDisk, dataDir)
@@ -378,8 +382,11 @@ export class EtcdServer {
     checkStoreFormat(nodeDisk, join(dataDir, 'member'))
     makeDurableDirectory(nodeDisk, directory)
     makeDurableDirectory(nodeDisk, dirname(walDir))
+    const spare = new SpareSnapshot(disk, join(dataDir, 'member'))
+    // An operator who moves the backend and the snapshots away wants the whole WAL replayed.
+    if (!hasBackend({ disk, dataDir })) spare.remove()
     const snapshots = new SnapshotFiles({
-      ...{ disk: nodeDisk, directory, log: this.#log },
+      ...{ disk, directory, log: this.#log, spare },
       observer: snapshotFileObserver(this.#metrics, this.#clock),
     })
     snapshots.prepare()

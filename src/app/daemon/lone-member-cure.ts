@@ -8,19 +8,26 @@ import type { Disk } from '../../ports/disk.js'
 import { LIVE } from '../../store/backend/engine-names.js'
 import { validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { WalError } from '../../store/wal/wal-error.js'
+import { importSource } from './imported-database.js'
 
 /** The segment of the log that begins with the first entry. */
 const FIRST_SEGMENT = /-0{16}\.wal$/
 /** Beginnings of failures that are the store's: the log is whole. */
 const OF_THE_STORE = /^(?:store:|database file )/
+/** Beginnings of failures after which the backend has data that can be read. */
+const OF_A_MISMATCH = /^(?:wal: the log ends at entry |database file \(leveldb index [1-9])/
 /** Of the snapshot that a restore leaves. No member ever leads in it. */
-const RESTORE_TERM = 1
+export const RESTORE_TERM = 1
 const BACKUP = 'no other member has the data: restore a backup (etcdutl snapshot restore)'
 
 type DataPlace = Readonly<{ disk: Disk; dataDir: string; walDir: string }>
 
 /** Whether no other member has the data, as far as the snapshot and the log know. */
-function isOnlyVoter({ id, snapshot, storage }: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>) {
+export function isOnlyVoter({
+  id,
+  snapshot,
+  storage,
+}: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>) {
   const voters = new Set<MemberId>(snapshot?.metadata.confState.voters ?? [])
   const [first, last] = [storage.firstIndex(), storage.lastIndex()]
   const entries = storage.entries(first, nextIndex(last), Number.POSITIVE_INFINITY)
@@ -45,9 +52,19 @@ function hasEveryChange(disk: Disk, directory: string): boolean {
   }
 }
 
+/** How to use the data of a directory that no member can start on. */
+export function rescueHint({ dataDir, walDir }: Omit<DataPlace, 'disk'>): string {
+  const place = walDir === join(dataDir, 'member', 'wal') ? dataDir : `${dataDir}:${walDir}`
+  return (
+    'to use the data in this directory, such as a copy of a running member, make a new cluster ' +
+    `of it: etcdutl rescue ${place} --data-dir NEW-DIR`
+  )
+}
+
 /**
  * A start that fails says to replace the member. Where there is no other one, nothing can take it
- * out of the cluster or give it its data: the cure is another then.
+ * out of the cluster or give it its data: the cure is another then. Where only the WAL and the
+ * backend do not fit each other, the error also says how to use the data.
  */
 export function withCureForOne(
   error: unknown,
@@ -55,9 +72,11 @@ export function withCureForOne(
   place: DataPlace,
 ): unknown {
   const text = failureText(error)
-  if (!text.includes(REPLACE_MEMBER) || !isOnlyVoter(start)) return error
+  if (!text.includes(REPLACE_MEMBER)) return error
+  const hint = OF_A_MISMATCH.test(text) ? `; ${rescueHint(place)}` : ''
+  if (!isOnlyVoter(start)) return hint === '' ? error : new Error(text + hint, { cause: error })
   const cure = (OF_THE_STORE.test(text) ? wayToNewStore(start, place) : undefined) ?? BACKUP
-  return new Error(text.replace(REPLACE_MEMBER, cure), { cause: error })
+  return new Error(text.replace(REPLACE_MEMBER, cure) + hint, { cause: error })
 }
 
 /** How the operator has the store made anew without a loss; undefined = that is not possible. */
@@ -67,8 +86,9 @@ function wayToNewStore(
 ): string | undefined {
   const store = join(dataDir, 'member', LIVE)
   const snaps = join(dataDir, 'member', 'snap')
-  const restored = join(snaps, 'db')
-  if (snapshot?.metadata.term === RESTORE_TERM && disk.stat(restored) !== undefined)
+  const isRestored = snapshot?.metadata.term === RESTORE_TERM
+  const restored = isRestored ? importSource({ disk, dataDir }) : undefined
+  if (restored !== undefined && disk.stat(restored) !== undefined)
     return `move ${store} away and start again; it is made anew from ${restored} and the log`
   if (!hasEveryChange(disk, walDir)) return undefined
   return (

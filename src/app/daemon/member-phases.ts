@@ -1,7 +1,7 @@
 /** The phases of a start that make the member: where it goes on from, its store, the member. */
 import { join } from 'node:path'
 import type { Metrics } from '../../api/ops/metrics.js'
-import { idToHex } from '../../base/ids.js'
+import { idToHex, type LogIndex } from '../../base/ids.js'
 import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
 import type { HashSeed } from '../../core/mvcc/slot-table.js'
 import { composeMember } from '../../member/compose/compose-member.js'
@@ -15,6 +15,7 @@ import { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import type { TableThreads } from '../../platform/leveldb/table-threads.js'
 import { PasswordThreads } from '../../platform/password-threads.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
+import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import { LIVE } from '../../store/backend/engine-names.js'
@@ -30,8 +31,10 @@ import type { AppendTraffic } from './append-traffic.js'
 import { createLeaderCalls } from './ask-leader.js'
 import type { Closers } from './closers.js'
 import { ClusterHistory } from './cluster-history.js'
+import type { CopyProtection } from './copy-protection.js'
 import { diallingOf, type Identities } from './daemon-tls.js'
 import { findStart } from './find-start.js'
+import { adoptReceivedDatabase, importSource } from './imported-database.js'
 import { memberObserver } from './member-figures.js'
 import type { MemoryBudget } from './memory-budget.js'
 import { peerObserver } from './metrics-feed.js'
@@ -39,7 +42,7 @@ import type { OwnTimers } from './own-timers.js'
 import { databaseStage } from './received-database.js'
 import { type OnEnd, restoreVerified } from './restore-verified.js'
 import { memberSettingsOf } from './settings-for-member.js'
-import { takeOverDb } from './take-over-db.js'
+import { type TakeOverOptions, takeOverDb } from './take-over-db.js'
 
 /** How long a call to another member may take, ms. */
 const PEER_CALL_TIMEOUT_MS = 5000
@@ -56,6 +59,7 @@ export interface MemberPhases {
   readonly closers: Closers
   readonly identities: Identities
   readonly snapshots: SnapshotFiles
+  readonly copyProtection: CopyProtection
   /** Gets the users whose tokens begin and end. */
   readonly authObserver: AuthObserver
   readonly onEnd: OnEnd
@@ -91,27 +95,28 @@ function callOptions({ config, identities: { peer } }: MemberPhases, servername?
 }
 
 /** Closes a log, unless the member that it was given to has done so. */
-const closeLog = (wal: Wal): Promise<void> =>
+export const closeLog = (wal: Wal): Promise<void> =>
   new Promise((resolve) => {
     if (wal.isClosing) resolve()
     // What a failed disk did not take is lost already.
     else wal.close(() => resolve())
   })
 
-/** Opens the log, or begins one, and finds out where to start. */
+/** Opens the log, or begins one, and finds out where to start. A failure closes the log. */
 export function openLog(phases: MemberPhases): Promise<StartPoint> {
   const { config, log, metrics, clock, closers, snapshots } = phases
   const syncTimes = metrics.plainHistogram('etcd_disk_wal_fsync_duration_seconds', {})
   const writeTimes = metrics.plainHistogram('etcd_disk_wal_write_duration_seconds', {})
   let writtenBytes = 0
   metrics.onScrape(() => metrics.set('etcd_disk_wal_write_bytes_total', writtenBytes))
+  let opened: Wal | undefined
   return findStart({
     config,
     showFounder: phases.showFounder,
     peerCallers: phases.peerCallers,
     disk: nodeDisk,
     walOptions: {
-      disk: nodeDisk,
+      disk: phases.copyProtection.disk,
       directory: config.walDir,
       ...(phases.memory && { segmentBytes: phases.memory.segmentBytes }),
       unsafeNoFsync: config.unsafeNoFsync,
@@ -128,21 +133,28 @@ export function openLog(phases: MemberPhases): Promise<StartPoint> {
     },
     snapshots,
     log,
-    onOpened: (wal) => closers.add('log', () => closeLog(wal)),
+    onOpened: (wal) => {
+      opened = wal
+      closers.add('log', () => closeLog(wal))
+    },
     calls: callOptions(phases),
     resolveHost: dnsResolver(log),
+  }).catch(async (error: unknown) => {
+    if (opened !== undefined) await closeLog(opened)
+    throw error
   })
 }
 
-const hashSeedOf = (entropy: Entropy): HashSeed => ({
+export const hashSeedOf = (entropy: Entropy): HashSeed => ({
   low: entropy.below(2 ** 32),
   high: entropy.below(2 ** 32),
 })
 
-/** Where the store is, and its rows where they were read already. */
+/** Where the backend is; its engine and its rows where they were opened and read already. */
 export interface OpenedStore {
   readonly engines: LevelEngines
-  readonly rows: ReadRows | undefined
+  readonly engine?: KeyValueEngine
+  readonly rows?: ReadRows | undefined
 }
 
 /**
@@ -164,35 +176,33 @@ export function prepareStore(phases: MemberPhases, begun: TableThreads | undefin
     log,
     onWritten,
     phases.memory?.engine,
+    phases.copyProtection.backendPolicy,
   )
   closers.add('check of the store', () => engines.close())
   engines.verifyAhead(LIVE, begun)
   return engines
 }
 
-/** Finds the store; one that etcd wrote is taken over. */
-export async function openStore(
-  phases: MemberPhases,
-  start: StartPoint,
+/** Imports etcd's database file where there is no backend yet. The WAL must be locked. */
+export function importDatabase(
+  { config: { dataDir }, entropy, log }: MemberPhases,
   engines: LevelEngines,
-): Promise<OpenedStore> {
-  const { config, log, closers, entropy } = phases
-  // Before the log is closed.
-  closers.add('store', () => engines.close())
-  if (start.isNew) return { engines, rows: undefined }
-  const path = join(config.dataDir, 'member', 'snap', 'db')
-  const rows = await takeOverDb({
-    ...{ disk: nodeDisk, engines, path, log, indexMax: start.forcedAfter },
-    hashSeed: hashSeedOf(entropy),
-  })
-  return { engines, rows }
+  {
+    indexMax,
+    snapshotIndex,
+  }: Pick<TakeOverOptions, 'indexMax'> & { readonly snapshotIndex: LogIndex },
+): Promise<ReadRows | undefined> {
+  const disk = nodeDisk
+  adoptReceivedDatabase({ disk, dataDir }, snapshotIndex, log)
+  const path = importSource({ disk, dataDir })
+  return takeOverDb({ disk, engines, path, log, indexMax, hashSeed: hashSeedOf(entropy) })
 }
 
 /** Makes the member from its state; it does not run yet. */
 export async function restoreMember(
   phases: MemberPhases,
   start: StartPoint,
-  { engines, rows }: OpenedStore,
+  { engine, engines, rows }: OpenedStore,
   hooks: MemberHooks,
 ): Promise<{ member: Member; transport: PeerTransport; calls: CallOptions }> {
   const { config, log, metrics, clock, entropy, timers, closers } = phases
@@ -258,6 +268,7 @@ export async function restoreMember(
         },
       },
       rows,
+      engine,
     ),
   )
   history.onRestored(member.currentRevision)

@@ -41,11 +41,12 @@ const JOINING_PATIENCE_MS = 60_000
 
 /**
  * A member over given ports, restored to where it was, and not yet running. `rows` are those of its
- * store, where they were read already.
+ * store, where they were read already; `opened` is its engine, where `openLive` was called already.
  */
 export async function composeMember<Network extends PeerNetwork>(
   options: MemberComposition<Network>,
   rows?: ReadRows,
+  opened?: KeyValueEngine,
 ): Promise<{ readonly member: Member; readonly network: Network }> {
   const { start, settings, ports } = options
   const { engines, clock, scheduler, log, adapt } = ports
@@ -68,7 +69,7 @@ export async function composeMember<Network extends PeerNetwork>(
       read,
     )
   }
-  const engine = await openLive(engines, snapshotIndex, log)
+  const engine = opened ?? (await openLive(engines, snapshotIndex, log))
   const state = await restore(engine, start.snapshot, rows)
   if (start.snapshot !== undefined) {
     logRecovery({ log, start }, start.snapshot, state)

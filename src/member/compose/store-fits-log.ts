@@ -1,7 +1,7 @@
 import { ZERO_INDEX } from '../../base/ids.js'
 import { REPLACE_MEMBER } from '../../base/replace-member.js'
 import type { Disk } from '../../ports/disk.js'
-import { LIVE } from '../../store/backend/engine-names.js'
+import { IMPORTED_DATABASE, LIVE } from '../../store/backend/engine-names.js'
 import { walErrorTexts } from '../../store/wal/wal-error.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import type { StartPoint } from './start-point.js'
@@ -69,10 +69,12 @@ export function problemWithoutLog(
   place: { readonly dataDir: string; readonly walDir: string },
 ): string | undefined {
   const [own, etcds] = [`${place.dataDir}/member/${LIVE}`, `${place.dataDir}/member/snap/db`]
-  const store = [own, etcds].find((path) => disk.stat(path) !== undefined)
+  const store = [own, etcds, `${place.dataDir}/member/${IMPORTED_DATABASE}`].find(
+    (path) => disk.stat(path) !== undefined,
+  )
   if (store === undefined) return undefined
   const why = 'the log was removed, or is somewhere else (--wal-dir)'
-  const more = store === own ? '' : ', or a restore was cut off: remove it and restore anew'
+  const more = store !== etcds ? '' : ', or a restore was cut off: remove it and restore anew'
   return (
     `${walErrorTexts.FILE_NOT_FOUND}: no log in ${place.walDir}, but there is a store in ` +
     `${store}: ${why}${more}`

@@ -36,7 +36,7 @@ afterEach(() => rmSync(folder, { recursive: true }))
 
 test('without the restored file it refuses to start, and asks for the backup', async () => {
   rmSync(inMember('leveldb'), { recursive: true })
-  rmSync(inMember('snap', 'db'))
+  rmSync(inMember('imported.db'))
   await expect(withMember(values)).rejects.toThrow(/does not match with snapshot.*restore a backup/)
 })
 

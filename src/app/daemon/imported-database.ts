@@ -1,0 +1,87 @@
+/** Where etcd's database file is, before and after its import into the backend. */
+import { closeSync, fstatSync, openSync } from 'node:fs'
+import { join } from 'node:path'
+import type { LogIndex } from '../../base/ids.js'
+import { readAhead } from '../../platform/read-ahead.js'
+import type { Disk } from '../../ports/disk.js'
+import type { Log } from '../../ports/log.js'
+import { indexOfDatabase } from '../../store/backend/database-entries.js'
+import { IMPORTED_DATABASE, INSTALLING, LIVE } from '../../store/backend/engine-names.js'
+import { BoltFile } from '../../store/bolt/bolt-file.js'
+import { BoltFileError } from '../../store/bolt/bolt-page.js'
+
+export interface DataDirectory {
+  readonly disk: Disk
+  readonly dataDir: string
+}
+
+export const etcdDatabasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db')
+const importedPath = (dataDir: string): string => join(dataDir, 'member', IMPORTED_DATABASE)
+
+export const hasBackend = ({ disk, dataDir }: DataDirectory): boolean =>
+  [LIVE, INSTALLING].some((name) => disk.stat(join(dataDir, 'member', name)) !== undefined)
+
+/** The file that a missing backend is built from; it need not exist. */
+export function importSource({ disk, dataDir }: DataDirectory): string {
+  const paths = [etcdDatabasePath(dataDir), importedPath(dataDir)]
+  // An etcd that is started here by mistake leaves an empty database before it fails.
+  const [etcds, imported] = paths.map((path) => (disk.stat(path) ? path : undefined))
+  if (etcds !== undefined && imported !== undefined && !databaseIndex(etcds)) return imported
+  return etcds ?? imported ?? etcdDatabasePath(dataDir)
+}
+
+/** The consistent index of a database file; undefined when it has none, or is corrupt. */
+export function databaseIndex(path: string): LogIndex | undefined {
+  const file = openSync(path, 'r')
+  try {
+    const { size: bytes } = fstatSync(file)
+    return indexOfDatabase(new BoltFile(readAhead(file, { path, bytes }), bytes))
+  } catch (error) {
+    if (error instanceof BoltFileError) return undefined
+    throw error
+  } finally {
+    closeSync(file)
+  }
+}
+
+/**
+ * Finishes what etcd does at its next start when it stopped while it installed a snapshot from the
+ * leader: the received database becomes `member/snap/db`. The WAL must be locked.
+ */
+export function adoptReceivedDatabase(place: DataDirectory, snapshot: LogIndex, log: Log): void {
+  const { disk, dataDir } = place
+  const directory = join(dataDir, 'member', 'snap')
+  const received = join(directory, `${snapshot.toString(16).padStart(16, '0')}.snap.db`)
+  if (hasBackend(place) || disk.stat(received) === undefined) return
+  const path = etcdDatabasePath(dataDir)
+  if (disk.stat(path) !== undefined && (databaseIndex(path) ?? 0) >= snapshot) return
+  log.info('Recovering from snapshot backend', { 'snapshot-index': snapshot, path: received })
+  disk.rename(received, path)
+  disk.syncDirectory(directory)
+}
+
+/**
+ * Moves `member/snap/db` away once the backend has replaced it: backup jobs copy that file, and
+ * would get the data of the import for ever. Nothing is deleted or overwritten. The rename is
+ * atomic, and a start finds the file under either name.
+ *
+ * `lastIndex` is the last entry of the WAL before this start added any. A file that is ahead of it
+ * counts entries differently (`etcdctl backup --with-v3`), so the WAL cannot be replayed onto it.
+ */
+export function retireDatabase(place: DataDirectory, lastIndex: LogIndex, log: Log): void {
+  const { disk, dataDir } = place
+  const path = etcdDatabasePath(dataDir)
+  if (disk.stat(path)?.kind !== 'file') return
+  const base = importedPath(dataDir)
+  let copy = (databaseIndex(path) ?? 0) > lastIndex ? 1 : 0
+  const target = (): string => (copy === 0 ? base : `${base}.${copy}`)
+  while (disk.stat(target()) !== undefined) copy++
+  disk.rename(path, target())
+  disk.syncDirectory(join(dataDir, 'member'))
+  disk.syncDirectory(join(dataDir, 'member', 'snap'))
+  log.warn(
+    'moved member/snap/db, which this server does not update; back up with ' +
+      '"etcdctl snapshot save" or --backup-dir instead of copying that file',
+    { path, 'moved-to': target() },
+  )
+}

@@ -1,0 +1,32 @@
+import type { Disk } from '../../ports/disk.js'
+import { readWal, type WalContents, type WalPosition } from './replay.js'
+import { validSnapshots } from './valid-snapshots.js'
+import { WalError } from './wal-error.js'
+
+/**
+ * Reads the WAL from an applied entry on, which need not be that of a snapshot. Undefined when the
+ * WAL cannot continue that entry: segments were purged, or a snapshot from the leader took the
+ * place of entries. Throws WalError for a corrupt WAL. Cost: reads every segment.
+ */
+export function readWalAfter(
+  wal: { readonly disk: Disk; readonly directory: string },
+  applied: WalPosition,
+): WalContents | undefined {
+  const records = validSnapshots(wal)
+  // The backend of etcd 3.4 has no term.
+  const from = records.find(({ index }) => index === applied.index) ?? applied
+  let contents: WalContents
+  try {
+    contents = readWal({ ...wal, from })
+  } catch (error) {
+    const isGap = error instanceof WalError && ['FILE_NOT_FOUND', 'ENTRY_GAP'].includes(error.code)
+    if (isGap) return undefined
+    throw error
+  }
+  const { entries } = contents
+  // Entries that end in a snapshot's term are the ones that were committed (Raft §5.3).
+  const isCommitted = records.every(
+    ({ index, term }) => index <= from.index || entries[index - from.index - 1]?.term === term,
+  )
+  return isCommitted && (entries[0]?.term ?? applied.term) >= applied.term ? contents : undefined
+}
