@@ -1,10 +1,14 @@
+import { dirname } from 'node:path'
 import { logIndex, NO_MEMBER, term, ZERO_INDEX, ZERO_TERM } from '../../base/ids.js'
 import { nodeDisk } from '../../platform/disk.js'
 import type { Log } from '../../ports/log.js'
 import { SnapshotError } from '../../store/snapshot/snapshot-error.js'
 import { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
-import { readWal } from '../../store/wal/replay.js'
-import { isBacked } from '../../store/wal/valid-snapshots.js'
+import { snapshotName } from '../../store/snapshot/snapshot-name.js'
+import { SpareSnapshot } from '../../store/snapshot/spare-snapshot.js'
+import { readWal, type WalContents, type WalPosition } from '../../store/wal/replay.js'
+import { isBacked, validSnapshots } from '../../store/wal/valid-snapshots.js'
+import { WalError } from '../../store/wal/wal-error.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { CommandFailure } from '../command-line/command-failure.js'
 
@@ -16,6 +20,16 @@ export interface ReadLog {
   readonly snapshot: Snapshot | undefined
 }
 
+/** The WAL cannot be read without its newest snapshot, whose file is lost. */
+export class MissingSnapshot extends CommandFailure {
+  constructor(snapDir: string, index: number) {
+    super(
+      `${snapDir}: the snapshot file of entry ${index} is missing or corrupt: start the member ` +
+        'once, so that it rebuilds the file from the backend, or use etcdutl rescue',
+    )
+  }
+}
+
 /** Reads log and snapshot without changing anything; a torn end is left out. */
 export function readMemberLog(place: {
   readonly snapDir: string
@@ -25,7 +39,7 @@ export function readMemberLog(place: {
   const { snapDir, walDir, log } = place
   const snapshot = newestSnapshot(place)
   const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
-  const contents = readWal({ disk: nodeDisk, directory: walDir, from })
+  const contents = readWalFrom(place, from)
   if (!contents.isSnapshotFound && snapshot !== undefined) {
     log.warn('failed to find the match snapshot record', { ...from, srcWAL: walDir, snapDir })
   }
@@ -40,6 +54,27 @@ export function readMemberLog(place: {
   return { metadata, hardState, entries, snapshot }
 }
 
+function readWalFrom(
+  { snapDir, walDir }: { readonly snapDir: string; readonly walDir: string },
+  from: WalPosition,
+): WalContents {
+  const wal = { disk: nodeDisk, directory: walDir }
+  const assertNewest = (): void => {
+    const newest = validSnapshots(wal).at(-1)?.index ?? 0
+    if (newest > from.index) throw new MissingSnapshot(snapDir, newest)
+  }
+  try {
+    const contents = readWal({ ...wal, from })
+    // A snapshot from the leader stands for entries that were never in this WAL.
+    if (contents.lastIndex > (contents.entries.at(-1) ?? from).index) assertNewest()
+    return contents
+  } catch (error) {
+    if (error instanceof WalError && ['FILE_NOT_FOUND', 'ENTRY_GAP'].includes(error.code))
+      assertNewest()
+    throw error
+  }
+}
+
 /** The newest sound snapshot that the log has a record of. Unlike a start, it renames no file. */
 function newestSnapshot(place: {
   readonly snapDir: string
@@ -47,11 +82,14 @@ function newestSnapshot(place: {
   readonly log: Log
 }): Snapshot | undefined {
   const { snapDir, walDir, log } = place
-  if (nodeDisk.stat(snapDir) === undefined) return undefined
   const files = new SnapshotFiles({ disk: nodeDisk, directory: snapDir, log })
-  for (const name of files.list()) {
+  const spare = new SpareSnapshot(nodeDisk, dirname(snapDir)).read()
+  const spareName = spare && snapshotName(spare.metadata)
+  const names = new Set(nodeDisk.stat(snapDir) === undefined ? [] : files.list())
+  if (spareName !== undefined) names.add(spareName)
+  for (const name of [...names].sort().reverse()) {
     try {
-      const snapshot = files.read(name)
+      const snapshot = spare !== undefined && name === spareName ? spare : files.read(name)
       if (isBacked({ disk: nodeDisk, directory: walDir }, snapshot.metadata)) return snapshot
     } catch (error) {
       if (!(error instanceof SnapshotError)) throw error
@@ -71,9 +109,16 @@ export function provenState(read: ReadLog, applied: number): HardState {
   return { ...read.hardState, commit: logIndex(commit) }
 }
 
-/** Refuses a store older than the log's first entry: a copy of it could not be started. */
-export function assertStoreFits({ snapshot }: ReadLog, applied: number): void {
+/** Refuses a backend that the WAL does not continue: a copy of it could not be started. */
+export function assertStoreFits({ entries, snapshot }: ReadLog, applied: number): void {
   const needed = snapshot?.metadata.index ?? 0
+  const last = entries.at(-1)?.index ?? needed
+  if (applied > last) {
+    throw new CommandFailure(
+      `the backend has applied entry ${applied}, but the WAL ends at entry ${last}, as in a copy ` +
+        'of a running member: make a consistent data directory of it with etcdutl rescue',
+    )
+  }
   if (applied >= needed) return
   throw new CommandFailure(
     `the store is of entry ${applied}, and the log begins behind entry ${needed}: start the ` +
