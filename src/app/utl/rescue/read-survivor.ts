@@ -1,25 +1,18 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ClusterMember, parseMember } from '../../../core/membership/cluster-member.js'
+import { readBackendPosition } from '../../../member/compose/backend-position.js'
+import { nodeDisk } from '../../../platform/disk.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
 import { goFailure } from '../../command-line/command-failure.js'
+import { importSource } from '../../daemon/imported-database.js'
 import type { StoreAccess } from '../file-guard.js'
-import { assertStoreFits, provenState, readMemberLog } from '../member-files.js'
-import { databasePath, hasOwnStore, openDatabase, openOwnStore, snapPath } from '../open-store.js'
+import { provenState } from '../member-files.js'
+import { hasOwnStore, openDatabase, openOwnStore } from '../open-store.js'
 import { statusOf } from '../status.js'
-import { counterOf, type StoredRows, valueAt } from '../stored-rows.js'
+import type { StoredRows } from '../stored-rows.js'
 import { copyOwnStore, withScratch } from './store-copy.js'
 import type { Survivor } from './survivor.js'
-
-async function membersIn(store: StoredRows): Promise<readonly ClusterMember[]> {
-  const members: ClusterMember[] = []
-  if (!store.buckets.includes('members')) return members
-  for await (const { value } of store.rows('members')) {
-    const member = parseMember(new TextDecoder().decode(value))
-    if (member !== undefined) members.push(member)
-  }
-  return members
-}
+import { readUsableWal } from './usable-wal.js'
 
 /** Reads the store of a data directory, which stays as it is. */
 async function readStore<Result>(
@@ -35,7 +28,7 @@ async function readStore<Result>(
     }
   }
   if (!hasOwnStore(dataDir)) {
-    const path = databasePath(dataDir)
+    const path = importSource({ disk: nodeDisk, dataDir })
     if (!existsSync(path)) throw goFailure('stat', path, { code: 'ENOENT' })
     return readAndClose(await openDatabase(path, access))
   }
@@ -50,16 +43,17 @@ export async function readSurvivor(
   { dataDir, walDir }: Pick<Survivor, 'dataDir' | 'walDir'>,
   access: StoreAccess,
 ): Promise<Survivor> {
-  const { applied, members, status } = await readStore(dataDir, access, async (store) => ({
-    applied: counterOf(await valueAt(store, 'meta', 'consistent_index')),
-    members: await membersIn(store),
+  const { position, status } = await readStore(dataDir, access, async (store) => ({
+    position: await readBackendPosition((bucket) =>
+      store.buckets.includes(bucket) ? store.rows(bucket) : [],
+    ),
     status: await statusOf(store),
   }))
-  const read = readMemberLog({ snapDir: snapPath(dataDir), walDir, log: access.log })
-  assertStoreFits(read, applied)
+  const [applied, { members }] = [position.index, position.membership]
+  const { read, catchUp } = readUsableWal({ dataDir, walDir }, position, access.log)
   const { NodeID: id, ClusterID: clusterId } = WalMetadata.decode(read.metadata)
   return {
-    ...{ dataDir, walDir, id, clusterId, members, applied },
+    ...{ dataDir, walDir, id, clusterId, members, applied, catchUp },
     ...{ entries: read.entries, snapshot: read.snapshot, hardState: provenState(read, applied) },
     ...{ revision: status.revision, keys: status.totalKey },
   }

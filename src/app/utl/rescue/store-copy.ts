@@ -63,8 +63,18 @@ export function copyOwnStore(dataDir: string, member: string): void {
     const { uid, gid } = statSync(from)
     chownSync(to, uid, gid)
   }
-  for (const name of readdirSync(from))
-    if (!OF_A_PROCESS.has(name)) copyFile(join(from, name), join(to, name))
+  copyFiles(from, to)
+}
+
+/** Subdirectories have unverified tables, or logs that were retained for a copy. */
+function copyFiles(from: string, to: string): void {
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)]
+    if (entry.isDirectory()) {
+      mkdirSync(target, { mode: 0o700 })
+      copyFiles(source, target)
+    } else if (!OF_A_PROCESS.has(entry.name)) copyFile(source, target)
+  }
 }
 
 /** Runs `work` with an empty folder: beside the data directory, where that may be written. */

@@ -4,6 +4,12 @@ import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import { quorumOf } from '../../../core/membership/reconfiguration.js'
 import type { Entry, HardState, Snapshot } from '../../../wire/raftpb.js'
 
+/** Entries, and the snapshot that they continue. */
+export interface Replayable {
+  readonly snapshot: Snapshot | undefined
+  readonly entries: readonly Entry[]
+}
+
 export interface Survivor {
   readonly dataDir: string
   readonly walDir: string
@@ -14,6 +20,8 @@ export interface Survivor {
   readonly snapshot: Snapshot | undefined
   /** The entries behind the snapshot. */
   readonly entries: readonly Entry[]
+  /** What brings a backend that is older than the snapshot up to it. */
+  readonly catchUp?: Replayable | undefined
   /** The commit index covers what the store has applied. */
   readonly hardState: HardState
   /** Of the store. The log may have more behind it. */

@@ -1,0 +1,83 @@
+/** The part of a member's WAL that can be applied to its backend. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { NO_MEMBER } from '../../../base/ids.js'
+import {
+  type BackendPosition,
+  snapshotOfBackend,
+} from '../../../member/compose/backend-position.js'
+import { nodeDisk } from '../../../platform/disk.js'
+import type { Log } from '../../../ports/log.js'
+import { stagedName } from '../../../store/backend/engine-names.js'
+import { readWalAfter } from '../../../store/wal/entries-after.js'
+import { readWal } from '../../../store/wal/replay.js'
+import { validSnapshots } from '../../../store/wal/valid-snapshots.js'
+import { assertStoreFits, MissingSnapshot, type ReadLog, readMemberLog } from '../member-files.js'
+import { snapPath } from '../open-store.js'
+import type { Replayable, Survivor } from './survivor.js'
+
+type Directories = Pick<Survivor, 'dataDir' | 'walDir'>
+
+export interface UsableWal {
+  readonly read: ReadLog
+  /** What brings a backend that is older than the snapshot of `read` up to it. */
+  readonly catchUp?: Replayable
+}
+
+/**
+ * Reads what continues the backend, also where the directory is a copy of a running member or has
+ * lost its snapshot files. Warns of whatever cannot be used.
+ */
+export function readUsableWal(place: Directories, backend: BackendPosition, log: Log): UsableWal {
+  const { dataDir, walDir } = place
+  let read: ReadLog
+  try {
+    read = readMemberLog({ snapDir: snapPath(dataDir), walDir, log })
+  } catch (error) {
+    if (!(error instanceof MissingSnapshot) || backend.index === 0) throw error
+    return { read: readWithoutSnapshot(place, backend, log) }
+  }
+  const { snapshot } = read
+  if (snapshot === undefined || backend.index >= snapshot.metadata.index) return { read }
+  const { index } = snapshot.metadata
+  if (backend.index === 0 || hasReceivedBackend(dataDir, index))
+    assertStoreFits(read, backend.index)
+  const base = snapshotOfBackend(backend)
+  const after = readWalAfter({ disk: nodeDisk, directory: walDir }, backend)
+  if (after !== undefined) {
+    const entries = after.entries.filter((entry) => entry.index <= index)
+    return { read, catchUp: { snapshot: base, entries } }
+  }
+  warnOfGap(place, backend, log)
+  const hardState = { ...read.hardState, commit: backend.index }
+  return { read: { ...read, hardState, entries: [], snapshot: { ...base, data: snapshot.data } } }
+}
+
+/** Whether the backend that came with the snapshot is there: a start installs it. */
+const hasReceivedBackend = (dataDir: string, index: number): boolean =>
+  existsSync(join(dataDir, 'member', stagedName(index))) ||
+  existsSync(join(snapPath(dataDir), `${index.toString(16).padStart(16, '0')}.snap.db`))
+
+function readWithoutSnapshot(place: Directories, backend: BackendPosition, log: Log): ReadLog {
+  log.warn('no usable snapshot file; any v2 keys and v2 users of this member are lost', {
+    'data-dir': place.dataDir,
+  })
+  const wal = { disk: nodeDisk, directory: place.walDir }
+  const after = readWalAfter(wal, backend)
+  if (after === undefined) warnOfGap(place, backend, log)
+  const { hardState, metadata } =
+    after ?? readWal({ ...wal, from: validSnapshots(wal).at(-1) ?? backend })
+  const applied = { term: backend.term, vote: NO_MEMBER, commit: backend.index }
+  return {
+    metadata: metadata ?? new Uint8Array(0),
+    hardState: after === undefined ? applied : (hardState ?? applied),
+    entries: after?.entries ?? [],
+    snapshot: snapshotOfBackend(backend),
+  }
+}
+
+function warnOfGap({ dataDir }: Directories, { index }: BackendPosition, log: Log): void {
+  log.warn('the WAL does not continue the backend; v3 writes after backend-index are lost', {
+    ...{ 'data-dir': dataDir, 'backend-index': index },
+  })
+}
