@@ -109,9 +109,15 @@ describeWith(['daemon', 'etcdctl'], `a changed bit in a table (TEST_SEED=${SEED}
     const isCompacted = (): boolean =>
       readFileSync(join(store(), 'LOG'), 'utf8').includes(' compacted to: ')
     rmSync(join(store(), 'LOG'), { force: true })
+    const before = member.log().length
     member.start(undefined, { NODE_OPTIONS: `--require ${slowTables}` })
+    // The copy may be of a moment between two compactions, and the changed table an unfinished one.
+    const isServing = (): boolean => member.log().includes('ready to serve client requests', before)
     if (random(4) > 0)
-      await until('tables are written anew', () => !member.isRunning || isCompacted())
+      await until(
+        'tables are written anew',
+        () => !member.isRunning || isCompacted() || isServing(),
+      )
     else await pause(random(DELAY_MS_MAX))
     await member.kill()
   }
