@@ -8,9 +8,7 @@ import { nodeDisk } from '../../platform/disk.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import { engineKey } from '../../store/backend/buckets.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
-import { validSnapshots } from '../../store/wal/valid-snapshots.js'
-import { importSource } from './imported-database.js'
-import { RESTORE_TERM, withCureForOne } from './lone-member-cure.js'
+import { withCureForOne } from './lone-member-cure.js'
 import {
   closeLog,
   importDatabase,
@@ -20,6 +18,7 @@ import {
 } from './member-phases.js'
 import { missingSnapshot, rebuildSnapshot } from './rebuild-snapshot.js'
 import { maybeAdvanceWal, maybeRollBackendForward } from './reconcile-backend.js'
+import { maybeRebuildRestoreSnapshot } from './restore-snapshot.js'
 
 const CONSISTENT_INDEX = engineKey('meta', bytesFromLatin1('consistent_index'))
 
@@ -31,16 +30,19 @@ export interface OpenedData {
 /** Finds out where to start; a database of etcd is imported. */
 export async function openData(phases: MemberPhases, engines: LevelEngines): Promise<OpenedData> {
   const { closers, config } = phases
-  const start = await openLog(phases).catch(async (failure: unknown) => {
+  let start = await openLog(phases).catch(async (failure: unknown) => {
     const record = missingSnapshot(phases, failure)
     if (record === undefined) throw failure
     await rebuildSnapshot(phases, engines, record)
     return openLog(phases)
   })
+  if (await maybeRebuildRestoreSnapshot(phases, start)) {
+    await closeLog(start.wal)
+    start = await openLog(phases)
+  }
   // Before the WAL is closed.
   closers.add('store', () => engines.close())
   if (start.isNew) return { start, store: { engines } }
-  warnOfLostRestoreSnapshot(phases, start)
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
   const rows = await importDatabase(phases, engines, { snapshotIndex, indexMax: start.forcedAfter })
   return openBackend(phases, start, { engines, rows }).catch(async (error: unknown) => {
@@ -75,16 +77,4 @@ async function openBackend(
   const advanced = await openLog(phases)
   phases.closers.add('store', () => engines.close())
   return { start: advanced, store: { engines } }
-}
-
-/** A WAL that begins with a restore can be replayed whole, but lacks the restored v2 store. */
-function warnOfLostRestoreSnapshot({ config, log }: MemberPhases, { snapshot }: StartPoint): void {
-  const disk = nodeDisk
-  if (snapshot !== undefined || disk.stat(importSource({ disk, ...config })) === undefined) return
-  const records = validSnapshots({ disk, directory: config.walDir })
-  if (!records.some(({ term }) => term === RESTORE_TERM)) return
-  log.warn(
-    'the snapshot file of the restore is missing or corrupt; resuming from the backend and the ' +
-      'WAL. Any v2 keys and v2 users that came with the restore are lost',
-  )
 }

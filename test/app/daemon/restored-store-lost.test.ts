@@ -1,6 +1,6 @@
 // Goal: a restored member that loses its store never goes on without the keys of the backup, and its advice loses none.
 // Method: a restore, a member in this process, and files removed while it is stopped.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -45,4 +45,13 @@ test('with the restored file its advice brings every key back', async () => {
   await expect(withMember(values)).rejects.toThrow(`move ${inMember('leveldb')} away and start`)
   rmSync(inMember('leveldb'), { recursive: true })
   expect(await withMember(values)).toEqual(['v', 'later'])
+})
+
+test('a lost snapshot file of the restore is rebuilt, so new members get the backend', async () => {
+  const [name = ''] = readdirSync(inMember('snap'))
+  const original = readFileSync(inMember('snap', name))
+  rmSync(inMember('snap', name))
+  rmSync(inMember('snapshot.spare'))
+  expect(await withMember(values)).toEqual(['v', 'later'])
+  expect(readFileSync(inMember('snap', name))).toEqual(original)
 })
