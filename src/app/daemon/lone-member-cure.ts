@@ -9,6 +9,7 @@ import { LIVE } from '../../store/backend/engine-names.js'
 import { validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { WalError } from '../../store/wal/wal-error.js'
 import { importSource } from './imported-database.js'
+import { type RescueConfig, rescueHint } from './rescue-hint.js'
 
 /** The segment of the log that begins with the first entry. */
 const FIRST_SEGMENT = /-0{16}\.wal$/
@@ -52,15 +53,6 @@ function hasEveryChange(disk: Disk, directory: string): boolean {
   }
 }
 
-/** How to use the data of a directory that no member can start on. */
-export function rescueHint({ dataDir, walDir }: Omit<DataPlace, 'disk'>): string {
-  const place = walDir === join(dataDir, 'member', 'wal') ? dataDir : `${dataDir}:${walDir}`
-  return (
-    'to use the data in this directory, such as a copy of a running member, make a new cluster ' +
-    `of it: etcdutl rescue ${place} --data-dir NEW-DIR`
-  )
-}
-
 /**
  * A start that fails says to replace the member. Where there is no other one, nothing can take it
  * out of the cluster or give it its data: the cure is another then. Where only the WAL and the
@@ -69,7 +61,7 @@ export function rescueHint({ dataDir, walDir }: Omit<DataPlace, 'disk'>): string
 export function withCureForOne(
   error: unknown,
   start: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>,
-  place: DataPlace,
+  place: DataPlace & RescueConfig,
 ): unknown {
   const text = failureText(error)
   if (!text.includes(REPLACE_MEMBER)) return error

@@ -18,8 +18,8 @@ import { type OpenedWal, Wal } from '../../store/wal/wal.js'
 import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
 import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
 import { databaseIndex, etcdDatabasePath } from './imported-database.js'
-import { rescueHint } from './lone-member-cure.js'
 import { closeLog, importDatabase, type MemberPhases } from './member-phases.js'
+import { rescueHint } from './rescue-hint.js'
 import { positionOf, saveStartSnapshot, syncAndClose } from './startup-repair.js'
 
 /** How a WAL fails that is opened at an older snapshot than its newest, or at its beginning. */

@@ -25,7 +25,13 @@ function textFor(
     stat: () => ({ kind: 'directory' }),
     read: () => new Uint8Array(0),
   } as unknown as Disk
-  const place = { disk, dataDir: 'd', walDir: 'd/member/wal' }
+  const place = {
+    disk,
+    dataDir: 'd',
+    walDir: 'd/member/wal',
+    name: 'm1',
+    initialAdvertisePeerUrls: [],
+  }
   const error = new Error(`${problem}; ${REPLACE_MEMBER}`)
   const cured = withCureForOne(error, { id: memberId(1n), snapshot: undefined, storage }, place)
   return cured instanceof Error ? cured.message : ''
