@@ -1,5 +1,5 @@
 /** Version of this project, as its package says. */
-export const PROJECT_VERSION = '0.8.1'
+export const PROJECT_VERSION = '0.8.2'
 
 /**
  * Version of etcd that this daemon answers for: `/version`, `--version`, peer headers, and the
