@@ -1,5 +1,4 @@
 /** Derives the history id of a member from its Raft log, and keeps it in `member/history`. */
-import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { logIndex } from '../../base/ids.js'
@@ -15,6 +14,7 @@ import {
 import type { Clock } from '../../ports/clock.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
+import { openEntry } from '../../wire/raft-envelope.js'
 import type { Entry } from '../../wire/raftpb.js'
 import { entriesFrom } from './force-new-cluster.js'
 
@@ -81,8 +81,10 @@ export class ClusterHistory implements LocalHistory {
     if (entry.index === 1 && this.#options.start.isNew)
       this.#set({ ...this.#id, baseRevision: EMPTY_REVISION })
     if (!isNext || !isRequest(entry)) return
-    const firstRequest = createHash('sha256').update(entry.data).digest('hex').slice(0, 16)
-    this.#set({ ...this.#id, firstRequest })
+    // `etcdutl export` may rewrite this entry for an older etcd. It keeps the id or sets it to 0.
+    const request = openEntry(entry.data)
+    if (request.kind === 'noop' || request.id === 0n) return
+    this.#set({ ...this.#id, firstRequest: request.id.toString(16).padStart(16, '0') })
   }
 
   adopt(id: HistoryId): void {
@@ -96,7 +98,7 @@ export class ClusterHistory implements LocalHistory {
     this.#listener = listener
   }
 
-  reportMismatch(peerIdText: string): void {
+  reportMismatch(peerIdText: string, peerHistory?: HistoryId): void {
     const { clock, log } = this.#options
     const nowMs = clock.monotonicMs()
     if (nowMs - this.#reportedAtMs < REPORT_INTERVAL_MS) return
@@ -104,6 +106,7 @@ export class ClusterHistory implements LocalHistory {
     log.error(`${HISTORY_MISMATCH}: a peer has the same cluster id but different data`, {
       'remote-peer-id': peerIdText,
       'local-history-id': formatHistoryId(this.#id),
+      ...(peerHistory && { 'remote-history-id': formatHistoryId(peerHistory) }),
       cause: 'the cluster was bootstrapped twice, or not all members were restored from one backup',
       advice: 'stop the members with the unwanted data, and replace them with empty members',
     })

@@ -15,7 +15,7 @@ export const HISTORY_MISMATCH = 'cluster history mismatch'
 export interface HistoryId {
   /** The revision at which the cluster started: 1, or that of the restored snapshot. */
   readonly baseRevision: number | undefined
-  /** A hash of the first committed request, which contains a random request id. */
+  /** The id of the first committed request, in hex. Request ids start at a random value. */
   readonly firstRequest: string | undefined
 }
 
@@ -44,7 +44,7 @@ export interface LocalHistory {
   /** Takes the unknown parts from a peer whose snapshot this member has received. */
   adopt(id: HistoryId): void
   /** Logs that a peer has another history. */
-  reportMismatch(peerIdText: string): void
+  reportMismatch(peerIdText: string, peerHistory?: HistoryId): void
   /** Registers the one listener that is called when more of `id` becomes known. */
   onChange(listener: () => void): void
 }

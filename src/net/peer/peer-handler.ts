@@ -110,7 +110,7 @@ export class PeerHandler {
   #sharesHistory(request: IncomingMessage, response: ServerResponse): boolean {
     const { history } = this.#context
     if (history === undefined || !areDifferentHistories(history.id, historyOf(request))) return true
-    history.reportMismatch(header(request, 'x-server-from') ?? '')
+    history.reportMismatch(header(request, 'x-server-from') ?? '', historyOf(request))
     answerMemberText(response, 412, HISTORY_MISMATCH)
     return false
   }

@@ -4,19 +4,29 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ClusterHistory } from '../../../src/app/daemon/cluster-history.js'
-import { logIndex, term } from '../../../src/base/ids.js'
+import { LoweredLog } from '../../../src/app/utl/lower-version.js'
+import { logIndex, requestId, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
 import { areDifferentHistories, UNKNOWN_HISTORY } from '../../../src/net/peer/history-id.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
+import { seal } from '../../../src/wire/raft-envelope.js'
+import { ClusterVersionSetRequest, RequestHeader } from '../../../src/wire/raft-request.js'
 import { type Entry, Snapshot, SnapshotMetadata } from '../../../src/wire/raftpb.js'
 import { clock, MemoryLog } from '../../net/peer/cluster.js'
 import { entry } from '../../net/peer/messages.js'
 
 const BOOTSTRAP: Entry = { ...entry(1, 'member'), type: 'EntryConfChange' }
+const versionRequest = (id: bigint): Uint8Array =>
+  seal(
+    'clusterVersionSet',
+    ClusterVersionSetRequest,
+    { ver: '3.7.0' },
+    RequestHeader.create({ ID: requestId(id) }),
+  )
 const logOf = (first: string): Entry[] => [
   BOOTSTRAP,
   entry(2, '', 2),
-  entry(3, first, 2),
+  { ...entry(3, '', 2), data: versionRequest(BigInt(`0x${first}`)) },
   entry(4, 'later', 2),
 ]
 
@@ -60,6 +70,16 @@ test('two bootstraps differ by their first request, and members of one cluster a
   expect(areDifferentHistories(first, upgraded)).toBe(false)
   expect(areDifferentHistories(first, second)).toBe(true)
   expect(areDifferentHistories(upgraded, second)).toBe(true)
+})
+
+test.each([4, 5, 6])('an export for etcd 3.%i keeps a member in its cluster', (minor) => {
+  const lowered = new LoweredLog({ major: 3, minor, patch: 0, preRelease: '' })
+  const stored = logOf('a')
+    .slice(0, 3)
+    .map((one) => lowered.entry(one))
+  expect(stored[2]?.data).not.toEqual(logOf('a')[2]?.data)
+  const original = start({ isNew: true, applied: logOf('a') }).id
+  expect(areDifferentHistories(start({ stored, applied: stored }).id, original)).toBe(false)
 })
 
 test('a restored member differs from the original before it has applied anything', () => {
