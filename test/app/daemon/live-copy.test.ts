@@ -43,7 +43,9 @@ test('no listed name disappears while LevelDB flushes its memtable', async () =>
     const listed = readdirSync(data.path(), { recursive: true, encoding: 'utf8' })
     for (let count = 0; count < 10; count++) await client.put('a', 'v'.repeat(1_000_000))
     await vi.waitFor(
-      () => {
+      async () => {
+        // LevelDB flushes a full memtable at the next write.
+        await client.put('b', 'v')
         const names = readdirSync(data.path('leveldb'), { withFileTypes: true })
         expect(names.filter((one) => one.isFile() && one.name.endsWith('.log'))).toHaveLength(1)
         expect(names.some(({ name }) => name.endsWith('.ldb'))).toBe(true)
