@@ -40,7 +40,8 @@ export function assertStoreFitsLog(
   if (storeIndex > last) {
     throw new Error(
       `wal: the log ends at entry ${last}, but the store has applied entry ` +
-        `${storeIndex}: files of the log are missing or damaged; ${REPLACE_MEMBER}`,
+        `${storeIndex}: WAL files are missing or corrupt, or this directory was copied while the ` +
+        `member was running; ${REPLACE_MEMBER}`,
     )
   }
 }

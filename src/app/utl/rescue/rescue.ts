@@ -72,7 +72,7 @@ async function prepare(read: ReadWords, newest: Survivor, tools: Tools): Promise
   const say = formOf(values) === 'simple' ? tools.terminal.out : tools.terminal.err
   say.call(
     tools.terminal,
-    `\n${dataDir} begins a new cluster with the data of ${newest.dataDir}, which is as it was. ` +
+    `\n${dataDir} begins a new cluster with the data of ${newest.dataDir}, which is unchanged. ` +
       'Start it with the other flags that the member had, and with:\n' +
       `  etcd --name ${cluster.name} --data-dir ${dataDir} ` +
       `--initial-advertise-peer-urls ${cluster.peerUrls}\n` +
