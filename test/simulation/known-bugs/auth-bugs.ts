@@ -84,7 +84,7 @@ export const AUTH_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a right outlives a change of its role',
-    foundBy: ['rights', 'revisions', 'replay-check', 'model', 'compaction', 'watch'],
+    foundBy: ['rights', 'revisions', 'replay-check', 'model', 'compaction', 'watch', 'equal-state'],
     shape: withUsers(shaped({}, { put: 60, get: 30 })),
     install: () => {
       let known = new WeakMap<V3AuthState, Map<string, boolean>>()

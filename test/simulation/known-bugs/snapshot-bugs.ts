@@ -7,7 +7,7 @@ import { POWER, replaced, shaped } from './tools.js'
 const LATE_US = 20_000
 
 /** How late a flush with nothing to write completes, microseconds. */
-const TOLD_LATE_US = 300
+const TOLD_LATE_US = 5000
 
 /** Members fall behind again and again, and installing takes its time. */
 const onSlowDisks = (options: SimulationOptions): SimulationOptions => ({
