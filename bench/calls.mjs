@@ -103,12 +103,18 @@ async function countIn(count) {
         role:
           count === 1 ? 'one member' : `${member.port === port ? 'leader' : 'follower'} of three`,
         figures: {
-          ...{ put: each(put1000), get: each(get1000), idle: idleSecond },
-          ...{ list: each(list100, LISTS), keys: each(keys100, LISTS) },
+          put: each(put1000),
+          get: each(get1000),
+          idle: idleSecond,
+          list: each(list100, LISTS),
+          keys: each(keys100, LISTS),
         },
         calls: {
-          ...{ put: put1000.calls[at], get: get1000.calls[at], idle: idle.calls[at] },
-          ...{ list: list100.calls[at], keys: keys100.calls[at] },
+          put: put1000.calls[at],
+          get: get1000.calls[at],
+          idle: idle.calls[at],
+          list: list100.calls[at],
+          keys: keys100.calls[at],
         },
       }
     })

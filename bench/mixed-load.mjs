@@ -10,7 +10,12 @@ export async function mixedLoad(cluster, scale = 1) {
   await fill({ port, keys: KEYS * scale })
   const ask = (method, message, requests, connections) =>
     grpcLoad({
-      ...{ port, pids: [], path: `/etcdserverpb.KV/${method}`, message, connections, streams: 4 },
+      port,
+      pids: [],
+      path: `/etcdserverpb.KV/${method}`,
+      message,
+      connections,
+      streams: 4,
       requests: requests * scale,
     })
   const page = rangeRequest('bench/', { end: 'bench0', limit: 500 })

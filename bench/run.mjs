@@ -101,7 +101,10 @@ const LARGE_PUTS_BYTES = 256 * 1024 ** 2
 const largePut = (valueBytes) => (kind) =>
   withCluster(kind, 1, (cluster) =>
     grpcLoad({
-      ...{ port: cluster.port, pids: pidsOf(cluster), connections: 5, streams: 10 },
+      port: cluster.port,
+      pids: pidsOf(cluster),
+      connections: 5,
+      streams: 10,
       path: '/etcdserverpb.KV/Put',
       message: putRequest(key, Buffer.alloc(valueBytes, 120)),
       requests: Math.ceil((LARGE_PUTS_BYTES * scale) / valueBytes),

@@ -95,7 +95,9 @@ const tools = Object.entries(TOOLS).map(([name, main]) =>
     },
     // Programs have chunks of the same source: theirs must not take each other's names.
     {
-      ...{ entryFileNames: '[name].cjs', chunkFileNames: `${name}-[name].cjs`, format: 'cjs' },
+      entryFileNames: '[name].cjs',
+      chunkFileNames: `${name}-[name].cjs`,
+      format: 'cjs',
       codeSplitting: { groups: [{ name: 'start', test: isAmong(loadedBy(main)) }] },
     },
   ),

@@ -37,7 +37,10 @@ async function useCluster() {
   const { connect } = require(join(root, 'dist', 'bundle', 'client.cjs'))
   const start = (name, more) =>
     Etcd.start({
-      ...{ name, dataDir: join(folder, name), listenClientUrls: urls, listenPeerUrls: urls },
+      name,
+      dataDir: join(folder, name),
+      listenClientUrls: urls,
+      listenPeerUrls: urls,
       ...more,
     })
   const first = await start('first', { initialCluster: [`first=${urls[0]}`] })

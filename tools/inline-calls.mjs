@@ -14,16 +14,17 @@ const stepped = (step) => ['((', `) ${step})`]
 const never = (value) => () => value
 const INLINED = {
   'ids.js': {
-    ...{ nextIndex: stepped('+ 1'), previousIndex: stepped('- 1'), nextTerm: stepped('+ 1') },
-    ...{ nextRevision: stepped('+ 1'), addIndex: ['((', ') + (', '))'] },
-    ...{
-      logIndex: same,
-      term: same,
-      revision: same,
-      memberId: same,
-      leaseId: same,
-      requestId: same,
-    },
+    nextIndex: stepped('+ 1'),
+    previousIndex: stepped('- 1'),
+    nextTerm: stepped('+ 1'),
+    nextRevision: stepped('+ 1'),
+    addIndex: ['((', ') + (', '))'],
+    logIndex: same,
+    term: same,
+    revision: same,
+    memberId: same,
+    leaseId: same,
+    requestId: same,
   },
   'log-position.js': { minIndex: ['Math.min(', ', ', ')'], maxIndex: ['Math.max(', ', ', ')'] },
   // Only the simulator, which does not run the bundle, sets these off.

@@ -38,8 +38,11 @@ const COUNT = { scale: 1, text: countText, base: 10 } as const
 
 export const SERIES: readonly Series[] = [
   {
-    ...{ field: 'requests', title: 'Requests per second', scale: 'per-second' },
-    ...{ text: rateText, base: 10 },
+    field: 'requests',
+    title: 'Requests per second',
+    scale: 'per-second',
+    text: rateText,
+    base: 10,
   },
   { field: 'write_micros', title: 'Put, delete and transaction, p99', ...MICROS },
   { field: 'range_micros', title: 'Range, p99', ...MICROS },

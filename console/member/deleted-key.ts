@@ -24,8 +24,10 @@ export async function findDeletion(
   let from: string | undefined = '1'
   while (from !== undefined) {
     const create_request: Readonly<Record<string, unknown>> = {
-      ...{ key: toBase64(key), start_revision: from },
-      ...{ prev_kv: true, filters: ['NOPUT'] },
+      key: toBase64(key),
+      start_revision: from,
+      prev_kv: true,
+      filters: ['NOPUT'],
     }
     from = undefined
     try {

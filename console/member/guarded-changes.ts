@@ -50,7 +50,10 @@ export class GuardedChanges {
     this.#waitingBytes = 0
     if (changes.length === 0) return
     const compare = changes.map(({ key, seenRevision }) => ({
-      ...{ target: 'MOD', result: 'EQUAL', mod_revision: seenRevision, key: toBase64(key) },
+      target: 'MOD',
+      result: 'EQUAL',
+      mod_revision: seenRevision,
+      key: toBase64(key),
     }))
     const success = changes.map(operationOf)
     const { succeeded } = await this.#calls.call<TxnAnswer>('kv/txn', { compare, success })

@@ -63,7 +63,10 @@ export function createImportView(options: ViewOptions): View {
     const until = AbortSignal.any([signal, looking.signal])
     const from = keyOfName(prefix.value)
     const { entries, notes } = await readChosen(chosen, {
-      ...{ prefix: from, encoding: encoding.value as JsonEncoding, signal: until, say },
+      prefix: from,
+      encoding: encoding.value as JsonEncoding,
+      signal: until,
+      say,
     })
     const to = target.value === '' ? from : keyOfName(target.value)
     const wanted = movedEntries(entries, { prefix: from, target: to })
@@ -144,7 +147,9 @@ async function readChosen(file: File, options: ReadOptions): Promise<ImportFile>
   say('Reading the file…')
   if (await isMeantAsSnapshot(file)) {
     return readSnapshotKeys(file, {
-      ...{ prefix, signal, bytesMax: FILE_BYTES_MAX },
+      prefix,
+      signal,
+      bytesMax: FILE_BYTES_MAX,
       onProgress: (step, share) => say(`${STEP_NAMES[step]}: ${Math.floor(share * 100)} %…`),
     })
   }

@@ -113,7 +113,10 @@ export class KeyResults {
     const shown = sortedKeys(this.#found, search.order).slice(0, SHOWN_MAX)
     const rows = shown.map((found) => {
       const row = link(nameOfKey(found.key), addressOf(found.key), {
-        ...{ title: nameOfKey(found.key), 'data-row': true, role: 'treeitem', tabindex: -1 },
+        title: nameOfKey(found.key),
+        'data-row': true,
+        role: 'treeitem',
+        tabindex: -1,
       })
       const note = this.#noteOf(found)
       if (note !== '') row.append(h('span', { class: 'excerpt' }, note))

@@ -57,13 +57,18 @@ export function placeForm({ onShow, suggest }: PlaceFormOptions): {
   const suggestions = h('datalist', { id: 'suggestions' })
   const prefix = h('input', {
     ...PLAIN,
-    ...{ id: 'prefix', type: 'search', placeholder: 'all keys', list: 'suggestions' },
+    id: 'prefix',
+    type: 'search',
+    placeholder: 'all keys',
+    list: 'suggestions',
     'aria-keyshortcuts': '/',
   })
   const separator = h('input', { ...PLAIN, id: 'separator', size: 3 })
   const rev = h('input', {
     ...PLAIN,
-    ...{ id: 'revision', size: 8, placeholder: 'now' },
+    id: 'revision',
+    size: 8,
+    placeholder: 'now',
     title: 'A revision, or a time such as 14:05',
   })
   let timer: ReturnType<typeof setTimeout> | undefined

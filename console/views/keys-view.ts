@@ -50,7 +50,9 @@ export function createKeysView(options: ViewOptions): View {
 
   const reader = (): KeyReader =>
     new KeyReader({
-      ...{ calls: page.calls, signal, revision: shown.rev },
+      calls: page.calls,
+      signal,
+      revision: shown.rev,
       isSerializable: shown.own !== undefined,
     })
   const separator = (): ByteString => {
@@ -67,7 +69,11 @@ export function createKeysView(options: ViewOptions): View {
       search === undefined
         ? new KeyTree({ ...options, reader: reader(), level, kept: { by, rev, own }, openFolders })
         : new KeyResults({
-            ...{ page, signal: searching.signal, search, prefix, revision: rev },
+            page,
+            signal: searching.signal,
+            search,
+            prefix,
+            revision: rev,
             addressOf: (found) => writeAddress('keys', { ...shown, key: found }),
           })
     tree.select(key)

@@ -162,7 +162,9 @@ export class Calls {
 
   #report(method: string, attempt: number, error: ClientError): void {
     this.#options.log?.warn('retrying of unary invoker failed', {
-      ...{ target: this.#options.endpoints()[0] ?? 'memory', method, attempt },
+      target: this.#options.endpoints()[0] ?? 'memory',
+      method,
+      attempt,
       error: error.statusText,
     })
   }

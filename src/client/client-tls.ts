@@ -51,7 +51,12 @@ function fromFiles(tls: ClientTls): () => ConnectionOptions {
   if ((certFile === '') !== (keyFile === ''))
     throw new Error(`KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`)
   return outgoingTls({
-    ...{ certFile, keyFile, trustedCaFile: caFile, skipVerification: skipVerify },
-    ...{ minVersion: 'TLS1.2', maxVersion: undefined, cipherSuites: [] },
+    certFile,
+    keyFile,
+    trustedCaFile: caFile,
+    skipVerification: skipVerify,
+    minVersion: 'TLS1.2',
+    maxVersion: undefined,
+    cipherSuites: [],
   })
 }

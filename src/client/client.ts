@@ -88,8 +88,12 @@ export class EtcdClient {
     const channel = transport ?? this.#network
     invariant(channel !== undefined, 'calls are carried by memory or the network')
     this.#calls = new Calls({
-      ...{ channel, token, log, endpoints: () => this.#endpoints },
-      ...{ loginTimeoutMs: options.dialTimeoutMs, closing: this.#closing.signal },
+      channel,
+      token,
+      log,
+      endpoints: () => this.#endpoints,
+      loginTimeoutMs: options.dialTimeoutMs,
+      closing: this.#closing.signal,
       // As in etcd's client, one without the other is no user.
       user: user === '' || password === '' ? undefined : { name: user, password },
     })

@@ -45,8 +45,11 @@ export const prefixOf = (name: Uint8Array): Uint8Array => Buffer.concat([name, S
 /** The oldest key of a queue alone. */
 export const firstOf = (prefix: Uint8Array): RangeRequest =>
   RangeRequest.create({
-    ...{ key: prefix, rangeEnd: prefixEnd(prefix) },
-    ...{ limit: 1, sortTarget: 'CREATE', sortOrder: 'ASCEND' },
+    key: prefix,
+    rangeEnd: prefixEnd(prefix),
+    limit: 1,
+    sortTarget: 'CREATE',
+    sortOrder: 'ASCEND',
   })
 
 const isStill = ({ key, createdAt }: Pick<Place, 'key' | 'createdAt'>): Compare =>

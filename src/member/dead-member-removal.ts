@@ -158,7 +158,8 @@ export class DeadMembers {
     if (said !== '' && said !== this.#said && next.kind === 'stay') {
       this.#member.log.warn('a dead member stays in the cluster', {
         ...fieldsOf(next.member),
-        ...{ reason: next.why, advice: 'start another member with --join, or this one again' },
+        reason: next.why,
+        advice: 'start another member with --join, or this one again',
       })
     }
     this.#said = said
@@ -182,5 +183,7 @@ export class DeadMembers {
 }
 
 const fieldsOf = ({ id, name, peerUrls }: ClusterMember) => ({
-  ...{ 'dead-member-id': idToHex(id), name, 'peer-urls': peerUrls },
+  'dead-member-id': idToHex(id),
+  name,
+  'peer-urls': peerUrls,
 })

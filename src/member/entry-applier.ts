@@ -278,8 +278,10 @@ export class EntryApplier {
         return
       case 'remove':
         log.info('removed member', {
-          ...{ ...fields, 'removed-remote-peer-id': shown },
-          ...{ 'removed-remote-peer-urls': urls, 'removed-remote-peer-is-learner': isLearner },
+          ...fields,
+          'removed-remote-peer-id': shown,
+          'removed-remote-peer-urls': urls,
+          'removed-remote-peer-is-learner': isLearner,
         })
         if (isSelf) inbox.removedFromCluster()
         else network.removePeer(id)

@@ -33,13 +33,21 @@ export class EntryReplay {
     this.#state = state
     const nothing = (): void => undefined
     const quiet: Log = {
-      ...{ isDebugEnabled: false, debug: nothing, info: nothing },
+      isDebugEnabled: false,
+      debug: nothing,
+      info: nothing,
       warn: (message, fields) => log.warn(message, fields),
       error: (message, fields) => log.error(message, fields),
     }
     const member: ApplyingMember = {
-      ...{ id: NO_MEMBER, clusterId: NO_CLUSTER, clock, log: quiet, tracer: undefined },
-      ...{ state, confState, proposals: new Proposals() },
+      id: NO_MEMBER,
+      clusterId: NO_CLUSTER,
+      clock,
+      log: quiet,
+      tracer: undefined,
+      state,
+      confState,
+      proposals: new Proposals(),
       plainPasswords: new PlainPasswords({ passwords, scheduler, log: quiet }),
       authEvents: new AuthEvents(quiet, undefined),
       node: { applyConfChange: () => confState },
@@ -47,7 +55,9 @@ export class EntryReplay {
       times: { applied: nothing, appliedV2: nothing },
       inbox: { removedFromCluster: nothing },
       reactions: {
-        ...{ onNewTerm: nothing, onV3Applied: nothing, onVersionLowered: nothing },
+        onNewTerm: nothing,
+        onV3Applied: nothing,
+        onVersionLowered: nothing,
         onFatal: (message) => {
           this.#problem = message
         },

@@ -89,7 +89,8 @@ export class MemberEvents {
   /** `hash` is that of what was compacted, where it was computed. */
   compacted(revision: Revision, tookMs: number, size: StoreSize, hash?: number): void {
     this.#log.info('finished scheduled compaction', {
-      ...{ 'compact-revision': revision, took: goDuration(tookMs) },
+      'compact-revision': revision,
+      took: goDuration(tookMs),
       ...(hash !== undefined && { hash }),
       ...sizeFields(size),
     })

@@ -269,7 +269,8 @@ export class MembershipService {
   ): void {
     const { id, log } = this.#member
     log.warn(`rejecting member ${what} request; ${why}`, {
-      ...{ 'local-member-id': idToHex(id), ...fields },
+      'local-member-id': idToHex(id),
+      ...fields,
       error: errors[code].message,
     })
   }

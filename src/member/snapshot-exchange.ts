@@ -139,7 +139,8 @@ export class SnapshotExchange {
       const { index } = snapshot.metadata
       log.info('applied incoming Raft snapshot', { 'snapshot-index': index })
       log.info('applied snapshot', {
-        ...{ 'current-snapshot-index': index, 'current-applied-index': index },
+        'current-snapshot-index': index,
+        'current-applied-index': index,
         ...incoming(snapshot),
       })
       done()

@@ -87,7 +87,10 @@ export class WaitingProposals {
     const lane = (waitingBytes: number, underWayBytes: number): Lane => ({
       waitingBytesMax: Math.min(waitingBytes, logBytesMax * WAITING_SHARE),
       underWayBytesMax: Math.min(underWayBytes, logBytesMax * UNDER_WAY_SHARE),
-      ...{ proposals: [], behind: undefined, bytes: 0, newestMs: Number.NEGATIVE_INFINITY },
+      proposals: [],
+      behind: undefined,
+      bytes: 0,
+      newestMs: Number.NEGATIVE_INFINITY,
     })
     this.#small = lane(SMALL_WAITING_BYTES_MAX, SMALL_UNDER_WAY_BYTES_MAX)
     this.#large = lane(LARGE_WAITING_BYTES_MAX, LARGE_UNDER_WAY_BYTES_MAX)

@@ -257,7 +257,9 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
     const flags = O_RDWR | (create ? O_CREAT | O_TRUNC : 0) | (isDurable ? O_DSYNC : 0)
     const descriptor = attempt('open', path, () => openSync(path, flags, FILE_MODE))
     return new NodeDiskFile({
-      ...{ path, descriptor, bytes: fstatSync(descriptor).size },
+      path,
+      descriptor,
+      bytes: fstatSync(descriptor).size,
       syncWrite: isDurable ? syncWrite : undefined,
     })
   },

@@ -126,7 +126,8 @@ export async function startWebKit(processes: BrowserProcesses): Promise<DrivenBr
   await until('the screen is there', () => display.endsWith('\n'), START_MS)
   const port = await freePort()
   processes.start(placeOf('webkit2gtk-driver'), [`--port=${port}`, '--host=127.0.0.1'], {
-    ...{ DISPLAY: `:${display.trim()}`, NO_AT_BRIDGE: '1' },
+    DISPLAY: `:${display.trim()}`,
+    NO_AT_BRIDGE: '1',
   })
   const ask = async (method: string, path: string, parameters?: Parameters): Promise<unknown> => {
     const body = method === 'GET' ? null : JSON.stringify(parameters)

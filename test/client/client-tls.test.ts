@@ -50,10 +50,16 @@ test('an endpoint without a scheme is spoken to by TLS when there are certificat
 
 test('a server that wants a certificate is quoted: it says so after the handshake', async () => {
   const { certFile, keyFile } = await selfSignedCertificate({
-    ...{ directory: folder, hosts: ['127.0.0.1'], validityYears: 1, nowMs: Date.now() },
+    directory: folder,
+    hosts: ['127.0.0.1'],
+    validityYears: 1,
+    nowMs: Date.now(),
   })
   const strict = await startMember({
-    ...{ certFile, keyFile, clientCertAuth: true, trustedCaFile: certFile },
+    certFile,
+    keyFile,
+    clientCertAuth: true,
+    trustedCaFile: certFile,
     listenClientUrls: ['https://127.0.0.1:0'],
   })
   try {

@@ -243,7 +243,10 @@ test('a token that the caller gave is not renewed here: the caller gets the refu
   const old = 'etcdserver: revision of auth store is old'
   const { path, request, response } = METHODS.watch
   const watches = {
-    ...{ kind: 'bidi-stream', path, request, response },
+    kind: 'bidi-stream',
+    path,
+    request,
+    response,
     handle: (call: StreamCall<object>) => ({
       onRequest: () => call.send({ created: true, canceled: true, watchId: -1, cancelReason: old }),
       onRequestsEnd: () => undefined,

@@ -62,7 +62,9 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
   async function start(...flags: readonly string[]) {
     const times = ['--backup-interval=3s', '--backup-log-interval=200ms', '--snapshot-count=50']
     const of = await Cluster.start({
-      ...{ name: 'drill', kinds: ['ours'], flags: [`--backup-dir=${SAVED}`, ...times, ...flags] },
+      name: 'drill',
+      kinds: ['ours'],
+      flags: [`--backup-dir=${SAVED}`, ...times, ...flags],
       adapt: async (planned) => {
         const environment = {
           CLOCK_FILE: join(planned.folder, 'clock'),

@@ -17,7 +17,8 @@ export function examplesOf(page: string): readonly Example[] {
   const text = readFileSync(join(ROOT, page), 'utf8')
   const blocks = text.matchAll(/^```js\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)
   return [...blocks].map(({ index, 1: code = '', 2: printed }) => ({
-    ...{ code, printed },
+    code,
+    printed,
     line: text.slice(0, index).split('\n').length + 1,
   }))
 }

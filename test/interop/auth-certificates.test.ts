@@ -28,7 +28,10 @@ describeWith(['daemon', 'etcd-3.5'], 'certificates as users', () => {
     const files = ['--cert-file', own.certFile, '--key-file', own.keyFile]
     mkdirSync(join(folder, kind))
     const member = new MemberProcess({
-      ...{ kind, name: 'n', folder: join(folder, kind), peerUrl },
+      kind,
+      name: 'n',
+      folder: join(folder, kind),
+      peerUrl,
       clientUrl: `https://127.0.0.1:${port}`,
       flags: [
         ...['--initial-cluster', `n=${peerUrl}`, '--client-cert-auth', '--bcrypt-cost', '4'],

@@ -42,7 +42,8 @@ const closedCluster: readonly Step[] = [
   ...as(ANN, 'get a', 'get a c', 'get b bz', 'get e', 'get --prefix d/', "get --prefix ''"),
   ...as(ANN, 'put a 2', 'put b 2', 'put d/1 x', 'put d/1 x --prev-kv', 'del a', 'del b', 'del e'),
   ...['\nput b 3\n\n\n', 'val("e") = "five"\n\nput b 4\n\n\n', '\nget e\n\n\n'].map((stdin) => ({
-    ...{ line: `--user ${ANN} txn`, stdin },
+    line: `--user ${ANN} txn`,
+    stdin,
   })),
   ...as(ANN, 'compaction 3', 'member list', 'alarm list', 'user get ann', 'user get bob'),
   ...as(ANN, 'role get reader', 'role get root', 'user list', 'user add eve:x', 'auth disable'),

@@ -38,7 +38,9 @@ describeWith(['daemon'], 'a member that archives its log', () => {
     const saved = '../saved'
     const flags = ['--snapshot-count=50', '--backup-log-interval=300ms', `--backup-dir=${saved}`]
     const of = await Cluster.start({
-      ...{ name: 'archived', kinds: ['ours'], flags: [...flags, '--backup-interval=5s'] },
+      name: 'archived',
+      kinds: ['ours'],
+      flags: [...flags, '--backup-interval=5s'],
     })
     cluster = of
     const [member] = of.members

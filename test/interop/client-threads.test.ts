@@ -26,7 +26,10 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
     const peerUrl = `http://127.0.0.1:${await freePort()}`
     const tls = ['--cert-file', files.certFile, '--key-file', files.keyFile]
     const member = new MemberProcess({
-      ...{ kind: 'ours', name: 'n', peerUrl, folder: join(folder, `${scheme}-${threads}`) },
+      kind: 'ours',
+      name: 'n',
+      peerUrl,
+      folder: join(folder, `${scheme}-${threads}`),
       clientUrl: `${scheme}://127.0.0.1:${await freePort()}`,
       flags: [
         ...['--initial-cluster', `n=${peerUrl}`, '--enable-v2'],

@@ -14,8 +14,14 @@ import { describeWith } from './support/requirements.js'
 import { untilReady } from './support/until.js'
 
 const names = configForms({
-  ...{ folder: '', client: '', peer: '', metrics: '', pages: '' },
-  ...{ caFile: '', certFile: '', keyFile: '' },
+  folder: '',
+  client: '',
+  peer: '',
+  metrics: '',
+  pages: '',
+  caFile: '',
+  certFile: '',
+  keyFile: '',
 }).map(({ name }) => name)
 
 describeWith(['daemon'], 'a member starts with the settings of', () => {
@@ -54,8 +60,13 @@ describeWith(['daemon'], 'a member starts with the settings of', () => {
     mkdirSync(own)
     const at = async (): Promise<string> => `127.0.0.1:${await freePort()}`
     const place = {
-      ...{ folder: own, caFile, ...files },
-      ...{ client: await at(), peer: await at(), metrics: await at(), pages: await at() },
+      folder: own,
+      caFile,
+      ...files,
+      client: await at(),
+      peer: await at(),
+      metrics: await at(),
+      pages: await at(),
     }
     const form = configForms(place).find((one) => one.name === name)
     if (form === undefined) throw new Error('the names are those of the forms')

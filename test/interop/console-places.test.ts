@@ -55,7 +55,8 @@ describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console of --auto-
     await mustEtcdctl({ endpoints: [url()], args: [...trusting, 'put', 'a', 'b'] })
     const log = join(cluster.folder, 'curl.log')
     const curl = spawnLogged(['curl', '-sSf', ...trusting, `${url()}/health`], {
-      ...{ log, cwd: cluster.folder },
+      log,
+      cwd: cluster.folder,
     })
     await endingOf(curl)
     expect(readFileSync(log, 'utf8')).toContain('"health":"true"')

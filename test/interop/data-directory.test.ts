@@ -31,7 +31,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl-3.5'], 'a data directory with more 
     const flags = ['--advertise-client-urls', 'http://127.0.0.111:0', '--log-level', 'warn']
     flags.push('--initial-advertise-peer-urls', 'http://localhost:2380')
     const place = { clientUrl, peerUrl: 'http://127.0.0.1:0' }
-    member = new MemberProcess({ ...{ kind, name: 'default', folder: own, flags }, ...place })
+    member = new MemberProcess({ kind, name: 'default', folder: own, flags, ...place })
     member.start()
     const ask = (...args: string[]) =>
       etcdctl({ program: ETCDCTL_35, endpoints: [clientUrl], args })
@@ -53,7 +53,11 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl-3.5'], 'a data directory with more 
       (port) => `http://127.0.0.1:${port}`,
     ) as [string, string]
     member = new MemberProcess({
-      ...{ kind: 'ours', name: 'n', folder: own, clientUrl, peerUrl },
+      kind: 'ours',
+      name: 'n',
+      folder: own,
+      clientUrl,
+      peerUrl,
       flags: ['--initial-cluster', `n=${peerUrl}`, '--wal-dir', join(own, 'wal')],
       within: ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'],
     })

@@ -45,7 +45,8 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
 
   const ctl = (member: MemberProcess, api: '2' | '3', ...args: string[]): Promise<string> =>
     mustEtcdctl({
-      ...{ endpoints: [member.clientUrl], api },
+      endpoints: [member.clientUrl],
+      api,
       args: api === '2' ? [...V2_PATIENCE, ...args] : args,
     })
   const serving = (member: MemberProcess): Promise<boolean> =>
@@ -188,7 +189,12 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     const own = join(folder, 'first')
     const flags = ['--enable-v2', '--snapshot-count', SNAPSHOT_COUNT]
     const member = new MemberProcess({
-      ...{ kind: 'ours', name: 'first', folder: own, clientUrl, peerUrl, flags },
+      kind: 'ours',
+      name: 'first',
+      folder: own,
+      clientUrl,
+      peerUrl,
+      flags,
     })
     members.push(member)
     for (const round of ['at first', 'and from its own store']) {
@@ -225,7 +231,12 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     const own = join(folder, 'first')
     const flags = ['--enable-v2', '--snapshot-count', SNAPSHOT_COUNT]
     const member = new MemberProcess({
-      ...{ kind: 'ours', name: 'first', folder: own, clientUrl, peerUrl, flags },
+      kind: 'ours',
+      name: 'first',
+      folder: own,
+      clientUrl,
+      peerUrl,
+      flags,
     })
     members.push(member)
     member.start()

@@ -35,7 +35,12 @@ describeWith(['daemon', 'etcd', 'etcd-2.3'], 'a discovery service in front of', 
     mkdirSync(own)
     const initial = ['--initial-cluster', `keys=${peerUrl}`]
     const member = new MemberProcess({
-      ...{ kind, name: 'keys', folder: own, clientUrl, peerUrl, flags: [...initial, ...flags] },
+      kind,
+      name: 'keys',
+      folder: own,
+      clientUrl,
+      peerUrl,
+      flags: [...initial, ...flags],
     })
     members.push(member)
     member.start()

@@ -136,7 +136,11 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     const common = { 'discovery-token': 't', 'discovery-endpoints': 'http://127.0.0.1:1' }
     expect(lines.slice(0, 2)).toEqual(
       ['2s', '4s'].map((backoff) => ({
-        ...{ level: 'warn', msg: retries, ...common, reason: 'cluster status check', backoff },
+        level: 'warn',
+        msg: retries,
+        ...common,
+        reason: 'cluster status check',
+        backoff,
       })),
     )
     const [failed] = linesOf(member.log(), ['failed to get cluster size from discovery service'])

@@ -17,7 +17,9 @@ const kinds: readonly (readonly [readonly MemberKind[], readonly Requirement[]])
 
 const doctor = (endpoints: readonly string[], ...flags: readonly string[]): Promise<Output> =>
   etcdctl({
-    ...{ endpoints, program: join(ROOT, 'bin/etcdctl'), timeoutMs: 60_000 },
+    endpoints,
+    program: join(ROOT, 'bin/etcdctl'),
+    timeoutMs: 60_000,
     args: [...flags, 'doctor'],
   })
 
@@ -70,7 +72,8 @@ describeWith(['daemon'], 'doctor over TLS', () => {
     flags = ['--cacert', authority.caFile, '--cert', certFile, '--key', keyFile]
     const tls = ['--cert-file', certFile, '--key-file', keyFile, '--client-cert-auth']
     cluster = new Cluster({
-      ...{ name: 'doctor-tls', scheme: 'https' },
+      name: 'doctor-tls',
+      scheme: 'https',
       flags: [
         ...[...tls, '--trusted-ca-file', authority.caFile, '--peer-cert-file', certFile],
         ...['--peer-key-file', keyFile, '--peer-trusted-ca-file', authority.caFile],

@@ -37,7 +37,10 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
     const { name, flags = [], peers = 'http', others = '' } = given
     const peerUrl = `${peers}://127.0.0.1:${await freePort()}`
     const member = new MemberProcess({
-      ...{ kind, name, peerUrl, folder: join(folder, `${name}-${kind}`) },
+      kind,
+      name,
+      peerUrl,
+      folder: join(folder, `${name}-${kind}`),
       clientUrl: `http://127.0.0.1:${await freePort()}`,
       flags: ['--initial-cluster', `${name}=${peerUrl}${others}`, ...flags],
     })

@@ -76,7 +76,8 @@ describeWith(
       const kind = `etcd-${from}` as const
       const to = from === '3.6' ? '3.5' : '3.6'
       const of = await Cluster.start({
-        ...{ name: 'downgrade', kinds: [kind, kind, kind] },
+        name: 'downgrade',
+        kinds: [kind, kind, kind],
         flags: ['--snapshot-count', '20'],
       })
       cluster = of

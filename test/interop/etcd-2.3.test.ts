@@ -80,7 +80,9 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     untilReady(`${member.name} serves`, async () => (await fetch(`${member.clientUrl}/health`)).ok)
   const ctl = (member: MemberProcess, ...args: string[]): Promise<string> =>
     mustEtcdctl({
-      ...{ program: ETCDCTL_23, api: '2', endpoints: [member.clientUrl] },
+      program: ETCDCTL_23,
+      api: '2',
+      endpoints: [member.clientUrl],
       args: [...V2_PATIENCE, ...args],
     })
 

@@ -159,7 +159,11 @@ describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', ()
     const clientUrl = `http://127.0.0.1:${await freePort()}`
     const peerUrl = `http://127.0.0.1:${await freePort()}`
     member = new MemberProcess({
-      ...{ kind: 'etcd-3.7', name: 'm1', folder: join(folder, 'member'), clientUrl, peerUrl },
+      kind: 'etcd-3.7',
+      name: 'm1',
+      folder: join(folder, 'member'),
+      clientUrl,
+      peerUrl,
       flags: ['--initial-cluster', `m1=${peerUrl}`, '--snapshot-count', '20'],
     })
     member.start()

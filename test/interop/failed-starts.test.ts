@@ -45,7 +45,10 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
     ].filter((flag) => !given.some((own) => flagsOf(own) === flagsOf(flag)))
     const [program = '', ...rest] = programOf(kind)
     const { status, stderr } = spawnSync(program, [...rest, ...usual, ...given], {
-      ...{ cwd: folder, encoding: 'utf8', timeout: 15_000, killSignal: 'SIGKILL' },
+      cwd: folder,
+      encoding: 'utf8',
+      timeout: 15_000,
+      killSignal: 'SIGKILL',
     })
     const lines = stderr.split('\n').filter((line) => /^\{.*"(?:fatal|panic)"/.test(line))
     // What helps is said by ours only.

@@ -33,7 +33,9 @@ function inside(url: string, protocol: string, bytes: string | Uint8Array): Prom
   const { hostname, port } = new URL(url)
   return new Promise((resolve) => {
     const socket = connectTls({
-      ...{ host: hostname, port: Number(port), rejectUnauthorized: false },
+      host: hostname,
+      port: Number(port),
+      rejectUnauthorized: false,
       ALPNProtocols: [protocol],
     })
     socket.setTimeout(WAIT_MS, () => socket.destroy())

@@ -217,7 +217,8 @@ describeWith(['daemon', 'etcdctl'], 'a cluster with TLS on both ports, and users
     await ctl('user', 'grant-role', 'root', 'root')
     await ctl('auth', 'enable')
     const invited = await etcdctl({
-      ...{ endpoints, program: join(ROOT, 'bin/etcdctl') },
+      endpoints,
+      program: join(ROOT, 'bin/etcdctl'),
       args: [...secure, '--user', 'root:pw', 'member', 'invite'],
     })
     expect(invited.code).toBe(0)

@@ -114,7 +114,8 @@ describeWith(['daemon', 'openssl'], `rude callers, seed ${SEED}`, () => {
     const authority = new OpensslAuthority(join(folder, 'ca'))
     const server = authority.issue('server', 'IP:127.0.0.1,DNS:localhost')
     const tlsOf = ({ certFile, keyFile }: CertificateFiles): ConnectionOptions => ({
-      ...{ cert: readFileSync(certFile), key: readFileSync(keyFile) },
+      cert: readFileSync(certFile),
+      key: readFileSync(keyFile),
       rejectUnauthorized: false,
     })
     // Both are looked up: the name of one is not that of its address.
@@ -130,7 +131,11 @@ describeWith(['daemon', 'openssl'], `rude callers, seed ${SEED}`, () => {
     const client = await freePort()
     const clientUrl = `http://127.0.0.1:${client}`
     member = new MemberProcess({
-      ...{ kind: 'ours', name: 'm', folder: join(folder, 'm'), clientUrl, peerUrl },
+      kind: 'ours',
+      name: 'm',
+      folder: join(folder, 'm'),
+      clientUrl,
+      peerUrl,
       flags: [
         ...['--initial-cluster', `m=${peerUrl}`, '--enable-v2', ...files(''), ...files('peer-')],
         ...['--listen-client-urls', `${clientUrl},https://127.0.0.1:${secure}`],

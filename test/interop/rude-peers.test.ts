@@ -46,7 +46,11 @@ describeWith(['daemon', 'etcdctl'], `rude peers, seed ${SEED}`, () => {
       const clientUrl = `http://127.0.0.1:${await freePort()}`
       members.push(
         new MemberProcess({
-          ...{ kind: 'ours', name, folder: join(folder, name), clientUrl, peerUrl },
+          kind: 'ours',
+          name,
+          folder: join(folder, name),
+          clientUrl,
+          peerUrl,
           listenPeerUrl: `http://127.0.0.1:${target}`,
           flags: [
             ...['--initial-cluster', cluster, '--snapshot-count', '100'],

@@ -17,8 +17,12 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
       (port) => `http://127.0.0.1:${port}`,
     )
     member = new MemberProcess({
-      ...{ kind: 'ours', name: 'm1', folder, flags: [] },
-      ...{ clientUrl: clientUrl ?? '', peerUrl: peerUrl ?? '' },
+      kind: 'ours',
+      name: 'm1',
+      folder,
+      flags: [],
+      clientUrl: clientUrl ?? '',
+      peerUrl: peerUrl ?? '',
     })
     await member.start()
   })
@@ -30,8 +34,11 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
 
   const terminalOf = (options: Partial<TerminalOptions> = {}): Terminal => {
     const environment = {
-      ...{ PATH: `${join(ROOT, 'bin')}:${process.env.PATH}`, HOME: folder, NO_COLOR: '1' },
-      ...{ ETCDCTL_ENDPOINTS: member.clientUrl, ...options.environment },
+      PATH: `${join(ROOT, 'bin')}:${process.env.PATH}`,
+      HOME: folder,
+      NO_COLOR: '1',
+      ETCDCTL_ENDPOINTS: member.clientUrl,
+      ...options.environment,
     }
     const terminal = new Terminal({ folder, ...options, environment })
     open.add(terminal)

@@ -47,7 +47,11 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
     const [cert, key, ca] = [certFile, keyFile, authority.caFile].map((file) => readFileSync(file))
     return new Promise((resolve) => {
       const socket = connect({
-        ...{ host: hostname, port: Number(port), cert, key, ca },
+        host: hostname,
+        port: Number(port),
+        cert,
+        key,
+        ca,
         ALPNProtocols: ['http/1.1'],
       })
       socket.on('secureConnect', () => socket.write('GET /health HTTP/1.1\r\nHost: x\r\n\r\n'))
@@ -97,7 +101,10 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
       const own = join(folder, kind)
       const peerUrl = `http://127.0.0.1:${await freePort()}`
       const member = new MemberProcess({
-        ...{ kind, name: 'n', folder: own, peerUrl },
+        kind,
+        name: 'n',
+        folder: own,
+        peerUrl,
         clientUrl: `https://127.0.0.1:${await freePort()}`,
         flags: ['--initial-cluster', `n=${peerUrl}`, '--client-cert-auth', ...clientFlags()],
       })

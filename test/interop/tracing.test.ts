@@ -44,7 +44,9 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl'], 'traces', () => {
     const shown = (spans: readonly CollectedSpan[], name: string): unknown => {
       const span = spans.findLast((one) => one.name === name)
       return {
-        ...{ kind: span?.kind, status: span?.status, parent: span?.parentSpanId },
+        kind: span?.kind,
+        status: span?.status,
+        parent: span?.parentSpanId,
         resource: { ...span?.resource, 'service.instance.id': '' },
         attributes: { ...span?.attributes, 'net.sock.peer.port': 0 },
       }

@@ -250,8 +250,13 @@ function masked(text: string, member: MemberProcess): string {
 function snapshotFile(folder: string): string {
   const path = join(folder, 'import.json')
   const node = (Path: string, rest: object) => ({
-    ...{ Path, CreatedIndex: 1, ModifiedIndex: 1, ExpireTime: '0001-01-01T00:00:00Z', Value: '' },
-    ...{ Children: null, ...rest },
+    Path,
+    CreatedIndex: 1,
+    ModifiedIndex: 1,
+    ExpireTime: '0001-01-01T00:00:00Z',
+    Value: '',
+    Children: null,
+    ...rest,
   })
   const soon = new Date(Date.now() + 100_000).toISOString()
   const Children = {
@@ -262,12 +267,15 @@ function snapshotFile(folder: string): string {
   const imported = node('/imported', { Children })
   const EventHistory = {
     Queue: { Events: [], Size: 0, Front: 0, Back: 0, Capacity: 1000 },
-    ...{ StartIndex: 0, LastIndex: 0 },
+    StartIndex: 0,
+    LastIndex: 0,
   }
   const content = {
     Root: node('/', { Children: { imported } }),
     WatcherHub: { EventHistory },
-    ...{ CurrentIndex: 1, Stats: {}, CurrentVersion: 2 },
+    CurrentIndex: 1,
+    Stats: {},
+    CurrentVersion: 2,
   }
   writeFileSync(path, JSON.stringify(content))
   return path

@@ -106,8 +106,11 @@ describeWith(['daemon', 'etcd-3.5'], 'who gets in', () => {
       metrics: `http://127.0.0.1:${metrics}`,
     }
     const member = new MemberProcess({
-      ...{ kind, name: 'n', folder: file(`${setting}-${kind}`) },
-      ...{ clientUrl: urls.client, peerUrl: urls.peer },
+      kind,
+      name: 'n',
+      folder: file(`${setting}-${kind}`),
+      clientUrl: urls.client,
+      peerUrl: urls.peer,
       flags: [
         ...['--initial-cluster', `n=${urls.peer}`, '--enable-v2=true'],
         ...['--listen-metrics-urls', urls.metrics, ...flags],

@@ -15,7 +15,9 @@ function setup() {
   const membership = new Membership({ clusterId: clusterId(1n) })
   const proposed: { readonly version: string; readonly done: () => void }[] = []
   const member = memberWith({
-    ...{ id: memberId(1n), log: new MemoryLog(), leadership: { isLeader: true } },
+    id: memberId(1n),
+    log: new MemoryLog(),
+    leadership: { isLeader: true },
     clock: { monotonicMs: () => clock.nowMs },
     leaderCalls: { versions: (_others, done) => done([]) },
     state: { membership, v2: { hasTtlKeys: false } },
@@ -63,11 +65,14 @@ test('v2 keys end together: the leader names the time to all members twice a sec
   const proposed: unknown[] = []
   const version = parseVersion(SERVER_VERSION)
   const membership = new Membership({
-    ...{ clusterId: clusterId(1n), stored: { members: [], removed: [], version } },
+    clusterId: clusterId(1n),
+    stored: { members: [], removed: [], version },
   })
   const supervisor = new ClusterSupervisor(
     memberWith({
-      ...{ id: memberId(1n), leadership: { isLeader: true }, state: { membership, v2 } },
+      id: memberId(1n),
+      leadership: { isLeader: true },
+      state: { membership, v2 },
       clock: { monotonicMs: () => clock.nowMs, wallMs: () => 1_000_000.5 + clock.nowMs },
       leaderCalls: { versions: (_others, done) => done([]) },
       intake: { proposeV2: ({ Method, Time }) => proposed.push([Method, Time]) },

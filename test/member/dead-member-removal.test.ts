@@ -16,10 +16,14 @@ const membersOf = (ids: readonly MemberId[], learners: readonly MemberId[] = [])
     clusterId: clusterId(1n),
     stored: {
       members: ids.map((id) => ({
-        ...{ id, name: `m${id}`, peerUrls: [`http://${id}`], clientUrls: [] },
+        id,
+        name: `m${id}`,
+        peerUrls: [`http://${id}`],
+        clientUrls: [],
         isLearner: learners.includes(id),
       })),
-      ...{ removed: [], version: undefined },
+      removed: [],
+      version: undefined,
     },
   })
 
@@ -36,7 +40,10 @@ class World {
   readonly leadership = { isLeader: true }
   readonly state = { membership: membersOf([A, B, C]) }
   readonly member = memberWith({
-    ...{ id: A, isStopped: false, leadership: this.leadership, state: this.state },
+    id: A,
+    isStopped: false,
+    leadership: this.leadership,
+    state: this.state,
     clock: { monotonicMs: () => this.nowMs },
     network: { activeSinceMs: (id) => this.connected.get(id) },
     log: { warn: (message, fields) => this.lines.push([message, fields]) },
@@ -67,10 +74,13 @@ class World {
 }
 
 const heard = (silentMs: number, wasHeard = true): Silence => ({
-  ...{ silentMs, wasHeard, voterCount: 3 },
+  silentMs,
+  wasHeard,
+  voterCount: 3,
 })
 const reportOf = (id: MemberId, silence: Silence, isJoinWaiting = false): SilenceReport => ({
-  ...{ silences: new Map([[id, silence]]), isJoinWaiting },
+  silences: new Map([[id, silence]]),
+  isJoinWaiting,
 })
 
 test('a dead member goes once another one votes in its place', () => {
@@ -86,7 +96,9 @@ test('a dead member goes once another one votes in its place', () => {
     [
       'a dead member stays in the cluster',
       {
-        ...{ 'dead-member-id': '3', name: 'm3', 'peer-urls': ['http://3'] },
+        'dead-member-id': '3',
+        name: 'm3',
+        'peer-urls': ['http://3'],
         reason: 'no other member has taken its place',
         advice: 'start another member with --join, or this one again',
       },

@@ -24,8 +24,11 @@ function serviceWith({ cluster, target, others, checkMs = 1000 }: Given): {
 } {
   const proposed: { enabled: boolean; ver: string }[] = []
   const members = others.map((_version, at) => ({
-    ...{ id: memberId(BigInt(at + 2)), peerUrls: [`http://p${at}:1`] },
-    ...{ isLearner: false, name: '', clientUrls: [] },
+    id: memberId(BigInt(at + 2)),
+    peerUrls: [`http://p${at}:1`],
+    isLearner: false,
+    name: '',
+    clientUrls: [],
   }))
   const membership = new Membership({
     clusterId: clusterId(1n),

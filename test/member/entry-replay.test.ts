@@ -15,9 +15,12 @@ beforeEach(async () => {
   local = await startLocalMember()
   await worksUntil('the cluster has a version', () => local.member.membership.version !== undefined)
   replay = new EntryReplay({
-    ...{ state: local.member.state, confState: local.member.snapshot().metadata.confState },
+    state: local.member.state,
+    confState: local.member.snapshot().metadata.confState,
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
-    ...{ scheduler: new ManualScheduler(), passwords: local.passwords, log: local.log },
+    scheduler: new ManualScheduler(),
+    passwords: local.passwords,
+    log: local.log,
   })
   local.log.lines.length = 0
 })

@@ -16,7 +16,9 @@ const sleeps = new Set<() => void>()
 beforeEach(() => {
   passed.length = 0
   enableFailpoints({
-    ...{ random: () => 0, sleep: () => undefined, panic: () => undefined },
+    random: () => 0,
+    sleep: () => undefined,
+    panic: () => undefined,
     print: (line) => passed.push(line.replace('failpoint print: ', '')),
     delay: (_ms, done) => {
       sleeps.add(done)

@@ -28,7 +28,9 @@ function setup() {
   const add = (count: number, place: Partial<CallerPlace> = {}, client = 'noisy'): void => {
     for (let at = 0; at < count; at++) {
       floods.add({
-        ...{ client, place: Object.assign(place, { remoteAddress: client }), bytes: BYTES },
+        client,
+        place: Object.assign(place, { remoteAddress: client }),
+        bytes: BYTES,
         done: (outcome) => codes.push(outcome.kind === 'failed' ? outcome.code : outcome.kind),
         propose: (done) => proposed.push(done),
       })

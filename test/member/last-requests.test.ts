@@ -27,7 +27,8 @@ test.each<[what: string, given: Given, endMs: number]>([
   let nowMs = 0
   const looks: (() => void)[] = []
   const member = memberWith({
-    ...{ isEnding: false, isStopped: false },
+    isEnding: false,
+    isStopped: false,
     clock: { monotonicMs: () => nowMs },
     scheduler: {
       later: (delayMs: number, look: () => void) => {

@@ -27,13 +27,15 @@ test.each<[line: string, given: Given]>([
     node: { transferLeader: () => undefined },
     network: { activeSinceMs: () => (isConnected ? 1 : undefined) },
     leadership: {
-      ...{ isLeader, leaderId: memberId(1n) },
+      isLeader,
+      leaderId: memberId(1n),
       waitFor: (_target: unknown, _deadlineMs: number, done: LeadershipDone) => done(failure),
     },
     clock: { monotonicMs: () => 0 },
     log: { info: write, warn: write },
     state: { membership: { member: () => members[1], votingMembers: () => members } },
-    ...{ isStopped: false, loop: { poke: () => undefined } },
+    isStopped: false,
+    loop: { poke: () => undefined },
   })
   const transfer = new LeadershipTransfer(member)
   let ended = 0
@@ -51,13 +53,15 @@ test('a voter that ends, or does not answer, is followed by the next', () => {
   const leadership = new Leadership({ role: 'leader', lead: self as MemberId })
   let nowMs = 0
   const member = memberWith({
-    ...{ id: self, leadership },
+    id: self,
+    leadership,
     node: { transferLeader: (target: MemberId) => void asked.push(target) },
     network: { activeSinceMs: (id: MemberId) => (connected.has(id) ? Number(id) : undefined) },
     clock: { monotonicMs: () => nowMs },
     log: { info: () => undefined, warn: () => undefined },
     state: { membership: { member: () => members[1], votingMembers: () => members } },
-    ...{ isStopped: false, loop: { poke: () => undefined } },
+    isStopped: false,
+    loop: { poke: () => undefined },
   })
   const transfer = new LeadershipTransfer(member)
   const tickAt = (ms: number): void => {

@@ -22,7 +22,8 @@ function setup(isRenewalPatient = false) {
     state: { lessor, auth: { isEnabled: false } },
     leadership,
     // Behind what is committed: a renewal that has to wait for it does.
-    ...{ loop: { appliedIndex: logIndex(1) }, node: { committed: logIndex(2) } },
+    loop: { appliedIndex: logIndex(1) },
+    node: { committed: logIndex(2) },
     intake: {
       proposeAsLeader: (operation, _, done) => {
         proposed.push(operation)

@@ -16,7 +16,8 @@ test('a follower asks its leader, and says so when there is none', () => {
   const membership = new Membership({ clusterId: clusterId(1n), stored })
   const questions = new LeaseQuestions(
     memberWith({
-      ...{ leadership, state: { membership, lessor: { isPrimary: false } } },
+      leadership,
+      state: { membership, lessor: { isPrimary: false } },
       leaderCalls: {
         timeToLive: (urls, request) => asked.push([urls, request]),
         keepAlive: (urls, id) => asked.push([urls, id]),

@@ -20,7 +20,9 @@ function setup() {
   const questions: ((failure: ErrorCode | undefined) => void)[] = []
   const answers: (number | string)[] = []
   const member = memberWith({
-    ...{ leadership, node, loop: { appliedIndex: logIndex(1) } },
+    leadership,
+    node,
+    loop: { appliedIndex: logIndex(1) },
     clock: { monotonicMs: () => clock.nowMs },
     settings: { tickMs: 100, electionTimeoutMs: 1000 },
     state: { lessor, membership: { member: (id) => ({ peerUrls: [`http://${id}`] }) } },

@@ -18,7 +18,8 @@ test('what was written is reported, a failure ends the member, and a closed log 
   const story: string[] = []
   let failure: Error | undefined
   const member = memberWith({
-    ...{ leadership: { isLeader: true }, confState: { voters: [] } },
+    leadership: { isLeader: true },
+    confState: { voters: [] },
     wal: {
       save: (_write, done) => {
         story.push('save')

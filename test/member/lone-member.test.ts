@@ -51,7 +51,8 @@ test('a learner comes, moves and goes', async () => {
     'applied a configuration change through raft',
     {
       'local-member-id': idToHex(self),
-      ...{ 'raft-conf-change': type, 'raft-conf-change-node-id': idToHex(id) },
+      'raft-conf-change': type,
+      'raft-conf-change-node-id': idToHex(id),
     },
   ]
   const refused = (error: string) => ['Validation on configuration change failed', { error }]
@@ -60,8 +61,10 @@ test('a learner comes, moves and goes', async () => {
     [
       'added member',
       {
-        ...{ ...own, 'added-peer-id': idToHex(id) },
-        ...{ 'added-peer-peer-urls': ['http://m1:2380'], 'added-peer-is-learner': true },
+        ...own,
+        'added-peer-id': idToHex(id),
+        'added-peer-peer-urls': ['http://m1:2380'],
+        'added-peer-is-learner': true,
       },
     ],
     refused('membership: too many learner members in cluster'),
@@ -69,7 +72,8 @@ test('a learner comes, moves and goes', async () => {
     [
       'updated member',
       {
-        ...{ ...own, 'updated-remote-peer-id': idToHex(id) },
+        ...own,
+        'updated-remote-peer-id': idToHex(id),
         'updated-remote-peer-urls': ['http://m3:2380'],
       },
     ],
@@ -77,7 +81,8 @@ test('a learner comes, moves and goes', async () => {
     [
       'removed member',
       {
-        ...{ ...own, 'removed-remote-peer-id': idToHex(id) },
+        ...own,
+        'removed-remote-peer-id': idToHex(id),
         'removed-remote-peer-urls': ['http://m3:2380'],
         'removed-remote-peer-is-learner': true,
       },
@@ -92,7 +97,8 @@ test('the name of a member, and who may vote, are in the store', async () => {
   const attributes = JSON.stringify({ name: 'm0', clientURLs: ['http://m0:2379'] })
   await outcomeOf((done: ProposalDone) => member.publish(attributes, path, done))
   expect(member.membership.member(member.id)).toMatchObject({
-    ...{ name: 'm0', clientUrls: ['http://m0:2379'] },
+    name: 'm0',
+    clientUrls: ['http://m0:2379'],
   })
   const learner = member.members.newMember(['http://m1:2380'], true)
   await outcomeOf((done: MembershipDone) => member.members.add(learner, done))
@@ -115,7 +121,8 @@ test('only a learner that has the log becomes a voter, and failures are counted'
   )
   const failures = { LEARNER_NOT_READY: 1, MEMBER_NOT_LEARNER: 1, MEMBER_NOT_FOUND: 2 }
   expect(members.promotions).toEqual({
-    ...{ successes: 0, failures: new Map(Object.entries(failures)) },
+    successes: 0,
+    failures: new Map(Object.entries(failures)),
   })
   const known = members.newMember(['http://m0:2380'], true)
   expect(members.refusalToAdd(known)).toBe('PEER_URL_EXISTS')

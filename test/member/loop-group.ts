@@ -100,8 +100,12 @@ export class LoopMember {
     })
     const leadership = new Leadership(this.node.basicStatus().softState)
     const member = memberWith({
-      ...{ id: this.id, node: this.node, storage: this.storage, scheduler: this.scheduler },
-      ...{ snapshotIndex: logIndex(startedAt), leadership },
+      id: this.id,
+      node: this.node,
+      storage: this.storage,
+      scheduler: this.scheduler,
+      snapshotIndex: logIndex(startedAt),
+      leadership,
       get hasInput() {
         return true
       },

@@ -13,7 +13,10 @@ function setup(settings: Partial<MemberSettings> = {}) {
     void lines.push([level, message, fields])
   const log = {
     isDebugEnabled: false,
-    ...{ debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') },
+    debug: write('debug'),
+    info: write('info'),
+    warn: write('warn'),
+    error: write('error'),
   }
   const given = { quotaBytes: 1_000_000, warningApplyMs: 100, ...settings } as MemberSettings
   return { lines, events: new MemberEvents(log, memberId(0xabcn), given) }
@@ -73,9 +76,13 @@ test('alarms, compactions and slow requests', () => {
       'info',
       'finished scheduled compaction',
       {
-        ...{ 'compact-revision': 5, took: '250µs', hash: 77 },
-        ...{ 'current-db-size-bytes': 20_480, 'current-db-size': '20 kB' },
-        ...{ 'current-db-size-in-use-bytes': 16_384, 'current-db-size-in-use': '16 kB' },
+        'compact-revision': 5,
+        took: '250µs',
+        hash: 77,
+        'current-db-size-bytes': 20_480,
+        'current-db-size': '20 kB',
+        'current-db-size-in-use-bytes': 16_384,
+        'current-db-size-in-use': '16 kB',
       },
     ],
     [
@@ -97,7 +104,9 @@ test('alarms, compactions and slow requests', () => {
       'warn',
       'failed to apply request',
       {
-        ...{ took: '500µs', request: 'header:<ID:9 > put:<key:"a" > ', response: '' },
+        took: '500µs',
+        request: 'header:<ID:9 > put:<key:"a" > ',
+        response: '',
         error: 'etcdserver: mvcc: database space exceeded',
       },
     ],
@@ -112,7 +121,9 @@ test('a slow range shows its keys, which its own bytes may have lost', () => {
     'warn',
     'apply request took too long',
     {
-      ...{ took: '250ms', 'expected-duration': '100ms', prefix: 'read-only range ' },
+      took: '250ms',
+      'expected-duration': '100ms',
+      prefix: 'read-only range ',
       request: 'key:"a\\351" range_end:"b" limit:3 ',
       response: 'size:4',
     },

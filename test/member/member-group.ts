@@ -31,14 +31,27 @@ import { MemoryDisk } from '../store/wal/memory-disk.js'
 export const TICK_MS = 100
 
 const SETTINGS: CompositionSettings = {
-  ...{ tickMs: TICK_MS, electionTicks: 10, electionTimeoutMs: 1000, preVote: true },
-  ...{ snapshotCount: 100_000, catchUpEntries: 5000, walFilesMax: 5, snapshotFilesMax: 5 },
-  ...{ requestBytesMax: 10_000, quotaBytes: Number.POSITIVE_INFINITY, warningApplyMs: 100 },
-  ...{ strictReconfigCheck: false, learnersMax: 1 },
-  ...{ backendBatchIntervalMs: 100, backendBatchChangesMax: 10_000 },
-  ...{ compactionBatchLimit: 1000, compactionSleepMs: 100 },
-  ...{ leaseCheckpoints: false, leaseCheckpointsPersist: false },
-  ...{ progressIntervalMs: 600_000, fragmentBytes: 2_000_000 },
+  tickMs: TICK_MS,
+  electionTicks: 10,
+  electionTimeoutMs: 1000,
+  preVote: true,
+  snapshotCount: 100_000,
+  catchUpEntries: 5000,
+  walFilesMax: 5,
+  snapshotFilesMax: 5,
+  requestBytesMax: 10_000,
+  quotaBytes: Number.POSITIVE_INFINITY,
+  warningApplyMs: 100,
+  strictReconfigCheck: false,
+  learnersMax: 1,
+  backendBatchIntervalMs: 100,
+  backendBatchChangesMax: 10_000,
+  compactionBatchLimit: 1000,
+  compactionSleepMs: 100,
+  leaseCheckpoints: false,
+  leaseCheckpointsPersist: false,
+  progressIntervalMs: 600_000,
+  fragmentBytes: 2_000_000,
 }
 
 /** Rounds of work in which members have to come to rest. */
@@ -230,7 +243,11 @@ export class MemberGroup {
         name === 'slowest' ? undefined : (...given: unknown[]) => observed.push([name, ...given]),
     })
     return {
-      ...{ engines, log, observer, passwords: new QuickPasswords(), hashSeed: { low: 1, high: 2 } },
+      engines,
+      log,
+      observer,
+      passwords: new QuickPasswords(),
+      hashSeed: { low: 1, high: 2 },
       clock: { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs },
       scheduler: { soon: this.#soon, next: this.#soon, later },
       every: (everyMs, work) =>

@@ -17,7 +17,11 @@ test.each([
   const confState = { voters: [SELF] }
   const loop = { appliedIndex: logIndex(3), run: () => undefined, poke: () => undefined }
   const member = memberWith({
-    ...{ id: SELF, isStopped: false, confState, loop, leadership: { leaderId: NO_MEMBER } },
+    id: SELF,
+    isStopped: false,
+    confState,
+    loop,
+    leadership: { leaderId: NO_MEMBER },
     node: { committed: logIndex(4), campaign: () => asked.push('campaign') },
     scheduler: { later: (_delayMs: number, look: () => void) => looks.push(look) },
   })
@@ -42,7 +46,8 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
     }
   const life = new MemberLife(
     memberWith({
-      ...{ isStopped: false, settings: { electionTimeoutMs: 1000 } },
+      isStopped: false,
+      settings: { electionTimeoutMs: 1000 },
       leadership: { isLeader: true },
       transfer: { beforeStop: note('hand over') },
       lastRequests: { finish: note('finish') },

@@ -35,10 +35,21 @@ test('a member says who it is, who leads, and how far it has come', async () => 
   const { lastIndex } = leader
   expect(lastIndex).toBeGreaterThan(4)
   expect(member).toMatchObject({
-    ...{ leaderId: leader.id, isLeader: false, isLearner: false, leaderElectedMs: 0, term: 2 },
-    ...{ lastIndex, committedIndex: lastIndex, appliedIndex: lastIndex, currentRevision: 2 },
-    ...{ isServing: true, isInstallingSnapshot: false, isAmongItsOwn: true },
-    ...{ pendingProposalCount: 0, tenants: [], auth: { isEnabled: false } },
+    leaderId: leader.id,
+    isLeader: false,
+    isLearner: false,
+    leaderElectedMs: 0,
+    term: 2,
+    lastIndex,
+    committedIndex: lastIndex,
+    appliedIndex: lastIndex,
+    currentRevision: 2,
+    isServing: true,
+    isInstallingSnapshot: false,
+    isAmongItsOwn: true,
+    pendingProposalCount: 0,
+    tenants: [],
+    auth: { isEnabled: false },
   })
   const header = { clusterId: leader.clusterId, memberId: member.id, raftTerm: 2 }
   expect(member.header(revision(7))).toEqual({ ...header, revision: 7 })
@@ -46,8 +57,15 @@ test('a member says who it is, who leads, and how far it has come', async () => 
   expect([member.nowMs(), leader.raftStatus.progress.size]).toEqual([300, 2])
   expect(member.snapshot().metadata).toMatchObject({ index: lastIndex, term: 2 })
   expect(member.counts).toEqual({
-    ...{ slowApplies: 0, slowReads: 0, readsFailed: 0, leaderChanges: 1, proposalsFailed: 0 },
-    ...{ lateHeartbeats: 0, expiredLeases: 0, deadMembers: 0, deadMembersRemoved: 0 },
+    slowApplies: 0,
+    slowReads: 0,
+    readsFailed: 0,
+    leaderChanges: 1,
+    proposalsFailed: 0,
+    lateHeartbeats: 0,
+    expiredLeases: 0,
+    deadMembers: 0,
+    deadMembersRemoved: 0,
   })
   expect([...member.silenceReport().silences.keys()]).toEqual([leader.id])
   expect(await group.outcome((done) => member.askOthers(done))).toMatchObject([
@@ -394,8 +412,10 @@ describe('a lease', () => {
     const seen: string[] = []
     const note = (what: string) => () => void seen.push(what)
     const authObserver = {
-      ...{ authenticated: note('token'), userChanged: note('user') },
-      ...{ enabled: note('on'), disabled: note('off') },
+      authenticated: note('token'),
+      userChanged: note('user'),
+      enabled: note('on'),
+      disabled: note('off'),
     }
     const group = await MemberGroup.start(1, { ports: { authObserver } })
     await group.propose(0, 'leaseGrant', grant(id, 2))

@@ -11,17 +11,23 @@ const LEARNER = memberId(2n)
 
 function setup() {
   const members = [VOTER, LEARNER].map((id) => ({
-    ...{ id, peerUrls: [`http://${id}`], clientUrls: [] },
-    ...{ isLearner: id === LEARNER, name: id === VOTER ? 'a' : '' },
+    id,
+    peerUrls: [`http://${id}`],
+    clientUrls: [],
+    isLearner: id === LEARNER,
+    name: id === VOTER ? 'a' : '',
   }))
   const stored = { members, removed: [], version: undefined }
   const service = new MembershipService(
     memberWith({
-      ...{ id: VOTER, settings: { strictReconfigCheck: false }, leadership: { isLeader: true } },
+      id: VOTER,
+      settings: { strictReconfigCheck: false },
+      leadership: { isLeader: true },
       state: { membership: new Membership({ clusterId: clusterId(1n), stored }) },
       // Only a core that leads knows how far members are.
       node: { status: () => ({ progress: new Map() }), committed: ZERO_INDEX },
-      ...{ loop: { appliedIndex: ZERO_INDEX }, leases: { isUnconfirmed: false } },
+      loop: { appliedIndex: ZERO_INDEX },
+      leases: { isUnconfirmed: false },
       log: { info: () => undefined, warn: () => undefined },
       intake: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
     }),

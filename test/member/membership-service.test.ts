@@ -11,16 +11,21 @@ function setup(names: readonly string[], leadership = { isLeader: true, leaderId
   const lines: [string, LogFields | undefined][] = []
   const write = (message: string, fields?: LogFields) => void lines.push([message, fields])
   const members = names.map((name, at) => ({
-    ...{ id: memberId(BigInt(at + 10)), peerUrls: [`http://${at}`], clientUrls: [] },
-    ...{ isLearner: false, name },
+    id: memberId(BigInt(at + 10)),
+    peerUrls: [`http://${at}`],
+    clientUrls: [],
+    isLearner: false,
+    name,
   }))
   const membership = new Membership({
     clusterId: clusterId(1n),
     stored: { members, removed: [], version: undefined },
   })
   const member = memberWith({
-    ...{ id: memberId(10n), settings: { strictReconfigCheck: true } },
-    ...{ state: { membership }, leadership: leadership as never },
+    id: memberId(10n),
+    settings: { strictReconfigCheck: true },
+    state: { membership },
+    leadership: leadership as never,
     log: { info: write, warn: write },
     clock: { monotonicMs: () => 60_000, wallMs: () => 0 },
     // Connected, but not for long enough.
@@ -65,14 +70,16 @@ test('too few started members, and a change that is done', () => {
     [
       'rejecting member remove request; not enough healthy members',
       {
-        ...{ ...own, 'requested-member-remove-id': 'a' },
+        ...own,
+        'requested-member-remove-id': 'a',
         error: 'etcdserver: re-configuration failed due to not enough started members',
       },
     ],
     [
       'applied a configuration change through raft',
       {
-        ...{ ...own, 'raft-conf-change': 'ConfChangeUpdateNode' },
+        ...own,
+        'raft-conf-change': 'ConfChangeUpdateNode',
         'raft-conf-change-node-id': 'b',
       },
     ],

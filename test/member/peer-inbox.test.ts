@@ -24,7 +24,11 @@ beforeEach(() => {
   const member = { id: OTHER, peerUrls: ['http://o'], clientUrls: [], isLearner: false, name: '' }
   const stored = { members: [member], removed: [memberId(9n)], version: undefined }
   const parts = memberWith({
-    ...{ isStopped: false, isEnding: false, wal: { queuedBytes: 0 }, log, settings: {} },
+    isStopped: false,
+    isEnding: false,
+    wal: { queuedBytes: 0 },
+    log,
+    settings: {},
     state: { membership: new Membership({ clusterId: clusterId(1n), stored }) },
     node: {
       step: ({ type }) => {

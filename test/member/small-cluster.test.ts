@@ -51,8 +51,14 @@ const options: SimulationOptions = {
   world: { ...PLAIN_WORLD, previousPerMille: 300, compactionMeanMs: 500 },
   faultMeanMs: 700,
   faults: weights(FAULTS, 0, {
-    ...{ crash: 2, stop: 2, 'isolate-leader': 2, 'move-leader': 2, 'replace-member': 2 },
-    ...{ 'add-learner': 1, defragment: 1, 'snapshot-now': 1 },
+    crash: 2,
+    stop: 2,
+    'isolate-leader': 2,
+    'move-leader': 2,
+    'replace-member': 2,
+    'add-learner': 1,
+    defragment: 1,
+    'snapshot-now': 1,
   }),
 }
 

@@ -40,7 +40,10 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     },
   }
   const member = memberWith({
-    ...{ log, snapshots: snapshots as never, state: state as never, logWriter },
+    log,
+    snapshots: snapshots as never,
+    state: state as never,
+    logWriter,
     loop: { appliedIndex: logIndex(5) },
     node: { reportSnapshotIndex: (id, index) => story.push(`${id} gets ${index}`) },
     times: { begin: (work) => () => story.push(`timed ${work}`) },

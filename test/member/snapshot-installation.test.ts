@@ -48,7 +48,10 @@ test.each([
   const { group, follower, beginInstallation } = await laggingFollower()
   const answers = new AnswerRoom()
   const context = {
-    ...{ member: follower.member, access: OPEN_ACCESS, answers, requestBytesMax: 10_000 },
+    member: follower.member,
+    access: OPEN_ACCESS,
+    answers,
+    requestBytesMax: 10_000,
     clientRequests: new ClientRequests(),
   } as unknown as ServiceContext
   const list = async (): Promise<PlayedCall<RangeResponse>> => {

@@ -19,7 +19,10 @@ function setup(options: Options, v2Bytes = 2) {
   const saves: ((failure?: Error) => void)[] = []
   const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
   const member = memberWith({
-    ...{ settings: options, storage, snapshotIndex: logIndex(0), confState: ConfState.create() },
+    settings: options,
+    storage,
+    snapshotIndex: logIndex(0),
+    confState: ConfState.create(),
     state: {
       membership: { downgrade: { isEnabled: false } },
       v2: { saveNoCopy: () => new Uint8Array(v2Bytes) },
@@ -72,7 +75,10 @@ describe('at rest', () => {
     storage.append(Array.from({ length: 20 }, (_, at) => entry(at + 1)))
     const progress = new Map(matches.map((match, at) => [BigInt(at), { match }]))
     const member = memberWith({
-      ...{ settings: {}, storage, snapshotIndex: logIndex(0), confState: ConfState.create() },
+      settings: {},
+      storage,
+      snapshotIndex: logIndex(0),
+      confState: ConfState.create(),
       state: { membership: { downgrade: { isEnabled: false } } },
       node: { status: () => ({ progress }) as never },
     })
@@ -116,7 +122,9 @@ describe('a member that was sent a snapshot', () => {
     const progress = new Map([[memberId(7n), { match, state, recentActive }]])
     const member = memberWith({
       settings: { snapshotCount: 10_000, catchUpEntries: 10, logBytesMax },
-      ...{ storage, snapshotIndex: logIndex(0), confState: ConfState.create() },
+      storage,
+      snapshotIndex: logIndex(0),
+      confState: ConfState.create(),
       state: { membership: { downgrade: { isEnabled: false } } },
       node: { status: () => ({ progress }) as never },
       clock: { monotonicMs: () => nowMs },

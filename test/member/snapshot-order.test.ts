@@ -53,10 +53,15 @@ function setup() {
   } as unknown as RawNode
   const nothing = (): void => undefined
   const member = memberWith({
-    ...{ id: SELF, node, storage, snapshotIndex: logIndex(0) },
+    id: SELF,
+    node,
+    storage,
+    snapshotIndex: logIndex(0),
     scheduler: { soon: nothing, next: nothing },
     clock: { monotonicMs: () => host.now },
-    ...{ inbox: { submit: nothing }, intake: { submit: nothing }, reads: { submit: nothing } },
+    inbox: { submit: nothing },
+    intake: { submit: nothing },
+    reads: { submit: nothing },
     leadership: { isLeader: false },
     network: { flush: nothing, send: nothing },
     logWriter: {

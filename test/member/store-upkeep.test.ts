@@ -24,7 +24,9 @@ beforeEach(() => {
       get isStopped() {
         return world.isStopped
       },
-      ...{ settings: { backendBatchIntervalMs: 100 }, exchange: world, state: { backend } },
+      settings: { backendBatchIntervalMs: 100 },
+      exchange: world,
+      state: { backend },
       every: (intervalMs, work) => {
         story.push(`each ${intervalMs} ms`)
         endInterval = work as () => void

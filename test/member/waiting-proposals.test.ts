@@ -36,7 +36,8 @@ function setup(logBytesMax?: number) {
         return 'ok'
       },
     },
-    ...{ clock, floods },
+    clock,
+    floods,
     requestIds: { next: () => requestId(++ids) },
     leadership: { leaderId: memberId(1n), isLeader: true, electedMs: 0 },
     network: { activeSinceMs: () => 0 },
@@ -212,7 +213,9 @@ function dataOf(client: string, bytes: number): Uint8Array {
 /** Proposals of a client, by the client's letter. */
 const proposalFrom = (client: string, bytes: number, startedMs = 0): Proposal => ({
   ...proposalOf(1n, bytes),
-  ...{ startedMs, username: '', place: { remoteAddress: client } },
+  startedMs,
+  username: '',
+  place: { remoteAddress: client },
   data: dataOf(client, bytes),
 })
 const clientsOf = (datas: readonly Uint8Array[] = []): string =>

@@ -168,11 +168,10 @@ describe('Reads', () => {
       clock: { monotonicMs: () => world.nowMs },
       requestIds: { nextBytes: () => new Uint8Array([++next]) },
       node: { readIndex: (context) => asked.push(context[0] ?? 0) },
-      ...{ leadership: { leaderId: memberId(1n) }, log: { warn: () => undefined } },
-      ...{
-        exchange: { isReplacing: false },
-        loop: { appliedIndex: ZERO_INDEX, poke: () => undefined },
-      },
+      leadership: { leaderId: memberId(1n) },
+      log: { warn: () => undefined },
+      exchange: { isReplacing: false },
+      loop: { appliedIndex: ZERO_INDEX, poke: () => undefined },
     })
     const reads = new Reads(member)
     const add = (name: string, deadlineMs = TIMEOUT_MS): void => {
@@ -300,7 +299,8 @@ describe('Compactor', () => {
     const figures: string[] = []
     let nowMs = 0
     const store = {
-      ...{ finishedCompactRevision: revision(0), left: 0 },
+      finishedCompactRevision: revision(0),
+      left: 0,
       get isCompacting(): boolean {
         return store.left > 0
       },
@@ -315,7 +315,9 @@ describe('Compactor', () => {
     }
     const exchange = { isReplacing: false }
     const member = memberWith({
-      ...{ scheduler, exchange, settings: { compactionBatchLimit: 100, compactionSleepMs: 10 } },
+      scheduler,
+      exchange,
+      settings: { compactionBatchLimit: 100, compactionSleepMs: 10 },
       clock: { monotonicMs: () => ++nowMs },
       state: { store },
       observer: {
@@ -370,7 +372,8 @@ describe('LeaseKeeper', () => {
       settings: { tickMs: 100 },
       state: { lessor, auth: { isEnabled: false } },
       leadership: { isLeader: true },
-      ...{ loop: { appliedIndex: ZERO_INDEX }, node: { committed: ZERO_INDEX } },
+      loop: { appliedIndex: ZERO_INDEX },
+      node: { committed: ZERO_INDEX },
       intake: {
         proposeAsLeader: (operation, encoded) => {
           const shown =

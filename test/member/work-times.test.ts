@@ -31,7 +31,8 @@ beforeEach(() => {
       calls.push([name, ...given])
   times = new WorkTimes(
     memberWith({
-      ...{ clock: { monotonicMs: () => nowMs }, settings: { warningApplyMs: WARNING_MS } },
+      clock: { monotonicMs: () => nowMs },
+      settings: { warningApplyMs: WARNING_MS },
       events: {
         slowRange: (_request, _query, tookMs, response) => note('slow range')(tookMs, response),
         slowApply: (_entry, _outcome, tookMs) => note('slow apply')(tookMs),
@@ -39,9 +40,13 @@ beforeEach(() => {
       },
       observer: {
         slowest: { aboveMs: SLOWEST_ABOVE_MS, add: (timed) => slowest.push(timed as TimedRequest) },
-        ...{ rangeServed: note('range'), readEnded: note('read'), worked: note('worked') },
-        ...{ proposalEnded: note('proposal'), leaseGranted: note('lease') },
-        ...{ appliedV3: note('v3'), appliedV2: note('v2') },
+        rangeServed: note('range'),
+        readEnded: note('read'),
+        worked: note('worked'),
+        proposalEnded: note('proposal'),
+        leaseGranted: note('lease'),
+        appliedV3: note('v3'),
+        appliedV2: note('v2'),
       },
     }),
   )

@@ -12,7 +12,9 @@ import {
 const shown = (subject: object, subjectaltname?: string): PeerCertificate =>
   ({ subject, ...(subjectaltname === undefined ? {} : { subjectaltname }) }) as PeerCertificate
 const names = (dnsNames: readonly string[], ipAddresses: readonly string[] = [], CN = '') => ({
-  ...{ commonName: CN, dnsNames, ipAddresses },
+  commonName: CN,
+  dnsNames,
+  ipAddresses,
 })
 
 test('names are read out of what was shown', () => {

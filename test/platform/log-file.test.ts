@@ -17,8 +17,11 @@ beforeEach(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const rules: RotationRules = {
-  ...{ megabytesMax: 1, daysMax: 0, filesMax: 0 },
-  ...{ isLocalTime: false, isCompressed: false },
+  megabytesMax: 1,
+  daysMax: 0,
+  filesMax: 0,
+  isLocalTime: false,
+  isCompressed: false,
 }
 const create = (changes: Partial<RotationRules> = {}): LogFile =>
   new LogFile(path, { ...rules, ...changes }, () => openSync(path, 'a'))

@@ -15,7 +15,10 @@ beforeAll(async () => {
   mkdirSync(base, { recursive: true })
   folder = mkdtempSync(join(base, 'pem-'))
   const made = await selfSignedCertificate({
-    ...{ directory: folder, hosts: ['localhost'], validityYears: 1, nowMs: Date.now() },
+    directory: folder,
+    hosts: ['localhost'],
+    validityYears: 1,
+    nowMs: Date.now(),
   })
   cert = readFileSync(made.certFile, 'utf8')
   key = readFileSync(made.keyFile, 'utf8')

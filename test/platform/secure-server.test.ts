@@ -79,7 +79,10 @@ function greeted(port: number, options: ConnectionOptions): Promise<string> {
   return new Promise((resolve) => {
     let text = ''
     const socket = connect({
-      ...{ port, host: '127.0.0.1', ca: root.cert, ALPNProtocols: ['h2'] },
+      port,
+      host: '127.0.0.1',
+      ca: root.cert,
+      ALPNProtocols: ['h2'],
       ...options,
     })
     socket.on('data', (data) => {
@@ -264,7 +267,11 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('by %s', (version) => {
     const reused = (session?: Buffer): Promise<boolean> =>
       new Promise((resolve, reject) => {
         const socket = connect({
-          ...{ port, host: '127.0.0.1', ca: root.cert, ALPNProtocols: ['h2'], ...options },
+          port,
+          host: '127.0.0.1',
+          ca: root.cert,
+          ALPNProtocols: ['h2'],
+          ...options,
           ...(session === undefined ? {} : { session }),
         })
         socket.on('session', (given) => sessions.push(given))

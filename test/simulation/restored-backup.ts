@@ -21,8 +21,10 @@ const WAIT_US = 10_000_000
 
 const silent: Log = {
   isDebugEnabled: false,
-  ...{ debug: () => undefined, info: () => undefined },
-  ...{ warn: () => undefined, error: () => undefined },
+  debug: () => undefined,
+  info: () => undefined,
+  warn: () => undefined,
+  error: () => undefined,
 }
 
 /**
@@ -88,18 +90,25 @@ export class BackupRestore {
     }
     const state = await restoreState({
       engine: await openLive(engines.ofProcess(), index),
-      ...{ clusterId: 0n as ClusterId, v2State: place.data },
+      clusterId: 0n as ClusterId,
+      v2State: place.data,
       settings: {
-        ...{ learnersMax: 1, electionTimeoutMs: tickMs * electionTicks },
-        ...{ leaseCheckpoints, leaseCheckpointsPersist: leaseCheckpoints },
+        learnersMax: 1,
+        electionTimeoutMs: tickMs * electionTicks,
+        leaseCheckpoints,
+        leaseCheckpointsPersist: leaseCheckpoints,
         quotaBytes: Number.POSITIVE_INFINITY,
         backendBatchChangesMax: options.member.backendBatchChangesMax,
       },
-      ...{ hashSeed: { low: 1, high: 2 }, defer: soon },
+      hashSeed: { low: 1, high: 2 },
+      defer: soon,
       onBackendFailure: (failure) => world.fail('restored-backup', String(failure)),
     })
     const replay = new EntryReplay({
-      ...{ state, confState, log: silent, scheduler: { soon, next: soon, later } },
+      state,
+      confState,
+      log: silent,
+      scheduler: { soon, next: soon, later },
       clock: { monotonicMs: () => world.nowUs / 1000, wallMs: () => world.nowUs / 1000 },
       passwords: new SimulatedPasswords('backup', later),
     })

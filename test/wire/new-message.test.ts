@@ -34,8 +34,15 @@ function declare() {
   })
 }
 const EMPTY = {
-  ...{ count: 0, name: '', kind: 'NONE', inner: { number: 0 }, left: undefined, right: undefined },
-  ...{ numbers: [], maybe: undefined, far: new Uint8Array(0) },
+  count: 0,
+  name: '',
+  kind: 'NONE',
+  inner: { number: 0 },
+  left: undefined,
+  right: undefined,
+  numbers: [],
+  maybe: undefined,
+  far: new Uint8Array(0),
 }
 
 test('required fields are written although they are absent, others are not', () => {

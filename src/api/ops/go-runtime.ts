@@ -98,7 +98,9 @@ export function goRuntimeFamilies(): readonly MetricFamily[] {
   return [
     { name: ofGc, help, type: 'summary', values: pauses.samples(ofGc) },
     {
-      ...{ name: 'go_info', help: 'Information about the runtime.', type: 'gauge' },
+      name: 'go_info',
+      help: 'Information about the runtime.',
+      type: 'gauge',
       values: [{ labels: { version }, value: 1 }],
     },
     ...gauges.map((family) => single('gauge', family)),

@@ -64,8 +64,12 @@ class ProfileBuilder {
       unit: this.#string(unit),
     }))
     const encoded = Profile.encode({
-      ...{ sampleType, sample: this.#samples, period, durationNanos },
-      ...{ location: this.#locations, function: this.#functions },
+      sampleType,
+      sample: this.#samples,
+      period,
+      durationNanos,
+      location: this.#locations,
+      function: this.#functions,
       stringTable: [...this.#strings.keys()],
       timeNanos: BigInt(Date.now()) * 1_000_000n,
       periodType: sampleType.at(-1),

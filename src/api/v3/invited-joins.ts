@@ -76,7 +76,9 @@ export function addInvited(
   const giveBack = (): void => {
     const hashedPassword = Buffer.from(user.passwordHash).toString('base64')
     const again = AuthUserAddRequest.encode({
-      ...{ name: username, hashedPassword, options: { noPassword: false } },
+      name: username,
+      hashedPassword,
+      options: { noPassword: false },
     })
     member.propose('authUserAdd', again, () => undefined, asRoot())
   }

@@ -157,7 +157,9 @@ export class SlicedRange {
     const { answers } = context
     cursor.rewind()
     return storedKeyValues(cursor, {
-      ...{ turns: this.#turns, limit: this.#count, onClosed: answers.beginReading() },
+      turns: this.#turns,
+      limit: this.#count,
+      onClosed: answers.beginReading(),
       onRead: (bytes) => answers.turnOver(bytes),
     })
   }

@@ -26,12 +26,18 @@ export interface ChainParent {
 }
 
 export const newChain = (parent?: ChainParent): Chain => ({
-  ...{ id: randomBytes(4).toString('hex'), parent, state: 'new', starting: undefined },
+  id: randomBytes(4).toString('hex'),
+  parent,
+  state: 'new',
+  starting: undefined,
 })
 
 /** The chain that an earlier run wrote. */
 export const knownChain = (id: string, state: 'resumed' | 'started'): Chain => ({
-  ...{ id, state, parent: undefined, starting: undefined },
+  id,
+  state,
+  parent: undefined,
+  starting: undefined,
 })
 
 /** A member has the same id in all copies of its data directory. */

@@ -52,8 +52,13 @@ function nodesAmong({ logs, places }: BackupFiles): readonly Node[] {
     const at = key.lastIndexOf('-')
     const inOrder = files.places.sort((a, b) => a.index - b.index || a.timeMs - b.timeMs)
     return {
-      ...{ key, member: key.slice(0, at), chain: key.slice(at + 1), logs: files.logs },
-      ...{ places: inOrder, parent: undefined, seen: undefined },
+      key,
+      member: key.slice(0, at),
+      chain: key.slice(at + 1),
+      logs: files.logs,
+      places: inOrder,
+      parent: undefined,
+      seen: undefined,
       first: Math.min(files.logs[0]?.first ?? Infinity, (inOrder[0]?.index ?? Infinity) + 1),
       end: files.logs.reduce((end, { last }) => Math.max(end, last), inOrder.at(-1)?.index ?? 0),
     }

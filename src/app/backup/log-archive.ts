@@ -112,8 +112,13 @@ export class LogArchive {
     const frame = encodeArchivedEntry({ entry, timeMs })
     if (this.#open !== undefined && this.#open.setMs !== setMs) this.#endPart()
     this.#open ??= {
-      ...{ chain: this.#chain, setMs, first: entry.index, last: entry.index },
-      ...{ frames: [], bytes: 0, sinceMs: timeMs },
+      chain: this.#chain,
+      setMs,
+      first: entry.index,
+      last: entry.index,
+      frames: [],
+      bytes: 0,
+      sinceMs: timeMs,
     }
     this.#open.frames.push(frame)
     this.#open.bytes += frame.length
@@ -197,11 +202,9 @@ export class LogArchive {
 
   #beginChain(behind: number): void {
     this.#options.log.warn('the log behind the backups has a gap; the next backup closes it', {
-      ...{
-        directory: this.#options.target.shown,
-        'last-entry': this.#last,
-        'next-entry': behind + 1,
-      },
+      directory: this.#options.target.shown,
+      'last-entry': this.#last,
+      'next-entry': behind + 1,
     })
     if (this.#open !== undefined) this.#waiting.push(this.#open)
     this.#open = undefined

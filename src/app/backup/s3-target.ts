@@ -82,7 +82,8 @@ class S3Target implements BackupTarget {
     do {
       const page = await client.send(
         new sdk.ListObjectsV2Command({
-          ...{ Bucket: location.bucket, Prefix: `${location.prefix}etcd-` },
+          Bucket: location.bucket,
+          Prefix: `${location.prefix}etcd-`,
           ...(ContinuationToken !== undefined && { ContinuationToken }),
         }),
         { ...(signal && { abortSignal: signal }) },
@@ -204,7 +205,9 @@ class S3Target implements BackupTarget {
       await sendPart(last)
       await client.send(
         new sdk.CompleteMultipartUploadCommand({
-          ...{ ...at, UploadId: uploadId, MultipartUpload: { Parts: etags } },
+          ...at,
+          UploadId: uploadId,
+          MultipartUpload: { Parts: etags },
         }),
         { abortSignal },
       )

@@ -87,7 +87,10 @@ function checkArguments(place: Place<unknown>, args: readonly string[]): void {
 }
 
 const unread = (place: Place<unknown>, args: readonly string[]): ReadWords => ({
-  ...{ values: new FlagValues(allFlags(place)), args, argsBeforeDashes: undefined, warnings: '' },
+  values: new FlagValues(allFlags(place)),
+  args,
+  argsBeforeDashes: undefined,
+  warnings: '',
 })
 
 function helpAbout<Run>(root: Command<Run>, topic: readonly string[]): Asked<Run> {

@@ -121,7 +121,11 @@ async function listenIdentity(
     keyFile = made.keyFile
   }
   return new TlsIdentity({
-    ...{ certFile, keyFile, clientCertFile: '', clientKeyFile: '', trustedCaFile },
+    certFile,
+    keyFile,
+    clientCertFile: '',
+    clientKeyFile: '',
+    trustedCaFile,
     clientCertAuth: false,
     minVersion: tlsVersion(values.text('tls-min-version')) ?? 'TLS1.2',
     maxVersion: tlsVersion(values.text('tls-max-version')),

@@ -9,13 +9,26 @@ export type LogLevel = (typeof LOG_LEVELS)[number]
 
 /** The levels of etcd 3.4's logger with their short forms. A notice is a warning here. */
 const LEVELS: Readonly<Record<string, LogLevel>> = {
-  ...{ CRITICAL: 'fatal', C: 'fatal' },
-  ...{ ERROR: 'error', E: 'error', 0: 'error' },
-  ...{ WARNING: 'warn', W: 'warn', 1: 'warn' },
-  ...{ NOTICE: 'warn', N: 'warn', 2: 'warn' },
-  ...{ INFO: 'info', I: 'info', 3: 'info' },
-  ...{ DEBUG: 'debug', D: 'debug', 4: 'debug' },
-  ...{ TRACE: 'debug', T: 'debug', 5: 'debug' },
+  CRITICAL: 'fatal',
+  C: 'fatal',
+  ERROR: 'error',
+  E: 'error',
+  0: 'error',
+  WARNING: 'warn',
+  W: 'warn',
+  1: 'warn',
+  NOTICE: 'warn',
+  N: 'warn',
+  2: 'warn',
+  INFO: 'info',
+  I: 'info',
+  3: 'info',
+  DEBUG: 'debug',
+  D: 'debug',
+  4: 'debug',
+  TRACE: 'debug',
+  T: 'debug',
+  5: 'debug',
 }
 
 /** What etcd's documents call a package that has had another name since 2.2. */

@@ -148,7 +148,10 @@ const writeDirectory =
   async (session: V2Session): Promise<void> => {
     const path = keyPath(firstArgument(session))
     const response = await ask(session, {
-      ...{ method: 'PUT', path, body: ttlOf(session), isOneShot: prevExist === 'false' },
+      method: 'PUT',
+      path,
+      body: ttlOf(session),
+      isOneShot: prevExist === 'false',
       query: { dir: 'true', ...(prevExist === undefined ? {} : { prevExist }) },
     })
     if (session.global.text('output') !== 'simple') printResponse(session, response)

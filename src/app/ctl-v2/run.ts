@@ -70,8 +70,11 @@ class Run {
 
   #session({ values, args }: ReturnType<typeof readFlags>): V2Session {
     return {
-      ...{ values, args, global: this.#global },
-      ...{ console: this.#console, environment: this.#environment },
+      values,
+      args,
+      global: this.#global,
+      console: this.#console,
+      environment: this.#environment,
     }
   }
 }

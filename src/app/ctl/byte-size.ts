@@ -1,8 +1,16 @@
 /** Sizes as people type them: factors by unit. */
 const UNITS: Readonly<Record<string, number>> = {
-  ...{ '': 1, b: 1 },
-  ...{ k: 1e3, kb: 1e3, m: 1e6, mb: 1e6, g: 1e9, gb: 1e9 },
-  ...{ kib: 2 ** 10, mib: 2 ** 20, gib: 2 ** 30 },
+  '': 1,
+  b: 1,
+  k: 1e3,
+  kb: 1e3,
+  m: 1e6,
+  mb: 1e6,
+  g: 1e9,
+  gb: 1e9,
+  kib: 2 ** 10,
+  mib: 2 ** 20,
+  gib: 2 ** 30,
 }
 
 /** Bytes of `200MB`, `1.5GiB` or `4096`; undefined when it is no size. */

@@ -24,15 +24,28 @@ const RATE_SHARE_MIN = 0.9
 
 type Load = 's' | 'm' | 'l' | 'xl'
 const ALIASES: Readonly<Record<string, Load>> = {
-  ...{ s: 's', small: 's', m: 'm', medium: 'm', l: 'l', large: 'l', xl: 'xl', xLarge: 'xl' },
+  s: 's',
+  small: 's',
+  m: 'm',
+  medium: 'm',
+  l: 'l',
+  large: 'l',
+  xl: 'xl',
+  xLarge: 'xl',
 } as const
 /** Wanted puts a second, and the number of clients. */
 const PERFORMANCE: Readonly<Record<Load, readonly [number, number]>> = {
-  ...{ s: [150, 50], m: [1000, 200], l: [8000, 500], xl: [15_000, 1000] },
+  s: [150, 50],
+  m: [1000, 200],
+  l: [8000, 500],
+  xl: [15_000, 1000],
 }
 /** Number of keys, and of clients. */
 const SCALE: Readonly<Record<Load, readonly [number, number]>> = {
-  ...{ s: [10_000, 50], m: [100_000, 200], l: [1_000_000, 500], xl: [3_000_000, 1000] },
+  s: [10_000, 50],
+  m: [100_000, 200],
+  l: [1_000_000, 500],
+  xl: [3_000_000, 1000],
 }
 
 function loadOf({ flags }: Session): Load {
@@ -112,8 +125,12 @@ export async function checkPerformance(session: Session): Promise<void> {
   const second = setInterval(() => bar.add(1), 1000)
   const timer = setTimeout(end, PERFORMANCE_S * 1000)
   const report = await runLoad({
-    ...{ clients, prefix, keyBytes: 256, valueBytes: 1024 },
-    ...{ perSecond: limit, signal: ended.signal },
+    clients,
+    prefix,
+    keyBytes: 256,
+    valueBytes: 1024,
+    perSecond: limit,
+    signal: ended.signal,
   })
   clearInterval(second)
   clearTimeout(timer)

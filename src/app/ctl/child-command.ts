@@ -13,9 +13,15 @@ export interface ChildFailure {
 const SIGNALLED_CODE = 255
 /** Signals as Go names them. */
 const SIGNAL_TEXTS: Readonly<Record<string, string>> = {
-  ...{ SIGHUP: 'hangup', SIGINT: 'interrupt', SIGQUIT: 'quit', SIGABRT: 'aborted' },
-  ...{ SIGKILL: 'killed', SIGTERM: 'terminated', SIGPIPE: 'broken pipe' },
-  ...{ SIGSEGV: 'segmentation fault', SIGALRM: 'alarm clock' },
+  SIGHUP: 'hangup',
+  SIGINT: 'interrupt',
+  SIGQUIT: 'quit',
+  SIGABRT: 'aborted',
+  SIGKILL: 'killed',
+  SIGTERM: 'terminated',
+  SIGPIPE: 'broken pipe',
+  SIGSEGV: 'segmentation fault',
+  SIGALRM: 'alarm clock',
 }
 
 function startFailure(program: string, error: NodeJS.ErrnoException): string {

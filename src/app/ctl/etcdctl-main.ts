@@ -19,7 +19,9 @@ export async function main(words: readonly string[]): Promise<number> {
     return 1
   }
   return runEtcdctl(exactWords(words), {
-    ...{ console, environment, endsProcess: true },
+    console,
+    environment,
+    endsProcess: true,
     // With ETCDCTL_API=3 only commands of the v3 API run.
     runElsewhere: api === '' ? runElsewhere : undefined,
   })

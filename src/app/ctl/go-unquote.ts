@@ -1,8 +1,16 @@
 import { textFromBytes } from '../../base/byte-text.js'
 
 const SHORT_ESCAPES: Readonly<Record<string, number>> = {
-  ...{ a: 7, b: 8, f: 12, n: 10, r: 13, t: 9, v: 11 },
-  ...{ '\\': 0x5c, "'": 0x27, '"': 0x22 },
+  a: 7,
+  b: 8,
+  f: 12,
+  n: 10,
+  r: 13,
+  t: 9,
+  v: 11,
+  '\\': 0x5c,
+  "'": 0x27,
+  '"': 0x22,
 }
 /** A piece of a text in double quotes: an escape of a byte, one of a character, or plain text. */
 const PIECE = new RegExp(

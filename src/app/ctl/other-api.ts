@@ -27,7 +27,8 @@ async function v2Words(settings: Settings, wanted: Wanted): Promise<string | und
     endpoints: endpoints
       .filter((one) => !/^unixs?:/i.test(one))
       .map((one) => (one.includes('://') ? one : `${scheme}://${one}`)),
-    ...{ timeoutMs: HINT_TIMEOUT_MS, totalTimeoutMs: HINT_TIMEOUT_MS },
+    timeoutMs: HINT_TIMEOUT_MS,
+    totalTimeoutMs: HINT_TIMEOUT_MS,
     credentials: user === undefined ? undefined : { username: user, password },
     route: usualRoute(tlsDialer(tls ?? {}), process.env),
   })

@@ -12,7 +12,10 @@ const OPERATOR = /^\)\s+(\S+)/
 const VALUE = /^\s+("(?:[^"\\\n]|\\.)*"|`[^`]*`)/
 
 const RESULTS: Readonly<Record<string, Compare['result']>> = {
-  ...{ '=': 'EQUAL', '!=': 'NOT_EQUAL', '>': 'GREATER', '<': 'LESS' },
+  '=': 'EQUAL',
+  '!=': 'NOT_EQUAL',
+  '>': 'GREATER',
+  '<': 'LESS',
 }
 
 const invalid = (message: string): CommandFailure => new CommandFailure(message, EXIT.invalidInput)

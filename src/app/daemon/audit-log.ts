@@ -22,7 +22,10 @@ export interface AuditLog {
 export function auditLine(entry: AuditEntry, now: Date): string {
   const { method, user, certificate, address, keys, about, outcome, error } = entry
   const fields = {
-    ...{ ts: now.toISOString(), method, outcome, user },
+    ts: now.toISOString(),
+    method,
+    outcome,
+    user,
     ...(certificate === '' ? {} : { certificate }),
     address,
     ...(keys.length === 0 ? {} : { keys }),

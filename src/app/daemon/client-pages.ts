@@ -52,7 +52,10 @@ export async function createClientPages(options: ClientPagesOptions): Promise<Cl
   const plainAccess = createHttpAccess({ ...rules, isSecure: false })
   const secureAccess = createHttpAccess({ ...rules, isSecure: true })
   const app = await createHttpPages({
-    ...{ source, access: rules, openAnswers, log },
+    source,
+    access: rules,
+    openAnswers,
+    log,
     addRoutes: (instance) => {
       registerFrontPage(instance, source, {
         hasGateway: gateway !== undefined,

@@ -235,7 +235,9 @@ export class ClientPort {
       onSlow: (path: string, tookMs: number, remote: string) =>
         log.warn('request stats', {
           'start time': new Date(Date.now() - tookMs).toISOString(),
-          ...{ 'time spent': goDuration(tookMs), remote, 'response type': path },
+          'time spent': goDuration(tookMs),
+          remote,
+          'response type': path,
         }),
     }
     const extensive = config.metrics === 'extensive' ? metrics : undefined
@@ -264,12 +266,22 @@ export class ClientPort {
       keepaliveTimeoutMs: keepAlive.timeoutMs,
     }
     const grpc = new GrpcServer({
-      ...{ methods, observer: counts, limits: { receiveBytesMax }, http2Limits, onError },
+      methods,
+      observer: counts,
+      limits: { receiveBytesMax },
+      http2Limits,
+      onError,
       onLimit: warnOfLimits(log),
     })
     const atThreads = {
-      ...{ log, methods, receiveBytesMax, http2Limits, onError, limit: this.#limits?.clients },
-      ...{ slowMs: slow.aboveMs, onSlow: slow.onSlow },
+      log,
+      methods,
+      receiveBytesMax,
+      http2Limits,
+      onError,
+      limit: this.#limits?.clients,
+      slowMs: slow.aboveMs,
+      onSlow: slow.onSlow,
     }
     return { grpc, channel, counts, atThreads }
   }
@@ -294,7 +306,11 @@ export class ClientPort {
     const { config, log, metrics } = this.#options
     this.#v2 = config.enableV2 ? this.#createV2(service) : undefined
     const pages = await createClientPages({
-      ...{ config, log, gateway: this.#gateway, v2: this.#v2, openAnswers: this.#openAnswers },
+      config,
+      log,
+      gateway: this.#gateway,
+      v2: this.#v2,
+      openAnswers: this.#openAnswers,
       source: createOpsSource(service.member, metrics, log),
     })
     this.#apps.push(pages.app)

@@ -113,8 +113,12 @@ export function diallingOf(
   const { trustedCaFile } = config.peerTls
   if (trustedCaFile === '' || !config.initialAdvertisePeerUrls.some(isSecure)) return undefined
   return outgoingTls({
-    ...{ certFile: '', keyFile: '', trustedCaFile, skipVerification: false },
-    ...{ minVersion: config.tlsVersionMin, maxVersion: config.tlsVersionMax },
+    certFile: '',
+    keyFile: '',
+    trustedCaFile,
+    skipVerification: false,
+    minVersion: config.tlsVersionMin,
+    maxVersion: config.tlsVersionMax,
     cipherSuites: config.cipherSuites,
   })
 }

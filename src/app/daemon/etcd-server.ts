@@ -204,7 +204,8 @@ export class EtcdServer {
     this.#isEnding = true
     const { name, dataDir, initialAdvertisePeerUrls, advertiseClientUrls } = this.#config
     const fields = {
-      ...{ name, 'data-dir': dataDir },
+      name,
+      'data-dir': dataDir,
       'advertise-peer-urls': urlTexts(initialAdvertisePeerUrls),
       'advertise-client-urls': urlTexts(advertiseClientUrls),
     }
@@ -219,7 +220,10 @@ export class EtcdServer {
     if (this.#config.enablePprof) startProfiling()
     // Bad options end the start before anything is touched.
     const tokens = createTokens({
-      ...{ config: this.#config, log: this.#log, clock: this.#clock, entropy: this.#entropy },
+      config: this.#config,
+      log: this.#log,
+      clock: this.#clock,
+      entropy: this.#entropy,
       appliedIndex: () => this.#member?.appliedIndex ?? 0,
     })
     const audit = openAuditLog(this.#config.audit, { log: this.#log, metrics: this.#metrics })
@@ -239,9 +243,17 @@ export class EtcdServer {
     const identities = await createIdentities(config, this.#log)
     this.#peerPort.open(identities.peer)
     const phases: MemberPhases = {
-      ...{ config, log: this.#log, metrics: this.#metrics, clock: this.#clock },
-      ...{ entropy: this.#entropy, traffic: this.#traffic, timers: this.#timers },
-      ...{ closers: this.#closers, identities, snapshots, copyProtection },
+      config,
+      log: this.#log,
+      metrics: this.#metrics,
+      clock: this.#clock,
+      entropy: this.#entropy,
+      traffic: this.#traffic,
+      timers: this.#timers,
+      closers: this.#closers,
+      identities,
+      snapshots,
+      copyProtection,
       tracer: tracing?.tracer,
       authObserver: withEnabled(tokens, () => {
         this.#clientPort.preparePasswords()
@@ -267,7 +279,9 @@ export class EtcdServer {
     const refusal = start.isNew ? undefined : await refusalOfDirectory(known, config, calls)
     if (refusal !== undefined) throw new Error(refusal)
     watchCertificateEnds(identities, {
-      ...{ metrics: this.#metrics, log: this.#log, wallMs: () => this.#clock.wallMs() },
+      metrics: this.#metrics,
+      log: this.#log,
+      wallMs: () => this.#clock.wallMs(),
       every: (intervalMs, work) => this.#timers.every(intervalMs, work),
     })
     await maybeDefragment(member, config, this.#log)
@@ -279,8 +293,13 @@ export class EtcdServer {
     retireDatabase({ disk: nodeDisk, ...config }, lastIndex, this.#log)
     copyProtection.start()
     const overview = new MemberOverview({
-      ...{ member, transport, calls, slowRequests },
-      ...{ metrics: this.#metrics, clock: this.#clock, timers: this.#timers },
+      member,
+      transport,
+      calls,
+      slowRequests,
+      metrics: this.#metrics,
+      clock: this.#clock,
+      timers: this.#timers,
     })
     this.#peerPort.serve(member, transport, this.#metrics, overview)
     const guard = this.#run(member, transport, start)
@@ -294,8 +313,11 @@ export class EtcdServer {
     checker.run(config.corruptionChecks, this.#timers)
     await this.#clientPort.serveMetrics({ member, identities })
     const publication = {
-      ...{ member, name: nameToPublish(known, config, this.#log), clientUrls: this.clientUrls },
-      ...{ log: this.#log, isEnding: () => this.#isEnding },
+      member,
+      name: nameToPublish(known, config, this.#log),
+      clientUrls: this.clientUrls,
+      log: this.#log,
+      isEnding: () => this.#isEnding,
     }
     await publishMember(publication)
     if (config.join !== undefined) {
@@ -386,7 +408,10 @@ export class EtcdServer {
     // An operator who moves the backend and the snapshots away wants the whole WAL replayed.
     if (!hasBackend({ disk, dataDir })) spare.remove()
     const snapshots = new SnapshotFiles({
-      ...{ disk, directory, log: this.#log, spare },
+      disk,
+      directory,
+      log: this.#log,
+      spare,
       observer: snapshotFileObserver(this.#metrics, this.#clock),
     })
     snapshots.prepare()

@@ -114,7 +114,10 @@ export class Etcd {
     if (identifyDataDirectory(nodeDisk, config.dataDir, log) === 'proxy')
       throw new Error(`the data directory ${config.dataDir} belongs to a proxy`)
     const server = await EtcdServer.start({
-      ...{ config, log, clock, entropy },
+      config,
+      log,
+      clock,
+      entropy,
       metrics: new Metrics(registry),
       onEnd: (reason, message) => onEnd?.(reason, message),
     })

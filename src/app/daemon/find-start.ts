@@ -117,7 +117,13 @@ async function foundOrJoin(
   const { config, disk, calls, log, showFounder, peerCallers } = options
   const { decideBootstrap, startByJoining } = await import('../join/start-by-joining.js')
   const joining = {
-    ...{ config, join, disk, calls, log, showFounder, peerCallers },
+    config,
+    join,
+    disk,
+    calls,
+    log,
+    showFounder,
+    peerCallers,
     mayJoin: (others: readonly ClusterMember[]) => mayJoin(others, calls, log),
   }
   if (join.hasFounders && config.initialCluster.members.has(config.name)) {
@@ -284,8 +290,10 @@ async function refuseIfBootstrapped(options: BootstrapOptions, planned: Planned)
   if (refusal !== undefined) throw new BootstrapError(refusal)
   if (remote.clusterId === membership.clusterId) return
   options.log.warn('beginning a new cluster where another one runs', {
-    ...{ 'cluster-id': idToHex(membership.clusterId), 'local-member-id': idToHex(own.id) },
-    ...{ 'running-cluster-id': idToHex(remote.clusterId), 'running-at': remote.url },
+    'cluster-id': idToHex(membership.clusterId),
+    'local-member-id': idToHex(own.id),
+    'running-cluster-id': idToHex(remote.clusterId),
+    'running-at': remote.url,
   })
 }
 
@@ -334,7 +342,8 @@ async function join(options: BootstrapOptions, local: Membership): Promise<Start
   // Allowed, as with etcd: where a majority has lost its disks, this is a way back.
   if (existing.some(({ id, clientUrls }) => id === me.id && clientUrls.length > 0)) {
     log.warn('this member ran before, and has lost its data and how it voted', {
-      ...{ 'local-member-id': idToHex(me.id), advice: REPLACE },
+      'local-member-id': idToHex(me.id),
+      advice: REPLACE,
     })
   }
   return joinCluster(options, {

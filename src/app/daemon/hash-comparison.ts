@@ -31,9 +31,12 @@ export function suspicionsOf(round: HashRound): readonly Suspicion[] {
       id: leaderId,
       message: 'found hash mismatch',
       fields: {
-        ...{ 'revision-1': first.revision, 'compact-revision-1': first.compactRevision },
-        ...{ 'hash-1': first.hash, 'revision-2': second.revision },
-        ...{ 'compact-revision-2': second.compactRevision, 'hash-2': second.hash },
+        'revision-1': first.revision,
+        'compact-revision-1': first.compactRevision,
+        'hash-1': first.hash,
+        'revision-2': second.revision,
+        'compact-revision-2': second.compactRevision,
+        'hash-2': second.hash,
       },
     })
   }

@@ -94,8 +94,10 @@ export function nameToPublish(
   const other = members.find((one) => one.id !== id && one.name === name)
   if (known === '' || known === name || other === undefined) return name
   log.warn('the name of the flags is that of another member; this one keeps its own', {
-    ...{ name, 'member-of-name': idToHex(other.id) },
-    ...{ 'local-member-id': idToHex(id), 'kept-name': known },
+    name,
+    'member-of-name': idToHex(other.id),
+    'local-member-id': idToHex(id),
+    'kept-name': known,
   })
   return known
 }

@@ -35,10 +35,14 @@ export async function maybeRollBackendForward(
   const { confState, index } = snapshot.metadata
   const entries = contents.entries.filter((entry) => entry.index <= index)
   log.warn('the backend is older than the snapshot; applying the missing entries from the WAL', {
-    ...{ 'backend-index': position.index, 'snapshot-index': index },
+    'backend-index': position.index,
+    'snapshot-index': index,
   })
   await replayOffline(phases, {
-    ...{ clusterId, engine, entries, snapshot: snapshotOfBackend(position) },
+    clusterId,
+    engine,
+    entries,
+    snapshot: snapshotOfBackend(position),
     finish: ({ backend }) => {
       if (entries.every(({ type }) => type === 'EntryNormal')) return
       backend.rows.putMeta('confState', encodeConfState(confState))

@@ -23,7 +23,10 @@ export function rejectedCaller({ socket, address, port, reason }: Rejection): Re
   const { servername } = socket
   const names = namesOf(socket.getPeerCertificate() ?? {})
   return {
-    ...{ address, port, reason, names },
+    address,
+    port,
+    reason,
+    names,
     serverName: typeof servername === 'string' ? servername : '',
   }
 }

@@ -117,15 +117,22 @@ async function serveAsMember(
   const rootPassword = takeRootPassword(process.env)
   let unused = checks
   server = await startOrRejoin({
-    ...{ config, log, disk: nodeDisk },
+    config,
+    log,
+    disk: nodeDisk,
     onEnd: (reason, message) => void end(server, log, reason, message),
     start: (onEnd) => {
       const begunChecks = unused
       // A member that joins anew has another store.
       unused = undefined
       return EtcdServer.start({
-        ...{ config: served, log, metrics, rootPassword },
-        ...{ isAlone: true, onEnd, begunChecks },
+        config: served,
+        log,
+        metrics,
+        rootPassword,
+        isAlone: true,
+        onEnd,
+        begunChecks,
       })
     },
   })

@@ -38,7 +38,10 @@ export async function replayOffline(
   { clusterId, engine, entries, finish, snapshot }: OfflineReplay,
 ): Promise<ReplicatedState> {
   const state = await restoreState({
-    ...{ engine, clusterId, v2State: snapshot?.data, hashSeed: hashSeedOf(entropy) },
+    engine,
+    clusterId,
+    v2State: snapshot?.data,
+    hashSeed: hashSeedOf(entropy),
     settings: memberSettingsOf(config, memory),
     defer: (task) => timers.soon(task),
     // The next flush fails with the same error.

@@ -89,11 +89,17 @@ export function threadService(port: ThreadsAtPort): ThreadService {
   return {
     settings: {
       methods: methods.map(({ path, kind }) => ({ path, kind })),
-      ...{ receiveBytesMax, http2Limits: port.http2Limits, slowMs },
+      receiveBytesMax,
+      http2Limits: port.http2Limits,
+      slowMs,
       tls: 'certFile' in tls ? tls : undefined,
       hasPages: pages !== undefined,
     },
-    ...{ methods, limit, onReport, onError, onSlow: port.onSlow },
+    methods,
+    limit,
+    onReport,
+    onError,
+    onSlow: port.onSlow,
     onTunnel: (end, { isExchange }) => {
       if (isExchange) pages?.exchange(end)
       // It has all of a socket that the pages use.

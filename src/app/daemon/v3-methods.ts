@@ -59,9 +59,14 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
   })
   const hasCertificateNames = config.clientTls.certAuth
   const context: ServiceContext = {
-    ...{ member, tokens, logins, log, passwords: parts.passwords },
+    member,
+    tokens,
+    logins,
+    log,
+    passwords: parts.passwords,
     access: accessByIdentity({ member, tokens, hasCertificateNames, log }),
-    ...{ clientRequests: parts.clientRequests, answers: parts.answers },
+    clientRequests: parts.clientRequests,
+    answers: parts.answers,
     requestBytesMax: config.requestBytesMax,
     txnOpsMax: config.transactionOperationsMax,
     onError: parts.onError,
@@ -85,7 +90,9 @@ function maybeAudited(
 ): readonly RpcMethod[] {
   if (audit === undefined) return methods
   return auditedMethods(methods, {
-    ...{ level: config.audit.level, access: context.access, nowMs },
+    level: config.audit.level,
+    access: context.access,
+    nowMs,
     write: (entry) => audit.write(entry),
     isBlocked: () => audit.isBlocked,
     askWatchRefusal: (call, request, done) => askWatchRefusal(context, call, request, done),

@@ -78,7 +78,9 @@ class V2Registry implements Registry {
     this.ownKey = memberId
     this.#log = log
     this.#client = new ClusterClient({
-      ...{ endpoints: [this.#endpoint], route, totalTimeoutMs: REQUEST_TIMEOUT_MS },
+      endpoints: [this.#endpoint],
+      route,
+      totalTimeoutMs: REQUEST_TIMEOUT_MS,
       answerBytesMax: ANSWER_BYTES_MAX,
     })
   }

@@ -17,6 +17,11 @@ export function createServiceClient(config: V3DiscoveryConfig, log: Log): EtcdCl
   return new EtcdClient({
     endpoints: config.endpoints.map((endpoint) => withScheme(endpoint.trim(), config)),
     tls: { certFile, keyFile, caFile, skipVerify: skipTlsVerify },
-    ...{ user, password, log, dialTimeoutMs, keepAliveTimeMs, keepAliveTimeoutMs },
+    user,
+    password,
+    log,
+    dialTimeoutMs,
+    keepAliveTimeMs,
+    keepAliveTimeoutMs,
   })
 }

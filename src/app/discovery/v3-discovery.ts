@@ -98,7 +98,8 @@ class V3Registry implements Registry {
     const report = (message: string): void =>
       this.#log.info(message, {
         ...this.#common,
-        ...{ clusterSize: size, 'found-peers': members.length },
+        clusterSize: size,
+        'found-peers': members.length,
       })
     report('waiting for peers from discovery service')
     await this.#orWarn('error while waiting for peers', {}, async () => {

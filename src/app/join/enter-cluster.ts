@@ -75,7 +75,9 @@ export async function enterCluster(options: EnterOptions): Promise<Place> {
       }
       const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (attempts - 1))
       options.log.warn('waiting to join the cluster', {
-        ...{ reason: error.message, attempt: attempts, 'attempts-max': ATTEMPTS_MAX },
+        reason: error.message,
+        attempt: attempts,
+        'attempts-max': ATTEMPTS_MAX,
         'next-attempt-in': goDuration(pauseMs),
       })
       await options.sleep(pauseMs)
@@ -127,7 +129,8 @@ class Entrance {
     this.#noted = urls
     const place = await cluster.add(joiner.peerUrls)
     log.info('joined the cluster as a learner', {
-      ...{ 'cluster-id': idToHex(place.clusterId), 'local-member-id': idToHex(place.id) },
+      'cluster-id': idToHex(place.clusterId),
+      'local-member-id': idToHex(place.id),
       'peer-urls': joiner.peerUrls,
     })
     return place
@@ -141,7 +144,8 @@ class Entrance {
     const own = view && ownPlace(joiner, view.members)
     if (view === undefined || own === undefined || (await cluster.isAlive(own))) return undefined
     log.info('going on with the place that an earlier attempt made in the cluster', {
-      ...{ 'cluster-id': idToHex(view.clusterId), 'local-member-id': idToHex(own.id) },
+      'cluster-id': idToHex(view.clusterId),
+      'local-member-id': idToHex(own.id),
     })
     const remotes = view.members.filter(({ id }) => id !== own.id)
     return { id: own.id, clusterId: view.clusterId, remotes }

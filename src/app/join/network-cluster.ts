@@ -36,7 +36,9 @@ export interface NetworkClusterOptions {
 }
 
 const memberOf = ({ ID, name, peerURLs, clientURLs, isLearner }: Member): ClusterMember => ({
-  ...{ id: ID, name, isLearner },
+  id: ID,
+  name,
+  isLearner,
   peerUrls: [...peerURLs].sort(),
   clientUrls: clientURLs,
 })
@@ -121,7 +123,8 @@ export class NetworkCluster implements ClusterCalls {
 
   async add(peerURLs: readonly string[]): Promise<Place> {
     const { header, member, members } = await this.#change(METHODS.memberAdd, {
-      ...{ peerURLs, isLearner: true },
+      peerURLs,
+      isLearner: true,
     })
     if (header === undefined || member === undefined)
       throw new JoinFailure('wait', 'the answer to MemberAdd names no member')

@@ -54,7 +54,8 @@ export async function promoteWhenInStep(promotion: Promotion): Promise<void> {
     if (outcome.code !== lastCode) {
       log.info('learning until this member is in step with the leader', {
         ...fields,
-        ...{ 'applied-index': member.appliedIndex, 'committed-index': member.committedIndex },
+        'applied-index': member.appliedIndex,
+        'committed-index': member.committedIndex,
         reason: errors[outcome.code].message,
       })
       pauseMs = PAUSE_MS_MIN

@@ -34,7 +34,8 @@ export function setAside(
   const isWalApart = !walDir.startsWith(`${member}/`) && disk.stat(walDir) !== undefined
   const kept = (isWalApart ? [member, walDir] : [member]).map((path) => moveAway(disk, path))
   log.warn('this member was removed from the cluster; its data were set aside', {
-    ...{ 'data-dir': dataDir, kept },
+    'data-dir': dataDir,
+    kept,
     advice: 'delete them when no one needs them any more',
   })
 }

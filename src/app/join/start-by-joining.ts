@@ -44,7 +44,10 @@ export async function startByJoining(start: JoiningStart): Promise<Place> {
   const cluster = clusterOf(start)
   try {
     return await enterCluster({
-      ...{ joiner: { name, peerUrls }, cluster, log, sleep },
+      joiner: { name, peerUrls },
+      cluster,
+      log,
+      sleep,
       noted: readJoinNote(disk, dataDir)?.clusterPeerUrls,
       note: (clusterPeerUrls) => writeJoinNote(disk, dataDir, { clusterPeerUrls }),
     })
@@ -84,7 +87,9 @@ export async function decideBootstrap(
     look: (founder) => lookAtFounder(founder, start.calls),
     probeJoinUrls: (clientUrls) => probeJoinUrls(start, { peerUrls, clientUrls }),
     callers: start.peerCallers,
-    ...{ log: start.log, sleep, nowMs: () => performance.now() },
+    log: start.log,
+    sleep,
+    nowMs: () => performance.now(),
   })
   return outcome.kind === 'found' ? outcome.clusterId : undefined
 }
@@ -135,7 +140,9 @@ function partsOf({
   mayJoin,
 }: JoiningStart): Pick<NetworkClusterOptions, 'calls' | 'log' | 'mayJoin' | 'ownClientUrls'> {
   return {
-    ...{ calls, log, ownClientUrls: urlTexts(config.advertiseClientUrls) },
+    calls,
+    log,
+    ownClientUrls: urlTexts(config.advertiseClientUrls),
     mayJoin: async (others) => {
       refuseOwnAddress(config.initialAdvertisePeerUrls, others)
       return mayJoin(others)

@@ -46,7 +46,10 @@ export class V3Target {
 
   constructor(endpoints: readonly string[], { tls, user }: Credentials) {
     this.#client = new EtcdClient({
-      ...{ endpoints, tls, user: user?.name, password: user?.password },
+      endpoints,
+      tls,
+      user: user?.name,
+      password: user?.password,
       responseBytesMax: RECEIVE_BYTES_MAX,
       dialTimeoutMs: CALL_TIMEOUT_MS,
     })

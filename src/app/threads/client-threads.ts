@@ -73,7 +73,8 @@ export class ClientThreads {
     this.#service = service
     const paths = service.methods.map(({ path }) => path)
     this.#counts = this.#places.map(() => ({
-      ...{ paths, buckets },
+      paths,
+      buckets,
       memory: countsMemory(paths, buckets),
     }))
     for (const at of this.#places.keys()) this.#serve(at)

@@ -3,7 +3,11 @@ import { factsOf, type Growth, growthSection, type Section, sectionsOf } from '.
 import type { StoreUse } from './usage.js'
 
 const ENTITIES: Readonly<Record<string, string>> = {
-  ...{ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' },
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
 }
 /** Keys are users' text and may contain HTML. */
 const escaped = (text: string): string => text.replace(/[&<>"']/g, (one) => ENTITIES[one] ?? '')

@@ -78,16 +78,20 @@ export function sectionsOf(use: StoreUse, top: number): readonly Section[] {
       weights: sizes.map(({ keys }) => keys),
     },
     {
-      ...{ title: 'Largest keys', columns: KEY_COLUMNS, rows: use.largest.map(keyRow) },
+      title: 'Largest keys',
+      columns: KEY_COLUMNS,
+      rows: use.largest.map(keyRow),
       weights: use.largest.map(({ currentBytes }) => currentBytes),
     },
     {
-      ...{ title: 'Keys with the most revisions', columns: KEY_COLUMNS },
+      title: 'Keys with the most revisions',
+      columns: KEY_COLUMNS,
       rows: use.mostRevised.map(keyRow),
       weights: use.mostRevised.map(({ revisions }) => revisions),
     },
     {
-      ...{ title: 'Leases with the most keys', columns: ['lease', 'ttl', 'keys'] },
+      title: 'Leases with the most keys',
+      columns: ['lease', 'ttl', 'keys'],
       rows: held.map(({ id, ttl, keys }) => [id, `${ttl}s`, String(keys)]),
       weights: held.map(({ keys }) => keys),
     },
@@ -124,7 +128,9 @@ export function growthBetween(earlier: StoreUse, later: StoreUse): readonly Grow
       const { keys, revisions, bytes } = before.get(now.prefix) ?? nothing
       const { prefix } = now
       return {
-        ...{ prefix, keys: now.keys - keys, revisions: now.revisions - revisions },
+        prefix,
+        keys: now.keys - keys,
+        revisions: now.revisions - revisions,
         bytes: now.bytes - bytes,
       }
     })

@@ -82,7 +82,8 @@ export function planMigration({ current, target, entries }: Migration): readonly
 /** The log lines of a migration that was refused, and then forced. */
 export function forcedMigration(target: Version, refusal: string): readonly MigrationNote[] {
   const tried: MigrationNote = {
-    ...{ level: 'info', message: 'normal migrate failed, trying with force' },
+    level: 'info',
+    message: 'normal migrate failed, trying with force',
     fields: { error: refusal },
   }
   if (storageVersionOf(target) === undefined) {

@@ -190,7 +190,9 @@ export async function openPointInTime(
     const chosen = choose(lines, options)
     const { line, place, isBefore } = chosen
     log.info('restoring from the backups of a member', {
-      ...{ store: storeOf(place), revision: place.revision, 'log-files': line.logs.length },
+      store: storeOf(place),
+      revision: place.revision,
+      'log-files': line.logs.length,
     })
     const snapshot = decodeSnapshotFile(await readSummed(target.read(place.name), place.name))
     const base = { ...chosen, target, snapshot }

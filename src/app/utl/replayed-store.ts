@@ -46,9 +46,12 @@ export class ReplayedStore {
     this.#engines = parts.engines
     this.#state = parts.state
     this.#replay = new EntryReplay({
-      ...{ state: parts.state, log },
+      state: parts.state,
+      log,
       confState: snapshot?.metadata.confState ?? ConfState.create({}),
-      ...{ clock: systemClock, scheduler: turnScheduler, passwords: this.#passwords },
+      clock: systemClock,
+      scheduler: turnScheduler,
+      passwords: this.#passwords,
     })
   }
 
@@ -60,10 +63,14 @@ export class ReplayedStore {
     const engine = await promised<KeyValueEngine>((done) => engines.open(LIVE, done))
     let replayed: ReplayedStore | undefined
     const state = await restoreState({
-      ...{ engine, clusterId: NO_CLUSTER, v2State: base.snapshot?.data },
+      engine,
+      clusterId: NO_CLUSTER,
+      v2State: base.snapshot?.data,
       settings: {
-        ...{ electionTimeoutMs: ELECTION_TIMEOUT_MS, learnersMax: LEARNERS_MAX },
-        ...{ leaseCheckpoints: true, leaseCheckpointsPersist: true },
+        electionTimeoutMs: ELECTION_TIMEOUT_MS,
+        learnersMax: LEARNERS_MAX,
+        leaseCheckpoints: true,
+        leaseCheckpointsPersist: true,
         quotaBytes: Number.POSITIVE_INFINITY,
         backendBatchChangesMax: BATCH_CHANGES_MAX,
       },

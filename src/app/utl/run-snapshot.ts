@@ -55,8 +55,11 @@ const rowAnswer = (
 const statusAnswer = ({ hash, revision, totalKey, totalSize, version }: Status): Answer =>
   rowAnswer(
     {
-      ...{ hash: hash.toString(16), revision: String(revision), 'total keys': String(totalKey) },
-      ...{ 'total size': humanSize(totalSize), version },
+      hash: hash.toString(16),
+      revision: String(revision),
+      'total keys': String(totalKey),
+      'total size': humanSize(totalSize),
+      version,
     },
     { Hash: hash, Revision: revision, Keys: totalKey, Size: totalSize, Version: version },
     { hash, revision, totalKey, totalSize, version },
@@ -65,7 +68,8 @@ const statusAnswer = ({ hash, revision, totalKey, totalSize, version }: Status):
 const hashAnswer = ({ hash, revision, compactRevision }: HashKvResult): Answer =>
   rowAnswer(
     {
-      ...{ hash: String(hash), 'hash revision': String(revision) },
+      hash: String(hash),
+      'hash revision': String(revision),
       'compact revision': String(compactRevision),
     },
     { Hash: hash, 'Hash revision': revision, 'Compact revision': compactRevision },

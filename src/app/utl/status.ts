@@ -57,8 +57,12 @@ async function statusOfRows(store: StoredRows): Promise<Status> {
   }
   const version = await storageVersionIn(store)
   return {
-    ...{ hash, revision: counterOf(lastRevision), totalKey: living.size, totalSize: store.bytes },
-    ...{ version: version === undefined ? '' : formatVersion(version), rows },
+    hash,
+    revision: counterOf(lastRevision),
+    totalKey: living.size,
+    totalSize: store.bytes,
+    version: version === undefined ? '' : formatVersion(version),
+    rows,
   }
 }
 

@@ -107,7 +107,10 @@ export async function measureStore(store: StoredRows, options: UsageOptions): Pr
   const living = [...seen.values()].filter(({ currentBytes }) => currentBytes > 0)
   const uses = [...seen].map(([key, use]) => ({ ...use, key }))
   return {
-    ...{ revision, revisions, tombstones, bytes },
+    revision,
+    revisions,
+    tombstones,
+    bytes,
     compactRevision: compacted === undefined ? -1 : counterOf(compacted),
     keys: living.length,
     deletedKeys: seen.size - living.length,
@@ -153,7 +156,11 @@ function groupsIn(
     const prefix = groupOf(key)
     if (prefix === undefined) continue
     const all = found.get(prefix) ?? {
-      ...{ prefix: textFromLatin1(prefix), keys: 0, revisions: 0, bytes: 0, currentBytes: 0 },
+      prefix: textFromLatin1(prefix),
+      keys: 0,
+      revisions: 0,
+      bytes: 0,
+      currentBytes: 0,
     }
     all.keys += currentBytes > 0 ? 1 : 0
     all.revisions += revisions

@@ -211,7 +211,9 @@ export class ClusterClient {
       const way = this.#options.route(url)
       const content = body === undefined ? {} : { 'content-type': type }
       const sent = request({
-        ...{ ...way, ...(signal && { signal }), method },
+        ...way,
+        ...(signal && { signal }),
+        method,
         headers: { host: url.host, ...content, ...way.headers },
         auth: credentials && `${credentials.username}:${credentials.password}`,
       })

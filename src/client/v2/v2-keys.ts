@@ -41,8 +41,13 @@ const isObject = (json: unknown): json is Json =>
   typeof json === 'object' && json !== null && !Array.isArray(json)
 
 const FIELDS: Readonly<Record<Exclude<keyof KeyNode, 'nodes'>, string>> = {
-  ...{ key: 'string', value: 'string', dir: 'boolean', createdIndex: 'number' },
-  ...{ modifiedIndex: 'number', expiration: 'string', ttl: 'number' },
+  key: 'string',
+  value: 'string',
+  dir: 'boolean',
+  createdIndex: 'number',
+  modifiedIndex: 'number',
+  expiration: 'string',
+  ttl: 'number',
 }
 
 /** Whether every field that is there has its type. */

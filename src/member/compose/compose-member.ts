@@ -62,8 +62,13 @@ export async function composeMember<Network extends PeerNetwork>(
     if (snapshot !== undefined) ports.makeRoom?.(snapshot.data.length)
     return restoreState(
       {
-        ...{ engine, clusterId: start.clusterId, v2State: snapshot?.data, settings },
-        ...{ hashSeed: ports.hashSeed, defer: (task) => scheduler.soon(task), onBackendFailure },
+        engine,
+        clusterId: start.clusterId,
+        v2State: snapshot?.data,
+        settings,
+        hashSeed: ports.hashSeed,
+        defer: (task) => scheduler.soon(task),
+        onBackendFailure,
         log,
       },
       read,

@@ -24,8 +24,14 @@ export interface TenantUsage {
 }
 
 const usageFrom = (start: string): TenantUsage => ({
-  ...{ bytes: 0, countedTo: start, underWay: { bytes: 0, keys: 0, writes: 0 } },
-  ...{ writes: 0, writesAtMs: 0, deletedAt: 0, watches: 0, refusals: 0 },
+  bytes: 0,
+  countedTo: start,
+  underWay: { bytes: 0, keys: 0, writes: 0 },
+  writes: 0,
+  writesAtMs: 0,
+  deletedAt: 0,
+  watches: 0,
+  refusals: 0,
 })
 
 /** One tenant, with what it has used. */

@@ -28,7 +28,9 @@ const NONE: Demand = { bytes: 0, keys: 0, writes: 0 }
 function addTo(demands: Map<TenantAccount, Demand>, account: TenantAccount, more: Demand): void {
   const { bytes, keys, writes } = demands.get(account) ?? NONE
   demands.set(account, {
-    ...{ bytes: bytes + more.bytes, keys: keys + more.keys, writes: writes + more.writes },
+    bytes: bytes + more.bytes,
+    keys: keys + more.keys,
+    writes: writes + more.writes,
   })
 }
 

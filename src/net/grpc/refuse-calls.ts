@@ -23,7 +23,10 @@ export function refuseCalls(socket: Duplex, head: Uint8Array, failure: RpcFailur
     },
   }
   const connection = new Http2Connection({
-    ...{ socket, application, limits: DEFAULT_HTTP2_LIMITS, flushQueue: new FlushQueue() },
+    socket,
+    application,
+    limits: DEFAULT_HTTP2_LIMITS,
+    flushQueue: new FlushQueue(),
     nowMs: () => performance.now(),
     onClosed: () => undefined,
     onLimit: () => undefined,

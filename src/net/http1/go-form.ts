@@ -40,8 +40,15 @@ export class Form {
 const PERCENT = 0x25
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
-  ...{ '"': '\\"', '\\': '\\\\', '\x07': '\\a', '\b': '\\b', '\t': '\\t' },
-  ...{ '\n': '\\n', '\v': '\\v', '\f': '\\f', '\r': '\\r' },
+  '"': '\\"',
+  '\\': '\\\\',
+  '\x07': '\\a',
+  '\b': '\\b',
+  '\t': '\\t',
+  '\n': '\\n',
+  '\v': '\\v',
+  '\f': '\\f',
+  '\r': '\\r',
 }
 
 /** One character as Go's `%q` has it: what cannot be printed, or is no text, as an escape. */

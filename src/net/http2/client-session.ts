@@ -68,7 +68,10 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     this.#socket = socket
     this.#nextId = options.firstId ?? 1
     this.#sender = new Sender({
-      ...{ socket, queue, owner: this, traffic: new Traffic() },
+      socket,
+      queue,
+      owner: this,
+      traffic: new Traffic(),
       outputBacklogBytesMax: Number.POSITIVE_INFINITY,
     })
     this.#sender.begin().raw(PREFACE)
@@ -354,7 +357,10 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
       this.#streams.set(id, stream)
       stream.begin(
         new Http2Stream({
-          ...{ id, host: this, sender: this.#sender, consumer: stream },
+          id,
+          host: this,
+          sender: this.#sender,
+          consumer: stream,
           receiveWindow: this.#options.streamWindowBytes,
         }),
       )

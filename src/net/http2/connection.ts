@@ -141,7 +141,12 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     this.#requests = new RequestFrames({ limits, application, sender, streams, flood, host: this })
     this.#probe = new BandwidthProbe(sender)
     this.#control = new ControlFrames({
-      ...{ limits, clock, sender, streams, flood, probe: this.#probe },
+      limits,
+      clock,
+      sender,
+      streams,
+      flood,
+      probe: this.#probe,
       onGoAway: () => this.drain(),
       onDrainSeen: () => {
         if (this.#state === 'draining') this.#finishDrain()

@@ -112,7 +112,9 @@ const hasTables = (directory: string, { tables }: Manifest): boolean =>
 function rollBack(directory: string, rollback: Rollback, log: Log | undefined): void {
   const { path, bytes, laterTables } = rollback
   log?.warn('rolling back a LevelDB manifest that names missing tables, as in a live copy', {
-    ...{ path, offset: bytes, 'kept-in': `${path}.broken` },
+    path,
+    offset: bytes,
+    'kept-in': `${path}.broken`,
   })
   copyFileSync(path, `${path}.broken`)
   for (const number of laterTables) {

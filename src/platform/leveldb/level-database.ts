@@ -239,7 +239,7 @@ class LevelBatch implements EngineBatch {
     const { sync } = options
     const { directory, onWritten } = this.#hooks
     const startedMs = performance.now()
-    const write = (): Promise<void> => this.#batch.write({ ...{ sync } })
+    const write = (): Promise<void> => this.#batch.write({ sync })
     this.#obsolete?.beforeWrite(this.#valueBytes + this.count * CHANGE_BYTES)
     const written = this.#manyReads.beforeWrite(write).then(async () => {
       this.#obsolete?.poll()

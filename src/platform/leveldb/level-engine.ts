@@ -153,7 +153,8 @@ export class LevelEngines implements KeyValueEngines {
         .catch((error) => {
           if (!this.#isClosed) {
             this.#log?.warn('taking over a database without a thread, which takes longer', {
-              ...{ path: file.path, error: failureText(error) },
+              path: file.path,
+              error: failureText(error),
             })
           }
           throw error
@@ -240,10 +241,15 @@ export class LevelEngines implements KeyValueEngines {
     const memtablesMax = this.#memory ? PINNED_MEMTABLES_MAX_SMALL : PINNED_MEMTABLES_MAX
     return new LevelEngine(database, {
       retention: policy && {
-        ...{ policy, memtablesMax },
+        policy,
+        memtablesMax,
         program: this.#memory === undefined ? builtProgram('log-watch-worker') : undefined,
       },
-      ...{ directory, overheadBytes, onWritten: this.#onWritten, onClosed, log: this.#log },
+      directory,
+      overheadBytes,
+      onWritten: this.#onWritten,
+      onClosed,
+      log: this.#log,
       wasCut: checked.wasCut,
       // As with the checks: a thread takes as much memory as a small store.
       program: this.#memory === undefined ? builtProgram('database-worker') : undefined,

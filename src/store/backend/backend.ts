@@ -84,18 +84,34 @@ export class Backend {
     this.#reads = reads
     const recent = new RecentRows()
     const writer = new BatchWriter({
-      ...{ engine, defer, onFailure, small, recent, recentBytesMax },
+      engine,
+      defer,
+      onFailure,
+      small,
+      recent,
+      recentBytesMax,
       onWritten: () => this.#keepIndex(),
     })
     this.#writer = writer
     const totals = this.#totals
     this.rows = new StoredRows({
-      ...{ engine, defer, writer, recent, small, totals, reads, cacheBytesMax },
+      engine,
+      defer,
+      writer,
+      recent,
+      small,
+      totals,
+      reads,
+      cacheBytesMax,
     })
     const fail = (failure: Error): void => writer.fail(failure)
     this.whole = new WholeStore({ engine, backend: this, defer, reads, onFailure: fail })
     this.#indexKeeper = new IndexKeeper({
-      ...{ engine, small, defer, unkeptRowsMax, totals },
+      engine,
+      small,
+      defer,
+      unkeptRowsMax,
+      totals,
       onPassedOver: this.#options.onIndexPassedOver,
     })
   }

@@ -266,7 +266,8 @@ export class IndexKeeper {
     const lastMain = Math.max(totals.lastMain, target.compactedRevision)
     const round = IndexRound.begin(target, {
       place: this.#kept?.place === 0 ? 1 : 0,
-      ...{ lastMain, addedCount },
+      lastMain,
+      addedCount,
     })
     if (round === undefined) this.#target = undefined
     return round

@@ -182,8 +182,11 @@ test('a failed stream says why in the words of etcd 3.7 and of etcd 3.5', async 
   const late = await ask('/v3/watch', body, { headers: { 'Grpc-Timeout': '1m' } })
   expect(JSON.parse(late.text.trimEnd().split('\n').at(-1) ?? '')).toEqual({
     error: {
-      ...{ code: 4, message: PASSED },
-      ...{ grpc_code: 4, http_code: 504, http_status: 'Gateway Timeout' },
+      code: 4,
+      message: PASSED,
+      grpc_code: 4,
+      http_code: 504,
+      http_status: 'Gateway Timeout',
     },
   })
 })

@@ -36,7 +36,8 @@ export async function startLocalGateway(
   await app.ready()
   let toNode = 0
   const lane = createFastLane({
-    ...{ keys: undefined, calls: gateway.quickCalls },
+    keys: undefined,
+    calls: gateway.quickCalls,
     access: createHttpAccess({ ...RULES, isSecure: false }),
     fallback: (socket) => {
       toNode++

@@ -19,7 +19,10 @@ const codecs = new Map(
 test('every message and enum of the API can be described', () => {
   const paths = [...METHOD_OF_PATH.values()]
   const methods = [...codecs.values()].map((codec, at) => ({
-    ...{ path: paths[at % paths.length], kind: 'unary', request: codec, response: codec },
+    path: paths[at % paths.length],
+    kind: 'unary',
+    request: codec,
+    response: codec,
   }))
   for (const method of methods) {
     const { components } = openApiDocument([method as unknown as RpcMethod])

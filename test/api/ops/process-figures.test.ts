@@ -22,7 +22,12 @@ test('delays of the event loop are those of a process that looks every 10 ms', a
     ]),
   )
   expect(shown).toEqual({
-    ...{ min: 0.0105, max: 0.05, mean: 0.012, stddev: 0.003 },
-    ...{ p50: 0.015, p90: 0.019, p99: 0.0199 },
+    min: 0.0105,
+    max: 0.05,
+    mean: 0.012,
+    stddev: 0.003,
+    p50: 0.015,
+    p90: 0.019,
+    p99: 0.0199,
   })
 })

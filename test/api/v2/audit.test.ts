@@ -16,7 +16,10 @@ async function start(level: AuditLevel, isBlocked = () => false) {
   const entries: AuditEntry[] = []
   server = await createLocalServer({
     audit: {
-      ...{ level, isBlocked, nowMs: () => 0, certificateNames: () => ['host-1', 'authority'] },
+      level,
+      isBlocked,
+      nowMs: () => 0,
+      certificateNames: () => ['host-1', 'authority'],
       write: (entry) => entries.push(entry),
     },
   })

@@ -387,7 +387,9 @@ test.each([
   const value = 'ä'.repeat(3000)
   for (let at = 0; at < 100; at++)
     await server.app.inject({
-      ...{ method: 'PUT', url: `/v2/keys/d/${at}`, payload: `value=${encodeURIComponent(value)}` },
+      method: 'PUT',
+      url: `/v2/keys/d/${at}`,
+      payload: `value=${encodeURIComponent(value)}`,
       headers: { 'content-type': 'application/x-www-form-urlencoded' },
     })
   const client = connect({ port: port(), host: '127.0.0.1', allowHalfOpen: true })

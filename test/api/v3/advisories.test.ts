@@ -40,7 +40,8 @@ beforeEach(async () => {
   await until('the member leads', () => local.member.isLeader)
   for (const name of ['root', 'ann'])
     await ask(called('Auth/UserAdd', rpc.AuthUserAddRequest, rpc.AuthUserAddResponse), {
-      ...{ name, password: 'p' },
+      name,
+      password: 'p',
     })
   await ask(called('Auth/RoleAdd', rpc.AuthRoleAddRequest, rpc.AuthRoleAddResponse), { name: 'r' })
   const give = called(

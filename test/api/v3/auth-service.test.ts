@@ -104,7 +104,7 @@ describe('with authentication', () => {
     const page = (rangeEnd: string, user: string): Promise<unknown> =>
       ask(
         'KV/Range',
-        { ...{ key: bytes('a'), limit: 2, keysOnly: true }, rangeEnd: bytes(rangeEnd) },
+        { key: bytes('a'), limit: 2, keysOnly: true, rangeEnd: bytes(rangeEnd) },
         user,
       )
     const kvs = [{ key: bytes('a') }, { key: bytes('b') }]

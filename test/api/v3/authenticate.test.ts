@@ -152,17 +152,17 @@ test('a watch is refused by itself, and the stream goes on', async () => {
 test('a login waits for an election', async () => {
   const failures: (ErrorCode | undefined)[] = ['LEADER_CHANGED', 'NO_LEADER', undefined]
   const member = {
-    ...{ isServing: true, isLearner: false, leaderId: 1n },
+    isServing: true,
+    isLearner: false,
+    leaderId: 1n,
     auth: { isEnabled: false, user: () => undefined },
     linearize: (done: (failure: ErrorCode | undefined) => void) => done(failures.shift()),
   }
   const context = {
-    ...{
-      member,
-      access: OPEN_ACCESS,
-      clientRequests: new ClientRequests(),
-      answers: new AnswerRoom(),
-    },
+    member,
+    access: OPEN_ACCESS,
+    clientRequests: new ClientRequests(),
+    answers: new AnswerRoom(),
     logins: new LoginDelays(0, () => 0),
   } as unknown as ServiceContext
   const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
@@ -181,19 +181,20 @@ test('a login that was lost with its leader is made again', async () => {
     { kind: 'applied', revision: 1, response: { token: 'x.1' } },
   ]
   const member = {
-    ...{ isServing: true, isLearner: false, leaderId: 1n, header: () => ({}) },
+    isServing: true,
+    isLearner: false,
+    leaderId: 1n,
+    header: () => ({}),
     auth: { isEnabled: true, revision: 1, user: () => ({ passwordHash: '', noPassword: false }) },
     linearize: (done: () => void) => done(),
     propose: (_kind: string, _entry: unknown, done: (outcome: unknown) => void) =>
       done(outcomes.shift()),
   }
   const context = {
-    ...{
-      member,
-      access: OPEN_ACCESS,
-      clientRequests: new ClientRequests(),
-      answers: new AnswerRoom(),
-    },
+    member,
+    access: OPEN_ACCESS,
+    clientRequests: new ClientRequests(),
+    answers: new AnswerRoom(),
     logins: new LoginDelays(0, () => 0),
     passwords: {
       check: (_hash: string, _password: string, done: (outcome: unknown) => void) =>

@@ -43,7 +43,9 @@ async function pass(
     isTokenAhead: () => refusing.isAhead === true && !isInStep,
   }
   const member = {
-    ...{ isServing: refusing.isStopped !== true, isLearner: false, leaderId: 1n },
+    isServing: refusing.isStopped !== true,
+    isLearner: false,
+    leaderId: 1n,
     linearize: (done: (failure: ErrorCode | undefined) => void) => {
       story.push('in step')
       isInStep = true

@@ -21,7 +21,8 @@ test('a signed token ends with authentication, and with the password and the use
   auth.enable()
   const caller = { username: 'ann', authRevision: auth.revision }
   const { authenticate } = accessByIdentity({
-    ...{ member: { auth, authorise: () => undefined }, hasCertificateNames: false },
+    member: { auth, authorise: () => undefined },
+    hasCertificateNames: false,
     tokens: { read: () => ({ kind: 'caller', caller }) },
   })
   auth.grantRole('ann', 'root')
@@ -46,7 +47,8 @@ test('the log has a fingerprint of a token that is not valid, as that of etcd', 
   const warn = (message: string, fields?: object) => void lines.push([message, fields])
   const { authenticate } = accessByIdentity({
     member: { auth: { isEnabled: true } as V3AuthState, authorise: () => undefined },
-    ...{ hasCertificateNames: false, tokens: { read: () => ({ kind: 'invalid' }) } },
+    hasCertificateNames: false,
+    tokens: { read: () => ({ kind: 'invalid' }) },
     log: { warn } as unknown as Log,
   })
   expect(authenticate(call)).toBe('INVALID_AUTH_TOKEN')

@@ -81,7 +81,8 @@ test('the first of another order, of more keys than there is room for', async ()
 
 test('another order than that of the keys is refused with what to do', async () => {
   await expect(range({ sortTarget: 'VALUE', sortOrder: 'ASCEND' })).rejects.toMatchObject({
-    ...{ status: STATUS.RESOURCE_EXHAUSTED, message: expect.stringContaining('fewer keys') },
+    status: STATUS.RESOURCE_EXHAUSTED,
+    message: expect.stringContaining('fewer keys'),
   })
   expect(room.isFull).toBe(false)
 })
@@ -103,7 +104,8 @@ test('the lists of a client begin one behind the other while others wait', async
 test('a transaction has its answer at once: what does not fit is refused', async () => {
   const called = {
     path: '/etcdserverpb.KV/Txn',
-    ...{ request: rpc.TxnRequest, response: rpc.TxnResponse },
+    request: rpc.TxnRequest,
+    response: rpc.TxnResponse,
   }
   const txn = (limit: number): Promise<rpc.TxnResponse> => {
     const requestRange = rpc.RangeRequest.create({ ...ALL, limit })
@@ -135,7 +137,9 @@ test('what no client takes is not read, and holds nothing once it is closed', as
       rpc.RangeRequest.encode(ALL),
       {},
       {
-        ...{ resolve: reject, reject, resolvePieces: resolve },
+        resolve: reject,
+        reject,
+        resolvePieces: resolve,
       },
     ),
   )

@@ -42,7 +42,9 @@ function setup(name: string, reservedBytes = 0) {
     },
   }
   const member: SavedMember = {
-    ...{ appliedIndex: logIndex(9), currentRevision: revision(5), backend },
+    appliedIndex: logIndex(9),
+    currentRevision: revision(5),
+    backend,
     snapshot: () => {
       throw new Error('no log is kept')
     },
@@ -50,7 +52,9 @@ function setup(name: string, reservedBytes = 0) {
   const backups = new Backups(
     { location: directory, intervalMs: HOUR_MS, retention: 2, logIntervalMs: 0 },
     {
-      ...{ member, memberId: 'ab1', archive: undefined },
+      member,
+      memberId: 'ab1',
+      archive: undefined,
       target: new FolderTarget(directory, 'ab1', { path: base, reservedBytes }),
       log,
       metrics,
@@ -68,8 +72,12 @@ function setup(name: string, reservedBytes = 0) {
 test('a running member leaves files that restore takes', async () => {
   const backupDir = join(folder, 'member')
   const etcd = await Etcd.start({
-    ...{ name: 'm', dataDir: join(folder, 'm.etcd'), backupDir, backupInterval: '100ms' },
-    ...{ listenClientUrls: ['http://127.0.0.1:0'], listenPeerUrls: ['http://127.0.0.1:0'] },
+    name: 'm',
+    dataDir: join(folder, 'm.etcd'),
+    backupDir,
+    backupInterval: '100ms',
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
   })
   const saved = (): string[] =>
     readdirSync(backupDir, { withFileTypes: true }).flatMap(({ name }) => name)

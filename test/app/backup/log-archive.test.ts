@@ -23,9 +23,14 @@ const clock = { wallMs: () => 0, steadyMs: () => 0, machine: () => ({ boot: 'b',
 /** Archives these entries in a run of its own. */
 async function run(logEnd: number, first: number, last: number) {
   const archive = new LogArchive({
-    ...{ target: new FolderTarget(saved, 'ab1'), memberId: 'ab1', clusterId: 1n as ClusterId },
-    ...{ positionPath, logEnd: logIndex(logEnd), clock },
-    ...{ log: new MemoryLog(), metrics: new Metrics() },
+    target: new FolderTarget(saved, 'ab1'),
+    memberId: 'ab1',
+    clusterId: 1n as ClusterId,
+    positionPath,
+    logEnd: logIndex(logEnd),
+    clock,
+    log: new MemoryLog(),
+    metrics: new Metrics(),
   })
   for (let index = first; index <= last; index += 1) {
     archive.append(Entry.create({ index: logIndex(index) }))
@@ -77,9 +82,14 @@ test('a chain does not go on once another directory went on from it', async () =
   const [target, position] = [join(folder, 'forked'), join(folder, 'forked-position')]
   const archive = async (owner: string, positionFile: string, first: number, last: number) => {
     const one = new LogArchive({
-      ...{ target: new FolderTarget(target, owner), memberId: owner, clusterId: 1n as ClusterId },
-      ...{ positionPath: positionFile, logEnd: logIndex(first - 1), clock },
-      ...{ log: new MemoryLog(), metrics: new Metrics() },
+      target: new FolderTarget(target, owner),
+      memberId: owner,
+      clusterId: 1n as ClusterId,
+      positionPath: positionFile,
+      logEnd: logIndex(first - 1),
+      clock,
+      log: new MemoryLog(),
+      metrics: new Metrics(),
     })
     for (let index = first; index <= last; index += 1)
       one.append(Entry.create({ index: logIndex(index) }))
@@ -104,21 +114,25 @@ test('what waits for a slow target becomes one file', async () => {
     goOn = resolve
   })
   const target: BackupTarget = {
-    ...{ shown: 'slow', list: async () => [], close: () => undefined },
-    ...{ remove: async () => undefined, read: () => (async function* () {})() },
+    shown: 'slow',
+    list: async () => [],
+    close: () => undefined,
+    remove: async () => undefined,
+    read: () => (async function* () {})(),
     write: async (name) => {
       await slow
       return names.push(name)
     },
   }
   const archive = new LogArchive({
-    ...{
-      target,
-      memberId: 'ab1',
-      clusterId: 1n as ClusterId,
-      positionPath: `${positionPath}.slow`,
-    },
-    ...{ logEnd: logIndex(0), clock, log: new MemoryLog(), metrics: new Metrics() },
+    target,
+    memberId: 'ab1',
+    clusterId: 1n as ClusterId,
+    positionPath: `${positionPath}.slow`,
+    logEnd: logIndex(0),
+    clock,
+    log: new MemoryLog(),
+    metrics: new Metrics(),
   })
   for (let index = 1; index <= 9; index += 1) {
     archive.append(Entry.create({ index: logIndex(index) }))

@@ -69,8 +69,15 @@ async function restore(from: string, to: string, ...words: readonly string[]) {
 beforeAll(async () => {
   const start = () =>
     Etcd.start({
-      ...{ ...anyPort, name: 'm', dataDir, enableV2: true, snapshotCount: 50 },
-      ...{ backupDir, backupInterval: '1s', backupRetention: 100, backupLogInterval: '20ms' },
+      ...anyPort,
+      name: 'm',
+      dataDir,
+      enableV2: true,
+      snapshotCount: 50,
+      backupDir,
+      backupInterval: '1s',
+      backupRetention: 100,
+      backupLogInterval: '20ms',
     })
   let etcd = await start()
   await vi.waitFor(() => expect(filesIn(backupDir).stores).not.toEqual([]), { timeout: 20_000 })
@@ -98,7 +105,8 @@ beforeAll(async () => {
   await etcd.client().rpc.call(METHODS.userAdd, { name: 'late', options: { noPassword: true } })
   await write(150)
   await fetch(new URL('/v2/keys/old', etcd.clientUrl), {
-    ...{ method: 'PUT', body: new URLSearchParams({ value: 'second' }) },
+    method: 'PUT',
+    body: new URLSearchParams({ value: 'second' }),
   })
   await etcd.stop()
   history = await rowsOf(await openOwnStore(dataDir, new MemoryLog()), 'key')
@@ -124,7 +132,10 @@ test('a restore at a time has keys of both APIs, users and leases as they were',
   const { code, err, target } = await restore(backupDir, 'time', '--to-time', middle.time)
   expect([code, err]).toEqual([0, ''])
   const etcd = await Etcd.start({
-    ...{ ...anyPort, name: 'default', dataDir: target, enableV2: true },
+    ...anyPort,
+    name: 'default',
+    dataDir: target,
+    enableV2: true,
   })
   try {
     const { rpc } = etcd.client()

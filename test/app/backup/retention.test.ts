@@ -33,7 +33,11 @@ test('names say what they are of', () => {
   expect(parseBackupName(store(0))).toMatchObject({ kind: 'store', member, timeMs: START_MS })
   expect(place(0, old, 9)).toBe('etcd-ab1-20260301T120000.250Z-0000000a-9-6.snap')
   expect(parseBackupName(place(0, old, 9))).toMatchObject({
-    ...{ kind: 'place', timeMs: START_MS, chain: old, index: 9, revision: 6 },
+    kind: 'place',
+    timeMs: START_MS,
+    chain: old,
+    index: 9,
+    revision: 6,
   })
   expect(parseBackupName(log(old, 9, 12))).toMatchObject({ kind: 'log', first: 9, last: 12 })
   for (const setMs of [-3_600_000, 7]) {
@@ -102,8 +106,12 @@ test('log behind a copied directory stays while the store that it begins from is
   const saved = (hour: number, index: number) => [
     storeName(other, START_MS + hour * HOUR_MS),
     placeName({
-      ...{ member: other, timeMs: START_MS + hour * HOUR_MS, chain: current, index },
-      ...{ revision: index - 3, setMs: 0 },
+      member: other,
+      timeMs: START_MS + hour * HOUR_MS,
+      chain: current,
+      index,
+      revision: index - 3,
+      setMs: 0,
     }),
   ]
   const names = [store(0), place(0, old, 10), log(old, 11, 12), start, name(13, 15), name(16, 30)]

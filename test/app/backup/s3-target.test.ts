@@ -27,7 +27,10 @@ const base = join(import.meta.dirname, '../../../.tmp')
 mkdirSync(base, { recursive: true })
 const folder = mkdtempSync(join(base, 's3-target-'))
 const server = new S3rver({
-  ...{ address: '127.0.0.1', port: 0, silent: true, directory: join(folder, 's3') },
+  address: '127.0.0.1',
+  port: 0,
+  silent: true,
+  directory: join(folder, 's3'),
   configureBuckets: [{ name: 'saved' }],
 })
 let location = ''
@@ -117,8 +120,13 @@ test('a member saves itself there, and is restored from there', async () => {
     listenPeerUrls: ['http://127.0.0.1:0'],
   }
   const etcd = await Etcd.start({
-    ...{ ...anyPort, name: 'm', dataDir: join(folder, 'm.etcd'), backupDir: location },
-    ...{ backupInterval: '500ms', backupRetention: 2, backupLogInterval: '50ms' },
+    ...anyPort,
+    name: 'm',
+    dataDir: join(folder, 'm.etcd'),
+    backupDir: location,
+    backupInterval: '500ms',
+    backupRetention: 2,
+    backupLogInterval: '50ms',
   })
   const target = await openTarget(location)
   const stores = async () => backupsAmong(await target.list()).stores.length

@@ -14,7 +14,8 @@ test('a clock knows by how much it was set', () => {
   const open = (noted?: ClockMark) =>
     new SetClock(
       {
-        ...{ wallMs: () => at.wall, steadyMs: () => at.steady },
+        wallMs: () => at.wall,
+        steadyMs: () => at.steady,
         machine: () => ({ boot: at.boot, upMs: at.up }),
       },
       noted,

@@ -23,10 +23,14 @@ const originOf = (name: string): string =>
 async function run(name: string): Promise<void> {
   const before = new Set(stores().map((store) => store.name))
   const etcd = await Etcd.start({
-    ...{ dataDir: join(folder, name), backupDir: saved, backupRetention: 1 },
-    ...{ backupInterval: '200ms', backupLogInterval: '20ms' },
-    ...{ listenClientUrls: ['http://127.0.0.1:0'], listenPeerUrls: ['http://127.0.0.1:0'] },
-    ...{ initialAdvertisePeerUrls: ['http://localhost:2380'] },
+    dataDir: join(folder, name),
+    backupDir: saved,
+    backupRetention: 1,
+    backupInterval: '200ms',
+    backupLogInterval: '20ms',
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
+    initialAdvertisePeerUrls: ['http://localhost:2380'],
   })
   await etcd.client().put('whose', name)
   const isNew = () => expect(stores().some((store) => !before.has(store.name))).toBe(true)

@@ -44,8 +44,13 @@ const page = (changes: Readonly<Record<string, number>> = {}): string => {
 
 const statusOf = (changes: Parameters<typeof StatusResponse.create>[0] = {}): StatusResponse =>
   StatusResponse.create({
-    ...{ version: '3.7.4', leader: 1n, raftIndex: 9000, raftAppliedIndex: 9000 },
-    ...{ dbSize: GB / 5, dbSizeInUse: GB / 6, dbSizeQuota: 2 * GB },
+    version: '3.7.4',
+    leader: 1n,
+    raftIndex: 9000,
+    raftAppliedIndex: 9000,
+    dbSize: GB / 5,
+    dbSizeInUse: GB / 6,
+    dbSizeQuota: 2 * GB,
     ...changes,
   } as never)
 
@@ -53,8 +58,13 @@ function look(number: number, changes: Partial<Look> = {}): Look {
   const name = `m${number}`
   return {
     member: Member.create({ ID: memberId(BigInt(number)), name, clientURLs: [`http://${name}`] }),
-    ...{ name, endpoint: `http://${name}`, status: statusOf(), failure: '' },
-    ...{ figures: new Figures(page()), flags: new Map(), clockAheadMs: 200 },
+    name,
+    endpoint: `http://${name}`,
+    status: statusOf(),
+    failure: '',
+    figures: new Figures(page()),
+    flags: new Map(),
+    clockAheadMs: 200,
     certificateEndMs: NOW_MS + 90 * DAY_S * 1000,
     ...changes,
   }

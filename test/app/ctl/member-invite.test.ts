@@ -18,7 +18,8 @@ afterAll(() => local.stop())
 async function ctl(...words: readonly string[]): Promise<RecordedConsole & { code: number }> {
   const console = new RecordedConsole('')
   const code = await runEtcdctl(words, {
-    ...{ console, environment: {} },
+    console,
+    environment: {},
     connect: (options) => new EtcdClient({ ...options, transport: local.channel }),
   })
   return Object.assign(console, { code })

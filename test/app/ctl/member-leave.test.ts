@@ -24,7 +24,8 @@ afterAll(() => local.stop())
 async function leave(...names: readonly string[]): Promise<readonly [number, string]> {
   const console = new RecordedConsole('')
   const code = await runEtcdctl(['member', 'leave', ...names], {
-    ...{ console, environment: {} },
+    console,
+    environment: {},
     connect: (options) => new EtcdClient({ ...options, transport: local.channel }),
   })
   return [code, console.stderr]

@@ -31,7 +31,8 @@ afterAll(async () => {
 async function ctl(...words: readonly string[]) {
   const console = new RecordedConsole('')
   const code = await runEtcdctl(['--endpoints', etcd.clientUrl, ...words], {
-    ...{ console, environment: {} },
+    console,
+    environment: {},
   })
   return { code, stdout: console.stdout, stderr: console.stderr }
 }

@@ -18,7 +18,12 @@ etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} ${all}
 test('rates and latencies are those between two looks', () => {
   const status = StatusResponse.create({ dbSize: 500, dbSizeQuota: 1000, version: '3.6.0' })
   const sample = (atMs: number, text: string) => ({
-    ...{ endpoint: 'h:1', atMs, tookMs: 1, failure: '', status, metrics: readMetrics(text) },
+    endpoint: 'h:1',
+    atMs,
+    tookMs: 1,
+    failure: '',
+    status,
+    metrics: readMetrics(text),
   })
   const [before, after] = [sample(1000, page(10, 5, 10)), sample(3000, page(30, 5, 110))]
   const cells = rowOf(after, before, new Map())

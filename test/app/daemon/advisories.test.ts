@@ -34,11 +34,15 @@ test('GHSA-3wh4-j44w-pg92: a revoked certificate is refused by gRPC too when pag
     await issue('b', {}, root),
   ]
   const etcd = await Etcd.start({
-    ...{ name: 'n', dataDir: join(folder, 'data'), listenPeerUrls: ['http://127.0.0.1:0'] },
+    name: 'n',
+    dataDir: join(folder, 'data'),
+    listenPeerUrls: ['http://127.0.0.1:0'],
     listenClientUrls: ['https://127.0.0.1:0'],
     listenClientHttpUrls: ['https://localhost:0'],
-    ...{ certFile: file('own.pem', own.cert), keyFile: file('own.key', own.key) },
-    ...{ clientCertAuth: true, trustedCaFile: file('root.pem', root.cert) },
+    certFile: file('own.pem', own.cert),
+    keyFile: file('own.key', own.key),
+    clientCertAuth: true,
+    trustedCaFile: file('root.pem', root.cert),
     clientCrlFile: file('list', await revocationListOf(root, [bad.serial])),
   })
   /** Whether the server answers a client with this certificate that begins so. */
@@ -68,7 +72,9 @@ test('GHSA-3wh4-j44w-pg92: a revoked certificate is refused by gRPC too when pag
 
 test('a peer port takes no endless request, and data is for its owner', async () => {
   const etcd = await Etcd.start({
-    ...{ name: 'n', dataDir: join(folder, 'data'), listenPeerUrls: ['http://127.0.0.1:0'] },
+    name: 'n',
+    dataDir: join(folder, 'data'),
+    listenPeerUrls: ['http://127.0.0.1:0'],
     listenClientUrls: ['http://127.0.0.1:0'],
   })
   try {

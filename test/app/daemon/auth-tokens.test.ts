@@ -40,7 +40,10 @@ function create(flag: string, log = new MemoryLog()): { tokens: TokenProvider; l
   if (authToken.kind === 'refused') throw new Error(authToken.reason)
   const clock = { wallMs: () => 0, monotonicMs: () => 0 }
   const tokens = createTokens({
-    ...{ log, clock, entropy: { below: () => 0 }, appliedIndex: () => 0 },
+    log,
+    clock,
+    entropy: { below: () => 0 },
+    appliedIndex: () => 0,
     config: { authToken: authToken.value, authTokenTtlSeconds: 300 },
   })
   return { tokens, log }

@@ -25,8 +25,15 @@ test('a certificate is shown always, and warned of once on its last day and once
   }
   await renew(2)
   const peer = new TlsIdentity({
-    ...{ certFile, keyFile, clientCertFile: '', clientKeyFile: '', trustedCaFile: '' },
-    ...{ clientCertAuth: false, minVersion: 'TLS1.2', maxVersion: undefined, cipherSuites: [] },
+    certFile,
+    keyFile,
+    clientCertFile: '',
+    clientKeyFile: '',
+    trustedCaFile: '',
+    clientCertAuth: false,
+    minVersion: 'TLS1.2',
+    maxVersion: undefined,
+    cipherSuites: [],
     skipServerVerification: true,
   })
   const startMs = Date.now()

@@ -26,7 +26,8 @@ let sound = ''
 
 const start = (dataDir: string): Promise<Etcd> =>
   Etcd.start({
-    ...{ dataDir, snapshotCount: SNAPSHOT_COUNT },
+    dataDir,
+    snapshotCount: SNAPSHOT_COUNT,
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
     // The files of the log are small then; more than this process uses.

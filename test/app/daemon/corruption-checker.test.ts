@@ -49,7 +49,10 @@ function leaderWith(peers: readonly string[]): {
   const tell = (message: string): void => void log.push(message)
   const hash = { hash: 7, revision: 10, compactRevision: 5 }
   const members = ['http://127.0.0.1:1', ...peers].map((url, at) => ({
-    ...{ id: memberId(BigInt(at + 1)), peerUrls: [url], name: `m${at}`, clientUrls: [] },
+    id: memberId(BigInt(at + 1)),
+    peerUrls: [url],
+    name: `m${at}`,
+    clientUrls: [],
     isLearner: false,
   }))
   const member = {

@@ -41,7 +41,10 @@ export class DirectoryUnderTest {
     const ignore = (): void => undefined
     const warn = (message: string): void => void this.warnings.push(message)
     const etcd = await Etcd.start({
-      ...{ dataDir: this.dataDir, listenClientUrls: URLS, listenPeerUrls: URLS, ...settings },
+      dataDir: this.dataDir,
+      listenClientUrls: URLS,
+      listenPeerUrls: URLS,
+      ...settings,
       log: { isDebugEnabled: false, debug: ignore, info: ignore, warn, error: warn },
     })
     const client = connect({ endpoints: [etcd.clientUrl] })

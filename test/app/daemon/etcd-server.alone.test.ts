@@ -186,7 +186,8 @@ test('a disk that fills up while the member serves', async () => {
 test('a disk that is full when the server stops, which the log says', async () => {
   const error = vi.fn()
   const server = await EtcdServer.start({
-    ...{ config: configOf(ANY), log: { ...quiet, error } },
+    config: configOf(ANY),
+    log: { ...quiet, error },
     onEnd: () => undefined,
   })
   const before = await settled()

@@ -126,7 +126,8 @@ test('a member alone needs no name, wherever it listens', async () => {
   const anywhere = ['http://127.0.0.1:0']
   const etcd = await Etcd.start({
     dataDir: join(folder, 'nameless'),
-    ...{ listenClientUrls: anywhere, listenPeerUrls: anywhere },
+    listenClientUrls: anywhere,
+    listenPeerUrls: anywhere,
   })
   const { members } = await etcd.client().rpc.call(METHODS.memberList, {})
   expect(members).toMatchObject([

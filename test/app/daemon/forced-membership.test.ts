@@ -20,7 +20,11 @@ const FORCE = '--force-new-cluster'
 const log = new MemoryLog()
 
 const memberOf = (id: typeof OWN, url = `http://127.0.0.${id}:0`) => ({
-  ...{ id, peerUrls: [url], clientUrls: [], name: '', isLearner: false },
+  id,
+  peerUrls: [url],
+  clientUrls: [],
+  name: '',
+  isLearner: false,
 })
 const add = (id: typeof OWN, url?: string): Uint8Array => {
   const context = new TextEncoder().encode(encodeMember(memberOf(id, url)))

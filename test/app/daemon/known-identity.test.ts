@@ -34,7 +34,11 @@ function urlsOf(url: string): readonly ServerUrl[] {
 }
 
 const memberOf = (id: bigint, url: string) => ({
-  ...{ id: memberId(id), name: `m${id}`, peerUrls: [url], clientUrls: [], isLearner: false },
+  id: memberId(id),
+  name: `m${id}`,
+  peerUrls: [url],
+  clientUrls: [],
+  isLearner: false,
 })
 
 function refusal(name: string, url: string): Promise<string | undefined> {

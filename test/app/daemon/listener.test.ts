@@ -33,12 +33,21 @@ beforeAll(async () => {
   mkdirSync(folder, { recursive: true })
   const nowMs = Date.now()
   const files = await selfSignedCertificate({
-    ...{ directory: folder, hosts: ['127.0.0.1'], validityYears: 1, nowMs },
+    directory: folder,
+    hosts: ['127.0.0.1'],
+    validityYears: 1,
+    nowMs,
   })
   tls = new TlsIdentity({
-    ...{ ...files, clientCertFile: '', clientKeyFile: '', trustedCaFile: '' },
-    ...{ clientCertAuth: false, minVersion: 'TLS1.2', maxVersion: undefined },
-    ...{ cipherSuites: [], skipServerVerification: false },
+    ...files,
+    clientCertFile: '',
+    clientKeyFile: '',
+    trustedCaFile: '',
+    clientCertAuth: false,
+    minVersion: 'TLS1.2',
+    maxVersion: undefined,
+    cipherSuites: [],
+    skipServerVerification: false,
   })
 })
 const opened: Listener[] = []
@@ -124,7 +133,10 @@ test('a client that stops half-way is cut off, in plain text, in the TLS handsha
     })
     ends.push(closed(connectTls({ port, host: '127.0.0.1', rejectUnauthorized: false })))
     const served = connectTls({
-      ...{ port, host: '127.0.0.1', rejectUnauthorized: false, ALPNProtocols: ['h2'] },
+      port,
+      host: '127.0.0.1',
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
     })
     expect(await firstText(served)).toBe('http2')
     await Promise.all(ends)
@@ -157,10 +169,14 @@ describe('a client that speaks the wrong protocol gets an error that says so, an
     const port = await listen({ tls })
     const channel = new NetworkChannel([parseEndpoint(`127.0.0.1:${port}`)], {
       connectionTo: () => ({
-        ...{ tls: undefined, attemptTimeoutMs: LIMIT_MS },
-        ...{ keepAliveTimeMs: 0, keepAliveWhenIdle: false, keepAliveTimeoutMs: 0 },
+        tls: undefined,
+        attemptTimeoutMs: LIMIT_MS,
+        keepAliveTimeMs: 0,
+        keepAliveWhenIdle: false,
+        keepAliveTimeoutMs: 0,
       }),
-      ...{ requestBytesMax: 1000, responseBytesMax: 1000 },
+      requestBytesMax: 1000,
+      responseBytesMax: 1000,
     })
     const called = {
       path: '/etcdserverpb.KV/Range',
@@ -169,7 +185,8 @@ describe('a client that speaks the wrong protocol gets an error that says so, an
     }
     const call = channel.unary(called, RangeRequest.decode(new Uint8Array(0)))
     await expect(call).rejects.toMatchObject({
-      ...{ status: 9, message: expect.stringContaining('https://') },
+      status: 9,
+      message: expect.stringContaining('https://'),
     })
     channel.close()
   })
@@ -205,7 +222,10 @@ describe('who hangs up while it is being looked at harms no one else', () => {
       }
       void listen({ tls, log, admit }).then((port) => {
         const caller = connectTls({
-          ...{ port, host: '127.0.0.1', servername: 'leaves.test', rejectUnauthorized: false },
+          port,
+          host: '127.0.0.1',
+          servername: 'leaves.test',
+          rejectUnauthorized: false,
         })
         caller.on('error', () => undefined)
         void asked.then(() => caller.destroy())
@@ -214,7 +234,10 @@ describe('who hangs up while it is being looked at harms no one else', () => {
     await asked
     const port = Number(listener?.boundAddress.split(':')[1])
     const served = connectTls({
-      ...{ port, host: '127.0.0.1', rejectUnauthorized: false, ALPNProtocols: ['h2'] },
+      port,
+      host: '127.0.0.1',
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
     })
     expect(await firstText(served)).toBe('http2')
     served.destroy()
@@ -240,7 +263,8 @@ describe('who hangs up while it is being looked at harms no one else', () => {
 
 test('who connects before anything is served waits, and is served then', async () => {
   const early = new Listener({
-    ...{ address: { kind: 'tcp', host: '127.0.0.1', port: 0 }, side: 'client' },
+    address: { kind: 'tcp', host: '127.0.0.1', port: 0 },
+    side: 'client',
     log: new MemoryLog(),
   })
   opened.push(early)
@@ -273,7 +297,10 @@ test('http and https share an address: the first byte shows which one is meant',
   plain.write(PREFACE)
   expect(await firstText(plain)).toBe('http2')
   const encrypted = connectTls({
-    ...{ port, host: '127.0.0.1', rejectUnauthorized: false, ALPNProtocols: ['h2'] },
+    port,
+    host: '127.0.0.1',
+    rejectUnauthorized: false,
+    ALPNProtocols: ['h2'],
   })
   expect(await firstText(encrypted)).toBe('secure http2')
   for (const socket of [plain, encrypted]) socket.destroy()

@@ -20,8 +20,11 @@ beforeEach(async () => {
   mkdirSync(parent, { recursive: true })
   folder = mkdtempSync(join(parent, 'orderly-stop-'))
   etcd = await Etcd.start({
-    ...{ name: 'one', dataDir: folder, enableV2: true },
-    ...{ listenClientUrls: ['http://127.0.0.1:0'], listenPeerUrls: ['http://127.0.0.1:0'] },
+    name: 'one',
+    dataDir: folder,
+    enableV2: true,
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
   })
 })
 afterEach(async () => {
@@ -90,8 +93,10 @@ test('so does a list by gRPC, which may take longer than other calls', async () 
   for (let at = 0; at < 12; at++) await ask('kv/put', { key: base64(`k${at}`), value })
   const session = connect(etcd.clientUrl)
   const call = session.request({
-    ...{ ':method': 'POST', ':path': '/etcdserverpb.KV/Range' },
-    ...{ 'content-type': 'application/grpc', te: 'trailers' },
+    ':method': 'POST',
+    ':path': '/etcdserverpb.KV/Range',
+    'content-type': 'application/grpc',
+    te: 'trailers',
   })
   const range = RangeRequest.encode({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') })
   call.end(Buffer.concat([Buffer.from([0, 0, 0, 0, range.length]), range]))

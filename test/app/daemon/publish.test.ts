@@ -32,8 +32,11 @@ interface Given {
 function publicationOf({ version, memberCount, outcomes = [], etcd = '3.7.4' }: Given) {
   const others = [{ version: parseVersion(etcd), isOfThisProgram: false }]
   const members = Array.from({ length: memberCount }, (_, at) => ({
-    ...{ id: memberId(BigInt(at + 1)), peerUrls: [`http://p${at}:1`] },
-    ...{ isLearner: false, name: '', clientUrls: [] },
+    id: memberId(BigInt(at + 1)),
+    peerUrls: [`http://p${at}:1`],
+    isLearner: false,
+    name: '',
+    clientUrls: [],
   }))
   const membership = new Membership({
     clusterId: clusterId(2n),
@@ -47,13 +50,18 @@ function publicationOf({ version, memberCount, outcomes = [], etcd = '3.7.4' }: 
   const log = new MemoryLog()
   const publication: Publication = {
     member: {
-      ...{ id: memberId(1n), clusterId: clusterId(2n), membership },
+      id: memberId(1n),
+      clusterId: clusterId(2n),
+      membership,
       linearize: (done) => done(undefined),
       askOthers: (done) => done(others),
       publish: (_attributes, _path, done) => answer('v2', done),
       propose: (operation, _encoded, done) => answer(operation, done),
     },
-    ...{ name: 'n', clientUrls: ['http://a:1'], log, isEnding: () => false },
+    name: 'n',
+    clientUrls: ['http://a:1'],
+    log,
+    isEnding: () => false,
   }
   return { publication, membership, forms, log }
 }

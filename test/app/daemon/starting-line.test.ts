@@ -86,7 +86,8 @@ test.each([
   const stored = { members: [], removed: [], version }
   const membership = new Membership({ clusterId: clusterId(0xbbn), stored })
   expect(memberFields({ id: memberId(0xaan), clusterId: clusterId(0xbbn), membership })).toEqual({
-    ...{ 'local-member-id': 'aa', 'local-server-version': SERVER_VERSION },
+    'local-member-id': 'aa',
+    'local-server-version': SERVER_VERSION,
     ...cluster,
   })
 })

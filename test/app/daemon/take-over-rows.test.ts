@@ -56,8 +56,12 @@ function* rows() {
     if (isTombstone) row[ROW_KEY_BYTES] = 't'.charCodeAt(0)
     const key = encoder.encode(`key/${(main * 7919) % 5000}`)
     const written = {
-      ...{ key, createRevision: revision(main), modRevision: revision(main), version: 1 },
-      ...{ value, lease: leaseId(main % 5 === 0 ? 77n : 0n) },
+      key,
+      createRevision: revision(main),
+      modRevision: revision(main),
+      version: 1,
+      value,
+      lease: leaseId(main % 5 === 0 ? 77n : 0n),
     }
     yield { key: row, value: isTombstone ? encodeKeyValue({ key }) : encodeKeyValue(written) }
   }
@@ -107,12 +111,10 @@ async function startOf(engines: LevelEngines, read?: ReadRows): Promise<Record<s
   }
   const { currentRevision, liveKeyCount } = store
   const seen = {
-    ...{
-      currentRevision,
-      liveKeyCount,
-      inUseBytes: backend.inUseBytes - engine.overheadBytes,
-      leases: leases.sort(),
-    },
+    currentRevision,
+    liveKeyCount,
+    inUseBytes: backend.inUseBytes - engine.overheadBytes,
+    leases: leases.sort(),
     index: createHash('sha256').update(Buffer.concat(index)).digest('hex'),
   }
   await new Promise((resolve) => engine.close(resolve))

@@ -21,7 +21,8 @@ beforeAll(async () => {
       const { authorization = 'none', 'etcd-authorization': token = '' } = request.headers
       response.end(`${authorization}${String(token)}\n`)
     }),
-    ...{ openAnswers: new OpenAnswers(), messageBytesMax: 1000 },
+    openAnswers: new OpenAnswers(),
+    messageBytesMax: 1000,
     accessOf: ({ headers }) => access(headers.host, headers.origin),
   })
   // The daemon's listener has read the beginning and put it back by then.

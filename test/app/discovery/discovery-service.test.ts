@@ -31,7 +31,10 @@ async function serve(
 ): Promise<void> {
   const upstream = new KeysUpstream(members, tls)
   const app = createDiscoveryService({
-    ...{ upstream, urlPrefix: undefined, createToken: () => TOKEN, log },
+    upstream,
+    urlPrefix: undefined,
+    createToken: () => TOKEN,
+    log,
     ...other,
   })
   url = await app.listen({ port: 0, host: '127.0.0.1' })

@@ -56,7 +56,11 @@ async function find(zone: Zone, advertised: string, service = ''): Promise<Found
   const urls = parseServerUrls([advertised])
   if (urls.kind === 'refused') throw new Error(urls.reason)
   const found = await findSrvCluster({
-    ...{ domain: 'example.test', service, name: 'own', advertisedUrls: urls.value, lookups },
+    domain: 'example.test',
+    service,
+    name: 'own',
+    advertisedUrls: urls.value,
+    lookups,
     log: { isDebugEnabled: false, debug: line, info: line, warn: line, error: line },
     random: () => 0,
   })
@@ -164,7 +168,9 @@ describe('refusals', () => {
 
 describe('order', () => {
   const one = (target: string, priority: number, weight: number) => ({
-    ...{ target, priority, weight },
+    target,
+    priority,
+    weight,
     port: 1,
   })
 

@@ -121,9 +121,19 @@ afterEach(() => server.forceShutdown())
 
 const options = () => ({
   service: {
-    ...{ token: 't', endpoints: [endpoint], dialTimeoutMs: 2000, requestTimeoutMs: 5000 },
-    ...{ keepAliveTimeMs: 0, keepAliveTimeoutMs: 6000, isInsecureTransport: true },
-    ...{ skipTlsVerify: false, certFile: '', keyFile: '', caFile: '', user: '', password: '' },
+    token: 't',
+    endpoints: [endpoint],
+    dialTimeoutMs: 2000,
+    requestTimeoutMs: 5000,
+    keepAliveTimeMs: 0,
+    keepAliveTimeoutMs: 6000,
+    isInsecureTransport: true,
+    skipTlsVerify: false,
+    certFile: '',
+    keyFile: '',
+    caFile: '',
+    user: '',
+    password: '',
   } satisfies V3DiscoveryConfig,
   log,
   pause: async (ms: number) => {

@@ -54,7 +54,9 @@ export async function startWith(
     void lines.push({ message, fields })
   const log = { isDebugEnabled: false, debug: note, info: note, warn: note, error: note }
   const server = await EtcdServer.start({
-    ...{ config: outcome.config, log, entropy },
+    config: outcome.config,
+    log,
+    entropy,
     onEnd: () => undefined,
   })
   onTestFinished(() => server.stop())

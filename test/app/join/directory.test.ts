@@ -54,7 +54,9 @@ test('who was removed while it was down sets its data aside and starts once more
   const ends: string[] = []
   const found: boolean[] = []
   const server = await startOrRejoin({
-    ...{ config: { ...place, join: JOIN }, disk: nodeDisk, log: new KeptLog() },
+    config: { ...place, join: JOIN },
+    disk: nodeDisk,
+    log: new KeptLog(),
     onEnd: (reason) => ends.push(reason),
     start: async (onEnd) => {
       found.push(existsSync(place.walDir))
@@ -74,7 +76,9 @@ test('without --join, and for every other failure, the data stay', async () => {
   const ends: string[] = []
   const start = (reason: 'failed' | 'removed', join: typeof JOIN | undefined) =>
     startOrRejoin({
-      ...{ config: { ...place, join }, disk: nodeDisk, log: new KeptLog() },
+      config: { ...place, join },
+      disk: nodeDisk,
+      log: new KeptLog(),
       onEnd: (ended) => ends.push(ended),
       start: async (onEnd) => {
         onEnd(reason, reason)

@@ -20,7 +20,10 @@ function enter(cluster: TestCluster, noted?: readonly string[], onPause?: () => 
   const pausesMs: number[] = []
   const notes: (readonly string[])[] = []
   const entered = enterCluster({
-    ...{ joiner: JOINER, cluster, noted, log },
+    joiner: JOINER,
+    cluster,
+    noted,
+    log,
     note: (urls) => notes.push(urls),
     sleep: async (ms) => {
       pausesMs.push(ms)

@@ -16,7 +16,10 @@ async function promote(
   let asked = 0
   await promoteWhenInStep({
     member: {
-      ...{ id: memberId(3n), isLearner, appliedIndex: 5, committedIndex: 90 },
+      id: memberId(3n),
+      isLearner,
+      appliedIndex: 5,
+      committedIndex: 90,
       members: {
         promote: (_id, done) => {
           const answer = answers[asked++] ?? 'changed'

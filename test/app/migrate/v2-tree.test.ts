@@ -75,7 +75,10 @@ test('directories that nest without end are refused', () => {
 })
 
 const item = (key: string, index: number, value = ''): Item => ({
-  ...{ key, value, index, deadlineMs: undefined },
+  key,
+  value,
+  index,
+  deadlineMs: undefined,
 })
 const itemsOf = (...list: Item[]): Map<string, Item> => new Map(list.map((one) => [one.key, one]))
 

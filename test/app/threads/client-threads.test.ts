@@ -39,7 +39,11 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
   const methods = echoMethods(new EchoState())
   const settings = {
     methods: methods.map(({ path, kind }) => ({ path, kind })),
-    ...{ receiveBytesMax: 1 << 24, http2Limits: {}, tls: undefined, hasPages: false, slowMs: 1e9 },
+    receiveBytesMax: 1 << 24,
+    http2Limits: {},
+    tls: undefined,
+    hasPages: false,
+    slowMs: 1e9,
   }
   const unused = { onTunnel: nothing, onReport: nothing, onSlow: nothing, onError: nothing }
   await threads.serve({ settings, methods, limit, ...unused }, [])
@@ -69,10 +73,14 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
     const one = async (at: number) => {
       const channel = new NetworkChannel([endpoint], {
         connectionTo: () => ({
-          ...{ tls: undefined, attemptTimeoutMs: 30_000 },
-          ...{ keepAliveTimeMs: 0, keepAliveWhenIdle: false, keepAliveTimeoutMs: 0 },
+          tls: undefined,
+          attemptTimeoutMs: 30_000,
+          keepAliveTimeMs: 0,
+          keepAliveWhenIdle: false,
+          keepAliveTimeoutMs: 0,
         }),
-        ...{ requestBytesMax: 1 << 24, responseBytesMax: 1 << 24 },
+        requestBytesMax: 1 << 24,
+        responseBytesMax: 1 << 24,
       })
       closers.push(() => channel.close())
       const answer = await channel.unary(UNARY, { count: at, blob: new Uint8Array(100_000) }, {})

@@ -29,12 +29,16 @@ export function linkPair(
     },
   })
   const thread = new FrameLink({
-    ...{ incoming: new RingReader(down), outgoing: new RingWriter(up) },
-    ...{ bell: bellTo('member', 'thread'), onFrame: receivers.thread },
+    incoming: new RingReader(down),
+    outgoing: new RingWriter(up),
+    bell: bellTo('member', 'thread'),
+    onFrame: receivers.thread,
   })
   const member = new FrameLink({
-    ...{ incoming: new RingReader(up), outgoing: new RingWriter(down) },
-    ...{ bell: bellTo('thread', 'member'), onFrame: receivers.member },
+    incoming: new RingReader(up),
+    outgoing: new RingWriter(down),
+    bell: bellTo('thread', 'member'),
+    onFrame: receivers.member,
   })
   thread.start()
   member.start()

@@ -42,15 +42,21 @@ beforeEach(async () => {
   )
   const relay = new CallRelay(links.thread, methods)
   const dispatcher = new CallDispatcher({
-    ...{ link: links.member, methods, onError: (error: unknown) => errors.push(error) },
+    link: links.member,
+    methods,
+    onError: (error: unknown) => errors.push(error),
   })
   server = await startEchoServer({ methods: relay.methods })
   channel = new NetworkChannel([parseEndpoint(`127.0.0.1:${server.port}`)], {
     connectionTo: () => ({
-      ...{ tls: undefined, attemptTimeoutMs: 10_000 },
-      ...{ keepAliveTimeMs: 0, keepAliveWhenIdle: false, keepAliveTimeoutMs: 0 },
+      tls: undefined,
+      attemptTimeoutMs: 10_000,
+      keepAliveTimeMs: 0,
+      keepAliveWhenIdle: false,
+      keepAliveTimeoutMs: 0,
     }),
-    ...{ requestBytesMax: 1 << 24, responseBytesMax: 1 << 24 },
+    requestBytesMax: 1 << 24,
+    responseBytesMax: 1 << 24,
   })
 })
 afterEach(async () => {

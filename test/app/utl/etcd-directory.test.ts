@@ -40,7 +40,8 @@ test('migrate writes the storage version, and takes it away for 3.5', async () =
   expect(await migrate('3.7')).toEqual({ code: 0, out: '', err: '' })
   expect(await statusOf(dataDir)).toMatchObject({ version: '3.7.0', revision: 4 })
   expect(await migrate('3.99')).toEqual({
-    ...{ code: 1, out: '' },
+    code: 1,
+    out: '',
     err: expect.stringMatching(/^Error: cannot create migration plan: version .* is not supported/),
   })
   expect(await migrate('3.5')).toEqual({ code: 0, out: '', err: '' })
@@ -55,7 +56,8 @@ test('a file that etcd has locked is waited for as long as --timeout says', asyn
   process.env.PATH = folder
   try {
     expect(await run('defrag', '--data-dir', dataDir, '--timeout', '1ms')).toEqual({
-      ...{ code: 1, out: '' },
+      code: 1,
+      out: '',
       err: expect.stringContaining('timeout: etcd runs on it. Stop that etcd first'),
     })
   } finally {
@@ -77,7 +79,9 @@ test.each([
   ['xml', 'unsupported output format'],
 ])('there is no status as %s', async (form, reason) => {
   expect(await run('snapshot', 'status', dataDir, '-w', form)).toEqual({
-    ...{ code: 4, out: '', err: `Error: ${reason}\n` },
+    code: 4,
+    out: '',
+    err: `Error: ${reason}\n`,
   })
 })
 

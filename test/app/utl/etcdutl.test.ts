@@ -34,12 +34,16 @@ test('status and hash of a snapshot', async () => {
   const path = await database()
   const status = await run('snapshot', 'status', path, '-w', 'json')
   expect(JSON.parse(status.out)).toMatchObject({
-    ...{ revision: 4, totalKey: 1, totalSize: 4 * 4096, version: '' },
+    revision: 4,
+    totalKey: 1,
+    totalSize: 4 * 4096,
+    version: '',
   })
   const hash = await run('hashkv', path, '--rev', '3', '-w', 'json')
   expect(JSON.parse(hash.out)).toMatchObject({ hashRevision: 3, compactRevision: -1 })
   expect(await run('hashkv', path, '--rev', '9')).toEqual({
-    ...{ code: 1, out: '' },
+    code: 1,
+    out: '',
     err: 'Error: mvcc: required revision is a future revision\n',
   })
 })
@@ -49,7 +53,9 @@ test('a restore has the new members, and skips revisions when a flag says so', a
   const dataDir = join(folder, 'restored')
   const bump = ['--bump-revision', '100', '--mark-compacted']
   expect(await run('snapshot', 'restore', path, '--data-dir', dataDir, ...bump)).toEqual({
-    ...{ code: 0, out: '', err: '' },
+    code: 0,
+    out: '',
+    err: '',
   })
   const file = readDatabase(join(dataDir, 'member/snap/db'))
   const keys = [...file.entries('key')].map(({ key }) => Buffer.from(key).readBigUInt64BE())
@@ -90,7 +96,8 @@ test('a restore can go back to an earlier revision, which must be there', async 
   const rows = [...readDatabase(join(folder, 'at-3/member/snap/db')).entries('key')]
   expect(rows.map(({ key }) => Buffer.from(key).readBigUInt64BE())).toEqual([2n, 3n])
   expect(await back('9')).toMatchObject({
-    ...{ code: 1, err: 'Error: revision 9 is a future one: the newest is 4\n' },
+    code: 1,
+    err: 'Error: revision 9 is a future one: the newest is 4\n',
   })
 })
 
@@ -122,7 +129,12 @@ test('inspect says what takes the space, and what changed', async () => {
   const path = await database()
   const { out } = await run('inspect', path, '-w', 'json', '--against', path)
   expect(JSON.parse(out)).toMatchObject({
-    ...{ revision: 4, compactRevision: -1, keys: 1, deletedKeys: 0, revisions: 3, growth: [] },
+    revision: 4,
+    compactRevision: -1,
+    keys: 1,
+    deletedKeys: 0,
+    revisions: 3,
+    growth: [],
     prefixes: [{ prefix: '', keys: 1, revisions: 3 }],
     mostRevised: [{ key: 'a', revisions: 3 }],
     leases: { count: 0, keys: 0, top: [] },
@@ -141,8 +153,18 @@ test('keys are text in the page of a report', () => {
   const key = { key: '<script>&"', revisions: 1, bytes: 1, currentBytes: 1 }
   const prefixes = [{ ...key, prefix: '</td><img>', keys: 1 }]
   const use: StoreUse = {
-    ...{ revision: 1, compactRevision: -1, keys: 1, deletedKeys: 0, revisions: 1, tombstones: 0 },
-    ...{ bytes: 1, currentBytes: 1, prefixes, sizes: [], largest: [key], mostRevised: [] },
+    revision: 1,
+    compactRevision: -1,
+    keys: 1,
+    deletedKeys: 0,
+    revisions: 1,
+    tombstones: 0,
+    bytes: 1,
+    currentBytes: 1,
+    prefixes,
+    sizes: [],
+    largest: [key],
+    mostRevised: [],
     kubernetes: { resources: [], namespaces: [] },
     leases: { count: 0, keys: 0, top: [] },
   }

@@ -13,7 +13,8 @@ afterAll(() => rmSync(base, { recursive: true }))
 
 /** Where a member of this name has its data, with its log inside or beside it. */
 const placeOf = (name: string, wal = `${name}/member/wal`) => ({
-  ...{ dataDir: join(base, name), walDir: join(base, wal) },
+  dataDir: join(base, name),
+  walDir: join(base, wal),
 })
 
 const write = (folder: string, name: string): void => {

@@ -13,7 +13,9 @@ test('rows out of order, and rows that are cut off, are damage', async () => {
   const cutOff = [{ key: key(2), value: Uint8Array.of(10, 200) }]
   for (const rows of [outOfOrder, cutOff]) {
     const store: StoredRows = {
-      ...{ bytes: 0, buckets: ['key'], close: async () => undefined },
+      bytes: 0,
+      buckets: ['key'],
+      close: async () => undefined,
       rows: (bucket) => (bucket === 'key' ? rows : []),
     }
     const damage = /^the database is damaged, take another copy: revision 2: /

@@ -122,22 +122,30 @@ test('a directory of etcd, one of another cluster, and none at all', async () =>
 function survivor(id: number, terms: readonly number[], commit: number): Survivor {
   const entries = terms.map(
     (one, at): Entry => ({
-      ...{ type: 'EntryNormal', term: term(one), index: logIndex(at + 1), data: new Uint8Array(0) },
+      type: 'EntryNormal',
+      term: term(one),
+      index: logIndex(at + 1),
+      data: new Uint8Array(0),
     }),
   )
   const members = [1, 2, 3].map((number) => ({
-    ...{ id: memberId(BigInt(number)), name: `m${number}`, isLearner: false },
-    ...{ peerUrls: [], clientUrls: [] },
+    id: memberId(BigInt(number)),
+    name: `m${number}`,
+    isLearner: false,
+    peerUrls: [],
+    clientUrls: [],
   }))
   return {
-    ...{
-      dataDir: `m${id}`,
-      walDir: '',
-      id: memberId(BigInt(id)),
-      clusterId: 1n as ClusterId,
-      members,
-    },
-    ...{ entries, snapshot: undefined, applied: 0, revision: 1, keys: 0 },
+    dataDir: `m${id}`,
+    walDir: '',
+    id: memberId(BigInt(id)),
+    clusterId: 1n as ClusterId,
+    members,
+    entries,
+    snapshot: undefined,
+    applied: 0,
+    revision: 1,
+    keys: 0,
     hardState: { term: term(9), vote: NO_MEMBER, commit: logIndex(commit) },
   }
 }

@@ -38,7 +38,9 @@ const clientOf = (
   environment = {},
 ): ClusterClient =>
   new ClusterClient({
-    ...{ endpoints, totalTimeoutMs: 10_000, route: usualRoute(tlsDialer({}), environment) },
+    endpoints,
+    totalTimeoutMs: 10_000,
+    route: usualRoute(tlsDialer({}), environment),
     ...options,
   })
 

@@ -18,7 +18,10 @@ const series = (field: string) => {
 }
 const watchers = series('watchers')
 const answer = (values: readonly number[], ageMs = 0) => ({
-  ...{ interval_ms: SAMPLE_MS, age_ms: ageMs, watchers: values, requests: values },
+  interval_ms: SAMPLE_MS,
+  age_ms: ageMs,
+  watchers: values,
+  requests: values,
 })
 const frame: Frame = { endMs: NOW_MS, top: 10, width: 360, height: 100, gapMs: 2.5 * SAMPLE_MS }
 
@@ -58,7 +61,8 @@ test('a line has its place, and a point alone can be seen', () => {
   const half = HOUR_MS / 2
   const drawn = (...points: ReturnType<typeof at>[]) => pathsOf(points, frame)
   expect(drawn(at(half, 5), at(half - SAMPLE_MS, 10))).toEqual({
-    ...{ line: 'M180.0 50.0L181.0 0.0', dots: '' },
+    line: 'M180.0 50.0L181.0 0.0',
+    dots: '',
   })
   expect(drawn(at(half, 0), at(0, undefined))).toEqual({ line: '', dots: 'M180.0 100.0h0' })
   expect(drawn(at(2 * HOUR_MS, 5))).toEqual({ line: '', dots: '' })

@@ -96,14 +96,12 @@ test('a message of protobuf is shown by its fields', () => {
   const value = message([1, 'abc'], [3, inner], [3, inner], [4, '\0\xff'])
   expect(bestForm(value)).toBe('protobuf')
   expect(parse(valueIn('protobuf', value) ?? '')).toEqual({
-    ...{
-      1: 'abc',
-      3: [
-        { 1: 'größe', 2: 300 },
-        { 1: 'größe', 2: 300 },
-      ],
-      4: 'base64:AP8=',
-    },
+    1: 'abc',
+    3: [
+      { 1: 'größe', 2: 300 },
+      { 1: 'größe', 2: 300 },
+    ],
+    4: 'base64:AP8=',
   })
   expect(numberedFields('\x08')).toBeUndefined()
   expect(numberedFields('\x0a\x05ab')).toBeUndefined()

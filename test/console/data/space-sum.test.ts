@@ -20,7 +20,9 @@ test('forgets the names of the smallest when there are many, and counts them', (
   const sum = new SpaceSum('')
   for (let from = 0; from < 10_000; from += 1000) {
     const folders = Array.from({ length: 1000 }, (_, at) => ({
-      ...{ prefix: `${from + at}/`, keys: 1, bytes: from + at },
+      prefix: `${from + at}/`,
+      keys: 1,
+      bytes: from + at,
     }))
     sum.add([...folders, { prefix: '', keys: 1, bytes: 1 }])
   }

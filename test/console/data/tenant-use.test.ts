@@ -28,7 +28,11 @@ test('reads what each tenant uses and may use', () => {
       isNearLimit: true,
     },
     {
-      ...{ name: 'b', bytes: '1.0 MiB', keys: '1,234 of 100,000', watches: '0', refusals: '0' },
+      name: 'b',
+      bytes: '1.0 MiB',
+      keys: '1,234 of 100,000',
+      watches: '0',
+      refusals: '0',
       isNearLimit: false,
     },
   ])

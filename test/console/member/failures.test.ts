@@ -31,8 +31,10 @@ test('each error of the v3 API is shown with its text', async () => {
 test('a call that the cluster does not answer in time says why', async () => {
   const message = 'etcdserver: request timed out'
   const asked = new MemberCalls({
-    ...{ base: new URL('http://127.0.0.1/'), signIn: async () => false },
-    ...{ onUser: () => undefined, onReachable: () => undefined },
+    base: new URL('http://127.0.0.1/'),
+    signIn: async () => false,
+    onUser: () => undefined,
+    onReachable: () => undefined,
     explainDelay: async () => 'Start m2 again.',
   })
   answerWith(503, JSON.stringify({ code: 14, message }))

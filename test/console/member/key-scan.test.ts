@@ -19,7 +19,10 @@ const storeOf = (keys: readonly string[], value: string) => {
     const [from, end] = [fromBase64(request.key), fromBase64(request.range_end)]
     const found = keys.filter((key) => key >= from && (end === '\0' || key < end))
     const kvs = found.slice(0, request.limit).map((key) => ({
-      ...{ key: toBase64(key), value, create_revision: '1', mod_revision: '1' },
+      key: toBase64(key),
+      value,
+      create_revision: '1',
+      mod_revision: '1',
     }))
     const header = { revision: String(asked.length + 6) }
     return { header, kvs, more: found.length > kvs.length, count: String(found.length) }

@@ -40,7 +40,9 @@ const summed = (pages: Buffer): Buffer =>
   Buffer.concat([pages, createHash('sha256').update(pages).digest()])
 const read = (file: Uint8Array | Blob, options: Partial<SnapshotKeysOptions> = {}) =>
   readSnapshotKeys(file instanceof Blob ? file : new Blob([file]), {
-    ...{ prefix: '', bytesMax: 2 ** 28, signal: new AbortController().signal },
+    prefix: '',
+    bytesMax: 2 ** 28,
+    signal: new AbortController().signal,
     onProgress: () => undefined,
     ...options,
   })

@@ -121,7 +121,8 @@ test('a watch from the first key on is one of all keys', () => {
 test('a watch of all keys is for those who may read all keys', () => {
   const everyKey = new Uint8Array([0])
   state.auth.grantPermission({
-    ...{ name: 'r', perm: { permType: 'READ', key: everyKey, rangeEnd: everyKey } },
+    name: 'r',
+    perm: { permType: 'READ', key: everyKey, rangeEnd: everyKey },
   })
   const request = { key: rangeEnd, rangeEnd: everyKey }
   expect(told({ operation: 'watch', request })).toBe(OWN)

@@ -76,7 +76,8 @@ test('the tenants of a cluster are those of its roles, up to a number', () => {
   for (const name of ['root', 'tenant/shop']) permissions.set(name, [grant])
   permissions.set('tenant/empty', [])
   const roles = (roleNames: readonly string[], of = (name: string) => permissions.get(name)) => ({
-    ...{ roleNames: () => roleNames, permissionsOf: of },
+    roleNames: () => roleNames,
+    permissionsOf: of,
   })
   expect(tenantsIn(roles(names))).toEqual([tenant])
   const many = Array.from({ length: TENANTS_MAX + 1 }, (_, at) => tenantRole(`${at}`))

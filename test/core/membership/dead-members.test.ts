@@ -14,17 +14,24 @@ import {
 
 const id = (number: number): MemberId => memberId(BigInt(number))
 const member = (number: number, isLearner = false): ClusterMember => ({
-  ...{ id: id(number), name: `m${number}`, isLearner },
-  ...{ peerUrls: [`http://m${number}:2380`], clientUrls: [`http://m${number}:2379`] },
+  id: id(number),
+  name: `m${number}`,
+  isLearner,
+  peerUrls: [`http://m${number}:2380`],
+  clientUrls: [`http://m${number}:2379`],
 })
 const members = (count: number): ClusterMember[] =>
   Array.from({ length: count }, (_, at) => member(at + 1))
 
 const heard = (silentMs: number, voterCount: number): Silence => ({
-  ...{ silentMs, voterCount, wasHeard: true },
+  silentMs,
+  voterCount,
+  wasHeard: true,
 })
 const neverHeard = (silentMs: number, voterCount: number): Silence => ({
-  ...{ silentMs, voterCount, wasHeard: false },
+  silentMs,
+  voterCount,
+  wasHeard: false,
 })
 const report = (silences: Record<number, Silence>, isJoinWaiting = false): SilenceReport => ({
   silences: new Map(Object.entries(silences).map(([number, one]) => [id(Number(number)), one])),
@@ -38,7 +45,9 @@ function decide(
   ...reports: readonly SilenceReport[]
 ): string {
   const decided = planReplacement({
-    ...{ members: all, deadAfterMs: 60_000, reports },
+    members: all,
+    deadAfterMs: 60_000,
+    reports,
     isHealthy: (one) => !away.includes(Number(one)),
   })
   switch (decided.kind) {

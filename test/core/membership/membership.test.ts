@@ -29,8 +29,10 @@ type RowBucket = MembershipBucket | 'meta'
 
 class Rows implements MembershipRows, MembershipRowSource {
   readonly #buckets: Record<RowBucket, Map<string, Uint8Array>> = {
-    ...{ members: new Map(), members_removed: new Map() },
-    ...{ cluster: new Map(), meta: new Map() },
+    members: new Map(),
+    members_removed: new Map(),
+    cluster: new Map(),
+    meta: new Map(),
   }
   put(bucket: RowBucket, key: string, value: Uint8Array): void {
     this.#buckets[bucket].set(key, value)

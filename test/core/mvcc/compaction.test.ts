@@ -105,8 +105,11 @@ test.each([
   ])
   expect(walks).toHaveBeenCalledTimes(scans)
   expect(await hashKvOf(store, 6)).toEqual({
-    ...{ kind: 'hash', hash: store.compactionHashes().at(-1)?.hash },
-    ...{ revision: 6, compactRevision: 5, currentRevision: 15 },
+    kind: 'hash',
+    hash: store.compactionHashes().at(-1)?.hash,
+    revision: 6,
+    compactRevision: 5,
+    currentRevision: 15,
   })
   await expect(hashKvOf(store, 5)).rejects.toThrow('COMPACTED')
   await expect(hashKvOf(store, 16)).rejects.toThrow('FUTURE_REVISION')

@@ -91,8 +91,12 @@ test('numbers of every length, and a page that is too large', () => {
     const at = revision(main)
     const lease: LeaseId = leaseId(BigInt(main))
     const value = encodeKeyValue({
-      ...{ key: bytes(`k${main}`), value: bytes('v'), lease },
-      ...{ createRevision: at, modRevision: at, version: main },
+      key: bytes(`k${main}`),
+      value: bytes('v'),
+      lease,
+      createRevision: at,
+      modRevision: at,
+      version: main,
     })
     rows.set(main, value)
     store.restoreRow({ main, sub: 0, isTombstone: false, value })

@@ -14,8 +14,11 @@ const at = revision
 /** Keys a, b and c, made at revisions 2, 3 and 4, changed at 7, 6 and 5. */
 const KVS = ['a', 'b', 'c'].map((key, place) =>
   KeyValue.encode({
-    ...{ key: bytes(key), value: bytes('zxy'.charAt(place)), version: 2 },
-    ...{ createRevision: at(2 + place), modRevision: at(7 - place) },
+    key: bytes(key),
+    value: bytes('zxy'.charAt(place)),
+    version: 2,
+    createRevision: at(2 + place),
+    modRevision: at(7 - place),
   }),
 )
 
@@ -79,7 +82,10 @@ test.each([
   const kvs = [1, 2, 3].map((byte) => Uint8Array.of(0xff, byte))
   const result = { kind: 'range', kvs, count: 9, revision: 1 } as const
   expect(shapeRange(RangeRequest.create({ limit }), result)).toEqual({
-    ...{ header: undefined, kvs: kvs.slice(0, count), more, count: 9 },
+    header: undefined,
+    kvs: kvs.slice(0, count),
+    more,
+    count: 9,
   })
 })
 

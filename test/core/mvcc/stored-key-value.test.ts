@@ -13,8 +13,10 @@ import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { bytes, text } from '../../store/backend/store-fixture.js'
 
 const HEAD = {
-  ...{ createRevision: revision(2), modRevision: revision(2 ** 40) },
-  ...{ version: 3, lease: leaseId(-4n) },
+  createRevision: revision(2),
+  modRevision: revision(2 ** 40),
+  version: 3,
+  lease: leaseId(-4n),
 }
 const [key, value] = [bytes('k\xff'), bytes('value')]
 

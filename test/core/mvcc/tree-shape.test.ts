@@ -25,7 +25,10 @@ function built(count: number) {
     tree.addLive(`${name(at)}000`, -1)
   }
   return {
-    ...{ root, tree, seen, kill },
+    root,
+    tree,
+    seen,
+    kill,
     /** Puts so many keys in order behind one. */
     addBehind: (at: number, more: number) => {
       for (const next of range(100, 100 + more)) tree.insert(`${name(at)}${next}`, -1)

@@ -23,13 +23,20 @@ function leaderOfOne(): { core: RawNode; storage: MemoryStorage } {
   const storage = new MemoryStorage()
   const confState = { voters: [ONE], learners: [], votersOutgoing: [], learnersNext: [] }
   const metadata = {
-    ...{ index: logIndex(1), term: term(1) },
+    index: logIndex(1),
+    term: term(1),
     confState: { ...confState, autoLeave: false },
   }
   storage.applySnapshot({ data: new Uint8Array(0), metadata })
   const core = new RawNode({
-    ...{ id: ONE, storage, applied: logIndex(1), randomBelow: () => 0 },
-    ...{ electionTicks: ELECTION_TICKS, heartbeatTicks: 1, checkQuorum: true, joiningChecksMax: 3 },
+    id: ONE,
+    storage,
+    applied: logIndex(1),
+    randomBelow: () => 0,
+    electionTicks: ELECTION_TICKS,
+    heartbeatTicks: 1,
+    checkQuorum: true,
+    joiningChecksMax: 3,
   })
   core.campaign()
   run(core, storage)
@@ -38,7 +45,10 @@ function leaderOfOne(): { core: RawNode; storage: MemoryStorage } {
 
 const add = (core: RawNode, nodeId: MemberId): void => {
   core.applyConfChange({
-    ...{ id: 0n, type: 'ConfChangeAddNode', nodeId, context: new Uint8Array(0) },
+    id: 0n,
+    type: 'ConfChangeAddNode',
+    nodeId,
+    context: new Uint8Array(0),
   })
 }
 

@@ -113,7 +113,9 @@ test('what is ignored is in the log, with the reason', () => {
   const write = (text: () => string): void => void lines.push(text())
   const logger = { debug: write, info: write, warning: write, error: write }
   const { core, take } = memberInTerm5({
-    ...{ checkQuorum: true, readOnlyOption: 'lease-based', logger },
+    checkQuorum: true,
+    readOnlyOption: 'lease-based',
+    logger,
   })
   lines.length = 0
   take('MsgVote', THREE, 6, upToDate)

@@ -7,8 +7,12 @@ const FILES = ['api/etcdserverpb/rpc', 'server/v3lockpb/v3lock', 'server/v3elect
 const definition = protoLoader.loadSync(
   FILES.map((file) => `etcd/${file}.proto`),
   {
-    ...{ includeDirs: [`${ROOT}proto`], keepCase: true, longs: String, enums: String },
-    ...{ bytes: Buffer, defaults: true },
+    includeDirs: [`${ROOT}proto`],
+    keepCase: true,
+    longs: String,
+    enums: String,
+    bytes: Buffer,
+    defaults: true,
   },
 )
 

@@ -54,7 +54,8 @@ export function knock(url: string, how: Knock = {}): Promise<string> {
         ? connect(where)
         : connectTls({
             ...where,
-            ...{ rejectUnauthorized: false, ALPNProtocols: ['http/1.1'] },
+            rejectUnauthorized: false,
+            ALPNProtocols: ['http/1.1'],
             ...shown,
             ...(version === undefined ? {} : { minVersion: version, maxVersion: version }),
             ...(ciphers === undefined ? {} : { ciphers: `${ciphers}:@SECLEVEL=0` }),

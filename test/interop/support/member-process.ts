@@ -127,7 +127,8 @@ export function spawnLogged(
   const child = spawn(program, args, {
     cwd: options.cwd,
     env: {
-      ...{ PATH: process.env.PATH ?? '', HOME: options.cwd },
+      PATH: process.env.PATH ?? '',
+      HOME: options.cwd,
       ...threadsEnvironment,
       ...options.environment,
     },

@@ -32,7 +32,8 @@ export class Terminal {
 
   #ask(...words: readonly string[]): string {
     return execFileSync('tmux', ['-S', this.#socket, ...words], {
-      ...{ encoding: 'utf8', env: this.#environment },
+      encoding: 'utf8',
+      env: this.#environment,
     })
   }
 

@@ -90,9 +90,12 @@ export async function startTraceCollector() {
   const asIs = (value: Buffer): Buffer => value
   const Export = {
     path: '/opentelemetry.proto.collector.trace.v1.TraceService/Export',
-    ...{ requestStream: false, responseStream: false },
-    ...{ requestSerialize: asIs, requestDeserialize: asIs },
-    ...{ responseSerialize: asIs, responseDeserialize: asIs },
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: asIs,
+    requestDeserialize: asIs,
+    responseSerialize: asIs,
+    responseDeserialize: asIs,
   }
   server.addService(
     { Export },

@@ -43,8 +43,11 @@ export class WebSocketClient {
     return new Promise((resolve, reject) => {
       const asked = request(url, {
         headers: {
-          ...{ Connection: 'Upgrade', Upgrade: 'websocket', 'Sec-WebSocket-Version': '13' },
-          ...{ 'Sec-WebSocket-Key': key, ...headers },
+          Connection: 'Upgrade',
+          Upgrade: 'websocket',
+          'Sec-WebSocket-Version': '13',
+          'Sec-WebSocket-Key': key,
+          ...headers,
         },
       })
       asked.on('upgrade', (response, socket, head) => {

@@ -35,7 +35,11 @@ test('a snapshot stays while the log has no record of the next one', async () =>
   const snapshots = new SnapshotFiles({ disk, directory: 'member/snap' })
   snapshots.prepare()
   const log = new DurableLog({
-    ...{ wal, snapshots, snapshotIndex: ZERO_INDEX, walFilesMax: 1, snapshotFilesMax: 1 },
+    wal,
+    snapshots,
+    snapshotIndex: ZERO_INDEX,
+    walFilesMax: 1,
+    snapshotFilesMax: 1,
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     beforeSmallWrite: () => undefined,
   })
@@ -68,7 +72,8 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
     snapshotIndex: ZERO_INDEX,
     // Two milliseconds pass between two looks at it.
     clock: { monotonicMs: () => (nowMs += 2), wallMs: () => 0 },
-    ...{ walFilesMax: 5, snapshotFilesMax: 5 },
+    walFilesMax: 5,
+    snapshotFilesMax: 5,
     beforeSmallWrite: () => undefined,
     isCrowded: () => isCrowded,
   })
@@ -103,7 +108,10 @@ test.each([
   const { wal, disk } = createWal()
   let [nowMs, looks] = [0, 0]
   const log = new DurableLog({
-    ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
+    wal,
+    snapshotIndex: ZERO_INDEX,
+    walFilesMax: 5,
+    snapshotFilesMax: 5,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
     clock: { monotonicMs: () => (nowMs += looks++ % 2 === 0 ? pauseMs : 1), wallMs: () => 0 },
     beforeSmallWrite: () => undefined,
@@ -118,7 +126,10 @@ test('what was sent leaves before a small write to a slow disk too', () => {
   const { wal, disk } = createWal()
   let [nowMs, count] = [0, 0]
   const log = new DurableLog({
-    ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
+    wal,
+    snapshotIndex: ZERO_INDEX,
+    walFilesMax: 5,
+    snapshotFilesMax: 5,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
     clock: { monotonicMs: () => (nowMs += 2), wallMs: () => 0 },
     beforeSmallWrite: () => count++,
@@ -135,7 +146,10 @@ function heldLog() {
   disk.isHolding = true
   const steps: string[] = []
   const log = new DurableLog({
-    ...{ wal, snapshotIndex: ZERO_INDEX, walFilesMax: 5, snapshotFilesMax: 5 },
+    wal,
+    snapshotIndex: ZERO_INDEX,
+    walFilesMax: 5,
+    snapshotFilesMax: 5,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     beforeSmallWrite: () => steps.push('blocking'),

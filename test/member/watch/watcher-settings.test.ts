@@ -6,8 +6,11 @@ test('equal settings are one object, others are not', () => {
   const all = Array.from({ length: 32 }, (_, number) => {
     const bit = (at: number): boolean => ((number >> at) & 1) === 1
     return {
-      ...{ noPut: bit(0), noDelete: bit(1), wantsPrevious: bit(2) },
-      ...{ wantsFragments: bit(3), wantsProgress: bit(4) },
+      noPut: bit(0),
+      noDelete: bit(1),
+      wantsPrevious: bit(2),
+      wantsFragments: bit(3),
+      wantsProgress: bit(4),
     }
   })
   const interned = all.map(internSettings)

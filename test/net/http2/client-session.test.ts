@@ -25,7 +25,9 @@ async function sessionTo(port: number): Promise<ClientSession & { left: () => bo
   let hasLeft = false
   const session = await new Promise<ClientSession>((resolve, reject) => {
     const made: ClientSession = new ClientSession({
-      ...{ socket, streamWindowBytes: 1 << 20, sessionWindowBytes: 16 << 20 },
+      socket,
+      streamWindowBytes: 1 << 20,
+      sessionWindowBytes: 16 << 20,
       onReady: () => setImmediate(() => resolve(made)),
       onLeaving: () => {
         hasLeft = true

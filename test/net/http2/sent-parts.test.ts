@@ -27,7 +27,9 @@ async function openStream() {
     forgetSpareParts()
   })
   const sender = new Sender({
-    ...{ socket, queue: new FlushQueue(), traffic: new Traffic() },
+    socket,
+    queue: new FlushQueue(),
+    traffic: new Traffic(),
     owner: { beforeFlush: () => undefined, onBacklog: () => undefined },
     outputBacklogBytesMax: WINDOW_BYTES,
   })

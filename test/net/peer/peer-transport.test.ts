@@ -425,7 +425,8 @@ describe('probes', () => {
     const timings = { ...QUICK, probeMs: 10, probeReportHealthyMs: 400 }
     let looks = 0
     const one = await startMember(1, {
-      ...{ timings, observer: { ...SILENT, roundTrip: () => void looks++ } },
+      timings,
+      observer: { ...SILENT, roundTrip: () => void looks++ },
     })
     const two = await startMember(2)
     members = [one, two]

@@ -27,8 +27,11 @@ let database: Database
 
 async function open(): Promise<void> {
   database = new Level<Uint8Array, Uint8Array>(folder, {
-    ...{ keyEncoding: 'view', valueEncoding: 'view', compression: false },
-    ...{ writeBufferSize: 64 * 1024, maxFileSize: 1024 * 1024 },
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    compression: false,
+    writeBufferSize: 64 * 1024,
+    maxFileSize: 1024 * 1024,
   })
   await database.open()
 }

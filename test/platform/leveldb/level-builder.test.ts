@@ -81,7 +81,8 @@ const shapes = [
     name: 'a value larger than a table',
     tables: 2,
     entries: [1, 8_500_000, 1].map((bytes, at) => ({
-      ...{ key: Uint8Array.of(at), value: new Uint8Array(bytes).fill(at) },
+      key: Uint8Array.of(at),
+      value: new Uint8Array(bytes).fill(at),
     })),
   },
 ]

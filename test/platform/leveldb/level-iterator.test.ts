@@ -27,7 +27,9 @@ let database: NodeLevel
 
 async function open(): Promise<void> {
   const opened = new Level<Uint8Array, Uint8Array>(folder, {
-    ...{ keyEncoding: 'view', valueEncoding: 'view', compression: false },
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    compression: false,
     maxFileSize: TABLE_BYTES,
   })
   await opened.open()

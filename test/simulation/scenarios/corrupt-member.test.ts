@@ -17,7 +17,10 @@ const NOTHING = new Uint8Array(0)
 const ignore = (): void => undefined
 const silent: Log = {
   isDebugEnabled: false,
-  ...{ debug: ignore, info: ignore, warn: ignore, error: ignore },
+  debug: ignore,
+  info: ignore,
+  warn: ignore,
+  error: ignore,
 }
 
 const memberOf = ({ member }: SimulatedNode) => {
@@ -37,7 +40,9 @@ function checkerOf(scenario: Scenario, node: SimulatedNode): CorruptionChecker {
       if (refused !== undefined) reject(new DaemonError(refused.code))
     })
   return new CorruptionChecker({
-    ...{ member: memberOf(node), log: silent, askHash },
+    member: memberOf(node),
+    log: silent,
+    askHash,
     calls: { dialTimeoutMs: 1000, timeoutMs: 1000 },
     later: (delayMs, work) => scenario.world.queue.after(delayMs * 1000, work),
   })

@@ -68,7 +68,10 @@ export async function joinAsVoter(scenario: Scenario, node: SimulatedNode): Prom
   const place = await scenario.settle(
     'a place',
     enterCluster({
-      ...{ joiner: { name: node.name, peerUrls: node.peerUrls }, log, sleep, noted: undefined },
+      joiner: { name: node.name, peerUrls: node.peerUrls },
+      log,
+      sleep,
+      noted: undefined,
       cluster: callsOf(scenario, node),
       note: () => undefined,
     }),

@@ -100,7 +100,11 @@ async function seen({ store, backend, attachments }: Fixture): Promise<unknown> 
     states.push(some.kind === 'range' ? some.count : some)
   }
   return {
-    ...{ currentRevision, compactedRevision, liveKeyCount, revisionCount, states },
+    currentRevision,
+    compactedRevision,
+    liveKeyCount,
+    revisionCount,
+    states,
     inUse: backend.inUseBytes,
     leases: [...attachments.leases].sort(),
     hash: await hashKvOf(store, 0),

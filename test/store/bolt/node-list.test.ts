@@ -30,7 +30,9 @@ test('more than a chunk, among them a key that is larger than one', () => {
   const keyOf = (at: number): Uint8Array =>
     at === 700 ? new Uint8Array(100_000).fill(7) : Buffer.from(`${at * 7919}${'_'.repeat(at % 90)}`)
   const nodes = Array.from({ length: 9000 }, (_, at) => ({
-    ...{ firstKey: Uint8Array.from(keyOf(at)), count: 1 + (at % 200), pages: 1 + (at % 3) },
+    firstKey: Uint8Array.from(keyOf(at)),
+    count: 1 + (at % 200),
+    pages: 1 + (at % 3),
   }))
   check(nodes)
 })

@@ -34,7 +34,11 @@ function setup(options: Partial<WalOptions> = {}) {
     return { hardState: undefined, entries: [entry], mustSync: true }
   }
   return {
-    ...{ disk, wal, fills, steps, ends },
+    disk,
+    wal,
+    fills,
+    steps,
+    ends,
     save: (bytes: number) => wal.save(writeOf(bytes), (error) => ends.push(error?.code ?? 'saved')),
     saveSync: (bytes: number) => wal.maybeSaveSync(writeOf(bytes)),
     close: () => wal.close((error) => ends.push(`closed ${error?.code ?? 'well'}`)),

@@ -54,7 +54,8 @@ export class ComparedWaits {
   answer({ replayed, leftOut, tookMs, latestMs }: ReplayTotals): Answer {
     const rows = [...this.#byCall].sort(([one], [other]) => (one < other ? -1 : 1))
     const columns = rows.map(([call, waits]) => ({
-      ...{ call, count: waits.hereMs.length },
+      call,
+      count: waits.hereMs.length,
       captured: { ...summary(waits.thereMs), failed: waits.failedThere },
       replayed: { ...summary(waits.hereMs), failed: waits.failedHere },
     }))

@@ -82,8 +82,11 @@ async function txnOf(
   const none = { createRevision: undefined, modRevision: undefined, value: undefined }
   return {
     compare: compare.map((one) => ({
-      ...{ ...one, ...none, lease: undefined, target: 'VERSION' as const },
-      ...{ result: succeeded ? ('GREATER' as const) : ('LESS' as const) },
+      ...one,
+      ...none,
+      lease: undefined,
+      target: 'VERSION' as const,
+      result: succeeded ? ('GREATER' as const) : ('LESS' as const),
       version: succeeded ? -1 : 0,
     })),
     success: await all(success),
@@ -106,7 +109,8 @@ export async function replayedRequest(
       return putOf(request as rpc.PutRequest, elsewhere)
     case 'KV/Txn':
       return txnOf(request as rpc.TxnRequest, {
-        ...{ shift, elsewhere },
+        shift,
+        elsewhere,
         succeeded: line.succeeded === true || line.status !== undefined,
       })
     case 'KV/Compact': {

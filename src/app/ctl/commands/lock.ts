@@ -35,7 +35,10 @@ interface Wanted {
 async function hold(session: Session, { name, command, ended }: Wanted): Promise<void> {
   const client = await session.client()
   const turn = await holdTurn(client, {
-    ...{ name, ended, value: '', ttlSeconds: session.flags.number('ttl') },
+    name,
+    ended,
+    value: '',
+    ttlSeconds: session.flags.number('ttl'),
     expired: 'mutex: session is expired',
   })
   const { key } = turn

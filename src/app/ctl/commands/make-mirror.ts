@@ -44,7 +44,10 @@ async function run(session: Session): Promise<void> {
   const mirror = new Mirror({
     from: await session.client(),
     to: session.connectTo({
-      ...{ endpoints: [destination], keepAliveTimeMs, keepAliveTimeoutMs, tls },
+      endpoints: [destination],
+      keepAliveTimeMs,
+      keepAliveTimeoutMs,
+      tls,
       ...user,
     }),
     prefixes,

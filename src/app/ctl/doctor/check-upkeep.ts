@@ -56,7 +56,8 @@ function certificateFinding(
   const left = days < 1 ? 'in less than a day' : `in ${Math.floor(days)} days`
   return [
     {
-      ...{ severity, about },
+      severity,
+      about,
       what: `${what} ${isOver ? `ended on ${day}` : `ends ${left}, on ${day}`}.`,
       remedy: `put a new one in the place of the file of ${flag}: it is read without a restart`,
     },
@@ -107,11 +108,14 @@ function checkBackups({ looks, nowMs }: Examination): readonly Finding[] {
   }
   const days = Math.floor((nowMs - lastMs) / DAY_MS)
   const old: Finding = {
-    ...{ severity: 'danger', about, what: `The newest backup is ${days} days old.` },
+    severity: 'danger',
+    about,
+    what: `The newest backup is ${days} days old.`,
     remedy: 'the log of the member says why: look for "failed to save a backup"',
   }
   const untried: Finding = {
-    ...{ severity: 'advice', about },
+    severity: 'advice',
+    about,
     what: 'No backup was ever restored: no one knows whether it works, and how long it takes.',
     remedy:
       'try it, nothing else is touched: etcdutl snapshot restore BACKUP-DIR --data-dir try.etcd',

@@ -54,7 +54,10 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
       `${JSON.stringify({
         findings,
         members: looks.map(({ endpoint, failure, member, name, status }) => ({
-          ...{ name, id: idToHex(member.ID), endpoint, isLearner: member.isLearner },
+          name,
+          id: idToHex(member.ID),
+          endpoint,
+          isLearner: member.isLearner,
           ...(status === undefined ? { failure } : { version: status.version }),
         })),
         unseen,

@@ -169,8 +169,10 @@ class Examiner {
 
 type Shown = Pick<Look, 'figures' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
 const NOTHING_SHOWN: Shown = {
-  ...{ figures: undefined, flags: new Map() },
-  ...{ clockAheadMs: undefined, certificateEndMs: undefined },
+  figures: undefined,
+  flags: new Map(),
+  clockAheadMs: undefined,
+  certificateEndMs: undefined,
 }
 
 /** `--name=value` and `--name value` of the command line that a member shows. */

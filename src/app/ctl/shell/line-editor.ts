@@ -32,8 +32,12 @@ export class LineEditor {
     }
     return new Promise((resolve) => {
       const reader = createInterface({
-        ...{ input: process.stdin, output: process.stdout, terminal: true, prompt },
-        ...{ history: [...history], historySize: history.length + 1 },
+        input: process.stdin,
+        output: process.stdout,
+        terminal: true,
+        prompt,
+        history: [...history],
+        historySize: history.length + 1,
         ...(complete === undefined ? {} : { completer: completer(complete) }),
       })
       let isOver = false

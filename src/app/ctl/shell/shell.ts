@@ -73,8 +73,11 @@ class Shell {
     const typed = name === 'etcdctl' ? words.slice(1) : words
     try {
       return await runEtcdctl(typed, {
-        ...{ console, environment: this.#session.environment, interrupted },
-        ...{ connect: this.#clients.connect, applyDefaults: this.#applyDefaults },
+        console,
+        environment: this.#session.environment,
+        interrupted,
+        connect: this.#clients.connect,
+        applyDefaults: this.#applyDefaults,
       })
     } catch (error) {
       console.err(`Error: ${failureText(error)}\n`)

@@ -104,8 +104,12 @@ export class MemberOverview implements OverviewSource {
     for (const url of urls) {
       try {
         const { status, body } = await callPeer({
-          ...{ url: new URL(url), method: 'GET', path, agent: calls },
-          ...{ timeoutMs: calls.timeoutMs, answerBytesMax: ANSWER_BYTES_MAX },
+          url: new URL(url),
+          method: 'GET',
+          path,
+          agent: calls,
+          timeoutMs: calls.timeoutMs,
+          answerBytesMax: ANSWER_BYTES_MAX,
         })
         if (status === 200) return body
         // Until it has its state, a member answers 503.

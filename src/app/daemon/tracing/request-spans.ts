@@ -151,7 +151,12 @@ export class RequestSpans implements RequestTracer {
   #end(span: Span, outcome: SpanOutcome = WITHIN): void {
     const { traceId, spanId, parentSpanId, traceState, name, startedMs, offsetMs } = span
     this.#options.export({
-      ...{ traceId, spanId, parentSpanId, traceState, name, ...outcome },
+      traceId,
+      spanId,
+      parentSpanId,
+      traceState,
+      name,
+      ...outcome,
       startNs: nanoseconds(startedMs + offsetMs),
       endNs: nanoseconds(this.#nowMs() + offsetMs),
     })

@@ -22,8 +22,10 @@ export interface SpanBatching {
 
 /** As OpenTelemetry's SDK for Go. */
 export const DEFAULT_BATCHING: SpanBatching = {
-  ...{ waitingMax: 2048, batchMax: 512 },
-  ...{ delayMs: 5000, timeoutMs: 10_000 },
+  waitingMax: 2048,
+  batchMax: 512,
+  delayMs: 5000,
+  timeoutMs: 10_000,
 }
 /** How long the last batch may take at the stop, ms. */
 const LAST_TIMEOUT_MS = 1000

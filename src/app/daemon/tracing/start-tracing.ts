@@ -41,26 +41,34 @@ export function startTracing(
   const dialer = tls && tlsDialer(tls)
   const channel = new NetworkChannel([endpoint], {
     connectionTo: () => ({
-      ...{ tls: dialer, attemptTimeoutMs: CONNECT_TIMEOUT_MS },
-      ...{ keepAliveTimeMs: 0, keepAliveWhenIdle: false, keepAliveTimeoutMs: 0 },
+      tls: dialer,
+      attemptTimeoutMs: CONNECT_TIMEOUT_MS,
+      keepAliveTimeMs: 0,
+      keepAliveWhenIdle: false,
+      keepAliveTimeoutMs: 0,
     }),
     requestBytesMax: Number.POSITIVE_INFINITY,
     responseBytesMax: RESPONSE_BYTES_MAX,
     isCompressed,
   })
   const exporter = new SpanExporter({
-    ...{ channel, headers, batching, resource },
+    channel,
+    headers,
+    batching,
+    resource,
     scope: { name: 'etcd-server', version: PROJECT_VERSION },
     onOutcome: (outcome, count) => metrics.add('etcd_server_trace_spans_total', count, { outcome }),
     onFailure: (error) =>
       log.warn('failed to export traces', { endpoint: endpoint.name, error: failureText(error) }),
   })
   const spans = new RequestSpans({
-    ...{ clock, perMillion: samplesPerMillion },
+    clock,
+    perMillion: samplesPerMillion,
     export: (span) => exporter.add(span),
   })
   log.debug('distributed tracing enabled', {
-    ...{ address: endpoint.name, 'service-name': resource['service.name'] },
+    address: endpoint.name,
+    'service-name': resource['service.name'],
     'service-instance-id': resource['service.instance.id'] ?? '',
     'sampling-rate': samplesPerMillion,
   })

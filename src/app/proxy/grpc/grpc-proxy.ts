@@ -97,7 +97,11 @@ export class GrpcProxy {
       watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader, log }),
       ...leaseProxyMethods({ upstream, namespace, leader: this.#leader }),
       ...clusterProxyMethods({
-        ...{ upstream, kv: this.#kv, advertiseUrl, hostname, registration: this.#registration },
+        upstream,
+        kv: this.#kv,
+        advertiseUrl,
+        hostname,
+        registration: this.#registration,
       }),
       ...passThroughMethods(upstream),
       passRangeStream(upstream, namespace),
@@ -117,9 +121,13 @@ export class GrpcProxy {
     const { resolverPrefix: prefix, resolverTtlSeconds: ttlSeconds } = this.#options
     if (prefix === '') return undefined
     return new Registration({
-      ...{ client: this.#upstream.client, namespace },
-      ...{ prefix, ttlSeconds, advertiseUrl: this.#options.advertiseUrl },
-      ...{ hostname: this.#options.hostname, log: this.#options.log },
+      client: this.#upstream.client,
+      namespace,
+      prefix,
+      ttlSeconds,
+      advertiseUrl: this.#options.advertiseUrl,
+      hostname: this.#options.hostname,
+      log: this.#options.log,
     })
   }
 

@@ -48,7 +48,9 @@ export class LeaseHolder {
     this.#options = options
     const { upstream, log } = options
     this.#session = new LeaseSession({
-      ...{ client: upstream.client, ttlSeconds: TTL_SECONDS, log },
+      client: upstream.client,
+      ttlSeconds: TTL_SECONDS,
+      log,
       onEnd: (reason) => {
         if (reason !== undefined) log.warn('giving up the lease of cached keys', { reason })
         this.#forgetAll()

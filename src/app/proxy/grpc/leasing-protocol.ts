@@ -66,10 +66,16 @@ export class LeasingProtocol {
   take(key: Uint8Array, lease: LeaseId): rpc.TxnRequest {
     const leaseKey = this.leaseKey(key)
     const isFree = rpc.Compare.create({
-      ...{ key: leaseKey, result: 'EQUAL', target: 'CREATE', createRevision: revision(0) },
+      key: leaseKey,
+      result: 'EQUAL',
+      target: 'CREATE',
+      createRevision: revision(0),
     })
     const isLasting = rpc.Compare.create({
-      ...{ key, result: 'EQUAL', target: 'LEASE', lease: 0n as LeaseId },
+      key,
+      result: 'EQUAL',
+      target: 'LEASE',
+      lease: 0n as LeaseId,
     })
     return rpc.TxnRequest.create({
       compare: [isFree, isLasting],
@@ -82,7 +88,10 @@ export class LeasingProtocol {
   giveBack(key: Uint8Array, lease: LeaseId): rpc.TxnRequest {
     const leaseKey = this.leaseKey(key)
     const isOurs = rpc.Compare.create({
-      ...{ key: leaseKey, result: 'EQUAL', target: 'LEASE', lease },
+      key: leaseKey,
+      result: 'EQUAL',
+      target: 'LEASE',
+      lease,
     })
     return rpc.TxnRequest.create({ compare: [isOurs], success: [deletion({ key: leaseKey })] })
   }

@@ -29,7 +29,10 @@ export class Registration {
     this.#options = options
     const { client, ttlSeconds, log } = options
     this.session = new LeaseSession({
-      ...{ client, ttlSeconds, log, onGranted: (lease) => this.#write(lease) },
+      client,
+      ttlSeconds,
+      log,
+      onGranted: (lease) => this.#write(lease),
       onEnd: (reason) => {
         if (reason === undefined) return
         log.warn('session expired; possible network partition or server restart')

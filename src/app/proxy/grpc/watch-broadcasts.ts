@@ -55,7 +55,10 @@ export class WatchBroadcasts {
       }
     }
     const broadcast = new WatchBroadcast({
-      ...{ client, namespace, ...wanted, nextRevision: receiver.nextRevision },
+      client,
+      namespace,
+      ...wanted,
+      nextRevision: receiver.nextRevision,
       onResponse: (one) => {
         if (one.receivers.size > 1) figures.responsesShared(one.receivers.size - 1)
         this.#join(one, name)

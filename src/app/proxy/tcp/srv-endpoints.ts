@@ -32,7 +32,11 @@ function problemOf(
       ca === undefined
         ? connect({ host, port })
         : connectTls({
-            ...{ host, port, ca, servername: domain, allowPartialTrustChain: true },
+            host,
+            port,
+            ca,
+            servername: domain,
+            allowPartialTrustChain: true,
             // The certificate may be for the host or for the whole domain.
             checkServerIdentity: (_, certificate) =>
               checkServerIdentity(domain, certificate) && checkServerIdentity(host, certificate),

@@ -120,8 +120,14 @@ export class V2Forwarder {
     }
     const headers = requestHeaders(request, passed.body)
     const passage: Passage = {
-      ...{ request, response, headers, path: passed.path, body: passed.body },
-      ...{ outgoing: undefined, isClientGone: false, isOver: false },
+      request,
+      response,
+      headers,
+      path: passed.path,
+      body: passed.body,
+      outgoing: undefined,
+      isClientGone: false,
+      isOver: false,
       mayResend: true,
       endpointCount: 0,
     }

@@ -53,8 +53,17 @@ export async function readSurvivor(
   const { read, catchUp } = readUsableWal({ dataDir, walDir }, position, access.log)
   const { NodeID: id, ClusterID: clusterId } = WalMetadata.decode(read.metadata)
   return {
-    ...{ dataDir, walDir, id, clusterId, members, applied, catchUp },
-    ...{ entries: read.entries, snapshot: read.snapshot, hardState: provenState(read, applied) },
-    ...{ revision: status.revision, keys: status.totalKey },
+    dataDir,
+    walDir,
+    id,
+    clusterId,
+    members,
+    applied,
+    catchUp,
+    entries: read.entries,
+    snapshot: read.snapshot,
+    hardState: provenState(read, applied),
+    revision: status.revision,
+    keys: status.totalKey,
   }
 }

@@ -108,10 +108,17 @@ export function reportOf({ survivors, unreadable, isPrepared }: Findings): Answe
   const header = ['directory', 'member', 'term', 'entry', 'applied', 'revision', 'keys', 'loses']
   const json = (): string => {
     const directories = survivors.map((one) => ({
-      ...{ dataDir: one.dataDir, name: nameOf(one), memberId: idToHex(one.id), ...endOnly(one) },
-      ...{ applied: one.applied, revision: one.revision, keys: one.keys },
+      dataDir: one.dataDir,
+      name: nameOf(one),
+      memberId: idToHex(one.id),
+      ...endOnly(one),
+      applied: one.applied,
+      revision: one.revision,
+      keys: one.keys,
       lacks: lossesOf(one, survivors).map(({ other, missing }) => ({
-        ...{ of: other.dataDir, entries: missing.count, committed: missing.committed },
+        of: other.dataDir,
+        entries: missing.count,
+        committed: missing.committed,
         writes: missing.entries.flatMap((entry) => entryText(entry) ?? []),
       })),
     }))

@@ -60,9 +60,14 @@ async function prepare(read: ReadWords, newest: Survivor, tools: Tools): Promise
   const token = values.text('initial-cluster-token') || newToken(newest)
   await restoreSnapshot(
     {
-      ...{ path: newest.dataDir, dataDir, ...cluster, token },
+      path: newest.dataDir,
+      dataDir,
+      ...cluster,
+      token,
       walDir: values.text('wal-dir') || walPath(dataDir),
-      ...{ skipsHashCheck: true, memoryMapBytes: 0, toRevision: 0 },
+      skipsHashCheck: true,
+      memoryMapBytes: 0,
+      toRevision: 0,
       bumpRevision: values.number('bump-revision'),
     },
     tools,

@@ -78,6 +78,7 @@ function readWithoutSnapshot(place: Directories, backend: BackendPosition, log: 
 
 function warnOfGap({ dataDir }: Directories, { index }: BackendPosition, log: Log): void {
   log.warn('the WAL does not continue the backend; v3 writes after backend-index are lost', {
-    ...{ 'data-dir': dataDir, 'backend-index': index },
+    'data-dir': dataDir,
+    'backend-index': index,
   })
 }

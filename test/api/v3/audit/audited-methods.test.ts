@@ -28,7 +28,9 @@ const WATCH = called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
 function audited(level: AuditLevel, isBlocked = false) {
   const entries: AuditEntry[] = []
   const methods = auditedMethods(local.methods, {
-    ...{ level, nowMs: () => 0, isBlocked: () => isBlocked },
+    level,
+    nowMs: () => 0,
+    isBlocked: () => isBlocked,
     access: { authenticate: () => ({ username: 'ann', authRevision: 1 }) },
     write: (entry) => entries.push(entry),
     askWatchRefusal: (_call, _request, done) =>
@@ -58,7 +60,11 @@ test('a change is recorded with its keys and without its values', async () => {
   expect(entries).toEqual([
     { ...common, method: 'KV/Put', keys: [{ key: 'a' }], outcome: 'OK', error: '', revision: 2 },
     {
-      ...{ ...common, method: 'KV/Txn', outcome: 'OK', error: '', revision: 3 },
+      ...common,
+      method: 'KV/Txn',
+      outcome: 'OK',
+      error: '',
+      revision: 3,
       keys: [{ key: 'b' }, { key: 'c', range_end: 'd' }],
     },
   ])
@@ -144,15 +150,29 @@ test('a line is JSON that no name can break out of', () => {
   const name = 'a"\n\u001b[2J\u009b\u202e\udcff'
   const line = auditLine(
     {
-      ...{ method: 'KV/Put', user: name, certificate: '', address: '', keys: [{ key: name }] },
+      method: 'KV/Put',
+      user: name,
+      certificate: '',
+      address: '',
+      keys: [{ key: name }],
       about: [name],
-      ...{ outcome: 'OK', error: '', revision: 2, durationMs: 1.23456 },
+      outcome: 'OK',
+      error: '',
+      revision: 2,
+      durationMs: 1.23456,
     },
     new Date(0),
   )
   expect(line).toMatch(/^[ -~]*\n$/)
   expect(JSON.parse(line)).toEqual({
-    ...{ ts: '1970-01-01T00:00:00.000Z', method: 'KV/Put', outcome: 'OK', user: name },
-    ...{ address: '', keys: [{ key: name }], about: [name], revision: 2, duration_ms: 1.235 },
+    ts: '1970-01-01T00:00:00.000Z',
+    method: 'KV/Put',
+    outcome: 'OK',
+    user: name,
+    address: '',
+    keys: [{ key: name }],
+    about: [name],
+    revision: 2,
+    duration_ms: 1.235,
   })
 })

@@ -7,8 +7,15 @@ import {
 } from '../../../../src/api/v3/overview/member-history.js'
 
 const sample = (watchers: number, more: Partial<Sample> = {}): Sample => ({
-  ...{ requests: 0, writeMicros: undefined, rangeMicros: undefined, fsyncMicros: undefined },
-  ...{ roundTripMicros: undefined, storeKibibytes: 1, watchers, leases: 0, memoryKibibytes: 1 },
+  requests: 0,
+  writeMicros: undefined,
+  rangeMicros: undefined,
+  fsyncMicros: undefined,
+  roundTripMicros: undefined,
+  storeKibibytes: 1,
+  watchers,
+  leases: 0,
+  memoryKibibytes: 1,
   ...more,
 })
 

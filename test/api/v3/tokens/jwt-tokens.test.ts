@@ -81,8 +81,11 @@ test('claims that say too little, or of another time, are refused', () => {
   const secret = createSecretKey(Buffer.from('s'))
   const clock = { wallMs: () => START_MS }
   const tokens = new JwtTokens({
-    ...{ method: methodOf('HS256'), verifyingKey: secret, signingKey: undefined },
-    ...{ ttlMs: 1, clock },
+    method: methodOf('HS256'),
+    verifyingKey: secret,
+    signingKey: undefined,
+    ttlMs: 1,
+    clock,
   })
   const read = (claims: unknown): string => {
     const parts = [{ alg: 'HS256' }, claims].map((part) =>

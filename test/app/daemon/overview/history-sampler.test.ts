@@ -18,8 +18,13 @@ test('counts and times are those since the last sample', () => {
   observer.proposalEnded('put', true, 5000)
   const sampler = new HistorySampler(metrics, { member, transport }, 1000)
   expect(sampler.take(11_000)).toMatchObject({
-    ...{ requests: 0, writeMicros: undefined, rangeMicros: undefined, roundTripMicros: undefined },
-    ...{ storeKibibytes: 3, watchers: 4, leases: 5 },
+    requests: 0,
+    writeMicros: undefined,
+    rangeMicros: undefined,
+    roundTripMicros: undefined,
+    storeKibibytes: 3,
+    watchers: 4,
+    leases: 5,
   })
   observer.proposalEnded('txn', true, 1.5)
   observer.proposalEnded('leaseGrant', true, 6000)

@@ -64,7 +64,9 @@ test('the stop ends the pause with one more attempt', async () => {
         return {}
       }) as never,
     },
-    ...{ headers: { 'x-key': 'abc' }, resource: {}, scope: { name: '', version: '' } },
+    headers: { 'x-key': 'abc' },
+    resource: {},
+    scope: { name: '', version: '' },
     batching: { waitingMax: 2, batchMax: 1, delayMs: 1, timeoutMs: 1000 },
     onOutcome: (outcome, count) => {
       counts[outcome] += count
@@ -72,8 +74,15 @@ test('the stop ends the pause with one more attempt', async () => {
     onFailure: (error) => void failures.push(error),
   })
   const span: SpanRecord = {
-    ...{ traceId: new Uint8Array(16), spanId: new Uint8Array(8), parentSpanId: new Uint8Array(0) },
-    ...{ traceState: '', name: 'x', kind: 'SERVER', startNs: 1n, endNs: 2n, attributes: {} },
+    traceId: new Uint8Array(16),
+    spanId: new Uint8Array(8),
+    parentSpanId: new Uint8Array(0),
+    traceState: '',
+    name: 'x',
+    kind: 'SERVER',
+    startNs: 1n,
+    endNs: 2n,
+    attributes: {},
     failure: undefined,
   }
   exporter.add(span)

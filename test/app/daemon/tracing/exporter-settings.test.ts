@@ -18,7 +18,10 @@ function settingsOf(variables: Readonly<Record<string, string>>, flags = {}) {
 test('without a word spans go to the collector of this machine, as of etcd', () => {
   expect(settingsOf({})).toMatchObject({
     endpoint: { address: { host: 'localhost', port: 4317 } },
-    ...{ tls: undefined, headers: {}, isCompressed: false, ignored: [] },
+    tls: undefined,
+    headers: {},
+    isCompressed: false,
+    ignored: [],
     batching: { waitingMax: 2048, batchMax: 512, delayMs: 5000, timeoutMs: 10_000 },
     resource: { 'service.name': 'etcd' },
   })
@@ -44,8 +47,10 @@ test('variables for traces count before those for all signals', () => {
   const settings = settingsOf({
     EXPORTER_OTLP_HEADERS: 'a=b',
     EXPORTER_OTLP_TRACES_HEADERS: 'X-Key=one%20two=, y=3',
-    ...{ EXPORTER_OTLP_TIMEOUT: '5', EXPORTER_OTLP_TRACES_TIMEOUT: '7' },
-    ...{ EXPORTER_OTLP_COMPRESSION: 'gzip', BSP_SCHEDULE_DELAY: '9' },
+    EXPORTER_OTLP_TIMEOUT: '5',
+    EXPORTER_OTLP_TRACES_TIMEOUT: '7',
+    EXPORTER_OTLP_COMPRESSION: 'gzip',
+    BSP_SCHEDULE_DELAY: '9',
   })
   expect(settings).toMatchObject({ isCompressed: true, batching: { timeoutMs: 7, delayMs: 9 } })
   expect(settings.headers).toEqual({ 'x-key': 'one two=', y: '3' })
@@ -56,18 +61,19 @@ test('flags name the service before variables do', () => {
   expect(settingsOf(variables).resource).toEqual({ 'service.name': 'c', zone: 'b,' })
   const flags = { serviceName: 'd', instanceId: 'e' }
   expect(settingsOf(variables, flags).resource).toEqual({
-    ...{ 'service.name': 'd', zone: 'b,', 'service.instance.id': 'e' },
+    'service.name': 'd',
+    zone: 'b,',
+    'service.instance.id': 'e',
   })
 })
 
 test('what cannot be read is named and passed over; an address ends the start', () => {
   const { ignored } = settingsOf({
-    ...{
-      EXPORTER_OTLP_TIMEOUT: '1s',
-      EXPORTER_OTLP_HEADERS: 'a b=c,d',
-      RESOURCE_ATTRIBUTES: 'x=%',
-    },
-    ...{ EXPORTER_OTLP_PROTOCOL: 'http/protobuf', EXPORTER_OTLP_COMPRESSION: 'zstd' },
+    EXPORTER_OTLP_TIMEOUT: '1s',
+    EXPORTER_OTLP_HEADERS: 'a b=c,d',
+    RESOURCE_ATTRIBUTES: 'x=%',
+    EXPORTER_OTLP_PROTOCOL: 'http/protobuf',
+    EXPORTER_OTLP_COMPRESSION: 'zstd',
   })
   expect(ignored.sort()).toEqual([
     ...['OTEL_EXPORTER_OTLP_COMPRESSION', 'OTEL_EXPORTER_OTLP_HEADERS'],

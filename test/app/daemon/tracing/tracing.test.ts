@@ -16,7 +16,9 @@ const PARENT = 'b'.repeat(16)
 const codecs = { request: StatusRequest, response: StatusRequest }
 const answers = (kind: 'replies' | 'fails' | 'throws' | 'waits'): RpcMethod =>
   ({
-    ...{ kind: 'unary', path: `/test.Service/${kind}`, ...codecs },
+    kind: 'unary',
+    path: `/test.Service/${kind}`,
+    ...codecs,
     handle: (_request: unknown, call: UnaryCall<unknown>) => {
       if (kind === 'replies') call.reply({})
       if (kind === 'fails') call.fail({ status: 14, message: 'not now' })
@@ -27,7 +29,8 @@ const answers = (kind: 'replies' | 'fails' | 'throws' | 'waits'): RpcMethod =>
 function service(perMillion: number) {
   const spans: SpanRecord[] = []
   const tracer = new RequestSpans({
-    ...{ clock: systemClock, perMillion },
+    clock: systemClock,
+    perMillion,
     export: (span) => void spans.push(span),
   })
   const kinds = ['replies', 'fails', 'throws', 'waits'] as const
@@ -87,14 +90,22 @@ test('while a collector does not answer, spans beyond a number are dropped and c
   const asked: ((error: Error) => void)[] = []
   const exporter = new SpanExporter({
     channel: { unary: () => new Promise((_resolve, reject) => asked.push(reject)) },
-    ...{ resource: {}, scope: { name: '', version: '' } },
+    resource: {},
+    scope: { name: '', version: '' },
     onOutcome: (outcome, count) => {
       counts[outcome] += count
     },
   })
   const span: SpanRecord = {
-    ...{ traceId: new Uint8Array(16), spanId: new Uint8Array(8), parentSpanId: new Uint8Array(0) },
-    ...{ traceState: '', name: 'x', kind: 'SERVER', startNs: 1n, endNs: 2n, attributes: {} },
+    traceId: new Uint8Array(16),
+    spanId: new Uint8Array(8),
+    parentSpanId: new Uint8Array(0),
+    traceState: '',
+    name: 'x',
+    kind: 'SERVER',
+    startNs: 1n,
+    endNs: 2n,
+    attributes: {},
     failure: undefined,
   }
   for (let count = 0; count < 5000; count++) exporter.add(span)

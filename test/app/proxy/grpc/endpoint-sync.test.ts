@@ -23,17 +23,20 @@ async function member(id: bigint, cluster: { urls: string[] }) {
     methods: [
       unaryMethod({
         path: '/etcdserverpb.Cluster/MemberList',
-        ...{ request: rpc.MemberListRequest, response: rpc.MemberListResponse as never },
+        request: rpc.MemberListRequest,
+        response: rpc.MemberListResponse as never,
         handle: (_, call) => call.reply({ members: [{ name: 'm', clientURLs: cluster.urls }] }),
       }),
       unaryMethod({
         path: '/etcdserverpb.Lease/LeaseLeases',
-        ...{ request: rpc.LeaseLeasesRequest, response: rpc.LeaseLeasesResponse as never },
+        request: rpc.LeaseLeasesRequest,
+        response: rpc.LeaseLeasesResponse as never,
         handle: (_, call) => call.reply({ leases: [{ ID: id }] }),
       }),
       bidiStreamMethod({
         path: '/etcdserverpb.Watch/Watch',
-        ...{ request: rpc.WatchRequest, response: rpc.WatchResponse as never },
+        request: rpc.WatchRequest,
+        response: rpc.WatchResponse as never,
         handle: (call) => {
           watches.push(call as StreamCall<unknown>)
           return { onRequest: () => undefined, onRequestsEnd: () => undefined }

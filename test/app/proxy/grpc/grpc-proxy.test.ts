@@ -29,10 +29,20 @@ afterAll(async () => {
 async function startProxy(options: Partial<GrpcProxyOptions> = {}) {
   const log = new MemoryLog()
   const proxy = new GrpcProxy({
-    ...{ cluster: { endpoints: [member.url] }, namespace: new Uint8Array(0), isOrdered: false },
-    ...{ leasingPrefix: new Uint8Array(0), advertiseUrl: '', resolverPrefix: '' },
-    ...{ resolverTtlSeconds: 0, syncIntervalMs: 0, hostname: 'here', entropy: { below: () => 0 } },
-    ...{ pageDial: { dialTimeoutMs: 1000 }, isPageSecure: false, hasProfiles: false, log },
+    cluster: { endpoints: [member.url] },
+    namespace: new Uint8Array(0),
+    isOrdered: false,
+    leasingPrefix: new Uint8Array(0),
+    advertiseUrl: '',
+    resolverPrefix: '',
+    resolverTtlSeconds: 0,
+    syncIntervalMs: 0,
+    hostname: 'here',
+    entropy: { below: () => 0 },
+    pageDial: { dialTimeoutMs: 1000 },
+    isPageSecure: false,
+    hasProfiles: false,
+    log,
     ...options,
   })
   const grpc = new GrpcServer({ methods: proxy.methods })

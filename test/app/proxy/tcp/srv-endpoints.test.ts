@@ -43,7 +43,10 @@ function discover(
 }
 
 const record = (at: number, priority = 0): SrvRecord => ({
-  ...{ target: '127.0.0.1', port: at, priority, weight: 5 },
+  target: '127.0.0.1',
+  port: at,
+  priority,
+  weight: 5,
 })
 
 test('all of both services are taken when that is wanted', async () => {

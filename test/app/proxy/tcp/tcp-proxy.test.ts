@@ -26,7 +26,10 @@ function proxyTo(remotes: readonly TcpRemote[], retryDelayMs = 60_000): TcpProxy
 }
 
 const remote = (host: string, priority = 0, weight = 0): TcpRemote => ({
-  ...{ host, port: 1, priority, weight },
+  host,
+  port: 1,
+  priority,
+  weight,
 })
 const picks = (proxy: TcpProxy, count: number): (string | undefined)[] =>
   Array.from({ length: count }, () => proxy.pick()?.host)

@@ -101,7 +101,12 @@ function ask(base: string, path: string, { method = 'GET', headers = [], body }:
   return new Promise<Answer>((resolve, reject) => {
     const framed = body === undefined ? [] : ['Content-Length', String(Buffer.byteLength(body))]
     const outgoing = openRequest({
-      ...{ host: url.hostname, port: url.port, method, path, agent: false, setHost: false },
+      host: url.hostname,
+      port: url.port,
+      method,
+      path,
+      agent: false,
+      setHost: false,
       headers: ['Host', 'name.test', ...headers, ...framed],
     })
     outgoing.once('error', reject)
