@@ -192,9 +192,9 @@ export class Cluster {
   }
 
   /**
-   * Resolves when every running member knows the cluster's version. It comes with an entry of its
-   * own some time after the start: users of the v2 API are refused before, and later it would move
-   * the v2 index in the middle of a test.
+   * Resolves when every running member knows the final cluster version. A leader that cannot reach
+   * all members yet sets 3.0.0, and raises it a few seconds later. Each change increments the v2
+   * index, which must not happen in the middle of a test.
    */
   async versioned(): Promise<void> {
     for (const { name, clientUrl, isRunning } of this.members) {
@@ -203,7 +203,7 @@ export class Cluster {
         const { etcdcluster } = (await (await fetch(`${clientUrl}/version`)).json()) as {
           etcdcluster?: string
         }
-        return etcdcluster !== undefined && etcdcluster !== 'not_decided'
+        return etcdcluster !== undefined && !['not_decided', '3.0.0'].includes(etcdcluster)
       })
     }
   }
