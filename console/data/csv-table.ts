@@ -1,9 +1,12 @@
 /** Reads CSV files as spreadsheets and people save them. */
+import Papa from 'papaparse'
 
 const SEPARATORS = [',', ';', '\t'] as const
 type Separator = (typeof SEPARATORS)[number]
 /** What Excel reads the separator from, if it is the first line. */
 const SEPARATOR_LINE = /^sep=([,;\t])\r?\n/i
+/** The first line ends with a lone CR, as in files from Excel for Mac. */
+const ENDS_LINES_WITH_CR = /^[^\r\n]*\r(?!\n)/
 
 export interface CsvRow {
   /** Where it begins in the file, from 1. */
@@ -27,18 +30,16 @@ export function readCsv(text: string, needed: string): CsvTable {
   const firstLine = given === '' ? 1 : 2
   const candidates = named === undefined ? SEPARATORS : [named as Separator]
   for (const separator of candidates) {
-    const reader = new CsvReader(body, separator, firstLine)
-    const columns = reader.next()?.cells.map((name) => name.trim().toLowerCase())
+    const [header] = parseRows(body, separator, firstLine, 1)
+    const columns = header?.cells.map((name) => name.trim().toLowerCase())
     if (columns?.includes(needed) !== true) continue
-    const rows: CsvRow[] = []
-    for (let row = reader.next(); row !== undefined; row = reader.next()) {
-      const { line, cells } = row
+    const rows = parseRows(body, separator, firstLine).slice(1)
+    for (const { line, cells } of rows) {
       if (cells.slice(columns.length).some((cell) => cell !== '')) {
         throw new Error(
           `Line ${line} has more cells than the first line has columns. A text with “${separator}” in it needs quotes around it.`,
         )
       }
-      rows.push(row)
     }
     return { columns, rows }
   }
@@ -47,75 +48,48 @@ export function readCsv(text: string, needed: string): CsvTable {
   )
 }
 
-class CsvReader {
-  readonly #text: string
-  readonly #separator: Separator
-  #at = 0
-  #line: number
+/** Up to `limit` rows that are not blank. `firstLine` is the line number at which `text` starts. */
+function parseRows(
+  text: string,
+  separator: Separator,
+  firstLine: number,
+  limit = Number.POSITIVE_INFINITY,
+): CsvRow[] {
+  const rows: CsvRow[] = []
+  let line = firstLine
+  let start = 0
+  Papa.parse<string[]>(text, {
+    delimiter: separator,
+    // The parser takes one line ending per file. With LF, a file may mix LF and CRLF.
+    newline: ENDS_LINES_WITH_CR.test(text) ? '\r' : '\n',
+    step({ data, errors: [error], meta: { cursor } }, parser) {
+      const source = text.slice(start, cursor)
+      const cells = withoutLineEnding(data, source)
+      if (error !== undefined) throw quoteError(error, line)
+      const isIndentedQuote = (cell: string): boolean =>
+        /^ +"/.test(cell) && `${separator}${source}`.includes(`${separator}${cell}`)
+      if (cells.some(isIndentedQuote))
+        throw new Error(`Line ${line} has a space between “${separator}” and a quote.`)
+      if (cells.some((cell) => cell.trim() !== '')) rows.push({ line, cells })
+      if (rows.length >= limit) parser.abort()
+      line += source.match(/\r\n|\n|\r/g)?.length ?? 0
+      start = cursor
+    },
+  })
+  return rows
+}
 
-  constructor(text: string, separator: Separator, line: number) {
-    this.#text = text
-    this.#separator = separator
-    this.#line = line
-  }
+/** The parser leaves the CR of a CRLF in the last cell, unless that cell is quoted. */
+function withoutLineEnding(cells: readonly string[], source: string): readonly string[] {
+  const last = cells.at(-1) ?? ''
+  const hasLineEnding = last.endsWith('\r') && !/\r"\s*$/.test(source)
+  return hasLineEnding ? [...cells.slice(0, -1), last.slice(0, -1)] : cells
+}
 
-  /** The next row that is not empty; undefined = there are no more. */
-  next(): CsvRow | undefined {
-    while (this.#at < this.#text.length) {
-      const line = this.#line
-      const cells = this.#row()
-      if (cells.some((cell) => cell.trim() !== '')) return { line, cells }
-    }
-    return undefined
-  }
-
-  #row(): string[] {
-    const cells: string[] = []
-    for (;;) {
-      cells.push(this.#text[this.#at] === '"' ? this.#quoted() : this.#plain())
-      const end = this.#text[this.#at]
-      this.#at++
-      if (end === this.#separator) continue
-      if (end === '\r' && this.#text[this.#at] === '\n') this.#at++
-      this.#line++
-      return cells
-    }
-  }
-
-  #plain(): string {
-    const from = this.#at
-    while (this.#at < this.#text.length && !this.#isEnd()) this.#at++
-    const cell = this.#text.slice(from, this.#at)
-    if (/^ +"/.test(cell)) {
-      throw new Error(`Line ${this.#line} has a space between “${this.#separator}” and a quote.`)
-    }
-    return cell
-  }
-
-  #quoted(): string {
-    const from = this.#line
-    let cell = ''
-    for (;;) {
-      const end = this.#text.indexOf('"', this.#at + 1)
-      if (end < 0) throw new Error(`The quote that begins in line ${from} does not end.`)
-      const part = this.#text.slice(this.#at + 1, end)
-      this.#line += part.match(/\r\n|\n|\r/g)?.length ?? 0
-      cell += part
-      this.#at = end + 1
-      // Two quotes stand for one.
-      if (this.#text[this.#at] !== '"') break
-      cell += '"'
-    }
-    if (this.#at < this.#text.length && !this.#isEnd()) {
-      throw new Error(
-        `Line ${this.#line} goes on behind a quote that ended. A text with quotes in it is put in quotes, and each of its own is written twice.`,
-      )
-    }
-    return cell
-  }
-
-  #isEnd(): boolean {
-    const character = this.#text[this.#at]
-    return character === this.#separator || character === '\n' || character === '\r'
-  }
+function quoteError({ code }: Papa.ParseError, line: number): Error {
+  return new Error(
+    code === 'MissingQuotes'
+      ? `The quote that begins in line ${line} does not end.`
+      : `Line ${line} has text after a closing quote. Put the whole cell in quotes, and double each quote inside it.`,
+  )
 }

@@ -1,20 +1,18 @@
-/** What spreadsheets would run as a formula, also behind marks that say that it is none. */
-const FORMULA = /^'*[=+\-@\t\r]/
-const NEEDS_QUOTES = /[",\r\n]/
+/** Writes CSV files that a spreadsheet opens without running a cell as a formula. */
+import Papa from 'papaparse'
 
 /**
- * A cell of a CSV file. A text that a spreadsheet would take for a formula has an apostrophe in
- * front, which says that it is none.
+ * A cell that a spreadsheet would run as a formula. Leading apostrophes match too, so that escaping
+ * is reversible.
  */
-export function csvCell(text: string): string {
-  const safe = FORMULA.test(text) ? `'${text}` : text
-  return NEEDS_QUOTES.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
-}
+const FORMULA = /^'*[=+\-@\t\r]/
 
-/** A line with its end, as RFC 4180 has it. */
+const escapeFormula = (text: string): string => (FORMULA.test(text) ? `'${text}` : text)
+
+/** One RFC 4180 record with its line ending. A formula is escaped with a leading apostrophe. */
 export const csvLine = (...cells: readonly string[]): string =>
-  `${cells.map(csvCell).join(',')}\r\n`
+  `${Papa.unparse([cells.map(escapeFormula)])}\r\n`
 
-/** The text of a cell that `csvCell` has written. */
-export const withoutMark = (cell: string): string =>
+/** The original text of a cell that `csvLine` wrote. */
+export const unescapeFormula = (cell: string): string =>
   cell.startsWith("'") && FORMULA.test(cell) ? cell.slice(1) : cell

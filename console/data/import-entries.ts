@@ -1,6 +1,6 @@
 /** The keys in a file that is to be imported. */
 import { type ByteString, fromBase64, fromText } from './byte-string.js'
-import { withoutMark } from './csv.js'
+import { unescapeFormula } from './csv.js'
 import { readCsv } from './csv-table.js'
 import { jsonErrorLine } from './json-error.js'
 import { keyOfName, nameOfKey } from './key-name.js'
@@ -58,9 +58,9 @@ function csvEntries(text: string, notes: string[]): Found[] {
   const entries = rows.map(({ line, cells }) => {
     const place = `Line ${line}`
     if (cells.length <= valueAt) throw new Error(`${place} has no value.`)
-    const cell = withoutMark(cells[valueAt] ?? '')
+    const cell = unescapeFormula(cells[valueAt] ?? '')
     const encoding = (cells[encodingAt ?? -1] ?? '').trim().toLowerCase()
-    const key = keyOfName(withoutMark(cells[keyAt ?? -1] ?? ''))
+    const key = keyOfName(unescapeFormula(cells[keyAt ?? -1] ?? ''))
     if (encoding === 'base64') return { key, value: bytesOf(cell, place), place }
     if (encoding !== '' && encoding !== 'text') {
       throw new Error(`${place} has the encoding “${encoding}”. It is text or base64.`)
