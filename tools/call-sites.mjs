@@ -9,8 +9,8 @@ import { join, relative } from 'node:path'
 
 const CALL = /(?:\blog|#log)\??\.(?:debug|info|warn|error|fatal)\(|\blog\[\w+\]\(/g
 
-/** `…/src/app/daemon/etcd-server.ts` → `daemon/etcd-server.ts`, which is how much of a path zap shows. */
-const shortPath = (path) => path.split('/').slice(-2).join('/')
+/** `../../src/member/member.ts` → `member/member.ts` */
+const belowSrc = (path) => path.replace(/^(\.\.\/)+src\//, '')
 
 /** The code with a call before each message. Lines stay where they are. `placeOf` takes a line and a column from 0. */
 export function addCallSites(code, placeOf) {
@@ -36,7 +36,7 @@ export function callSites(dist) {
       const places = new SourceMap(map)
       const placeOf = (line, column) => {
         const { originalSource, originalLine } = places.findEntry(line, column)
-        return `${shortPath(originalSource)}:${originalLine + 1}`
+        return `${belowSrc(originalSource)}:${originalLine + 1}`
       }
       // In front of the first line, without a line of its own: the lines of the map hold.
       const changed = addCallSites(code, placeOf)

@@ -1,24 +1,26 @@
 /**
- * Where in the source the log line that is being made comes from. The build puts a call of
- * `callSite` before each message (tools/call-sites.mjs), so a line knows its origin without the
- * cost of a stack; a program that was not built has none.
+ * The source location of the log line that is being written. The build inserts a call of `callSite`
+ * before each message, so no stack trace is needed. Code that was not bundled has no call sites.
  */
 let current: string | undefined
 
-/** Notes a place, such as `member/member.ts:120`. Gives nothing: the message is behind `??`. */
-export function callSite(place: string): undefined {
-  current = place
+/**
+ * Records a location below src/, such as `member/member.ts:120`. Returns undefined, because the
+ * message follows after `??`.
+ */
+export function callSite(location: string): undefined {
+  current = location
   return undefined
 }
 
-/** The place of the line being made, which stays noted. */
-export function notedCallSite(): string | undefined {
+/** The full location of the current line, without clearing it. */
+export function peekCallSite(): string | undefined {
   return current
 }
 
-/** The place of the line being made; each is given once. */
+/** Clears the location, and returns it as zap's `caller` field: last directory, file and line. */
 export function takeCallSite(): string | undefined {
-  const place = current
+  const location = current
   current = undefined
-  return place
+  return location?.split('/').slice(-2).join('/')
 }

@@ -1,9 +1,9 @@
 /**
- * Which package of etcd 3.4 says what a line here says: `--log-package-levels` names those. Lines
- * are known by the start of their message, else by where they come from (call-site.ts).
+ * Maps a log line to the package of etcd 3.4 that logs the same event, for `--log-package-levels`.
+ * A line is identified by the start of its message, or else by its call site.
  */
 
-const MESSAGES: readonly (readonly [string, string])[] = [
+const PACKAGE_BY_MESSAGE: readonly (readonly [string, string])[] = [
   ['raft.node: ', 'raft'],
   ['compact tree index', 'mvcc'],
   ['finished scheduled compaction', 'mvcc'],
@@ -20,57 +20,59 @@ const MESSAGES: readonly (readonly [string, string])[] = [
   ['updated cluster version', 'etcdserver/membership'],
 ]
 
-/** By the last folder and the file of a place, else by its folder. */
-const PLACES: Readonly<Record<string, string>> = {
-  'commands/v2-proxy-command.ts': 'proxy/httpproxy',
-  config: 'pkg/netutil',
-  'daemon/accepting-socket.ts': 'embed',
-  'daemon/auth-tokens.ts': 'auth',
-  'daemon/auto-compactor.ts': 'compactor',
-  'daemon/certificate-ends.ts': 'embed',
-  'daemon/client-port.ts': 'embed',
-  'daemon/connection-limit.ts': 'embed',
-  'daemon/data-directory.ts': 'etcdmain',
-  'daemon/etcd-main.ts': 'etcdmain',
-  'daemon/open-process-log.ts': 'etcdmain',
-  'daemon/run-daemon.ts': 'etcdmain',
-  'daemon/etcd-server.ts': 'embed',
-  'daemon/http-pages.ts': 'embed',
-  'daemon/limit-warning.ts': 'embed',
-  'daemon/ops-source.ts': 'etcdserver/api/etcdhttp',
-  'daemon/peer-port.ts': 'embed',
-  'daemon/process-life.ts': 'pkg/osutil',
-  'daemon/systemd.ts': 'etcdmain',
-  discovery: 'discovery',
-  leveldb: 'mvcc/backend',
-  'member/auth-events.ts': 'auth',
-  'member/plain-passwords.ts': 'auth',
-  peer: 'rafthttp',
-  'platform/reloaded-pair.ts': 'embed',
-  'platform/revocation-list.ts': 'embed',
-  'platform/trusted-authorities.ts': 'embed',
-  snapshot: 'snap',
-  'v2/auth-store.ts': 'etcdserver/auth',
-  'v2/endpoint-director.ts': 'proxy/httpproxy',
-  'v2/v2-forwarder.ts': 'proxy/httpproxy',
-  'v2/v2-proxy.ts': 'proxy/httpproxy',
-  v2: 'etcdserver/api/v2http',
-  wal: 'wal',
-}
-
-const OTHERS = 'etcdserver'
-
-/** Every package that a line can be of. */
-export const logPackages: ReadonlySet<string> = new Set([
-  OTHERS,
-  ...MESSAGES.map(([, name]) => name),
-  ...Object.values(PLACES),
+/** By file or directory below src/. The longest matching path wins. */
+export const PACKAGE_BY_PATH: ReadonlyMap<string, string> = new Map([
+  ['app/daemon/auth-tokens.ts', 'auth'],
+  ['member/auth-events.ts', 'auth'],
+  ['member/plain-passwords.ts', 'auth'],
+  ['app/daemon/auto-compactor.ts', 'compactor'],
+  ['app/discovery', 'discovery'],
+  ['app/daemon/accepting-socket.ts', 'embed'],
+  ['app/daemon/certificate-ends.ts', 'embed'],
+  ['app/daemon/client-port.ts', 'embed'],
+  ['app/daemon/connection-limit.ts', 'embed'],
+  ['app/daemon/etcd-server.ts', 'embed'],
+  ['app/daemon/http-pages.ts', 'embed'],
+  ['app/daemon/limit-warning.ts', 'embed'],
+  ['app/daemon/peer-port.ts', 'embed'],
+  ['platform/reloaded-pair.ts', 'embed'],
+  ['platform/revocation-list.ts', 'embed'],
+  ['platform/trusted-authorities.ts', 'embed'],
+  ['app/daemon/data-directory.ts', 'etcdmain'],
+  ['app/daemon/etcd-main.ts', 'etcdmain'],
+  ['app/daemon/open-process-log.ts', 'etcdmain'],
+  ['app/daemon/run-daemon.ts', 'etcdmain'],
+  ['app/daemon/systemd.ts', 'etcdmain'],
+  ['app/daemon/ops-source.ts', 'etcdserver/api/etcdhttp'],
+  ['api/v2', 'etcdserver/api/v2http'],
+  ['api/v2/auth-store.ts', 'etcdserver/auth'],
+  ['platform/leveldb', 'mvcc/backend'],
+  ['app/config', 'pkg/netutil'],
+  ['app/daemon/process-life.ts', 'pkg/osutil'],
+  ['app/commands/v2-proxy-command.ts', 'proxy/httpproxy'],
+  ['app/proxy/v2', 'proxy/httpproxy'],
+  ['net/peer', 'rafthttp'],
+  ['store/snapshot', 'snap'],
+  ['store/wal', 'wal'],
 ])
 
-/** The package of a line; `place` is such as `member/member.ts:120`, when it is known. */
-export function logPackageOf(message: string, place: string | undefined): string {
-  const said = MESSAGES.find(([start]) => message.startsWith(start))
-  if (said !== undefined) return said[1]
-  const [folder = '', file = ''] = (place ?? '').replace(/:\d+$/, '').split('/')
-  return PLACES[`${folder}/${file}`] ?? PLACES[folder] ?? OTHERS
+const DEFAULT_PACKAGE = 'etcdserver'
+
+/** Every package that a line can belong to. */
+export const logPackages: ReadonlySet<string> = new Set([
+  DEFAULT_PACKAGE,
+  ...PACKAGE_BY_MESSAGE.map(([, name]) => name),
+  ...PACKAGE_BY_PATH.values(),
+])
+
+/** The package of a line. `callSite` has the form `member/member.ts:120`, if it is known. */
+export function logPackageOf(message: string, callSite: string | undefined): string {
+  const byMessage = PACKAGE_BY_MESSAGE.find(([start]) => message.startsWith(start))
+  if (byMessage !== undefined) return byMessage[1]
+  const segments = (callSite ?? '').replace(/:\d+$/, '').split('/')
+  for (; segments.length > 0; segments.pop()) {
+    const byPath = PACKAGE_BY_PATH.get(segments.join('/'))
+    if (byPath !== undefined) return byPath
+  }
+  return DEFAULT_PACKAGE
 }

@@ -1,6 +1,6 @@
 import { type DestinationStream, type Logger, pino } from 'pino'
 import type { Log, LogFields } from '../ports/log.js'
-import { notedCallSite, takeCallSite } from './call-site.js'
+import { peekCallSite, takeCallSite } from './call-site.js'
 import type { RotationRules } from './log-file.js'
 import { LogOutput } from './log-output.js'
 import { logPackageOf } from './log-packages.js'
@@ -123,7 +123,7 @@ export function createLog(options: LogOptions): ProcessLog {
   const { level: otherLevel, packageLevels = new Map<string, LogLevel>() } = options
   const isWritten = (level: LogLevel, message: string): boolean => {
     if (packageLevels.size === 0) return true
-    const ofPackage = packageLevels.get(logPackageOf(message, notedCallSite()))
+    const ofPackage = packageLevels.get(logPackageOf(message, peekCallSite()))
     const least = ofPackage ?? packageLevels.get('*') ?? otherLevel
     return SEVERITIES.indexOf(level) >= SEVERITIES.indexOf(least)
   }

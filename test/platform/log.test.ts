@@ -131,7 +131,7 @@ test('a file may be given as a URL, as etcd takes it', () => {
 describe('levels per package', () => {
   const written = (levels: Record<string, 'debug' | 'info' | 'warn'>): string[] =>
     lines({ packageLevels: new Map(Object.entries(levels)) }, (log) => {
-      log.debug(callSite('wal/wal.ts:1') ?? 'wal debug')
+      log.debug(callSite('store/wal/wal.ts:1') ?? 'wal debug')
       log.info(callSite('member/member.ts:1') ?? 'member info')
       log.info(callSite('member/entry-applier.ts:1') ?? 'added member')
       log.warn(callSite('member/member.ts:1') ?? 'member warning')
