@@ -1,25 +1,25 @@
 import type { CallOptions } from './calls.js'
 
-/** What a stream says of its callers: those who say the same can share one. */
+/** The metadata that a stream sends. Callers with equal metadata can share a stream. */
 export type Said = Pick<CallOptions, 'metadata' | 'requireLeader'>
 
-/** One thing for all who say the same. Those that no one uses are forgotten. */
+/** One shared object per distinct metadata. Idle objects are evicted when a new one is created. */
 export class ByMetadata<Shared extends { readonly isIdle: boolean }> {
-  readonly #create: (said: Said) => Shared
-  readonly #made = new Map<string, Shared>()
+  readonly #create: (metadata: Said) => Shared
+  readonly #instances = new Map<string, Shared>()
 
-  constructor(create: (said: Said) => Shared) {
+  constructor(create: (metadata: Said) => Shared) {
     this.#create = create
   }
 
   of({ metadata = {}, requireLeader = false }: Said): Shared {
     const names = Object.keys(metadata).sort()
     const key = JSON.stringify([requireLeader, names.map((name) => [name, metadata[name]])])
-    const known = this.#made.get(key)
+    const known = this.#instances.get(key)
     if (known !== undefined) return known
-    for (const [other, shared] of this.#made) if (shared.isIdle) this.#made.delete(other)
-    const made = this.#create({ metadata, requireLeader })
-    this.#made.set(key, made)
-    return made
+    for (const [other, shared] of this.#instances) if (shared.isIdle) this.#instances.delete(other)
+    const created = this.#create({ metadata, requireLeader })
+    this.#instances.set(key, created)
+    return created
   }
 }

@@ -15,7 +15,7 @@ import { ATTEMPTS_MAX, isIdempotent, isSafeToRepeat, pauseBefore } from './retry
 import { Tokens, type User } from './tokens.js'
 
 export interface CallOptions extends ClientCallOptions {
-  /** Fails, or ends a stream, when the server has no leader. Default false. */
+  /** Fail the call or the stream if the server has no leader. Default: false. */
   readonly requireLeader?: boolean
   /**
    * Whether the request may be retried when a failed attempt may have been applied. Default: true
@@ -28,16 +28,18 @@ export interface CallsOptions {
   readonly channel: ClientChannel
   readonly endpoints: () => readonly string[]
   readonly user: User | undefined
-  /** A token that was had elsewhere. */
+  /** An auth token that was obtained elsewhere. */
   readonly token: string | undefined
-  /** How long a log-in may take, ms; undefined = as long as the call that needs it. */
+  /**
+   * Timeout of a login in ms. If undefined, the timeout of the call that needs the login applies.
+   */
   readonly loginTimeoutMs: number | undefined
   readonly log: Log | undefined
-  /** Ends all calls: the client is closed. */
+  /** Aborted when the client closes. Cancels all calls. */
   readonly closing: AbortSignal
 }
 
-/** Calls with what etcd's client adds to them: who asks, and another try where that is safe. */
+/** Adds to a channel what etcd's client adds to calls: authentication, and retries where safe. */
 export class Calls {
   readonly #options: CallsOptions
   readonly #tokens: Tokens | undefined
@@ -52,7 +54,7 @@ export class Calls {
       )
   }
 
-  /** Ends with the client. */
+  /** Aborted when the client closes. */
   get closing(): AbortSignal {
     return this.#options.closing
   }
@@ -79,17 +81,17 @@ export class Calls {
     options: CallOptions,
   ): Promise<Response> {
     if (this.#tokens !== undefined) await this.#logIn(this.#tokens, options)
-    const patience = patienceOf(options)
-    const { untilMs, signal } = patience
+    const deadline = patienceOf(options)
+    const { untilMs, signal } = deadline
     for (let attempt = 0; ; attempt += 1) {
       const servers = this.#options.endpoints().length
-      const pauseMs = pauseBefore(attempt, servers)
-      if (pauseMs > 0) await sleep(Math.min(pauseMs, untilMs - monotonicMs()), signal)
+      const backoffMs = pauseBefore(attempt, servers)
+      if (backoffMs > 0) await sleep(Math.min(backoffMs, untilMs - monotonicMs()), signal)
       const sinceMs = monotonicMs()
       try {
-        const token = await within(patience, this.#tokens?.current())
+        const token = await within(deadline, this.#tokens?.current())
         return await this.#options.channel.unary(method, request, {
-          ...this.#sent(options, token),
+          ...this.#channelOptions(options, token),
           ...(options.timeoutMs === undefined ? {} : { timeoutMs: untilMs - monotonicMs() }),
         })
       } catch (thrown) {
@@ -103,12 +105,12 @@ export class Calls {
     }
   }
 
-  /** As in etcd's client, a log-in has a time of its own. */
+  /** As in etcd's client, a login has its own timeout. */
   async #logIn(tokens: Tokens, { timeoutMs, signal }: CallOptions): Promise<void> {
     const isBounded = this.#options.loginTimeoutMs !== undefined
     try {
-      const patience = patienceOf({ timeoutMs: isBounded ? undefined : timeoutMs, signal })
-      await within(patience, tokens.current())
+      const deadline = patienceOf({ timeoutMs: isBounded ? undefined : timeoutMs, signal })
+      await within(deadline, tokens.current())
     } catch (thrown) {
       const error = ClientError.from(thrown)
       this.#report(METHODS.authenticate.path, 0, error)
@@ -116,7 +118,7 @@ export class Calls {
     }
   }
 
-  /** Opens a stream; it fails through its responses, by a ClientError. */
+  /** Opens a stream. A failure is thrown from its responses, as a ClientError. */
   stream<Request, Response>(
     method: CalledMethod<Request, Response>,
     options: CallOptions = {},
@@ -125,26 +127,26 @@ export class Calls {
     const bounded = { ...options, signal: anySignal(options.signal, ended.signal, this.closing) }
     const open = async (): Promise<ClientStream<Request, Response>> => {
       const token = await within(patienceOf(bounded), this.#tokens?.fresh())
-      return this.#options.channel.stream(method, this.#sent(bounded, token))
+      return this.#options.channel.stream(method, this.#channelOptions(bounded, token))
     }
     return streamOf(open(), () => ended.abort())
   }
 
-  /** Whether a call that began at `sinceMs` is to be made again because of its token. */
+  /** Whether a call that started at `sinceMs` should be retried with a new token. */
   isRefusedToken(message: string, sinceMs: number, { metadata }: ClientCallOptions): boolean {
-    // A token that the caller gave is the caller's to renew.
+    // A token in the caller's metadata is the caller's to renew.
     if (metadata?.token !== undefined) return false
-    // Who asks by a certificate has none: users or roles were changed meanwhile.
+    // A client that authenticates by certificate has no token: users or roles changed meanwhile.
     if (this.#tokens === undefined) return message === errors.AUTH_OLD_REVISION.message
     return this.#tokens.isRefused(message, sinceMs)
   }
 
-  /** Whether a stream that was opened at `openedMs` may have a token that has ended since. */
+  /** Whether the token of a stream that was opened at `openedMs` may have expired. */
   hasOldToken(openedMs: number): boolean {
     return this.#tokens?.mayHaveEnded(openedMs) === true
   }
 
-  #sent(options: CallOptions, fetched: string | undefined): ClientCallOptions {
+  #channelOptions(options: CallOptions, fetched: string | undefined): ClientCallOptions {
     const { metadata, requireLeader, timeoutMs, signal, onSent } = options
     const token = this.#options.token ?? fetched ?? ''
     return {
@@ -170,12 +172,12 @@ export class Calls {
   }
 }
 
-/** A stream that is being opened. */
+/** A stream that can be used while it is still opening. */
 function streamOf<Request, Response>(
   opening: Promise<ClientStream<Request, Response>>,
   cancel: () => void,
 ): ClientStream<Request, Response> {
-  // Why it could not be opened is for the reader of the responses.
+  // The reader of the responses receives the error.
   const opened = opening.catch(() => undefined)
   return {
     send: async (request) => (await opened)?.send(request),

@@ -8,9 +8,9 @@ import { boundsOf, Entry, entryOf, type Keys } from './keys.js'
 import type { Watch } from './watch.js'
 
 export interface WatchKeysOptions {
-  /** The first revision whose changes are wanted. Default: those from now on. */
+  /** The first revision to deliver. Default: the next revision. */
   readonly fromRevision?: number
-  /** Whether each change says what was there before. Default false. */
+  /** Include the previous entry in each change. Default: false. */
   readonly previous?: boolean
   readonly signal?: AbortSignal
 }
@@ -20,11 +20,11 @@ export interface Change {
   readonly key: string
   /** Undefined when the key was deleted. */
   readonly value: string | undefined
-  /** The revision of the store by which it happened. */
+  /** The revision of the change. */
   readonly revision: number
-  /** Key and value as bytes, and what else is known of them. */
+  /** The key and value as bytes, with their metadata. */
   readonly entry: Entry
-  /** What was there before, when that was asked for. */
+  /** The previous entry, if the watch requested it. */
   readonly previous: Entry | undefined
 }
 
@@ -44,7 +44,7 @@ function changeOf({ type, kv, prevKv }: Event): Change[] {
   ]
 }
 
-/** Changes of keys, each once and in order, for one loop. */
+/** The changes of a watch, in order and without duplicates. Only one loop may iterate over it. */
 export class Changes implements AsyncIterable<Change> {
   readonly #watch: Watch
 
@@ -56,7 +56,7 @@ export class Changes implements AsyncIterable<Change> {
     )
   }
 
-  /** Resolves once each change from then on will be seen. */
+  /** Resolves once the watch is established: every later change is delivered. */
   async ready(): Promise<void> {
     await this.#watch.created()
   }
@@ -68,14 +68,14 @@ export class Changes implements AsyncIterable<Change> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Change, void, void> {
     for await (const { events, canceled, cancelReason, compactRevision } of this.#watch) {
-      if (canceled) throw endingOf(cancelReason, compactRevision)
+      if (canceled) throw cancellationError(cancelReason, compactRevision)
       yield* events.flatMap(changeOf)
     }
   }
 }
 
-/** Why the server ended a watch. */
-function endingOf(reason: string, compactRevision: number): ClientError {
+/** The error for a watch that the server cancelled. */
+function cancellationError(reason: string, compactRevision: number): ClientError {
   const { message, grpc } = compactRevision > 0 ? errors.COMPACTED : errors.WATCH_CANCELED
   const known = compactRevision > 0 || reason === '' ? message : bareReason(reason)
   return new ClientError({ status: grpc as GrpcStatus, message: known })

@@ -11,75 +11,75 @@ import { Turn, type TurnOptions } from './turn.js'
 
 export type CampaignOptions = TurnOptions
 
-/** Being the leader of an election, until it is lost or given up. */
+/** The leadership of an election, held until it is lost or resigned. */
 export class Leadership {
-  readonly #turn: Turn
+  readonly #ownership: Turn
 
-  constructor(turn: Turn) {
-    this.#turn = turn
+  constructor(ownership: Turn) {
+    this.#ownership = ownership
   }
 
   /** The key that holds the leader's value. */
   get key(): Uint8Array {
-    return this.#turn.place.key
+    return this.#ownership.place.key
   }
 
-  /** Holds in a transaction as long as we lead, whatever the clocks say. */
+  /** A transaction condition that is true while this client leads. It does not depend on clocks. */
   get held(): Condition {
-    return this.#turn.held
+    return this.#ownership.held
   }
 
   /**
-   * Aborted when another may lead, though we did not resign. `aborted` is right at the moment in
-   * which it is asked.
+   * Aborted when the leadership may have been lost without a resignation. Reading `aborted` checks
+   * the clock, so it is never stale.
    */
   get lost(): AbortSignal {
-    return this.#turn.lost
+    return this.#ownership.lost
   }
 
-  /** Changes the value that others see. Rejects when we do not lead any more. */
+  /** Changes the leader's value. Rejects if this client is no longer the leader. */
   async proclaim(value: Text): Promise<void> {
-    if (await this.#turn.change(bytesOf(value))) return
+    if (await this.#ownership.change(bytesOf(value))) return
     throw new ClientError({ status: STATUS.FAILED_PRECONDITION, message: 'election: not leader' })
   }
 
-  /** Lets the next one lead. */
+  /** Gives up the leadership, so that the next candidate leads. */
   async resign(): Promise<void> {
-    await this.#turn.release()
+    await this.#ownership.release()
   }
 }
 
-/** An election of the cluster: one leader of a name at a time, each with a value. */
+/** A leader election: at most one leader per name at a time, each with a value. */
 export class Election {
   readonly #client: EtcdClient
   readonly #name: Uint8Array
-  readonly #within: { readonly timeoutMs: number }
+  readonly #callOptions: { readonly timeoutMs: number }
 
-  constructor(client: EtcdClient, name: Text, within: { readonly timeoutMs: number }) {
+  constructor(client: EtcdClient, name: Text, callOptions: { readonly timeoutMs: number }) {
     this.#client = client
     this.#name = bytesOf(name)
-    this.#within = within
+    this.#callOptions = callOptions
   }
 
-  /** Resolves once we lead. The others can read `value`: usually our name or address. */
+  /** Resolves once this client leads. Others can read `value`, usually a name or an address. */
   async campaign(value: Text, options: CampaignOptions = {}): Promise<Leadership> {
-    const { timeoutMs: callTimeoutMs } = this.#within
+    const { timeoutMs: callTimeoutMs } = this.#callOptions
     const wanted = { name: this.#name, value: bytesOf(value), callTimeoutMs }
-    const turn = await Turn.take(this.#client, wanted, options)
-    invariant(turn !== undefined, 'who waits gets the turn, or an error')
-    return new Leadership(turn)
+    const ownership = await Turn.take(this.#client, wanted, options)
+    invariant(ownership !== undefined, 'a blocking campaign returns or throws')
+    return new Leadership(ownership)
   }
 
   /** The leader's entry, or `undefined` if no one leads. */
   async leader(): Promise<Entry | undefined> {
     const request = firstOf(prefixOf(this.#name))
-    const { kvs } = await this.#client.call(METHODS.range, request, this.#within)
+    const { kvs } = await this.#client.call(METHODS.range, request, this.#callOptions)
     return kvs[0] === undefined ? undefined : new Entry(kvs[0])
   }
 
   /**
-   * The leader's entry of now, and again whenever another leads or has another value. Leaders that
-   * follow each other quickly may be left out, the last one never.
+   * Yields the current leader's entry, and again whenever the leader or its value changes.
+   * Short-lived leaders may be skipped; the latest one never is.
    */
   async *observe(options: Readonly<{ signal?: AbortSignal }> = {}): AsyncGenerator<Entry, void> {
     for await (const { kvs } of observeLeaders(this.#client, this.#name, options))

@@ -4,28 +4,28 @@ import { InvariantViolation } from '../base/invariant.js'
 import { STATUS } from '../net/grpc/status.js'
 import type { GrpcStatus, RpcFailure } from '../ports/rpc.js'
 
-/** With this begin the texts that Go's client knows as errors of their own. */
+/** The prefix of the messages that Go's client maps to its own error values. */
 const ETCD_TEXT = 'etcdserver: '
 
 export interface ClientFailure extends RpcFailure {
-  /** Whether the request surely never left, so that a write can be made again. */
+  /** True if the request was certainly not sent, so that a write can be retried. */
   readonly isUnsent?: boolean
-  /** Whether the user could not log in, so that the call itself was not made. */
+  /** True if the login failed, so that the call itself was not made. */
   readonly isLogin?: boolean
-  /** What the server added to its status: an encoded google.rpc.Status. */
+  /** The status details from the server: an encoded google.rpc.Status. */
   readonly details?: Uint8Array | undefined
 }
 
-/** A call that a server refused, or that did not reach one. */
+/** A call that a server rejected, or that did not reach a server. */
 export class ClientError extends Error implements RpcFailure {
   override readonly name = 'ClientError'
   /** The gRPC status code. */
   readonly status: GrpcStatus
-  /** Whether the request surely never left, so that a write can be made again. */
+  /** True if the request was certainly not sent, so that a write can be retried. */
   readonly isUnsent: boolean
-  /** Whether the user could not log in, so that the call itself was not made. */
+  /** True if the login failed, so that the call itself was not made. */
   readonly isLogin: boolean
-  /** What the server added to its status: an encoded google.rpc.Status. */
+  /** The status details from the server: an encoded google.rpc.Status. */
   readonly details: Uint8Array | undefined
 
   constructor(failure: ClientFailure, cause?: unknown) {
@@ -37,7 +37,7 @@ export class ClientError extends Error implements RpcFailure {
     this.details = details
   }
 
-  /** Whatever a call threw. A contradiction of the program is thrown on. */
+  /** Converts anything that a call threw. An InvariantViolation is rethrown. */
   static from(error: unknown): ClientError {
     if (error instanceof InvariantViolation) throw error
     if (error instanceof ClientError) return error
@@ -45,7 +45,7 @@ export class ClientError extends Error implements RpcFailure {
     return new ClientError({ status, message }, error)
   }
 
-  /** The error as Go's client words it: what `etcdctl` prints behind `Error: `. */
+  /** The message in the wording of Go's client, which `etcdctl` prints after `Error: `. */
   get goText(): string {
     if (this.message.startsWith(ETCD_TEXT)) return this.message
     if (this.status === STATUS.DEADLINE_EXCEEDED) return 'context deadline exceeded'
@@ -53,17 +53,17 @@ export class ClientError extends Error implements RpcFailure {
     return this.statusText
   }
 
-  /** Code and text, as gRPC prints them for Go's logs. */
+  /** The code and message as gRPC for Go logs them. */
   get statusText(): string {
     const code = GRPC_CODES[this.status] ?? `Code(${this.status})`
     return `rpc error: code = ${code} desc = ${this.message}`
   }
 }
 
-/** Why a server ended a watch, without the form in which Go prints it. */
+/** The cancel reason of a watch without Go's `rpc error` prefix. */
 export const bareReason = (reason: string): string =>
   reason.replace(/^rpc error: code = \w+ desc = /, '')
 
-/** The text of anything that was thrown, as Go's client words it. */
+/** The message of any thrown value, in the wording of Go's client. */
 export const goTextOf = (error: unknown): string =>
   error instanceof ClientError ? error.goText : failureText(error)

@@ -7,55 +7,56 @@ import type { KeepAlive } from './keep-alive.js'
 import { LeaseLife } from './lease-life.js'
 import { METHODS } from './methods.js'
 
-/** How long a call may take. */
+/** The timeout of a call. */
 export type Within = Readonly<{ timeoutMs?: number }>
 
-/** Keys that are put with a lease are deleted when it ends. It is kept alive until then. */
+/** A lease that is kept alive until it is revoked or lost. Its keys are deleted when it expires. */
 export class Lease {
   readonly id: bigint
   readonly #client: EtcdClient
-  readonly #alive: KeepAlive
+  readonly #keepAlive: KeepAlive
   readonly #life: LeaseLife
-  readonly #within: Within
+  readonly #callOptions: Within
 
-  private constructor(client: EtcdClient, id: bigint, life: LeaseLife, within: Within) {
+  private constructor(client: EtcdClient, id: bigint, life: LeaseLife, callOptions: Within) {
     this.id = id
     this.#client = client
-    this.#within = within
+    this.#callOptions = callOptions
     this.#life = life
-    this.#alive = client.keepAlive(id, { life })
+    this.#keepAlive = client.keepAlive(id, { life })
   }
 
-  /** `signal` ends the wait for it. */
+  /** `signal` cancels the request. */
   static async grant(
     client: EtcdClient,
     ttlSeconds: number,
-    { signal, ...within }: Within & Readonly<{ signal?: AbortSignal }>,
+    { signal, ...callOptions }: Within & Readonly<{ signal?: AbortSignal }>,
   ): Promise<Lease> {
-    const options = { ...within, ...(signal === undefined ? {} : { signal }) }
+    const options = { ...callOptions, ...(signal === undefined ? {} : { signal }) }
     const { id, expiresAtMs } = await grantLease(client, ttlSeconds, options)
-    return new Lease(client, id, new LeaseLife(expiresAtMs), within)
+    return new Lease(client, id, new LeaseLife(expiresAtMs), callOptions)
   }
 
   /**
-   * Aborted when the lease has ended without `revoke`, or may have: its time has passed since the
-   * last renewal that succeeded was sent. `aborted` is right at the moment in which it is asked.
+   * Aborted when the lease has expired, or may have: its TTL has elapsed since the last successful
+   * renewal was sent. Reading `aborted` checks the clock, so it is never stale. `revoke` does not
+   * abort it.
    */
   get lost(): AbortSignal {
     return this.#life.lost
   }
 
   /**
-   * Ends it now, and deletes its keys; one that has ended already is no error. If no server can be
-   * asked it ends in its time.
+   * Revokes the lease and deletes its keys. A lease that has already expired is not an error. If no
+   * server is reachable, the lease expires after its TTL.
    */
   async revoke(options: Within = {}): Promise<void> {
     this.#life.leave()
-    this.#alive.cancel()
+    this.#keepAlive.cancel()
     // The id is random, so a retry cannot revoke another client's lease.
-    const within = { ...this.#within, ...options, isIdempotent: true }
+    const callOptions = { ...this.#callOptions, ...options, isIdempotent: true }
     try {
-      await this.#client.call(METHODS.leaseRevoke, { ID: leaseId(this.id) }, within)
+      await this.#client.call(METHODS.leaseRevoke, { ID: leaseId(this.id) }, callOptions)
     } catch (error) {
       if (ClientError.from(error).message !== errors.LEASE_NOT_FOUND.message) throw error
     }

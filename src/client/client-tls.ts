@@ -4,29 +4,29 @@ import { connectTls } from '../platform/connect-tls.js'
 import { outgoingContext, outgoingTls } from '../platform/outgoing-tls.js'
 import { serverNameProblem } from './server-name.js'
 
-/** How a client proves who it is and whom it trusts: paths of PEM files, or PEM itself. */
+/** The client's certificate and trusted CAs, as paths of PEM files or as PEM data. */
 export interface ClientTls {
-  /** The authorities that a server's certificate must come from. Default: those of the machine. */
+  /** The CAs that may sign a server's certificate. Default: the system's CAs. */
   readonly caFile?: string | undefined
-  /** What the client shows a server that asks for a certificate; both or none. */
+  /** The client certificate and its key, for mutual TLS. Set both or neither. */
   readonly certFile?: string | undefined
   readonly keyFile?: string | undefined
-  /** The same three as PEM. They overrule files. */
+  /** The same three as PEM data. They take precedence over the files. */
   readonly ca?: string | Buffer | undefined
   readonly cert?: string | Buffer | undefined
   readonly key?: string | Buffer | undefined
-  /** Takes any server for the right one. For tests only. */
+  /** Skip the verification of the server's certificate. For tests only. */
   readonly skipVerify?: boolean | undefined
   /** The name that a server's certificate must have. Default: the endpoint's host. */
   readonly serverName?: string | undefined
 }
 
-/** Makes one TLS connection to where `options` lead. */
+/** Opens one TLS connection. */
 export type TlsDialer = (options: ConnectionOptions) => TLSSocket
 
 /**
- * Throws when a file cannot be read, or certificate and key do not belong together. Those of files
- * are read again for a new connection when they changed.
+ * Throws if a file cannot be read, or if the certificate and key do not match. Files that have
+ * changed are reloaded for the next connection.
  */
 export function tlsDialer(tls: ClientTls): TlsDialer {
   const { skipVerify = false, serverName = '' } = tls

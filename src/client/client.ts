@@ -14,7 +14,7 @@ import { Renewals, renewOnce } from './renewals.js'
 import { Watch, type WatchOptions } from './watch.js'
 import { WatchGroup } from './watch-group.js'
 
-/** How long one attempt to connect may take, ms; as gRPC for Go. */
+/** Timeout of one connection attempt, as in gRPC for Go. */
 const ATTEMPT_TIMEOUT_MS = 20_000
 const KEEP_ALIVE_MS_MIN = 10_000
 const KEEP_ALIVE_TIMEOUT_MS = 20_000
@@ -23,40 +23,43 @@ const RESPONSE_BYTES_MAX = 0x7fff_ffff
 
 export interface ClientOptions {
   /**
-   * `http://host:port`, `https://host:port`, `host:port`, `unix://path` … of any members: each by
-   * itself, or with commas between them.
+   * Addresses of members, such as `http://host:port`, `https://host:port`, `host:port` or
+   * `unix://path`. A string may hold several, separated by commas.
    */
   readonly endpoints?: string | readonly string[]
-  /** With it endpoints without a scheme are spoken to by TLS. */
+  /** If set, endpoints without a scheme use TLS. */
   readonly tls?: ClientTls | undefined
-  /** Who asks; both or none. */
+  /** The user name and password. Set both or neither. */
   readonly user?: string | undefined
   readonly password?: string | undefined
-  /** In place of user and password: a token that was had elsewhere. */
+  /** An auth token that was obtained elsewhere, instead of a user name and password. */
   readonly token?: string | undefined
   /**
-   * How long an attempt to connect may take, and a log-in, ms. Default 20,000, and as long as the
-   * call that needs it. A call waits for a connection as long as for its answer.
+   * Timeout of a connection attempt and of a login, in ms. Default: 20,000 for a connection
+   * attempt, and the call's timeout for a login. A call waits for a connection until its own
+   * timeout.
    */
   readonly dialTimeoutMs?: number | undefined
   /**
-   * How often a server that has calls of ours is asked for a sign of life, ms; 10,000 at least, as
-   * servers refuse more. Default 0: never.
+   * Interval of keepalive pings on a connection with active calls, in ms. At least 10,000, because
+   * servers reject more frequent pings. Default: 0, no pings.
    */
   readonly keepAliveTimeMs?: number | undefined
-  /** Whether one without calls is asked too; it may hang up on that. Default false. */
+  /**
+   * Also ping connections without active calls. A server may close them for that. Default: false.
+   */
   readonly keepAliveWhenIdle?: boolean | undefined
-  /** How long a server may take to give one, ms. Default 20,000. */
+  /** Timeout of a keepalive ping, in ms. Default: 20,000. */
   readonly keepAliveTimeoutMs?: number | undefined
-  /** Bytes of one request. Default 2 MiB. */
+  /** Maximum size of a request. Default: 2 MiB. */
   readonly requestBytesMax?: number | undefined
-  /** Bytes of one response. Default 2^31 - 1. */
+  /** Maximum size of a response. Default: 2^31 - 1. */
   readonly responseBytesMax?: number | undefined
-  /** Carries the calls in place of the network, as a MemoryChannel does. */
+  /** A channel to use instead of the network, such as a MemoryChannel. */
   readonly transport?: ClientChannel | undefined
   /** Closes the client when it is aborted. */
   readonly signal?: AbortSignal | undefined
-  /** Gets a warning for each attempt of a call that failed. Default: nothing is logged. */
+  /** Receives a warning for each failed attempt of a call. Default: nothing is logged. */
   readonly log?: Log | undefined
 }
 
@@ -71,7 +74,7 @@ export class EtcdClient {
   readonly #signal: AbortSignal | undefined
   #endpoints: readonly string[]
 
-  /** Throws when an endpoint cannot be read, or a certificate. */
+  /** Throws if an endpoint is invalid or a certificate cannot be read. */
   constructor(options: ClientOptions) {
     const { transport, user = '', password = '', token, log } = options
     const endpoints = endpointsIn(options.endpoints ?? [])
@@ -79,7 +82,7 @@ export class EtcdClient {
       if (endpoints.length === 0) throw new Error('etcdclient: no available endpoints')
       this.#network = networkTo(endpoints.map(parseEndpoint), options)
     }
-    // Each call waits for it.
+    // Every call listens to this signal.
     setMaxListeners(0, this.#closing.signal)
     this.#signal = options.signal
     this.#signal?.addEventListener('abort', this.#onAbort)
@@ -94,18 +97,18 @@ export class EtcdClient {
       endpoints: () => this.#endpoints,
       loginTimeoutMs: options.dialTimeoutMs,
       closing: this.#closing.signal,
-      // As in etcd's client, one without the other is no user.
+      // As in etcd's client, a user name without a password is ignored, and vice versa.
       user: user === '' || password === '' ? undefined : { name: user, password },
     })
-    this.#renewals = new ByMetadata((said) => new Renewals(this.#calls, said))
-    this.#watches = new ByMetadata((said) => new WatchGroup(this.#calls, said))
+    this.#renewals = new ByMetadata((metadata) => new Renewals(this.#calls, metadata))
+    this.#watches = new ByMetadata((metadata) => new WatchGroup(this.#calls, metadata))
   }
 
   get endpoints(): readonly string[] {
     return this.#endpoints
   }
 
-  /** Connections to endpoints that stay are kept, also with the calls on them. */
+  /** Connections to endpoints that remain in the list are kept, with their calls. */
   setEndpoints(given: string | readonly string[]): void {
     const endpoints = endpointsIn(given)
     this.#network?.setEndpoints(endpoints.map(parseEndpoint))
@@ -113,8 +116,8 @@ export class EtcdClient {
   }
 
   /**
-   * One request, one response. Rejects with a ClientError. Made again, also at other members, where
-   * that cannot make a write happen twice.
+   * A unary call. Rejects with a ClientError. It is retried, also on other members, if a retry
+   * cannot apply a write twice.
    */
   call<Request, Response>(
     method: CalledMethod<Request, Response>,
@@ -124,7 +127,7 @@ export class EtcdClient {
     return this.#calls.unary(method, request, options)
   }
 
-  /** A call with a stream of responses, and of requests if the method takes more than one. */
+  /** A server-streaming or bidirectional call. */
   stream<Request, Response>(
     method: CalledMethod<Request, Response>,
     options: CallOptions = {},
@@ -132,19 +135,19 @@ export class EtcdClient {
     return this.#calls.stream(method, options)
   }
 
-  /** Watches keys; goes on from its revision when a connection is lost. */
+  /** Watches keys. After a lost connection the watch resumes from its last revision. */
   watch(request: Encodable<typeof WatchCreateRequest>, options: WatchOptions = {}): Watch {
     const host = { group: this.#watches.of(options), closing: this.#closing.signal }
     return new Watch(host, request, options)
   }
 
-  /** Keeps a lease alive until the loop over the responses is left, or the lease is gone. */
+  /** Keeps a lease alive until the loop over the responses exits or the lease expires. */
   keepAlive(lease: bigint, options: KeepAliveOptions = {}): KeepAlive {
     const host = { renewals: this.#renewals.of(options), closing: this.#closing.signal }
     return new KeepAlive(host, lease, options)
   }
 
-  /** Renews a lease once; a TTL of 0 says that it has ended. Rejects with a ClientError. */
+  /** Renews a lease once. A TTL of 0 means that it has expired. Rejects with a ClientError. */
   keepAliveOnce(
     lease: bigint,
     options: Omit<CallOptions, 'timeoutMs'> = {},
@@ -152,7 +155,7 @@ export class EtcdClient {
     return renewOnce(this.#renewals.of(options), lease, options.signal)
   }
 
-  /** Ends all calls, watches and renewals, and every connection. */
+  /** Cancels all calls, watches and lease renewals, and closes every connection. */
   async close(): Promise<void> {
     this.#signal?.removeEventListener('abort', this.#onAbort)
     this.#closing.abort()
@@ -162,7 +165,7 @@ export class EtcdClient {
 
 function networkTo(endpoints: readonly Endpoint[], options: ClientOptions): NetworkChannel {
   const given = options.tls === undefined ? undefined : tlsDialer(options.tls)
-  const pingsEveryMs = options.keepAliveTimeMs ?? 0
+  const pingIntervalMs = options.keepAliveTimeMs ?? 0
   let byDefault: TlsDialer | undefined
   const tlsOf = ({ isTls }: Endpoint): TlsDialer | undefined => {
     if (isTls === false) return undefined
@@ -174,7 +177,7 @@ function networkTo(endpoints: readonly Endpoint[], options: ClientOptions): Netw
     connectionTo: (endpoint) => ({
       tls: tlsOf(endpoint),
       attemptTimeoutMs: options.dialTimeoutMs ?? ATTEMPT_TIMEOUT_MS,
-      keepAliveTimeMs: pingsEveryMs <= 0 ? 0 : Math.max(pingsEveryMs, KEEP_ALIVE_MS_MIN),
+      keepAliveTimeMs: pingIntervalMs <= 0 ? 0 : Math.max(pingIntervalMs, KEEP_ALIVE_MS_MIN),
       keepAliveWhenIdle: options.keepAliveWhenIdle === true,
       keepAliveTimeoutMs: options.keepAliveTimeoutMs ?? KEEP_ALIVE_TIMEOUT_MS,
     }),

@@ -4,20 +4,20 @@ import { ClientError } from './client-error.js'
 import type { Connection } from './endpoint-connection.js'
 import { CANCELLED, CLOSED, type Patience, whenOver } from './patience.js'
 
-/** The connections to the servers of a cluster: calls go to those that stand, in turn. */
+/** The connections to a cluster. Calls are distributed round-robin over the ready ones. */
 export class Connections {
   #connections: readonly Connection[] = []
-  /** With calls of before under way. */
-  #left: readonly Connection[] = []
-  #turn = 0
+  /** Removed connections that still have calls in flight. */
+  #draining: readonly Connection[] = []
+  #nextIndex = 0
   #isClosed = false
   readonly #waiting = new Set<() => void>()
 
-  /** What was there before and is not any more ends its calls and gets no new ones. */
+  /** Replaces the connections. A removed one finishes its calls and gets no new ones. */
   set(connections: readonly Connection[]): void {
-    const left = this.#connections.filter((one) => !connections.includes(one))
-    for (const one of left) one.leave()
-    this.#left = [...this.#left, ...left].filter(({ isOver }) => !isOver)
+    const removed = this.#connections.filter((one) => !connections.includes(one))
+    for (const one of removed) one.leave()
+    this.#draining = [...this.#draining, ...removed].filter(({ isOver }) => !isOver)
     this.#connections = connections
     this.onChange()
   }
@@ -26,7 +26,7 @@ export class Connections {
     return this.#connections
   }
 
-  /** A connection has another state. */
+  /** Called when the state of a connection changes. */
   readonly onChange = (): void => {
     for (const wake of [...this.#waiting]) wake()
   }
@@ -34,21 +34,21 @@ export class Connections {
   close(): void {
     this.#isClosed = true
     this.set([])
-    for (const one of this.#left) one.close()
+    for (const one of this.#draining) one.close()
   }
 
   /**
-   * The next connection that stands; waits for one if there is none. Rejects as soon as the
-   * patience ends, with what is wrong with the connections.
+   * The next ready connection. Waits for one until the deadline, and then rejects with the last
+   * connection error.
    */
-  async next(patience: Patience): Promise<Connection> {
+  async next(deadline: Patience): Promise<Connection> {
     for (;;) {
       if (this.#isClosed) throw new ClientError(CLOSED)
       const ready = this.#ready()
       if (ready !== undefined) return ready
-      if (patience.signal?.aborted === true) throw new ClientError({ ...CANCELLED, isUnsent: true })
-      if (monotonicMs() >= patience.untilMs) throw this.#failure()
-      await this.#change(patience)
+      if (deadline.signal?.aborted === true) throw new ClientError({ ...CANCELLED, isUnsent: true })
+      if (monotonicMs() >= deadline.untilMs) throw this.#failure()
+      await this.#change(deadline)
     }
   }
 
@@ -56,9 +56,9 @@ export class Connections {
     const all = this.#connections
     for (const one of all) one.open()
     for (let step = 0; step < all.length; step += 1) {
-      const one = all[(this.#turn + step) % all.length]
+      const one = all[(this.#nextIndex + step) % all.length]
       if (one?.isReady !== true) continue
-      this.#turn = (this.#turn + step + 1) % all.length
+      this.#nextIndex = (this.#nextIndex + step + 1) % all.length
       return one
     }
     return undefined
@@ -70,7 +70,7 @@ export class Connections {
     return new ClientError({ status: STATUS.DEADLINE_EXCEEDED, message, isUnsent: true }, last)
   }
 
-  #change(patience: Patience): Promise<void> {
+  #change(deadline: Patience): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         release()
@@ -78,7 +78,7 @@ export class Connections {
         resolve()
       }
       this.#waiting.add(wake)
-      const release = whenOver(patience, wake)
+      const release = whenOver(deadline, wake)
     })
   }
 }

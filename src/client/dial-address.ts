@@ -2,15 +2,15 @@ import { type LookupAddress, lookup } from 'node:dns'
 import { connect, isIP, type Socket } from 'node:net'
 import { setTimeout } from '../platform/timers.js'
 
-/** So long one address of a name is waited for alone, ms (RFC 8305, section 5). */
-const HEAD_START_MS = 250
+/** Delay before the next address of a host name is tried (RFC 8305, section 5). */
+const ATTEMPT_DELAY_MS = 250
 
 export interface Address {
   readonly host: string
   readonly port: number
 }
 
-/** What finds addresses, and leads to one. */
+/** Resolves host names and opens sockets. */
 export interface Network {
   readonly lookup: (
     host: string,
@@ -20,14 +20,14 @@ export interface Network {
 }
 
 const SYSTEM: Network = {
-  // As the system sorts them.
+  // Keeps the resolver's order.
   lookup: (host, done) =>
     lookup(host, { all: true, order: 'verbatim' }, (error, found) => done(error, found ?? [])),
   connect: (address) => connect(address),
 }
 
-/** The families in turn, so that one that leads nowhere costs little. */
-function inTurn(found: readonly LookupAddress[]): string[] {
+/** Alternates the address families, so that an unreachable family costs little time. */
+function interleaveFamilies(found: readonly LookupAddress[]): string[] {
   const first = found.filter(({ family }) => family === found[0]?.family)
   const others = found.filter(({ family }) => family !== found[0]?.family)
   return first
@@ -36,20 +36,23 @@ function inTurn(found: readonly LookupAddress[]): string[] {
     .map(({ address }) => address)
 }
 
-/** The same from another one on. */
-const from = (addresses: readonly string[], first: number): string[] => {
+/** Rotates the list so that it starts at index `first`. */
+const rotate = (addresses: readonly string[], first: number): string[] => {
   const at = addresses.length === 0 ? 0 : first % addresses.length
   return [...addresses.slice(at), ...addresses.slice(0, at)]
 }
 
 export interface DialledAddress extends Address {
-  /** Which address of the name comes first, from 0. Another one helps where a proxy takes all. */
+  /**
+   * Index of the address to try first. Starting at another one helps if a proxy accepts every
+   * connection.
+   */
   readonly first?: number
 }
 
 /**
- * Connects to the address of a name that answers first. Each gets a head start before the next one;
- * none is given up while it may still answer. Rejects with the first failure when all have failed.
+ * Connects to whichever address of a host accepts first (Happy Eyeballs). Attempts start at
+ * intervals and run concurrently. Rejects with the first error once all have failed.
  */
 export function dialAddress(
   { host, port, first = 0 }: DialledAddress,
@@ -58,13 +61,13 @@ export function dialAddress(
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const dialling = new Set<Socket>()
-    let left: string[] = []
+    let remaining: string[] = []
     let failure: Error | undefined
     let timer: NodeJS.Timeout | undefined
     const finish = (): void => {
       clearTimeout(timer)
       signal.removeEventListener('abort', giveUp)
-      left = []
+      remaining = []
       for (const socket of dialling) socket.destroy()
     }
     const giveUp = (): void => {
@@ -73,8 +76,8 @@ export function dialAddress(
     }
     const next = (): void => {
       clearTimeout(timer)
-      const [address, ...others] = left
-      left = others
+      const [address, ...others] = remaining
+      remaining = others
       if (address === undefined) return
       const socket = network.connect({ host: address, port })
       dialling.add(socket)
@@ -86,13 +89,13 @@ export function dialAddress(
       socket.on('error', (error) => {
         if (!dialling.delete(socket)) return
         failure ??= error
-        if (left.length > 0) next()
+        if (remaining.length > 0) next()
         else if (dialling.size === 0) {
           finish()
           reject(failure)
         }
       })
-      if (left.length > 0) timer = setTimeout(next, HEAD_START_MS)
+      if (remaining.length > 0) timer = setTimeout(next, ATTEMPT_DELAY_MS)
     }
     if (signal.aborted) {
       giveUp()
@@ -100,14 +103,14 @@ export function dialAddress(
     }
     signal.addEventListener('abort', giveUp)
     if (isIP(host) !== 0) {
-      left = [host]
+      remaining = [host]
       next()
       return
     }
     network.lookup(host, (error, found) => {
       if (signal.aborted) return
-      left = from(inTurn(found), first)
-      if (error === null && left.length > 0) next()
+      remaining = rotate(interleaveFamilies(found), first)
+      if (error === null && remaining.length > 0) next()
       else {
         finish()
         reject(

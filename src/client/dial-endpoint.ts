@@ -24,7 +24,7 @@ type SystemError = NodeJS.ErrnoException & {
   readonly hostname?: string
 }
 
-/** Why no TCP connection could be made, as Go says it. */
+/** Describes a failed TCP connection in Go's wording. */
 function dialText({ name, address }: Endpoint, error: Error): string {
   if (error instanceof ProxyError) return error.message
   const { code = '', hostname, address: ip, port, message } = error as SystemError
@@ -36,7 +36,7 @@ function dialText({ name, address }: Endpoint, error: Error): string {
   return `dial tcp ${where}: ${why}`
 }
 
-/** Why a server was not taken for the right one, or did not take us, as Go says it. */
+/** Describes a failed TLS handshake in Go's wording. */
 function handshakeText(error: Error): string {
   const { code = '' } = error as NodeJS.ErrnoException
   const known = CERTIFICATE_PROBLEMS[code]
@@ -46,7 +46,7 @@ function handshakeText(error: Error): string {
   return handshakeErrorText(error)
 }
 
-/** A connection that could not be made; the text is what gRPC for Go says. */
+/** A failed connection attempt, with the message of gRPC for Go. */
 export class DialError extends Error {
   override readonly name = 'DialError'
 
@@ -56,31 +56,31 @@ export class DialError extends Error {
 }
 
 export interface DialOptions {
-  /** Makes the connection a secure one; undefined = it is plain. */
+  /** Adds TLS to the connection. Undefined for plaintext. */
   readonly tls: TlsDialer | undefined
   readonly timeoutMs: number
-  /** Gives up at once. */
+  /** Cancels the attempt. */
   readonly signal: AbortSignal
-  /** How many attempts have failed before this one: each begins with another address. */
+  /** Number of earlier failed attempts. Each attempt starts with a different address. */
   readonly failures?: number
-  /** Says which proxy to use. Default: that of the process. */
+  /** The source of the proxy variables. Default: the process environment. */
   readonly environment?: Environment
 }
 
 /** Connects to a server. Rejects with a DialError, at the latest after `timeoutMs`. */
 export async function dial(endpoint: Endpoint, options: DialOptions): Promise<Socket> {
   const { tls, timeoutMs, signal, failures = 0, environment = process.env } = options
-  const ending = new AbortController()
-  const patience = { untilMs: monotonicMs() + timeoutMs, signal }
-  const release = whenOver(patience, (why) => {
-    if (why === CANCELLED) ending.abort(new Error('operation was canceled'))
-    else ending.abort(Object.assign(new Error('i/o timeout'), { code: 'ETIMEDOUT' }))
+  const attempt = new AbortController()
+  const deadline = { untilMs: monotonicMs() + timeoutMs, signal }
+  const release = whenOver(deadline, (why) => {
+    if (why === CANCELLED) attempt.abort(new Error('operation was canceled'))
+    else attempt.abort(Object.assign(new Error('i/o timeout'), { code: 'ETIMEDOUT' }))
   })
   try {
-    const plain = await dialPlain(endpoint, ending.signal, { failures, environment })
+    const plain = await dialPlain(endpoint, attempt.signal, { failures, environment })
     return tls === undefined
       ? plain
-      : await secured(endpoint, plain, { tls, signal: ending.signal })
+      : await secured(endpoint, plain, { tls, signal: attempt.signal })
   } finally {
     release()
   }
@@ -93,7 +93,7 @@ async function dialPlain(
 ): Promise<Socket> {
   const { address } = endpoint
   try {
-    if ('path' in address) return await standing(connect(address), 'connect', signal)
+    if ('path' in address) return await established(connect(address), 'connect', signal)
     const proxy = proxyTo(address, environment)
     const socket = await dialAddress({ ...(proxy ?? address), first: failures }, signal)
     socket.setNoDelay(true)
@@ -117,7 +117,7 @@ async function secured(
   const named = isIP(host) === 0 ? { servername: host } : {}
   try {
     const socket = tls({ socket: plain, host, ...named, ALPNProtocols: ['h2'] })
-    return await standing(socket, 'secureConnect', signal)
+    return await established(socket, 'secureConnect', signal)
   } catch (error) {
     plain.destroy()
     const why = handshakeText(error as Error)
@@ -125,8 +125,8 @@ async function secured(
   }
 }
 
-/** Waits for the event by which a socket stands; rejects when it fails or is given up. */
-function standing(
+/** Waits for the event that marks a socket as established. Rejects on failure or cancellation. */
+function established(
   socket: Socket,
   event: 'connect' | 'secureConnect',
   signal: AbortSignal,
@@ -137,7 +137,7 @@ function standing(
       finish(signal.reason)
     }
     const onEvent = (): void => {
-      // A certificate that was refused destroys the socket in this very event.
+      // A rejected certificate destroys the socket during this same event.
       if (!socket.destroyed) finish()
     }
     const finish = (error?: Error): void => {
@@ -148,7 +148,7 @@ function standing(
     }
     signal.addEventListener('abort', onAbort)
     socket.once(event, onEvent)
-    // It stays: a socket may fail more than once.
+    // The listener stays, because a socket may emit several errors.
     socket.on('error', finish)
     socket.once('close', () => finish(new Error('EOF')))
     if (signal.aborted) onAbort()

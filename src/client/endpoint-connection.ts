@@ -9,62 +9,59 @@ import type { TlsDialer } from './client-tls.js'
 import { DialError, dial } from './dial-endpoint.js'
 import type { Endpoint } from './endpoint.js'
 
-/** Bytes that a server may send ahead of what was read: of one stream, and of all. */
+/** Flow-control windows of a stream and of the connection. */
 const STREAM_WINDOW_BYTES = 1 << 20
 const SESSION_WINDOW_BYTES = 16 << 20
-/** Pauses between two attempts to connect grow from the one to the other, ms. */
-const PAUSE_MS_MIN = 100
-const PAUSE_MS_MAX = 10_000
-const PAUSE_FACTOR = 1.6
+/** Bounds of the exponential backoff between connection attempts. */
+const BACKOFF_MS_MIN = 100
+const BACKOFF_MS_MAX = 10_000
+const BACKOFF_FACTOR = 1.6
 const JITTER = 0.2
-/** A connection that ended sooner, without an answer, counts as an attempt that failed, ms. */
+/** A connection that closes sooner, without any response, counts as a failed attempt. */
 const STABLE_MS = 1000
-/** What a server says when it hangs up on a client that pings too often. */
+/** The GOAWAY reason for a client that pings too often. */
 const TOO_MANY_PINGS = 'too_many_pings'
 
 export interface ConnectionOptions {
-  /** Makes the connection a secure one; undefined = it is plain. */
+  /** Adds TLS to the connection. Undefined for plaintext. */
   readonly tls: TlsDialer | undefined
-  /** How long an attempt to connect may take. */
+  /** Timeout of one connection attempt. */
   readonly attemptTimeoutMs: number
-  /** How often the server is asked for a sign of life while it has calls; 0 = never. */
+  /** Interval of keepalive pings while calls are active. 0 disables them. */
   readonly keepAliveTimeMs: number
-  /** Whether it is asked without a call too. */
+  /** Whether to ping without active calls too. */
   readonly keepAliveWhenIdle: boolean
-  /** How long it may take to give one. */
+  /** Timeout of a keepalive ping. */
   readonly keepAliveTimeoutMs: number
 }
 
 /**
- * `idle`: was not asked for yet, or was lost. `failed`: the last attempt did not succeed; the next
- * one follows after a pause.
+ * `idle`: not used yet, or lost. `failed`: the last attempt failed, and the next one follows after
+ * a backoff.
  */
 export type ConnectionState = 'idle' | 'connecting' | 'ready' | 'failed' | 'closed'
 
-/** The HTTP/2 connection to one server. Once it was asked for it is made again when it is lost. */
+/** The HTTP/2 connection to one server. Once opened, it reconnects whenever it is lost. */
 export class Connection {
   readonly endpoint: Endpoint
   readonly #options: ConnectionOptions
   readonly #onChange: () => void
   readonly #closing = new AbortController()
   #state: ConnectionState = 'idle'
-  /** Takes new calls. */
+  /** The session that takes new calls. */
   #session: ClientSession | undefined
-  /**
-   * With calls under way; one that the server is closing takes no new ones. Beside each, what asks
-   * its server for signs of life.
-   */
+  /** All open sessions with their keepalive timers, including those that are draining. */
   readonly #sessions = new Map<ClientSession, NodeJS.Timeout | undefined>()
   #readyAtMs = 0
-  #pingsEveryMs: number
+  #pingIntervalMs: number
   #failure: DialError | undefined
-  #pauses = 0
+  #failedAttempts = 0
   #timer: NodeJS.Timeout | undefined
 
   constructor(endpoint: Endpoint, options: ConnectionOptions, onChange: () => void) {
     this.endpoint = endpoint
     this.#options = options
-    this.#pingsEveryMs = options.keepAliveTimeMs
+    this.#pingIntervalMs = options.keepAliveTimeMs
     this.#onChange = onChange
   }
 
@@ -81,7 +78,7 @@ export class Connection {
     return this.#failure
   }
 
-  /** Begins to connect, if that has not begun. */
+  /** Starts to connect, unless that has already started. */
   open(): void {
     if (this.#state !== 'idle') return
     this.#state = 'connecting'
@@ -93,18 +90,18 @@ export class Connection {
     return this.#session?.isReady === true
   }
 
-  /** Begins a stream with the header block of its request. */
+  /** Starts a stream with the header block of its request. */
   request(block: Uint8Array, consumer: ResponseConsumer): ClientStream {
-    invariant(this.#session !== undefined, 'a stream is begun on a connection that stands')
+    invariant(this.#session !== undefined, 'a stream starts on a ready connection')
     return this.#session.request(block, consumer)
   }
 
-  /** Whether it was left, and the last of its calls has ended. */
+  /** Whether the connection was removed and its last call has finished. */
   get isOver(): boolean {
     return this.#state === 'closed' && this.#sessions.size === 0
   }
 
-  /** Takes no more calls; those under way go on. */
+  /** Accepts no more calls. Calls in flight continue. */
   leave(): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
@@ -114,7 +111,7 @@ export class Connection {
     for (const session of this.#sessions.keys()) session.close()
   }
 
-  /** Ends everything on it at once. */
+  /** Closes the connection immediately, with its calls. */
   close(): void {
     this.leave()
     for (const session of this.#sessions.keys()) session.destroy()
@@ -124,9 +121,9 @@ export class Connection {
     const { tls, attemptTimeoutMs } = this.#options
     const untilMs = monotonicMs() + attemptTimeoutMs
     const { signal } = this.#closing
-    const attempt = { timeoutMs: attemptTimeoutMs, failures: this.#pauses }
+    const attempt = { timeoutMs: attemptTimeoutMs, failures: this.#failedAttempts }
     const socket = await dial(this.endpoint, { tls, signal, ...attempt })
-    const session = await this.#greet(socket, untilMs - monotonicMs())
+    const session = await this.#handshake(socket, untilMs - monotonicMs())
     if (this.#state === 'closed') {
       session.destroy()
       return
@@ -140,8 +137,8 @@ export class Connection {
     this.#onChange()
   }
 
-  /** Speaks HTTP/2 on a socket; resolves once the server has answered in it. */
-  #greet(socket: Socket, timeoutMs: number): Promise<ClientSession> {
+  /** Starts HTTP/2 on a socket. Resolves once the server's preface has arrived. */
+  #handshake(socket: Socket, timeoutMs: number): Promise<ClientSession> {
     const { signal } = this.#closing
     return new Promise((resolve, reject) => {
       const session = new ClientSession({
@@ -153,8 +150,8 @@ export class Connection {
           resolve(session)
         },
         onLeaving: (why) => {
-          // gRPC asks for this: the next connection is pinged half as often.
-          if (why === TOO_MANY_PINGS) this.#pingsEveryMs *= 2
+          // gRPC requires that the next connection is pinged half as often.
+          if (why === TOO_MANY_PINGS) this.#pingIntervalMs *= 2
           this.#lose(session)
         },
         onClosed: (why) => {
@@ -177,23 +174,23 @@ export class Connection {
       }
       const timer = setTimeout(() => fail('i/o timeout'), timeoutMs)
       const onAbort = (): void => fail('operation was canceled')
-      // A server that wants a certificate says so after the handshake (TLS 1.3).
+      // With TLS 1.3, a server reports a missing client certificate after the handshake.
       const onRefusal = (error: Error): void => fail(handshakeErrorText(error))
       socket.once('error', onRefusal)
       signal.addEventListener('abort', onAbort)
     })
   }
 
-  /** The session takes no new calls; those under way may end. Another one is made. */
+  /** The session accepts no new calls, but those in flight may finish. Reconnects. */
   #lose(session: ClientSession): void {
     if (this.#session !== session) return
     this.#session = undefined
-    // nginx ends each connection after 1,000 calls: a busy client makes them in less than a second.
+    // nginx closes a connection after 1,000 calls, which a busy client makes in under a second.
     if (!session.hasAnswered && monotonicMs() - this.#readyAtMs < STABLE_MS) {
       this.#fail(new DialError('the server hung up'))
       return
     }
-    this.#pauses = 0
+    this.#failedAttempts = 0
     this.#state = 'idle'
     this.open()
   }
@@ -202,28 +199,31 @@ export class Connection {
     if (this.#state === 'closed') return
     this.#state = 'failed'
     this.#failure = error instanceof DialError ? error : new DialError(failureText(error), error)
-    const pauseMs = Math.min(PAUSE_MS_MIN * PAUSE_FACTOR ** this.#pauses, PAUSE_MS_MAX)
-    this.#pauses += 1
+    const backoffMs = Math.min(
+      BACKOFF_MS_MIN * BACKOFF_FACTOR ** this.#failedAttempts,
+      BACKOFF_MS_MAX,
+    )
+    this.#failedAttempts += 1
     this.#timer = setTimeout(
       () => {
         this.#state = 'idle'
         this.open()
       },
-      pauseMs * (1 + JITTER * (2 * Math.random() - 1)),
+      backoffMs * (1 + JITTER * (2 * Math.random() - 1)),
     )
     this.#onChange()
   }
 
-  /** Ends a connection whose server gives no sign of life. */
+  /** Closes a session whose server does not acknowledge pings. */
   #keepAlive(session: ClientSession): void {
     const { keepAliveTimeoutMs, keepAliveWhenIdle } = this.#options
-    if (this.#pingsEveryMs <= 0) return
+    if (this.#pingIntervalMs <= 0) return
     const pinging = setInterval(() => {
-      // Most servers hang up on who pings them without a call.
+      // Most servers disconnect a client that pings without an active call.
       if (session.streamCount === 0 && !keepAliveWhenIdle) return
       const dead = setTimeout(() => session.destroy(), keepAliveTimeoutMs)
       session.ping(() => clearTimeout(dead))
-    }, this.#pingsEveryMs)
+    }, this.#pingIntervalMs)
     this.#sessions.set(session, pinging)
   }
 }

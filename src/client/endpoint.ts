@@ -1,13 +1,13 @@
-/** Where a server is, read from any of the spellings that Go's client takes. */
+/** The address of a server, parsed from any of the forms that Go's client accepts. */
 export interface Endpoint {
   /** As it was given. */
   readonly text: string
   readonly address: { readonly path: string } | { readonly host: string; readonly port: number }
-  /** `host:port` or the path, for texts. */
+  /** `host:port` or the path, for messages. */
   readonly name: string
-  /** What a request says it is for: `host:port`, or the name of the socket's file. */
+  /** The `:authority` of requests: `host:port`, or the file name of the socket. */
   readonly authority: string
-  /** Whether it speaks TLS; undefined when the spelling does not say: certificates decide then. */
+  /** Whether it uses TLS. Undefined if the scheme leaves that open: then the TLS options decide. */
   readonly isTls: boolean | undefined
 }
 
@@ -15,7 +15,7 @@ const TLS_SCHEMES = /^(https|unixs):/i
 const PLAIN_SCHEMES = /^http:/i
 const PORT_MAX = 65_535
 
-function refused(text: string, why: string): Error {
+function invalidEndpoint(text: string, why: string): Error {
   return new Error(`endpoint ${JSON.stringify(text)}: ${why}`)
 }
 
@@ -24,15 +24,18 @@ function hostAndPort(text: string, from: string): { host: string; port: number }
   const [, bracketed, plain, port] = /^(?:\[([^\]]+)\]|([^:]*)):(\d+)$/.exec(from) ?? []
   if (port === undefined) {
     const isBareV6 = /^[^[]*:.*:/.test(from)
-    throw refused(text, isBareV6 ? 'an IPv6 address goes in brackets' : 'missing port in address')
+    throw invalidEndpoint(
+      text,
+      isBareV6 ? 'an IPv6 address goes in brackets' : 'missing port in address',
+    )
   }
-  if (Number(port) > PORT_MAX) throw refused(text, `port ${port} is above ${PORT_MAX}`)
+  if (Number(port) > PORT_MAX) throw invalidEndpoint(text, `port ${port} is above ${PORT_MAX}`)
   return { host: bracketed ?? (plain || 'localhost'), port: Number(port) }
 }
 
 /**
- * Endpoints as `--endpoints` of etcdctl takes them: with commas between them, and in quotes where
- * one has a comma. Empty ones are passed over.
+ * Splits endpoints like etcdctl's `--endpoints`: comma-separated, and quoted if one contains a
+ * comma. Empty entries are ignored.
  */
 export function endpointsIn(given: string | readonly string[]): readonly string[] {
   const texts = typeof given === 'string' ? [given] : given
@@ -44,22 +47,21 @@ export function endpointsIn(given: string | readonly string[]): readonly string[
 }
 
 /**
- * Reads `http://host:port`, `https://host:port`, `host:port`, `unix://path`, `unix:path` and their
- * `unixs` forms, the scheme in letters of any case. Throws when it is none of these, or has no
- * port.
+ * Parses `http://host:port`, `https://host:port`, `host:port`, `unix://path`, `unix:path` and their
+ * `unixs` forms. The scheme is case-insensitive. Throws for any other form or a missing port.
  */
 export function parseEndpoint(given: string): Endpoint {
   const text = given.trim()
   const isTls = TLS_SCHEMES.test(text) ? true : PLAIN_SCHEMES.test(text) ? false : undefined
   const path = /^unixs?:(?:\/\/)?(.*)$/is.exec(text)?.[1]
   if (path !== undefined) {
-    if (path === '') throw refused(text, 'missing path of the socket')
+    if (path === '') throw invalidEndpoint(text, 'missing path of the socket')
     const authority = encodeURI(path.slice(path.lastIndexOf('/') + 1))
     return { text, address: { path }, name: path, authority, isTls }
   }
   const [, scheme, rest = text] = /^([^:/]*):\/\/(.*)$/s.exec(text) ?? []
   if (scheme !== undefined && !/^https?$/i.test(scheme))
-    throw refused(text, `unknown scheme ${JSON.stringify(scheme)}`)
+    throw invalidEndpoint(text, `unknown scheme ${JSON.stringify(scheme)}`)
   const name = rest.replace(/[/?#].*$/s, '')
   return { text, address: hostAndPort(text, name), name, authority: name, isTls }
 }

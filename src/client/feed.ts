@@ -1,7 +1,4 @@
-/**
- * Values from one side to one loop on the other. More than `unreadMax` are not kept for a slow
- * reader: the oldest go first.
- */
+/** A bounded queue that one loop reads. Beyond `unreadMax` values, the oldest are dropped. */
 export class Feed<Value> implements AsyncIterable<Value> {
   readonly #unreadMax: number
   readonly #unread: Value[] = []
@@ -18,7 +15,9 @@ export class Feed<Value> implements AsyncIterable<Value> {
     this.#wake?.()
   }
 
-  /** What was pushed before is still read; then the loop ends, by the error if there is one. */
+  /**
+   * The reader still receives the queued values. Then its loop exits, or throws `error` if given.
+   */
   end(error?: unknown): void {
     this.#ending ??= { error }
     this.#wake?.()

@@ -1,6 +1,6 @@
 /**
- * What a program gets from `etcd-server/client/grpc-js`: calls that travel over a client of
- * `@grpc/grpc-js`, with whatever that has: interceptors, HTTP proxies, tracing.
+ * The entry point `etcd-server/client/grpc-js`: a transport over a `@grpc/grpc-js` client, with its
+ * interceptors, HTTP proxies and tracing.
  */
 import { type CallOptions, type Client, Metadata, type ServiceError } from '@grpc/grpc-js'
 import type {
@@ -16,7 +16,7 @@ import { ClientError } from './client-error.js'
 /** How grpc-js reports that it had no connection. Anchored: a proxy may quote these words. */
 const UNSENT = /^(?:No connection established|Name resolution failed)/
 
-/** The client stays the program's: closing the one above it does not close it. */
+/** The caller owns `client`: closing the etcd client does not close it. */
 export function overGrpcJs(client: Client): ClientChannel {
   return {
     unary: (called, request, options) => unary(client, called, { request, options }),
@@ -27,7 +27,7 @@ export function overGrpcJs(client: Client): ClientChannel {
 const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-/** The codecs as grpc-js takes them. */
+/** The codecs in the form that grpc-js expects. */
 const codecsOf = <Request, Response>({
   request,
   response,
@@ -51,8 +51,8 @@ function failureOf(error: unknown): ClientError {
   return new ClientError({ status: code as GrpcStatus, message: details, isUnsent }, error)
 }
 
-/** Ends the call when the signal aborts; the result calls that off. */
-function endWith(signal: AbortSignal | undefined, cancel: () => void): () => void {
+/** Cancels the call when the signal aborts. Returns a function that removes the listener. */
+function cancelOnAbort(signal: AbortSignal | undefined, cancel: () => void): () => void {
   if (signal?.aborted === true) cancel()
   signal?.addEventListener('abort', cancel)
   return () => signal?.removeEventListener('abort', cancel)
@@ -79,7 +79,7 @@ function unary<Request, Response>(
         else reject(failureOf(error))
       },
     )
-    const release = endWith(options.signal, () => call.cancel())
+    const release = cancelOnAbort(options.signal, () => call.cancel())
   })
 }
 
@@ -94,8 +94,8 @@ function stream<Request, Response>(
     metadataOf(options),
     optionsOf(options),
   )
-  const release = endWith(options.signal, () => call.cancel())
-  // Who reads the responses gets it; without a listener it would end the process.
+  const release = cancelOnAbort(options.signal, () => call.cancel())
+  // The reader of the responses receives the error. Without a listener it would crash the process.
   call.on('error', release)
   call.on('end', release)
   async function* responses(): AsyncGenerator<Response, void, void> {

@@ -2,12 +2,12 @@ import { request } from 'node:http'
 import { isIPv6, type Socket } from 'node:net'
 import type { HttpProxy, Target } from './proxy-settings.js'
 
-/** A proxy that does not lead to the server; the text names both. */
+/** A proxy failed to connect to the server. The message names both. */
 export class ProxyError extends Error {
   override readonly name = 'ProxyError'
 }
 
-/** Has a proxy, to which the socket leads, pass everything on to a server (RFC 9110, 9.3.6). */
+/** Opens a CONNECT tunnel to a server, over a socket to the proxy (RFC 9110, 9.3.6). */
 export function tunnelTo(
   { host, port }: Target,
   { name, authorization }: HttpProxy,
@@ -23,8 +23,8 @@ export function tunnelTo(
     new ProxyError(`proxy ${name}, asked for ${path}: ${why}`)
   return new Promise((resolve, reject) => {
     const createConnection = (): Socket => socket
-    const asking = request({ method: 'CONNECT', path, headers, createConnection })
-    asking.once('connect', ({ statusCode = 0, statusMessage = '' }, _, first) => {
+    const connectRequest = request({ method: 'CONNECT', path, headers, createConnection })
+    connectRequest.once('connect', ({ statusCode = 0, statusMessage = '' }, _, first) => {
       if (statusCode === 200) {
         if (first.length > 0) socket.unshift(first)
         resolve(socket)
@@ -33,7 +33,7 @@ export function tunnelTo(
       socket.destroy()
       reject(refused(`it answers ${statusCode} ${statusMessage}`))
     })
-    asking.on('error', ({ message }) => reject(refused(message)))
-    asking.end()
+    connectRequest.on('error', ({ message }) => reject(refused(message)))
+    connectRequest.end()
   })
 }

@@ -1,4 +1,4 @@
-/** What a program gets from `etcd-server/client`. */
+/** The entry point `etcd-server/client`. */
 export type { CallOptions } from './calls.js'
 export type { Change, Changes } from './changes.js'
 export type { ClientOptions, EtcdClient } from './client.js'

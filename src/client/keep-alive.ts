@@ -9,27 +9,29 @@ import { LeaseLife } from './lease-life.js'
 import { CANCELLED, whenOver } from './patience.js'
 import type { Holder, Renewals } from './renewals.js'
 
-/** How long a lease is taken for alive whose time is not known, ms: as etcd's client has it. */
-const UNKNOWN_LIFE_MS = 5000
-/** How long a server may be silent that is to renew a lease, at least and at most, ms. */
-const ANSWER_MS_MIN = 1000
-const ANSWER_MS_MAX = 10_000
+/** The assumed remaining TTL of a lease before its first renewal, as in etcd's client. */
+const UNKNOWN_TTL_MS = 5000
+/** Bounds of the response timeout of a renewal. */
+const RESPONSE_TIMEOUT_MS_MIN = 1000
+const RESPONSE_TIMEOUT_MS_MAX = 10_000
 const UNREAD_MAX = 16
 
 export interface KeepAliveOptions extends Omit<CallOptions, 'timeoutMs'> {
-  /** How long the lease surely lives. Default: 5 seconds from now, until a server says more. */
+  /**
+   * Tracks until when the lease is certainly valid. Default: 5 seconds, until the first response.
+   */
   readonly life?: LeaseLife
 }
 
 export interface KeepAliveHost {
   readonly renewals: Renewals
-  /** The client is closed. */
+  /** Aborted when the client closes. */
   readonly closing: AbortSignal
 }
 
 /**
- * Renews a lease each time a third of its life is over, whether its responses are read or not. The
- * loop over them ends when the lease is gone, or its time has passed without a renewal.
+ * Renews a lease after each third of its TTL, whether or not the responses are read. The loop over
+ * the responses exits when the lease is gone, or when its TTL elapses without a renewal.
  */
 export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder {
   readonly lease: LeaseId
@@ -38,14 +40,14 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
   readonly #responses = new Feed<LeaseKeepAliveResponse>(UNREAD_MAX)
   readonly #releases: (() => void)[] = []
   #next: NodeJS.Timeout | undefined
-  #answerMsMax: number
-  #isOver = false
+  #responseTimeoutMs: number
+  #isFinished = false
 
   constructor({ renewals, closing }: KeepAliveHost, lease: bigint, options: KeepAliveOptions) {
     this.lease = leaseId(lease)
     this.#renewals = renewals
-    this.#life = options.life ?? new LeaseLife(leaseNowMs() + UNKNOWN_LIFE_MS)
-    this.#answerMsMax = answerMsOf(this.#life.untilMs - leaseNowMs())
+    this.#life = options.life ?? new LeaseLife(leaseNowMs() + UNKNOWN_TTL_MS)
+    this.#responseTimeoutMs = responseTimeoutOf(this.#life.untilMs - leaseNowMs())
     const forEver = { untilMs: Number.POSITIVE_INFINITY }
     const { lost } = this.#life
     this.#releases.push(
@@ -55,15 +57,15 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
       ),
       whenOver({ ...forEver, signal: lost }, () => this.cancel()),
     )
-    if (this.#isOver) this.#release()
+    if (this.#isFinished) this.#release()
     else renewals.ask(this)
   }
 
   get answerMsMax(): number {
-    return this.#answerMsMax
+    return this.#responseTimeoutMs
   }
 
-  /** Renews it no more; the lease itself ends in its time. */
+  /** Stops the renewals. The lease expires after its TTL. */
   cancel(): void {
     this.#finish()
   }
@@ -79,10 +81,10 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
   onRenewed(response: LeaseKeepAliveResponse, sentMs: number): void {
     if (response.TTL > 0) this.#life.prolong(sentMs, response.TTL)
     else this.#life.end()
-    // An answer may come too late: then this is over.
-    if (this.#life.lost.aborted || this.#isOver) return
+    // The response may have arrived after the lease was considered lost.
+    if (this.#life.lost.aborted || this.#isFinished) return
     const thirdMs = (response.TTL * 1000) / 3
-    this.#answerMsMax = answerMsOf(response.TTL * 1000)
+    this.#responseTimeoutMs = responseTimeoutOf(response.TTL * 1000)
     this.#responses.push(response)
     const pauseMs = Math.max(0, sentMs + thirdMs - leaseNowMs())
     this.#next = setTimeout(() => this.#renewals.ask(this), pauseMs)
@@ -93,8 +95,8 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
   }
 
   #finish(error?: ClientError): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isFinished) return
+    this.#isFinished = true
     clearTimeout(this.#next)
     this.#renewals.leave(this)
     this.#release()
@@ -107,6 +109,6 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
   }
 }
 
-/** A server that hangs must not cost the lease: others are asked in time. */
-const answerMsOf = (lifeMs: number): number =>
-  Math.min(Math.max(lifeMs / 3, ANSWER_MS_MIN), ANSWER_MS_MAX)
+/** A hung server must not cost the lease, so another one is tried well within the TTL. */
+const responseTimeoutOf = (ttlMs: number): number =>
+  Math.min(Math.max(ttlMs / 3, RESPONSE_TIMEOUT_MS_MIN), RESPONSE_TIMEOUT_MS_MAX)

@@ -1,10 +1,10 @@
 import { prefixEnd } from '../base/prefix-end.js'
 import type { KeyValue } from '../wire/mvccpb.js'
 
-/** A key or a value: text is UTF-8. */
+/** A key or a value. Strings are encoded as UTF-8. */
 export type Text = string | Uint8Array
 
-/** One key, all that begin alike, or all from one up to another that is not among them. */
+/** One key, all keys with a prefix, or the range from `from` up to but excluding `to`. */
 export type Keys =
   | Text
   | Readonly<{ prefix: Text }>
@@ -22,10 +22,10 @@ export interface Bounds {
 }
 
 const NO_BYTES = new Uint8Array(0)
-/** As the end of a range: there is none. As its beginning: the first key. */
+/** As a range end, it means no upper bound. As a start, it is the first key. */
 const ZERO = new Uint8Array([0])
 
-/** Keys as etcd's requests name them. */
+/** The `key` and `rangeEnd` of a request. */
 export function boundsOf(keys: Keys): Bounds {
   if (typeof keys === 'string' || keys instanceof Uint8Array)
     return { key: bytesOf(keys), rangeEnd: NO_BYTES }
@@ -36,17 +36,17 @@ export function boundsOf(keys: Keys): Bounds {
   return { key, rangeEnd: keys.to === undefined ? ZERO : bytesOf(keys.to) }
 }
 
-/** A key with what is stored there. */
+/** A key with its value and metadata. */
 export class Entry {
   readonly keyBytes: Uint8Array
   readonly valueBytes: Uint8Array
-  /** The revision of the store by which the key came to be. */
+  /** The revision that created the key. */
   readonly createRevision: number
   /** The revision of the last write. */
   readonly modRevision: number
-  /** How often it was written since it came to be. */
+  /** The number of writes since the key was created. */
   readonly version: number
-  /** The lease that the key ends with; 0n = none. */
+  /** The lease that the key is attached to; 0n = none. */
   readonly lease: bigint
 
   constructor(kv: KeyValue) {

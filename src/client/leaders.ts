@@ -6,22 +6,22 @@ import type { EtcdClient } from './client.js'
 import { METHODS } from './methods.js'
 import { firstOf, prefixOf, type Waiting } from './queue-place.js'
 
-/** Each leader of an election, and each of its values, until `signal` ends it. */
+/** Yields each leader of an election and each of its values, until `signal` aborts. */
 export async function* observeLeaders(
   client: EtcdClient,
   name: Uint8Array,
-  { signal, ...within }: Waiting,
+  { signal, ...callOptions }: Waiting,
 ): AsyncGenerator<RangeResponse, void, void> {
   const prefix = prefixOf(name)
   const watching = signal === undefined ? {} : { signal }
   while (signal?.aborted !== true) {
-    const found = await client.call(METHODS.range, firstOf(prefix), { ...within, ...watching })
+    const found = await client.call(METHODS.range, firstOf(prefix), { ...callOptions, ...watching })
     const since = revision(found.header?.revision ?? 0)
     const leader = found.kvs[0] ?? (await nextPut(client, prefix, since, watching))
-    // The watch has ended early: what is there now is to be read.
+    // The watch ended early, so read the current state again.
     if (leader === undefined) continue
     yield only(found, leader)
-    // All that came with the first put counts, too.
+    // Later changes in the same batch as the first put count too.
     const startRevision = nextRevision(found.kvs.length === 0 ? leader.modRevision : since)
     const values = client.watch({ key: leader.key, startRevision }, watching)
     following: for await (const { header, events, canceled } of values) {

@@ -1,17 +1,17 @@
 import { uptime } from 'node:os'
 import { monotonicMs } from '../platform/timers.js'
 
-/** What a machine says of the time, in ms, each from a moment of its own. */
+/** The system clocks in ms, each with its own origin. */
 export interface Clocks {
-  /** Goes forward only; on Linux it stands still while the machine sleeps. */
+  /** Never goes back. On Linux it stops while the machine is suspended. */
   readonly monotonicMs: () => number
-  /** May be set to another time. */
+  /** Can be set to another time. */
   readonly wallMs: () => number
-  /** Goes on while the machine sleeps. Costs much more than the others. */
+  /** Continues during a suspend. Much more expensive to read than the others. */
   readonly sinceBootMs: () => number
 }
 
-/** By so much the clocks have to part before it counts, ms: they are not read at the same time. */
+/** Smaller differences between the clocks are ignored, since they are not read simultaneously. */
 const STEP_MS = 100
 
 const SYSTEM: Clocks = {
@@ -21,8 +21,8 @@ const SYSTEM: Clocks = {
 }
 
 /**
- * Milliseconds that pass also while the machine sleeps: a lease ends at its servers meanwhile. It
- * never goes back, whatever the wall clock is set to.
+ * A clock that also advances while the machine is suspended, because leases expire on the server
+ * meanwhile. It never goes back, whatever the wall clock is set to.
  */
 export class LeaseClock {
   readonly #clocks: Clocks
@@ -40,7 +40,7 @@ export class LeaseClock {
   nowMs(): number {
     const nowMs = this.#clocks.monotonicMs()
     const wallStepMs = this.#clocks.wallMs() - nowMs
-    // After a sleep the wall clock is ahead; so it is after it was set. The third clock knows.
+    // The wall clock jumps after a suspend, but also when it is set. The boot clock tells which.
     if (Math.abs(wallStepMs - this.#wallStepMs) > STEP_MS) {
       this.#wallStepMs = wallStepMs
       const sleptMs = this.#clocks.sinceBootMs() - nowMs - this.#bootedMs
@@ -52,7 +52,7 @@ export class LeaseClock {
 
 let clock: LeaseClock | undefined
 
-/** The time by which the leases of this process are counted. */
+/** The clock for all leases of this process. */
 export function leaseNowMs(): number {
   clock ??= new LeaseClock()
   return clock.nowMs()

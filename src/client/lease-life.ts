@@ -1,83 +1,83 @@
 import { setTimeout } from '../platform/timers.js'
 import { leaseNowMs } from './lease-clock.js'
 
-/** The end is looked for at least so often, ms: timers stand still while the machine sleeps. */
-const LOOK_MS = 1000
+/** Longest interval between expiry checks. Timers stop while the machine is suspended. */
+const CHECK_INTERVAL_MS = 1000
 
 const LOST_TEXT = 'the lease has ended, or could not be renewed in time'
 
 /**
- * How long a lease surely lives, by the clock of its holder. A server counts from when it takes a
- * request, so the time from when that was sent is always on the safe side.
+ * Tracks until when a lease is certainly valid, by the holder's clock. The server counts the TTL
+ * from when it receives a request, so counting from when it was sent is conservative.
  */
 export class LeaseLife {
-  readonly #ending = new AbortController()
+  readonly #lost = new AbortController()
   readonly #nowMs: () => number
   #untilMs: number
   #timer: NodeJS.Timeout | undefined
-  #isLeft = false
+  #isReleased = false
 
   /** `untilMs` is on the clock of `nowMs`. */
   constructor(untilMs: number, nowMs = leaseNowMs) {
     this.#untilMs = untilMs
     this.#nowMs = nowMs
-    lookFirst(this.#ending.signal, () => this.#look())
-    this.#wait()
+    checkOnRead(this.#lost.signal, () => this.#checkExpiry())
+    this.#scheduleCheck()
   }
 
   /**
-   * Aborted once the lease may have ended. `aborted` looks at the clock itself: it is right also
-   * when the process stood still and no timer has run yet.
+   * Aborted once the lease may have expired. Reading `aborted` checks the clock, so it is correct
+   * even if the process was paused and no timer has run yet.
    */
   get lost(): AbortSignal {
-    return this.#ending.signal
+    return this.#lost.signal
   }
 
   get untilMs(): number {
     return this.#untilMs
   }
 
-  /** A server has renewed it for so long, by a request that was sent then. */
+  /** Records a renewal for `ttlSeconds`, whose request was sent at `sentMs`. */
   prolong(sentMs: number, ttlSeconds: number): void {
-    // What may have ended already is not to be trusted any more.
+    // A lease that may have expired stays lost.
     if (this.lost.aborted) return
     this.#untilMs = Math.max(this.#untilMs, sentMs + ttlSeconds * 1000)
   }
 
-  /** The lease has ended, or is not renewed any more. */
+  /** The lease has expired, or is no longer renewed. */
   end(): void {
     clearTimeout(this.#timer)
-    if (!this.#isLeft) this.#ending.abort(new Error(LOST_TEXT))
+    if (!this.#isReleased) this.#lost.abort(new Error(LOST_TEXT))
   }
 
-  /** It was given back: that it ends is no loss. */
+  /** The holder released the lease, so its end is not reported as a loss. */
   leave(): void {
-    this.#look()
-    this.#isLeft = true
+    this.#checkExpiry()
+    this.#isReleased = true
     clearTimeout(this.#timer)
   }
 
-  #look(): void {
-    if (!this.#isLeft && this.#nowMs() >= this.#untilMs) this.end()
+  #checkExpiry(): void {
+    if (!this.#isReleased && this.#nowMs() >= this.#untilMs) this.end()
   }
 
-  #wait(): void {
+  #scheduleCheck(): void {
     const leftMs = Math.max(0, this.#untilMs - this.#nowMs())
     this.#timer = setTimeout(
       () => {
-        // It does not wait on once the signal is aborted.
-        if (!this.lost.aborted && !this.#isLeft) this.#wait()
+        // Reading `aborted` checks for expiry.
+        if (!this.lost.aborted && !this.#isReleased) this.#scheduleCheck()
       },
-      Math.min(leftMs, LOOK_MS),
+      Math.min(leftMs, CHECK_INTERVAL_MS),
     )
   }
 }
 
-/** Has `look` run before each answer to the question whether the signal is aborted. */
-function lookFirst(signal: AbortSignal, look: () => void): void {
+/** Runs `check` before every read of the signal's `aborted` state. */
+function checkOnRead(signal: AbortSignal, check: () => void): void {
   const isAborted = (): boolean => Reflect.get(AbortSignal.prototype, 'aborted', signal) as boolean
   const aborted = (): boolean => {
-    if (!isAborted()) look()
+    if (!isAborted()) check()
     return isAborted()
   }
   Object.defineProperties(signal, {

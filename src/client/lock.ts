@@ -6,58 +6,62 @@ import { Turn, type TurnOptions } from './turn.js'
 
 export type LockOptions = TurnOptions
 
-type Within = Readonly<{ callTimeoutMs: number }>
+type CallTimeout = Readonly<{ callTimeoutMs: number }>
 
 const NO_VALUE = new Uint8Array(0)
 
-/** A lock of the cluster: one holder of a name at a time. */
+/** A distributed lock: at most one holder per name at a time. */
 export class Lock {
-  readonly #turn: Turn
+  readonly #ownership: Turn
 
-  private constructor(turn: Turn) {
-    this.#turn = turn
+  private constructor(ownership: Turn) {
+    this.#ownership = ownership
   }
 
-  /** Waits for it. */
-  static async take(client: EtcdClient, name: Text, options: LockOptions & Within): Promise<Lock> {
+  /** Waits until the lock is acquired. */
+  static async take(
+    client: EtcdClient,
+    name: Text,
+    options: LockOptions & CallTimeout,
+  ): Promise<Lock> {
     const { callTimeoutMs, ...rest } = options
     const wanted = { name: bytesOf(name), value: NO_VALUE, callTimeoutMs }
-    const turn = await Turn.take(client, wanted, rest)
-    invariant(turn !== undefined, 'who waits gets the turn, or an error')
-    return new Lock(turn)
+    const ownership = await Turn.take(client, wanted, rest)
+    invariant(ownership !== undefined, 'a blocking acquisition returns or throws')
+    return new Lock(ownership)
   }
 
-  /** Takes it if it is free; undefined if it is not. */
+  /** Acquires the lock if it is free, and otherwise returns undefined. */
   static async tryTake(
     client: EtcdClient,
     name: Text,
-    options: LockOptions & Within,
+    options: LockOptions & CallTimeout,
   ): Promise<Lock | undefined> {
     const { callTimeoutMs, ...rest } = options
     const wanted = { name: bytesOf(name), value: NO_VALUE, isAtOnce: true, callTimeoutMs }
-    const turn = await Turn.take(client, wanted, rest)
-    return turn === undefined ? undefined : new Lock(turn)
+    const ownership = await Turn.take(client, wanted, rest)
+    return ownership === undefined ? undefined : new Lock(ownership)
   }
 
-  /** The key that stands for it: it is there while the lock is held. */
+  /** The key that exists while the lock is held. */
   get key(): Uint8Array {
-    return this.#turn.place.key
+    return this.#ownership.place.key
   }
 
-  /** Holds in a transaction as long as the lock is ours, whatever the clocks say. */
+  /** A transaction condition that is true while the lock is held. It does not depend on clocks. */
   get held(): Condition {
-    return this.#turn.held
+    return this.#ownership.held
   }
 
   /**
-   * Aborted when the lock may not be held any more, though it was not released. `aborted` is right
-   * at the moment in which it is asked.
+   * Aborted when the lock may have been lost without a release. Reading `aborted` checks the clock,
+   * so it is never stale.
    */
   get lost(): AbortSignal {
-    return this.#turn.lost
+    return this.#ownership.lost
   }
 
   async release(): Promise<void> {
-    await this.#turn.release()
+    await this.#ownership.release()
   }
 }

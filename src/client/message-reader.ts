@@ -1,7 +1,7 @@
 import { STATUS } from '../net/grpc/status.js'
 import { ClientError } from './client-error.js'
 
-/** One byte that says whether the message is compressed, and four of its length. */
+/** The gRPC message prefix: one byte for the compressed flag, and four for the length. */
 export const PREFIX_BYTES = 5
 
 /** A message with its prefix, as it is sent. */
@@ -13,7 +13,7 @@ export function framed(message: Uint8Array): Buffer {
   return frame
 }
 
-/** The same of a message that was compressed. */
+/** Like `framed`, for a compressed message. */
 export function framedCompressed(message: Uint8Array): Buffer {
   const frame = framed(message)
   frame[0] = 1
@@ -21,8 +21,8 @@ export function framedCompressed(message: Uint8Array): Buffer {
 }
 
 /**
- * Cuts the bytes of a response stream into messages. Each is a copy of its own: a value that a
- * caller keeps must not hold the buffer of a socket.
+ * Splits a response stream into messages. Each message is a copy, so that a value that the caller
+ * keeps does not retain the socket's buffer.
  */
 export class MessageReader {
   readonly #bytesMax: number
@@ -36,12 +36,12 @@ export class MessageReader {
     this.#bytesMax = bytesMax
   }
 
-  /** Whether a message has begun and is not complete. */
+  /** Whether a message is partially received. */
   get isInsideMessage(): boolean {
     return this.#prefixRead > 0
   }
 
-  /** The messages that are complete with these bytes. Throws a ClientError on one too large. */
+  /** Returns the messages that this chunk completes. Throws a ClientError if one is too large. */
   push(chunk: Uint8Array): Uint8Array[] {
     const messages: Uint8Array[] = []
     let at = 0
@@ -57,7 +57,7 @@ export class MessageReader {
       at += part.length
       this.#partsBytes += part.length
       if (this.#partsBytes < this.#length) {
-        // The socket's buffer is shared: a copy.
+        // Copy, because the socket's buffer is reused.
         if (part.length > 0) this.#parts.push(new Uint8Array(part))
         return messages
       }

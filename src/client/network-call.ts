@@ -6,12 +6,12 @@ import { ClientError, type ClientFailure } from './client-error.js'
 import { framed, framedCompressed, MessageReader } from './message-reader.js'
 import { type Patience, whenOver } from './patience.js'
 
-/** Bytes of messages that may wait to be read before the server has to wait. */
+/** Unread bytes at which the stream applies backpressure to the server. */
 const UNREAD_BYTES_MAX = 1 << 20
 
 const GRPC_TYPE = 'application/grpc'
 
-/** How HTTP's answers of servers and proxies that know no gRPC are read. */
+/** Maps the HTTP status of a server or proxy that does not speak gRPC to a gRPC status. */
 const HTTP_STATUS: Readonly<Record<number, GrpcStatus>> = {
   400: STATUS.INTERNAL,
   401: 16,
@@ -23,7 +23,7 @@ const HTTP_STATUS: Readonly<Record<number, GrpcStatus>> = {
   504: STATUS.UNAVAILABLE,
 }
 
-/** The end of a stream without a status, by the code of its reset. */
+/** The failure for a stream that was reset without a gRPC status. */
 function resetFailure(code: number): ClientFailure {
   const name = Object.entries(ERROR).find(([, value]) => value === code)?.[0] ?? `Code(${code})`
   const message = `stream terminated by RST_STREAM with error code: ${name}`
@@ -46,7 +46,7 @@ const LOST: ClientFailure = {
 
 const internal = (message: string): ClientFailure => ({ status: STATUS.INTERNAL, message })
 
-/** `grpc-message` as it was before it was made fit for a header; what is no %XX stays. */
+/** Decodes `grpc-message`. Invalid escapes are kept as they are. */
 function percentDecode(text: string): string {
   if (!text.includes('%')) return text
   const bytes = text.replace(/%([0-9A-Fa-f]{2})/g, (_, hex: string) =>
@@ -60,41 +60,41 @@ interface Reader {
   reject(error: ClientError): void
 }
 
-/** One gRPC call on a stream of HTTP/2: messages out, messages in, and how it ended. */
+/** One gRPC call on an HTTP/2 stream. */
 export class NetworkCall implements ResponseConsumer {
   readonly #stream: ClientStream
   readonly #messages: MessageReader
   readonly #unread: Uint8Array[] = []
   #unreadBytes = 0
-  #isHeld = false
+  #isPaused = false
   #reader: Reader | undefined
-  /** Those who wait until what they gave has gone out. */
-  #givers: (() => void)[] = []
-  /** Fields of the response and, where they have come, its trailers. */
+  /** Senders that wait for the stream to become writable. */
+  #blockedSenders: (() => void)[] = []
+  /** The response headers, and the trailers once they have arrived. */
   readonly #fields = new Map<string, string>()
-  /** How it ended; status 0 has no text. */
+  /** The final status. Status 0 has no message. */
   #ending: ClientFailure | undefined
   #unbind: (() => void) | undefined
 
-  /** `begin` begins the stream whose response is for this call. */
+  /** `begin` starts the stream that delivers its response to this call. */
   constructor(begin: (call: ResponseConsumer) => ClientStream, responseBytesMax: number) {
     this.#messages = new MessageReader(responseBytesMax)
     this.#stream = begin(this)
   }
 
-  /** Ends the call when its caller waits no more. */
-  bound(patience: Patience): void {
-    this.#unbind = whenOver(patience, (why) => this.cancel(why))
+  /** Cancels the call at the deadline. */
+  bound(deadline: Patience): void {
+    this.#unbind = whenOver(deadline, (why) => this.cancel(why))
   }
 
-  /** Sends a message; resolves once the server's window had room for it, or the call is over. */
+  /** Sends a message. Resolves once flow control has let it through, or the call has finished. */
   give(message: Uint8Array): Promise<void> {
     this.#stream.send(framed(message))
     if (!this.#stream.isWaiting) return Promise.resolve()
-    return new Promise((resolve) => this.#givers.push(resolve))
+    return new Promise((resolve) => this.#blockedSenders.push(resolve))
   }
 
-  /** Sends the last message, or none, and says that no more will follow. */
+  /** Sends the last message, if any, and half-closes the stream. */
   finish(message?: Uint8Array, isCompressed = false): void {
     const frame = isCompressed ? framedCompressed : framed
     this.#stream.finish(message && frame(message))
@@ -105,19 +105,19 @@ export class NetworkCall implements ResponseConsumer {
     const message = this.#unread.shift()
     if (message !== undefined) {
       this.#unreadBytes -= message.length
-      if (this.#isHeld && this.#unread.length === 0) {
-        this.#isHeld = false
+      if (this.#isPaused && this.#unread.length === 0) {
+        this.#isPaused = false
         this.#stream.releaseReading()
       }
       return Promise.resolve(message)
     }
     return new Promise((resolve, reject) => {
       this.#reader = { resolve, reject }
-      this.#tellEnding()
+      this.#reportEnding()
     })
   }
 
-  /** Ends the call from this side, for the reason that its caller is to see. */
+  /** Cancels the call. The caller sees `failure`. */
   cancel(failure: ClientFailure): void {
     if (this.#ending !== undefined) return
     this.#unread.length = 0
@@ -150,15 +150,15 @@ export class NetworkCall implements ResponseConsumer {
         reader.resolve(message)
       }
     }
-    if (this.#unreadBytes <= UNREAD_BYTES_MAX || this.#isHeld) return
-    this.#isHeld = true
+    if (this.#unreadBytes <= UNREAD_BYTES_MAX || this.#isPaused) return
+    this.#isPaused = true
     this.#stream.holdReading()
   }
 
   onWritable(): void {
-    const givers = this.#givers
-    this.#givers = []
-    for (const resolve of givers) resolve()
+    const senders = this.#blockedSenders
+    this.#blockedSenders = []
+    for (const resolve of senders) resolve()
   }
 
   onClosed(ending: StreamEnding): void {
@@ -169,10 +169,10 @@ export class NetworkCall implements ResponseConsumer {
     this.#ending = ending
     this.#unbind?.()
     this.onWritable()
-    this.#tellEnding()
+    this.#reportEnding()
   }
 
-  /** Whether a gRPC server answers, not a proxy or a web server in its place. */
+  /** Whether the response comes from a gRPC server, and not from a proxy or a web server. */
   get #isGrpc(): boolean {
     const type = this.#fields.get('content-type') ?? GRPC_TYPE
     return this.#fields.get(':status') === '200' && type.startsWith(GRPC_TYPE)
@@ -199,7 +199,7 @@ export class NetworkCall implements ResponseConsumer {
     return ending === 'lost' ? LOST : resetFailure(ending)
   }
 
-  #tellEnding(): void {
+  #reportEnding(): void {
     const reader = this.#reader
     if (reader === undefined || this.#ending === undefined) return
     this.#reader = undefined

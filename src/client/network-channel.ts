@@ -16,7 +16,7 @@ import { NetworkCall } from './network-call.js'
 import { anySignal, type Patience, patienceOf } from './patience.js'
 
 export interface NetworkChannelOptions {
-  /** How a server is connected to. */
+  /** The connection options for an endpoint. */
   readonly connectionTo: (endpoint: Endpoint) => ConnectionOptions
   readonly requestBytesMax: number
   readonly responseBytesMax: number
@@ -30,12 +30,12 @@ const compress = (message: Uint8Array): Promise<Uint8Array> =>
   )
 
 const USER_AGENT = 'etcd-client-node'
-/** How often a call is made again that surely no server has looked at. */
+/** Maximum attempts of a call that certainly reached no server. */
 const UNSENT_MAX = 5
 /** The largest `grpc-timeout` in milliseconds: it has eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999
 
-/** Calls the servers of a cluster by gRPC. */
+/** A channel that calls the servers of a cluster over gRPC. */
 export class NetworkChannel implements ClientChannel {
   readonly #options: NetworkChannelOptions
   readonly #connections = new Connections()
@@ -45,7 +45,7 @@ export class NetworkChannel implements ClientChannel {
     this.setEndpoints(endpoints)
   }
 
-  /** Connections to servers that stay are kept. */
+  /** Connections to endpoints that remain in the list are kept. */
   setEndpoints(endpoints: readonly Endpoint[]): void {
     const { connectionTo } = this.#options
     this.#connections.set(
@@ -70,10 +70,10 @@ export class NetworkChannel implements ClientChannel {
     const { isCompressed = false } = this.#options
     const message = isCompressed ? await compress(encoded) : encoded
     const coding = isCompressed ? { 'grpc-encoding': 'gzip' } : {}
-    const patience = patienceOf(options)
+    const deadline = patienceOf(options)
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const call = await this.#begin(called.path, { ...options.metadata, ...coding }, patience)
+        const call = await this.#begin(called.path, { ...options.metadata, ...coding }, deadline)
         options.onSent?.()
         call.finish(message, isCompressed)
         return called.response.decode(await onlyMessage(call))
@@ -91,9 +91,9 @@ export class NetworkChannel implements ClientChannel {
   ): ClientStream<Request, Response> {
     const ended = new AbortController()
     const signal = anySignal(options.signal, ended.signal)
-    const patience = patienceOf({ ...options, signal })
-    const opening = this.#begin(called.path, options.metadata, patience)
-    // Why it could not be opened is for the reader of the responses.
+    const deadline = patienceOf({ ...options, signal })
+    const opening = this.#begin(called.path, options.metadata, deadline)
+    // The reader of the responses receives the error.
     const opened = opening.catch(() => undefined)
     return {
       send: async (request) => {
@@ -119,12 +119,12 @@ export class NetworkChannel implements ClientChannel {
   async #begin(
     path: string,
     metadata: ClientCallOptions['metadata'],
-    patience: Patience,
+    deadline: Patience,
   ): Promise<NetworkCall> {
-    let connection = await this.#connections.next(patience)
-    // What ran before this function went on may have closed it.
-    while (!connection.isReady) connection = await this.#connections.next(patience)
-    const hasEnd = patience.untilMs !== Number.POSITIVE_INFINITY
+    let connection = await this.#connections.next(deadline)
+    // The connection may have closed before this function resumed.
+    while (!connection.isReady) connection = await this.#connections.next(deadline)
+    const hasDeadline = deadline.untilMs !== Number.POSITIVE_INFINITY
     const block = requestBlock(
       {
         ':method': 'POST',
@@ -136,13 +136,13 @@ export class NetworkChannel implements ClientChannel {
         te: 'trailers',
         'content-type': 'application/grpc',
         'user-agent': USER_AGENT,
-        ...(hasEnd ? { 'grpc-timeout': timeoutText(patience.untilMs - monotonicMs()) } : {}),
+        ...(hasDeadline ? { 'grpc-timeout': timeoutText(deadline.untilMs - monotonicMs()) } : {}),
         ...metadata,
       },
     )
     const { responseBytesMax } = this.#options
     const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
-    call.bound(patience)
+    call.bound(deadline)
     return call
   }
 }
@@ -150,11 +150,11 @@ export class NetworkChannel implements ClientChannel {
 function timeoutText(leftMs: number): string {
   const wholeMs = Math.max(1, Math.ceil(leftMs))
   if (wholeMs <= TIMEOUT_MS_MAX) return `${wholeMs}m`
-  // Seconds have the same eight digits, which is more than three years.
+  // Eight digits of seconds are more than three years.
   return `${Math.min(Math.ceil(wholeMs / 1000), TIMEOUT_MS_MAX)}S`
 }
 
-/** The one response of a unary call, once its status has said that it counts. */
+/** The single response of a unary call, once its status is OK. */
 async function onlyMessage(call: NetworkCall): Promise<Uint8Array> {
   const message = await call.next()
   if (message !== undefined && (await call.next()) === undefined) return message

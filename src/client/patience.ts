@@ -2,7 +2,7 @@ import { STATUS } from '../net/grpc/status.js'
 import { monotonicMs, setTimeout } from '../platform/timers.js'
 import { ClientError } from './client-error.js'
 
-/** How long someone waits. */
+/** When an operation gives up: at a point in time, or when a signal aborts. */
 export interface Patience {
   /** On the clock of `monotonicMs`. */
   readonly untilMs: number
@@ -21,7 +21,7 @@ export const CLOSED = {
   isUnsent: true,
 } as const
 
-/** Of a call that begins now. */
+/** The deadline of a call that starts now. */
 export const patienceOf = (
   options: Readonly<{ timeoutMs?: number | undefined; signal?: AbortSignal | undefined }>,
 ): Patience => ({
@@ -30,26 +30,26 @@ export const patienceOf = (
 })
 
 /**
- * What waits for a signal. One listener stands for all: Node.js takes more than ten for a leak, and
- * goes through all there are to add one.
+ * The callbacks of each signal. They share one listener, because Node.js warns about more than ten,
+ * and adding a listener scans all existing ones.
  */
-const followers = new WeakMap<AbortSignal, Set<() => void>>()
+const callbacks = new WeakMap<AbortSignal, Set<() => void>>()
 
-function followersOf(signal: AbortSignal): Set<() => void> {
-  const known = followers.get(signal)
+function callbacksOf(signal: AbortSignal): Set<() => void> {
+  const known = callbacks.get(signal)
   if (known !== undefined) return known
-  const made = new Set<() => void>()
-  followers.set(signal, made)
+  const created = new Set<() => void>()
+  callbacks.set(signal, created)
   signal.addEventListener('abort', () => {
-    // One of them may call off another.
-    for (const follow of [...made]) if (made.has(follow)) follow()
+    // One callback may remove another.
+    for (const callback of [...created]) if (created.has(callback)) callback()
   })
-  return made
+  return created
 }
 
 /**
- * Aborts with the first of them, and lets go of the others then. `release` does that without one.
- * (What AbortSignal.any makes is never forgotten by its sources in Node.js 20.)
+ * A signal that aborts when any of `signals` does, and then detaches from the others. `release`
+ * detaches without aborting. AbortSignal.any leaks in Node.js 20: its sources retain the result.
  */
 export function joined(signals: readonly (AbortSignal | undefined)[]): {
   readonly signal: AbortSignal
@@ -60,22 +60,22 @@ export function joined(signals: readonly (AbortSignal | undefined)[]): {
   if (given.length === 1 && only !== undefined) return { signal: only, release: () => undefined }
   const first = new AbortController()
   const release = (): void => {
-    for (const signal of given) followersOf(signal).delete(abort)
+    for (const signal of given) callbacksOf(signal).delete(abort)
   }
   const abort = (): void => {
     release()
     first.abort()
   }
-  for (const signal of given) followersOf(signal).add(abort)
+  for (const signal of given) callbacksOf(signal).add(abort)
   if (given.some(({ aborted }) => aborted)) abort()
   return { signal: first.signal, release }
 }
 
-/** The same where one of them surely aborts when the work is over. */
+/** Like `joinSignals`, for cases where one of the signals always aborts when the work is done. */
 export const anySignal = (...signals: readonly (AbortSignal | undefined)[]): AbortSignal =>
   joined(signals).signal
 
-/** Calls `onEnd` once when the patience ends; the result calls that off. */
+/** Calls `onEnd` once, at the deadline or on abort. Returns a function that cancels this. */
 export function whenOver(
   { untilMs, signal }: Patience,
   onEnd: (why: typeof CANCELLED | typeof DEADLINE_PASSED) => void,
@@ -84,31 +84,31 @@ export function whenOver(
     release()
     onEnd(CANCELLED)
   }
-  const onDeadline = (): void => {
+  const onTimeout = (): void => {
     release()
     onEnd(DEADLINE_PASSED)
   }
   const timer =
     untilMs === Number.POSITIVE_INFINITY
       ? undefined
-      : setTimeout(onDeadline, untilMs - monotonicMs())
+      : setTimeout(onTimeout, untilMs - monotonicMs())
   const release = (): void => {
     clearTimeout(timer)
-    if (signal !== undefined) followers.get(signal)?.delete(onAbort)
+    if (signal !== undefined) callbacks.get(signal)?.delete(onAbort)
   }
   if (signal?.aborted === true) onAbort()
-  else if (signal !== undefined) followersOf(signal).add(onAbort)
+  else if (signal !== undefined) callbacksOf(signal).add(onAbort)
   return release
 }
 
-/** What others wait for too, for no longer than this caller wants to. */
+/** Waits for shared work until this caller's deadline. The work itself is not cancelled. */
 export function within<Value>(
-  patience: Patience,
+  deadline: Patience,
   work: Promise<Value> | undefined,
 ): Promise<Value | undefined> {
   if (work === undefined) return Promise.resolve(undefined)
   return new Promise((resolve, reject) => {
-    const release = whenOver(patience, (why) => reject(new ClientError(why)))
+    const release = whenOver(deadline, (why) => reject(new ClientError(why)))
     work.then(resolve, reject).finally(release)
   })
 }

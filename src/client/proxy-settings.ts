@@ -1,19 +1,19 @@
-/** Which proxy leads to a server, by the variables that Go's programs read. */
+/** Selects the proxy for a server from the environment variables that Go programs read. */
 import { BlockList, isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** A server as it is called. */
+/** The host and port of a server. */
 export interface Target {
   readonly host: string
   readonly port: number
 }
 
 export interface HttpProxy extends Target {
-  /** What it asks of us, in its form for a header. */
+  /** The value of the Proxy-Authorization header. */
   readonly authorization: string | undefined
-  /** As it was written, without a password. */
+  /** The host and port as configured, without a password. */
   readonly name: string
 }
 
@@ -33,11 +33,11 @@ function parseProxy(variable: string, text: string): URL {
   const whole = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : `http://${text}`
   const url = URL.canParse(whole) ? new URL(whole) : undefined
   if (url !== undefined && url.protocol in DEFAULT_PORTS) return url
-  // The text may hold a password.
+  // The value may contain a password, so the error omits it.
   throw new Error(`${variable} is not of the form http://host:port`)
 }
 
-/** What a request to the proxy at this URL needs. */
+/** The address and credentials of the proxy at this URL. */
 export function httpProxy(url: URL): HttpProxy {
   const user = `${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`
   return {
@@ -64,7 +64,7 @@ function isInNetwork(host: string, entry: string): boolean {
   return list.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4')
 }
 
-/** Whether an entry of NO_PROXY is about this server: an address, a network, or a domain. */
+/** Whether a NO_PROXY entry (an address, a network or a domain) matches this server. */
 function isExcepted({ host, port }: Target, entry: string): boolean {
   if (entry === '*') return true
   if (isIP(host) !== 0 && entry.includes('/')) return isInNetwork(host, entry)
@@ -81,8 +81,8 @@ const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'))
 
 /**
- * The proxy that a variable names for a server; undefined where NO_PROXY names the server, or it is
- * on this machine. Throws when the variable cannot be read.
+ * The proxy URL for a server. Undefined if NO_PROXY matches the server or it is a loopback address.
+ * Throws if the variable is malformed.
  */
 export function proxyUrlTo(
   server: Target,
@@ -98,7 +98,7 @@ export function proxyUrlTo(
   return isDirect ? undefined : parseProxy(by, proxy)
 }
 
-/** For gRPC: HTTPS_PROXY is also for connections without TLS there, and HTTP_PROXY for none. */
+/** The proxy for gRPC, which uses HTTPS_PROXY even without TLS, and never HTTP_PROXY. */
 export function proxyTo(server: Target, environment: Environment): HttpProxy | undefined {
   const url = proxyUrlTo(server, environment, 'HTTPS_PROXY')
   return url === undefined ? undefined : httpProxy(url)

@@ -1,6 +1,6 @@
 /**
- * The queue behind locks and elections, as etcd's clients form it: a key for each lease below
- * `name/`. The oldest key has the lock or leads; the others wait for those before them.
+ * The queue behind locks and elections, compatible with etcd's clients: one key per lease below
+ * `name/`. The oldest key holds the lock or leads. Each other key waits for its predecessor.
  */
 import { type LeaseId, leaseId, revision } from '../base/ids.js'
 import { prefixEnd } from '../base/prefix-end.js'
@@ -18,23 +18,23 @@ import type { CallOptions } from './calls.js'
 import type { EtcdClient } from './client.js'
 import { METHODS } from './methods.js'
 
-/** How a caller waits. */
+/** The timeout and cancellation of a wait. */
 export type Waiting = Pick<CallOptions, 'signal' | 'timeoutMs'>
 
-/** A place in a queue. */
+/** The key of one waiter in a queue. */
 export interface Place {
   readonly client: EtcdClient
-  /** What all keys of the queue begin with. */
+  /** The prefix of all keys of the queue. */
   readonly prefix: Uint8Array
   readonly key: Uint8Array
   readonly lease: LeaseId
-  /** The revision that made the key: another key of the same name is another place. */
+  /** The key's create revision. A recreated key of the same name is a different waiter. */
   readonly createdAt: number
-  /** The store when the place was taken. */
+  /** The response header of the transaction that joined the queue. */
   readonly header: ResponseHeader | undefined
-  /** Whether no one was before it. */
+  /** Whether the key was the oldest when it was created. */
   readonly isFirst: boolean
-  /** What the key held, when the lease was in the queue before. */
+  /** The key's value, if the lease was already in the queue. */
   readonly earlierValue: Uint8Array | undefined
 }
 
@@ -42,7 +42,7 @@ const SLASH = Buffer.from('/')
 
 export const prefixOf = (name: Uint8Array): Uint8Array => Buffer.concat([name, SLASH])
 
-/** The oldest key of a queue alone. */
+/** A range request for the oldest key of a queue. */
 export const firstOf = (prefix: Uint8Array): RangeRequest =>
   RangeRequest.create({
     key: prefix,
@@ -55,11 +55,11 @@ export const firstOf = (prefix: Uint8Array): RangeRequest =>
 const isStill = ({ key, createdAt }: Pick<Place, 'key' | 'createdAt'>): Compare =>
   Compare.create({ key, target: 'CREATE', createRevision: revision(createdAt) })
 
-/** Takes the place of a lease in the queue of `name`, or finds that it has one. */
+/** Adds a key for the lease to the queue of `name`, or finds its existing key. */
 export async function takePlace(
   client: EtcdClient,
   wanted: Readonly<{ name: Uint8Array; lease: bigint; value: Uint8Array }>,
-  waiting: Waiting = {},
+  options: Waiting = {},
 ): Promise<Place> {
   const prefix = prefixOf(wanted.name)
   const lease = leaseId(wanted.lease)
@@ -73,7 +73,7 @@ export async function takePlace(
       success: [RequestOp.create({ requestPut: put }), first],
       failure: [RequestOp.create({ requestRange: RangeRequest.create({ key }) }), first],
     }),
-    waiting,
+    options,
   )
   const earlier = succeeded ? undefined : responses[0]?.responseRange?.kvs[0]
   const createdAt = earlier?.createRevision ?? header?.revision ?? 0
@@ -82,32 +82,32 @@ export async function takePlace(
 }
 
 /**
- * Resolves once no key of the queue is older than the own one, with what that holds then; undefined
- * when the place was lost meanwhile, as when its lease has ended.
+ * Resolves with the waiter's entry once no older key is left. Resolves with undefined if the key
+ * was deleted meanwhile, for example because its lease expired.
  */
 export async function waitForTurn(
-  place: Place,
-  waiting: Waiting = {},
+  waiter: Place,
+  options: Waiting = {},
 ): Promise<KeyValue | undefined> {
-  const { client, prefix, key, createdAt } = place
+  const { client, prefix, key, createdAt } = waiter
   for (;;) {
-    waiting.signal?.throwIfAborted()
-    // The youngest of those before: one deletion wakes one caller.
+    options.signal?.throwIfAborted()
+    // Watch only the immediate predecessor, so that one deletion wakes one waiter.
     const before = RangeRequest.create({
       ...firstOf(prefix),
       sortOrder: 'DESCEND',
       maxCreateRevision: revision(createdAt - 1),
     })
-    const { header, kvs } = await client.call(METHODS.range, before, waiting)
+    const { header, kvs } = await client.call(METHODS.range, before, options)
     const [ahead] = kvs
     if (ahead === undefined) break
-    await untilDeleted(client, ahead.key, (header?.revision ?? 0) + 1, waiting.signal)
+    await untilDeleted(client, ahead.key, (header?.revision ?? 0) + 1, options.signal)
   }
-  const { kvs } = await client.call(METHODS.range, RangeRequest.create({ key }), waiting)
+  const { kvs } = await client.call(METHODS.range, RangeRequest.create({ key }), options)
   return kvs[0]?.createRevision === createdAt ? kvs[0] : undefined
 }
 
-/** Ends early when the watch does: the caller looks again. */
+/** Returns early if the watch ends. The caller then checks again. */
 async function untilDeleted(
   client: EtcdClient,
   key: Uint8Array,
@@ -120,22 +120,22 @@ async function untilDeleted(
   }
 }
 
-/** Gives the place up, if it is still the same. */
-export async function leavePlace(place: Place, waiting: Waiting = {}): Promise<void> {
-  const requestDeleteRange = DeleteRangeRequest.create({ key: place.key })
+/** Deletes the waiter's key, unless it has been recreated since. */
+export async function leavePlace(waiter: Place, options: Waiting = {}): Promise<void> {
+  const requestDeleteRange = DeleteRangeRequest.create({ key: waiter.key })
   const success = [RequestOp.create({ requestDeleteRange })]
-  const request = TxnRequest.create({ compare: [isStill(place)], success })
-  await place.client.call(METHODS.txn, request, waiting)
+  const request = TxnRequest.create({ compare: [isStill(waiter)], success })
+  await waiter.client.call(METHODS.txn, request, options)
 }
 
-/** Changes what the key of a place holds; false when the place is not there any more. */
+/** Changes the value of the waiter's key. Returns false if the key is gone. */
 export async function changeValue(
-  place: Place,
+  waiter: Place,
   value: Uint8Array,
-  waiting: Waiting = {},
+  options: Waiting = {},
 ): Promise<boolean> {
-  const { client, key, lease } = place
+  const { client, key, lease } = waiter
   const success = [RequestOp.create({ requestPut: PutRequest.create({ key, value, lease }) })]
-  const request = TxnRequest.create({ compare: [isStill(place)], success })
-  return (await client.call(METHODS.txn, request, waiting)).succeeded
+  const request = TxnRequest.create({ compare: [isStill(waiter)], success })
+  return (await client.call(METHODS.txn, request, options)).succeeded
 }

@@ -12,29 +12,29 @@ import { leaseNowMs } from './lease-clock.js'
 import { METHODS } from './methods.js'
 import { CANCELLED, whenOver } from './patience.js'
 
-/** Before a stream that broke is opened again, ms. */
-const PAUSE_MS = 500
-/** The same when the one who broke it does not ask again. */
-const SHORT_PAUSE_MS = 10
+/** Delay before a broken stream is reopened. */
+const REOPEN_DELAY_MS = 500
+/** The delay if the lease that broke the stream is not renewed again. */
+const SHORT_REOPEN_DELAY_MS = 10
 
-/** How long a server may be silent that is to renew a lease once, ms. */
-const ONCE_MS_MAX = 3000
+/** Response timeout of a one-time renewal. */
+const ONCE_TIMEOUT_MS = 3000
 
-/** With these another try may do. */
-const PASSING: readonly number[] = [STATUS.CANCELLED, STATUS.INTERNAL, STATUS.UNAVAILABLE]
+/** Statuses after which a retry may succeed. */
+const TRANSIENT: readonly number[] = [STATUS.CANCELLED, STATUS.INTERNAL, STATUS.UNAVAILABLE]
 
-/** For whom a lease is renewed. */
+/** The owner of a lease that is being renewed. */
 export interface Holder {
   readonly lease: LeaseId
-  /** How long a server may be silent while the lease waits for it, ms. */
+  /** Response timeout of a renewal, in ms. */
   readonly answerMsMax: number
-  /** `sentMs`: when the request was sent, on the clock of leases. */
+  /** `sentMs` is when the request was sent, on the lease clock. */
   onRenewed(response: LeaseKeepAliveResponse, sentMs: number): void
-  /** It makes no sense to ask again. */
+  /** The renewal failed permanently. */
   onRefused(error: ClientError): void
 }
 
-interface Asked {
+interface PendingRenewal {
   sentMs: number
   readonly holders: Set<Holder>
 }
@@ -42,50 +42,50 @@ interface Asked {
 type Stream = ClientStream<Encodable<typeof LeaseKeepAliveRequest>, LeaseKeepAliveResponse>
 
 /**
- * Renews the leases of all holders over one stream: a server allows a connection no more than some
- * hundred. What is not answered when the stream breaks is asked again on the next one.
+ * Renews all leases over one stream, because servers limit the streams per connection. Requests
+ * that are pending when the stream breaks are resent on the next one.
  */
 export class Renewals {
   readonly #calls: Calls
-  readonly #said: Said
+  readonly #metadata: Said
   readonly #holders = new Set<Holder>()
-  /** What was asked and not answered, the oldest request first. */
-  readonly #asked = new Map<LeaseId, Asked>()
+  /** Requests without a response, oldest first. */
+  readonly #pending = new Map<LeaseId, PendingRenewal>()
   #stream: Stream | undefined
   #openedMs = 0
-  #heardMs = 0
+  #lastResponseMs = 0
   #reopening: NodeJS.Timeout | undefined
-  #listening: NodeJS.Timeout | undefined
+  #responseTimer: NodeJS.Timeout | undefined
 
-  constructor(calls: Calls, said: Said) {
+  constructor(calls: Calls, metadata: Said) {
     this.#calls = calls
-    this.#said = said
+    this.#metadata = metadata
   }
 
   get isIdle(): boolean {
     return this.#holders.size === 0
   }
 
-  /** Renews the lease of a holder once; the answer comes once too, unless the holder leaves. */
+  /** Renews a holder's lease once. The holder is notified once, unless it leaves first. */
   ask(holder: Holder): void {
     this.#holders.add(holder)
-    const known = this.#asked.get(holder.lease)
+    const known = this.#pending.get(holder.lease)
     if (known !== undefined) {
       known.holders.add(holder)
       return
     }
-    this.#asked.set(holder.lease, { sentMs: leaseNowMs(), holders: new Set([holder]) })
+    this.#pending.set(holder.lease, { sentMs: leaseNowMs(), holders: new Set([holder]) })
     if (this.#reopening !== undefined) return
     if (this.#stream === undefined) this.#open()
     else this.#send(this.#stream, holder.lease)
   }
 
-  /** The last one to leave ends the stream. */
+  /** The stream closes when the last holder leaves. */
   leave(holder: Holder): void {
     this.#holders.delete(holder)
-    const asked = this.#asked.get(holder.lease)
-    if (asked?.holders.delete(holder) === true && asked.holders.size === 0)
-      this.#asked.delete(holder.lease)
+    const pending = this.#pending.get(holder.lease)
+    if (pending?.holders.delete(holder) === true && pending.holders.size === 0)
+      this.#pending.delete(holder.lease)
     if (this.#holders.size > 0) return
     clearTimeout(this.#reopening)
     this.#reopening = undefined
@@ -94,25 +94,25 @@ export class Renewals {
 
   #open(): void {
     this.#reopening = undefined
-    // A member that has lost its leader cannot renew: it is to say so at once.
+    // A member without a leader cannot renew leases, and must report that immediately.
     const stream: Stream = this.#calls.stream(METHODS.leaseKeepAlive, {
-      ...this.#said,
+      ...this.#metadata,
       requireLeader: true,
     })
     this.#stream = stream
     this.#openedMs = monotonicMs()
-    this.#heardMs = leaseNowMs()
+    this.#lastResponseMs = leaseNowMs()
     void this.#read(stream)
-    for (const lease of this.#asked.keys()) this.#send(stream, lease)
+    for (const lease of this.#pending.keys()) this.#send(stream, lease)
   }
 
   #send(stream: Stream, lease: LeaseId): void {
-    const asked = this.#asked.get(lease)
-    if (asked === undefined) return
-    asked.sentMs = leaseNowMs()
-    // One that cannot be sent has its end in the responses.
+    const pending = this.#pending.get(lease)
+    if (pending === undefined) return
+    pending.sentMs = leaseNowMs()
+    // A send failure also ends the responses, where it is handled.
     stream.send({ ID: lease }).catch(() => undefined)
-    if (this.#listening === undefined) this.#listen()
+    if (this.#responseTimer === undefined) this.#checkResponseTimeout()
   }
 
   async #read(stream: Stream): Promise<void> {
@@ -120,7 +120,7 @@ export class Renewals {
     try {
       for await (const response of stream.responses) {
         if (stream !== this.#stream) return
-        this.#answer(response)
+        this.#onResponse(response)
       }
     } catch (thrown) {
       error = ClientError.from(thrown)
@@ -128,31 +128,32 @@ export class Renewals {
     if (stream === this.#stream) this.#onBroken(error)
   }
 
-  #answer(response: LeaseKeepAliveResponse): void {
-    this.#heardMs = leaseNowMs()
-    const asked = this.#asked.get(response.ID)
-    if (asked === undefined) return
-    this.#asked.delete(response.ID)
-    for (const holder of asked.holders) holder.onRenewed(response, asked.sentMs)
+  #onResponse(response: LeaseKeepAliveResponse): void {
+    this.#lastResponseMs = leaseNowMs()
+    const pending = this.#pending.get(response.ID)
+    if (pending === undefined) return
+    this.#pending.delete(response.ID)
+    for (const holder of pending.holders) holder.onRenewed(response, pending.sentMs)
   }
 
   #onBroken(error: ClientError | undefined): void {
     this.#drop()
     if (this.#calls.closing.aborted) return
-    const pauseMs = error === undefined || this.#mayPass(error) ? PAUSE_MS : SHORT_PAUSE_MS
-    if (this.#asked.size > 0) this.#reopening = setTimeout(() => this.#open(), pauseMs)
+    const delayMs =
+      error === undefined || this.#isTransient(error) ? REOPEN_DELAY_MS : SHORT_REOPEN_DELAY_MS
+    if (this.#pending.size > 0) this.#reopening = setTimeout(() => this.#open(), delayMs)
   }
 
-  /** Whether the same may succeed later. If not, those whom it concerns are refused. */
-  #mayPass(error: ClientError): boolean {
-    if (this.#calls.isRefusedToken(error.message, this.#openedMs, this.#said)) return true
-    if (error.message === errors.NO_LEADER.message && this.#said.requireLeader === true) {
+  /** Whether a retry may succeed. If not, fails the affected holders. */
+  #isTransient(error: ClientError): boolean {
+    if (this.#calls.isRefusedToken(error.message, this.#openedMs, this.#metadata)) return true
+    if (error.message === errors.NO_LEADER.message && this.#metadata.requireLeader === true) {
       this.#refuse([...this.#holders], error)
       return false
     }
-    if (error.isUnsent || PASSING.includes(error.status)) return true
-    // Requests are answered in their order: it is the oldest that the server does not take.
-    const [oldest] = this.#asked.values()
+    if (error.isUnsent || TRANSIENT.includes(error.status)) return true
+    // Responses arrive in order, so the rejected request is the oldest one.
+    const [oldest] = this.#pending.values()
     this.#refuse([...(oldest?.holders ?? [])], error)
     return false
   }
@@ -164,16 +165,16 @@ export class Renewals {
     }
   }
 
-  /** Gives a stream up on which the server is silent: there are others. */
-  #listen(): void {
-    const [oldest] = this.#asked.values()
+  /** Replaces a stream whose server does not respond in time. */
+  #checkResponseTimeout(): void {
+    const [oldest] = this.#pending.values()
     const [holder] = oldest?.holders ?? []
-    this.#listening = undefined
+    this.#responseTimer = undefined
     if (oldest === undefined || holder === undefined || this.#stream === undefined) return
-    const untilMs = Math.max(oldest.sentMs, this.#heardMs) + holder.answerMsMax
+    const untilMs = Math.max(oldest.sentMs, this.#lastResponseMs) + holder.answerMsMax
     const leftMs = untilMs - leaseNowMs()
     if (leftMs > 0) {
-      this.#listening = setTimeout(() => this.#listen(), leftMs)
+      this.#responseTimer = setTimeout(() => this.#checkResponseTimeout(), leftMs)
       return
     }
     this.#drop()
@@ -181,15 +182,15 @@ export class Renewals {
   }
 
   #drop(): void {
-    clearTimeout(this.#listening)
-    this.#listening = undefined
+    clearTimeout(this.#responseTimer)
+    this.#responseTimer = undefined
     const stream = this.#stream
     this.#stream = undefined
     stream?.cancel()
   }
 }
 
-/** Renews a lease for one who does not hold it. */
+/** Renews a lease once, without keeping it alive. */
 export function renewOnce(
   renewals: Renewals,
   lease: bigint,
@@ -209,9 +210,9 @@ export function renewOnce(
       leave()
       resolve(response)
     }
-    const holder = { lease: leaseId(lease), answerMsMax: ONCE_MS_MAX, onRefused, onRenewed }
-    const patience = { untilMs: Number.POSITIVE_INFINITY, signal }
-    const release = whenOver(patience, (why) => onRefused(new ClientError(why)))
+    const holder = { lease: leaseId(lease), answerMsMax: ONCE_TIMEOUT_MS, onRefused, onRenewed }
+    const deadline = { untilMs: Number.POSITIVE_INFINITY, signal }
+    const release = whenOver(deadline, (why) => onRefused(new ClientError(why)))
     renewals.ask(holder)
   })
 }

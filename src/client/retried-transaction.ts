@@ -12,9 +12,11 @@ import { METHODS } from './methods.js'
 import { type Condition, type Operation, transactionRequest } from './transaction.js'
 
 /**
- * What others may change meanwhile. `serializable-snapshot`: nothing that was read or is written.
- * `serializable`: nothing that was read; all is read as it was at one moment. `repeatable-reads`:
- * nothing that was read. `read-committed`: anything.
+ * Which concurrent changes cause a retry.
+ * - `serializable-snapshot`: a change of any key that was read or written.
+ * - `serializable`: a change of any key that was read. All reads use one revision.
+ * - `repeatable-reads`: a change of any key that was read.
+ * - `read-committed`: none.
  */
 export type Isolation =
   | 'serializable-snapshot'
@@ -25,29 +27,29 @@ export type Isolation =
 export interface TransactOptions {
   /** Default: `serializable-snapshot`. */
   readonly isolation?: Isolation
-  /** Keys that are surely read: together they cost one call. */
+  /** Keys to read in advance, in one call. */
   readonly prefetch?: readonly Text[]
-  /** How often it is tried while others change the same keys. Default 1000. */
+  /** Maximum number of attempts on conflicts. Default: 1000. */
   readonly attemptsMax?: number
   readonly signal?: AbortSignal
 }
 
-/** What a transaction that is tried again until it succeeds can do with the store. */
+/** The view of the store inside a transaction that is retried on conflicts. */
 export interface Store {
-  /** The value of a key as this transaction sees it, with its own writes; text is UTF-8. */
+  /** The value of a key as UTF-8, including this transaction's own writes. */
   get(key: Text): Promise<string | undefined>
-  /** The same with all that is known of the key, without own writes. */
+  /** The stored entry of a key with its metadata. It excludes this transaction's own writes. */
   entry(key: Text): Promise<Entry | undefined>
   put(key: Text, value: Text, options?: Readonly<{ lease?: bigint | Lease }>): void
   delete(key: Text): void
 }
 
 const ATTEMPTS_MAX = 1000
-/** After so many attempts in vain others are let go first, for some ms. */
-const POLITE_AFTER = 3
-const PAUSE_MS_MAX = 50
+/** After this many conflicts, each retry waits for a random backoff. */
+const BACKOFF_AFTER = 3
+const BACKOFF_MS_MAX = 50
 
-/** Keys that one call reads: servers take no more operations in a transaction. */
+/** Keys per read call. Servers limit the number of operations in a transaction. */
 const READS_MAX = 100
 
 interface Write {
@@ -62,15 +64,15 @@ interface Read {
   readonly entry: Entry | undefined
 }
 
-interface Within {
+interface CallTimeout {
   readonly timeoutMs: number
 }
 
-/** One attempt: what it has read and is to write. */
+/** One attempt, with its read set and write set. */
 class Attempt implements Store {
   readonly #client: EtcdClient
   readonly #isolation: Isolation
-  readonly #options: Within & Pick<TransactOptions, 'signal'>
+  readonly #options: CallTimeout & Pick<TransactOptions, 'signal'>
   readonly #reads = new Map<string, Read>()
   readonly #writes = new Map<string, Write>()
   /** The revision of the first read; 0 = there was none. */
@@ -79,7 +81,7 @@ class Attempt implements Store {
   constructor(
     client: EtcdClient,
     isolation: Isolation,
-    options: Within & Pick<TransactOptions, 'signal'>,
+    options: CallTimeout & Pick<TransactOptions, 'signal'>,
   ) {
     this.#client = client
     this.#isolation = isolation
@@ -114,7 +116,7 @@ class Attempt implements Store {
       await this.#readTogether(keys.slice(at, at + READS_MAX))
   }
 
-  /** All but the first are read as the store was then, if that is what the caller wants. */
+  /** With serializable isolation, all reads use the revision of the first read. */
   async #readTogether(keys: readonly Text[]): Promise<void> {
     const isSnapshot = this.#isolation.startsWith('serializable')
     const at = revision(isSnapshot ? this.#revision : 0)
@@ -128,12 +130,12 @@ class Attempt implements Store {
     for (const [index, key] of keys.entries()) {
       const name = latin1FromBytes(bytesOf(key))
       const entry = entryOf(responses[index]?.responseRange?.kvs[0])
-      // Two reads of a key at the same time get one answer.
+      // Concurrent reads of one key return the same entry.
       if (!this.#reads.has(name)) this.#reads.set(name, { key, entry })
     }
   }
 
-  /** Whether nothing had changed that must not, so that it was written. */
+  /** Commits the writes. Returns false on a conflict. */
   async write(): Promise<boolean> {
     const request = transactionRequest({
       if: [...this.#readConditions(), ...this.#writeConditions()],
@@ -158,29 +160,29 @@ class Attempt implements Store {
 }
 
 /**
- * Runs `work` on the store, and writes what it wants written if no one has changed the keys
- * meanwhile; otherwise all begins anew. Resolves to what `work` returned the last time.
+ * Runs `work` and commits its writes if there was no conflict; otherwise runs it again. Resolves to
+ * the result of the last run.
  */
 export async function transact<Result>(
   client: EtcdClient,
   work: (store: Store) => Promise<Result> | Result,
-  options: TransactOptions & Within,
+  options: TransactOptions & CallTimeout,
 ): Promise<Result> {
   const { isolation = 'serializable-snapshot', attemptsMax = ATTEMPTS_MAX, prefetch = [] } = options
   const { timeoutMs, signal } = options
-  const within = { timeoutMs, ...(signal === undefined ? {} : { signal }) }
+  const callOptions = { timeoutMs, ...(signal === undefined ? {} : { signal }) }
   for (let count = 1; count <= attemptsMax; count += 1) {
-    const attempt = new Attempt(client, isolation, within)
+    const attempt = new Attempt(client, isolation, callOptions)
     try {
       if (prefetch.length > 0) await attempt.read(prefetch)
       const result = await work(attempt)
       if (await attempt.write()) return result
     } catch (error) {
-      // What was read at first is gone: later reads would not belong to it.
+      // The revision of the first read was compacted, so later reads cannot use it.
       const isGone = error instanceof ClientError && error.message === errors.COMPACTED.message
       if (!isGone) throw error
     }
-    if (count > POLITE_AFTER) await sleep(Math.random() * PAUSE_MS_MAX, signal)
+    if (count > BACKOFF_AFTER) await sleep(Math.random() * BACKOFF_MS_MAX, signal)
   }
   const message = `others have changed the same keys in each of ${attemptsMax} attempts`
   throw new ClientError({ status: STATUS.ABORTED, message })

@@ -9,13 +9,13 @@ import type { AlarmRequest } from '../wire/rpc.js'
 import type { ClientError } from './client-error.js'
 import { METHODS } from './methods.js'
 
-/** How often a call is made at most. */
+/** Maximum number of attempts of a call. */
 export const ATTEMPTS_MAX = 100
-/** Between two rounds of a call over most of the servers, ms. */
-const PAUSE_MS = 25
+/** Backoff after each round of attempts over a quorum of the servers. */
+const BACKOFF_MS = 25
 const JITTER = 0.1
 
-const repeatable: readonly CalledMethod<never, unknown>[] = [
+const idempotentMethods: readonly CalledMethod<never, unknown>[] = [
   METHODS.range,
   METHODS.leaseTimeToLive,
   METHODS.leaseLeases,
@@ -29,12 +29,12 @@ const repeatable: readonly CalledMethod<never, unknown>[] = [
   METHODS.roleGet,
   METHODS.roleList,
 ]
-/** Once more does no harm, also when the first time may have had an effect. */
-const REPEATABLE: ReadonlySet<string> = new Set(repeatable.map(({ path }) => path))
+/** The idempotent methods, which are safe to retry even if the first attempt was applied. */
+const IDEMPOTENT_PATHS: ReadonlySet<string> = new Set(idempotentMethods.map(({ path }) => path))
 
 /** Whether executing the request twice has the effect of executing it once. */
 export function isIdempotent(path: string, request: unknown): boolean {
-  if (path !== METHODS.alarm.path) return REPEATABLE.has(path)
+  if (path !== METHODS.alarm.path) return IDEMPOTENT_PATHS.has(path)
   // The gRPC proxy forwards encoded requests, whose action is unknown here.
   if (request instanceof Uint8Array) return false
   const { action = 'GET' } = request as Partial<AlarmRequest>
@@ -47,14 +47,14 @@ export function isSafeToRepeat(
   { status, message, isUnsent }: ClientError,
   serverCount: number,
 ): boolean {
-  // The others may be voters.
+  // The other endpoints may be voters.
   if (message === errors.LEARNER_RPC_NOT_SUPPORTED.message) return serverCount > 1
   return status === STATUS.UNAVAILABLE && (isUnsent || isRepeatable)
 }
 
-/** How long to wait before an attempt, counted from 0. */
+/** The backoff before an attempt. Attempts count from 0. */
 export function pauseBefore(attempt: number, serverCount: number): number {
   const quorum = Math.floor(serverCount / 2) + 1
   if (attempt === 0 || attempt % quorum !== 0) return 0
-  return PAUSE_MS * (1 + JITTER * (2 * Math.random() - 1))
+  return BACKOFF_MS * (1 + JITTER * (2 * Math.random() - 1))
 }

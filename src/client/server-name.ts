@@ -1,15 +1,15 @@
 import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 
-/** Names of one kind in what Node.js says of a certificate's alternative names. */
+/** The names of one kind in Node's string form of a certificate's subject alternative names. */
 function namesIn(text: string, kind: 'DNS' | 'IP Address'): string[] {
   const found = text.matchAll(new RegExp(`(?:^|, )${kind}:("(?:[^"\\\\]|\\\\.)*"|[^,]*)`, 'g'))
   return [...found].map(([, name = '']) => (name.startsWith('"') ? JSON.parse(name) : name))
 }
 
 /**
- * Why a certificate is not that of `host`, in Go's words; undefined if it is. As in Go, a common
- * name says nothing: what a server is called must stand among its alternative names.
+ * The error, in Go's wording, if a certificate is not valid for `host`. As in Go, the common name
+ * is ignored: the host must be among the subject alternative names.
  */
 export function serverNameProblem(host: string, certificate: PeerCertificate): Error | undefined {
   const { subjectaltname: alternatives = '' } = certificate

@@ -4,94 +4,96 @@ import type { Encodable } from '../wire/codec.js'
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../wire/rpc.js'
 import { ClientError } from './client-error.js'
 
-/** What is sent before the first of it is answered, where a server takes our numbers. */
-const ASKED_MAX = 1000
-/** The watch of a response that is for all of them. */
+/** Maximum create requests in flight, if the server accepts client-chosen watch ids. */
+const CREATES_IN_FLIGHT_MAX = 1000
+/** The watch id of a response that is meant for all watches. */
 const ALL_WATCHES = -1
 
 /** What a stream needs of a watch. */
 export interface Watcher {
-  /** What the server is to watch, from the next revision on. */
+  /** The create request that resumes the watch at its next revision. */
   readonly wanted: WatchCreateRequest
-  /** The server watches, or says that it will not. */
+  /** The server created the watch, or rejected it. */
   onCreated(response: WatchResponse): void
   onResponse(response: WatchResponse): void
-  /** Says up to which revision all events of all watches were sent. */
+  /** Reports the revision up to which all events of all watches were sent. */
   onProgress(response: WatchResponse): void
-  /** The last call: no server will watch this. */
+  /** The watch failed permanently. No further call follows. */
   onFailed(error: ClientError): void
 }
 
 export interface WatchStreamOptions {
   readonly stream: ClientStream<Encodable<typeof WatchRequest>, WatchResponse>
-  /** The server refuses to begin a watch; true when the host asks for it on another stream. */
+  /** Called when the server rejects a watch. True if the owner retries it on another stream. */
   readonly takesBack: (response: WatchResponse) => boolean
-  /** After the last call to its watchers. `left`: those who were on it. */
-  readonly onEnd: (left: readonly Watcher[], error: ClientError | undefined) => void
+  /**
+   * Called after the last call to a watcher. `remaining` are the watchers that were on the stream.
+   */
+  readonly onEnd: (remaining: readonly Watcher[], error: ClientError | undefined) => void
 }
 
-/** A stream on which a server watches for many. */
+/** One gRPC stream that carries many watches. */
 export class WatchStream {
   readonly openedMs = monotonicMs()
   readonly #options: WatchStreamOptions
-  /** Those whom the server was not asked for yet. */
+  /** Watchers whose create request has not been sent. */
   readonly #waiting = new Set<Watcher>()
-  /** Asked for and not answered, in order; undefined stands for one who has left since. */
-  readonly #asked = new Map<number, Watcher | undefined>()
+  /** Create requests in flight, in order. Undefined marks a watcher that was removed since. */
+  readonly #creating = new Map<number, Watcher | undefined>()
   readonly #watching = new Map<number, Watcher>()
-  readonly #numbers = new Map<Watcher, number>()
+  readonly #watchIds = new Map<Watcher, number>()
   readonly #wantProgress = new Set<Watcher>()
   /**
-   * Whether a watch gets the number that we ask for. If it does not (proxies give their own), the
-   * answer does not say which watch it is for, and the next one waits for it.
+   * Whether the server uses the watch ids that we choose. Proxies assign their own: then a response
+   * does not identify its watch, and only one create request may be in flight.
    */
-  #takesNumbers: boolean | undefined
-  #lastNumber = 0
+  #acceptsClientIds: boolean | undefined
+  #lastWatchId = 0
   #sent: Promise<unknown> = Promise.resolve()
-  #isOver = false
+  #isEnded = false
 
   constructor(options: WatchStreamOptions) {
     this.#options = options
     void this.#read()
   }
 
-  /** Watches that are on it or wait for that. */
+  /** The number of active and waiting watches. */
   get size(): number {
-    return this.#waiting.size + this.#numbers.size
+    return this.#waiting.size + this.#watchIds.size
   }
 
   add(watcher: Watcher): void {
     this.#waiting.add(watcher)
-    this.#ask()
+    this.#sendCreates()
   }
 
-  /** Events that are on their way are not given to it any more. */
+  /** The watcher receives no further events, not even those in flight. */
   remove(watcher: Watcher): void {
     this.#waiting.delete(watcher)
     this.#wantProgress.delete(watcher)
-    const number = this.#numbers.get(watcher)
+    const number = this.#watchIds.get(watcher)
     if (number === undefined) return
-    this.#numbers.delete(watcher)
-    if (this.#asked.has(number)) this.#asked.set(number, undefined)
+    this.#watchIds.delete(watcher)
+    if (this.#creating.has(number)) this.#creating.set(number, undefined)
     else if (this.#watching.delete(number)) this.#cancel(number)
   }
 
-  /** Asks for `onProgress` of one who is watching. */
+  /** Requests an `onProgress` call for an active watcher. */
   requestProgress(watcher: Watcher): void {
     this.#wantProgress.add(watcher)
     this.#send({ progressRequest: {} }).catch(() => undefined)
   }
 
-  /** Nothing more comes from it. */
+  /** Closes the stream. No further events are delivered. */
   end(error?: ClientError): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isEnded) return
+    this.#isEnded = true
     this.#options.stream.cancel()
-    this.#options.onEnd([...this.#numbers.keys(), ...this.#waiting], error)
+    this.#options.onEnd([...this.#watchIds.keys(), ...this.#waiting], error)
   }
 
   #send(request: Encodable<typeof WatchRequest>): Promise<void> {
-    // One after the other: the server may have to wait for room.
+    // Sends are serialized, because flow control may block one.
     const sending = this.#sent.then(() => this.#options.stream.send(request))
     this.#sent = sending.catch(() => undefined)
     return sending
@@ -101,20 +103,20 @@ export class WatchStream {
     this.#send({ cancelRequest: { watchId } }).catch(() => undefined)
   }
 
-  #ask(): void {
-    const askedMax = this.#takesNumbers === true ? ASKED_MAX : 1
+  #sendCreates(): void {
+    const inFlightMax = this.#acceptsClientIds === true ? CREATES_IN_FLIGHT_MAX : 1
     for (const watcher of this.#waiting) {
-      if (this.#asked.size >= askedMax) return
+      if (this.#creating.size >= inFlightMax) return
       this.#waiting.delete(watcher)
-      this.#lastNumber += 1
-      const watchId = this.#lastNumber
-      this.#asked.set(watchId, watcher)
-      this.#numbers.set(watcher, watchId)
+      this.#lastWatchId += 1
+      const watchId = this.#lastWatchId
+      this.#creating.set(watchId, watcher)
+      this.#watchIds.set(watcher, watchId)
       this.#send({ createRequest: { ...watcher.wanted, watchId } }).catch((thrown: unknown) => {
-        // It does not fit into a request.
-        this.#asked.delete(watchId)
-        if (this.#numbers.delete(watcher)) watcher.onFailed(ClientError.from(thrown))
-        this.#ask()
+        // The request exceeds the size limit.
+        this.#creating.delete(watchId)
+        if (this.#watchIds.delete(watcher)) watcher.onFailed(ClientError.from(thrown))
+        this.#sendCreates()
       })
     }
   }
@@ -123,7 +125,7 @@ export class WatchStream {
     let error: ClientError | undefined
     try {
       for await (const response of this.#options.stream.responses) {
-        if (this.#isOver) return
+        if (this.#isEnded) return
         this.#receive(response)
       }
     } catch (thrown) {
@@ -134,45 +136,45 @@ export class WatchStream {
 
   #receive(response: WatchResponse): void {
     const { watchId, created, canceled } = response
-    if (created) this.#onAnswered(response)
+    if (created) this.#onCreateResponse(response)
     else if (watchId === ALL_WATCHES && !canceled) {
-      const told = [...this.#wantProgress]
+      const requesters = [...this.#wantProgress]
       this.#wantProgress.clear()
-      for (const watcher of told) watcher.onProgress(response)
+      for (const watcher of requesters) watcher.onProgress(response)
     } else {
       const watcher = this.#watching.get(watchId)
       if (watcher === undefined) return
       if (canceled) {
         this.#watching.delete(watchId)
-        this.#numbers.delete(watcher)
+        this.#watchIds.delete(watcher)
       }
       watcher.onResponse(response)
     }
   }
 
-  #onAnswered(response: WatchResponse): void {
+  #onCreateResponse(response: WatchResponse): void {
     const { watchId, canceled } = response
-    const isOurs = this.#takesNumbers !== false && this.#asked.has(watchId)
-    // Answers come in the order of the requests.
-    const [oldest = watchId] = this.#asked.keys()
+    const isOurs = this.#acceptsClientIds !== false && this.#creating.has(watchId)
+    // Responses arrive in the order of the requests.
+    const [oldest = watchId] = this.#creating.keys()
     const number = isOurs ? watchId : oldest
-    if (isOurs || !canceled) this.#takesNumbers = isOurs
+    if (isOurs || !canceled) this.#acceptsClientIds = isOurs
     if (canceled && this.#options.takesBack(response)) {
       this.end()
       return
     }
-    const watcher = this.#asked.get(number)
-    this.#asked.delete(number)
+    const watcher = this.#creating.get(number)
+    this.#creating.delete(number)
     if (watcher === undefined) {
       if (!canceled) this.#cancel(watchId)
     } else {
-      if (canceled) this.#numbers.delete(watcher)
+      if (canceled) this.#watchIds.delete(watcher)
       else {
-        this.#numbers.set(watcher, watchId)
+        this.#watchIds.set(watcher, watchId)
         this.#watching.set(watchId, watcher)
       }
       watcher.onCreated(response)
     }
-    this.#ask()
+    this.#sendCreates()
   }
 }

@@ -15,55 +15,55 @@ import {
   transactionRequest,
 } from './transaction.js'
 
-/** How long a call may take, ms. */
+/** The default timeout of a call. */
 const TIMEOUT_MS = 5000
 /**
- * How often a server with calls of ours is asked for a sign of life, and how long it may take, ms:
- * a watch would wait for ever on a connection that was lost without a word.
+ * The default interval and timeout of keepalive pings. Without them, a watch would wait forever on
+ * a connection that was dropped silently.
  */
 const KEEP_ALIVE_MS = 30_000
 const KEEP_ALIVE_TIMEOUT_MS = 10_000
-/** Entries that `scan` asks for at a time. */
+/** The page size of `scan`. */
 const PAGE_ENTRIES = 500
 
 export interface SimpleClientOptions extends ClientOptions {
-  /** How long a call may take, with the wait for a connection, ms. Default 5000. */
+  /** Timeout of a call in ms, including the wait for a connection. Default: 5000. */
   readonly timeoutMs?: number | undefined
 }
 
 export interface ReadOptions {
-  /** Reads the store as it was then. Default: as it is. */
+  /** The revision to read at. Default: the current one. */
   readonly revision?: number
-  /** Takes what the asked member knows, which may be behind. Faster. Default false. */
+  /** Read the member's local state. That is faster, but may be stale. Default: false. */
   readonly serializable?: boolean
 }
 
 export interface ListOptions extends ReadOptions {
   /** Default: all. */
   readonly limit?: number
-  /** Leaves out the values. Default false. */
+  /** Omit the values. Default: false. */
   readonly keysOnly?: boolean
 }
 
 export interface PutOptions {
-  /** The key is deleted when this lease ends. */
+  /** The key is deleted when this lease expires or is revoked. */
   readonly lease?: bigint | Lease
 }
 
-/** The keys of an etcd for Node.js programs. Calls reject with a ClientError. */
+/** A high-level etcd client for Node.js programs. Calls reject with a ClientError. */
 export class SimpleClient {
-  /** The whole API of etcd: members, users, maintenance, elections … */
+  /** The complete gRPC API, including members, users and maintenance. */
   readonly rpc: EtcdClient
-  readonly #within: { readonly timeoutMs: number }
+  readonly #callOptions: { readonly timeoutMs: number }
 
-  /** Throws when an endpoint or a certificate cannot be read. */
+  /** Throws if an endpoint is invalid or a certificate cannot be read. */
   constructor(options: SimpleClientOptions) {
     const { keepAliveTimeMs = KEEP_ALIVE_MS, keepAliveTimeoutMs = KEEP_ALIVE_TIMEOUT_MS } = options
     this.rpc = new EtcdClient({ ...options, keepAliveTimeMs, keepAliveTimeoutMs })
-    this.#within = { timeoutMs: options.timeoutMs ?? TIMEOUT_MS }
+    this.#callOptions = { timeoutMs: options.timeoutMs ?? TIMEOUT_MS }
   }
 
-  /** What is stored at a key, or `undefined`. */
+  /** The entry of a key, or `undefined`. */
   async get(key: Text, options: ReadOptions = {}): Promise<Entry | undefined> {
     const [entry] = await this.list(key, options)
     return entry
@@ -74,18 +74,20 @@ export class SimpleClient {
     const { limit = 0, keysOnly = false, serializable = false } = options
     const range = { ...boundsOf(keys), revision: revision(options.revision ?? 0) }
     const request = { ...range, limit, keysOnly, serializable }
-    const { kvs } = await this.rpc.call(METHODS.range, request, this.#within)
+    const { kvs } = await this.rpc.call(METHODS.range, request, this.#callOptions)
     return kvs.map((kv) => new Entry(kv))
   }
 
-  /** The same for more entries than fit in memory: all as they were at one moment. */
+  /**
+   * Like `list`, but paginated, for ranges that do not fit in memory. All pages use one revision.
+   */
   async *scan(keys: Keys, options: ReadOptions = {}): AsyncGenerator<Entry, void, void> {
     const { serializable = false } = options
     let { key, rangeEnd } = boundsOf(keys)
     let at = revision(options.revision ?? 0)
     for (;;) {
       const request = { key, rangeEnd, revision: at, serializable, limit: PAGE_ENTRIES }
-      const { kvs, more, header } = await this.rpc.call(METHODS.range, request, this.#within)
+      const { kvs, more, header } = await this.rpc.call(METHODS.range, request, this.#callOptions)
       for (const kv of kvs) yield new Entry(kv)
       const last = kvs.at(-1)
       if (!more || last === undefined) return
@@ -97,25 +99,29 @@ export class SimpleClient {
 
   async count(keys: Keys): Promise<number> {
     const request = { ...boundsOf(keys), countOnly: true }
-    return (await this.rpc.call(METHODS.range, request, this.#within)).count
+    return (await this.rpc.call(METHODS.range, request, this.#callOptions)).count
   }
 
-  /** Stores a value; gives the revision of the store by which it is there. */
+  /** Stores a value, and returns the revision of the write. */
   async put(key: Text, value: Text, options: PutOptions = {}): Promise<number> {
     const request = { key: bytesOf(key), value: bytesOf(value), lease: leaseOf(options.lease) }
-    const { header } = await this.rpc.call(METHODS.put, request, this.#within)
+    const { header } = await this.rpc.call(METHODS.put, request, this.#callOptions)
     return header?.revision ?? 0
   }
 
-  /** Deletes keys; gives how many there were. */
+  /** Deletes keys, and returns their number. */
   async delete(keys: Keys): Promise<number> {
-    return (await this.rpc.call(METHODS.deleteRange, boundsOf(keys), this.#within)).deleted
+    return (await this.rpc.call(METHODS.deleteRange, boundsOf(keys), this.#callOptions)).deleted
   }
 
-  /** Does several things at once, or others when a condition does not hold. */
+  /** Runs `do` atomically if all conditions hold, and `else` otherwise. */
   async txn(transaction: Transaction): Promise<TransactionResult> {
     const request = transactionRequest(transaction)
-    const { succeeded, header, responses } = await this.rpc.call(METHODS.txn, request, this.#within)
+    const { succeeded, header, responses } = await this.rpc.call(
+      METHODS.txn,
+      request,
+      this.#callOptions,
+    )
     return {
       succeeded,
       revision: header?.revision ?? 0,
@@ -124,42 +130,42 @@ export class SimpleClient {
   }
 
   /**
-   * Runs `work` on the store and writes what it wants written, if no one has changed the keys
-   * meanwhile; otherwise runs it again. Resolves to what `work` returned the last time.
+   * Runs `work` and commits its writes if no other client changed the keys meanwhile; otherwise
+   * runs it again. Resolves to the result of the last run.
    */
   transact<Result>(
     work: (store: Store) => Promise<Result> | Result,
     options: TransactOptions = {},
   ): Promise<Result> {
-    return transact(this.rpc, work, { ...options, ...this.#within })
+    return transact(this.rpc, work, { ...options, ...this.#callOptions })
   }
 
-  /** The changes of keys from now on, or from a revision on; also over lost connections. */
+  /** Watches keys from now on, or from a revision. The watch resumes after a lost connection. */
   watch(keys: Keys, options: WatchKeysOptions = {}): Changes {
     return new Changes(this.rpc, keys, options)
   }
 
   /** A lease that is renewed until it is revoked or the client is closed. */
   lease(ttlSeconds: number): Promise<Lease> {
-    return Lease.grant(this.rpc, ttlSeconds, this.#within)
+    return Lease.grant(this.rpc, ttlSeconds, this.#callOptions)
   }
 
-  /** Waits until no one else has the lock of this name. */
+  /** Waits until the lock of this name is acquired. */
   lock(name: Text, options: LockOptions = {}): Promise<Lock> {
-    return Lock.take(this.rpc, name, { ...options, callTimeoutMs: this.#within.timeoutMs })
+    return Lock.take(this.rpc, name, { ...options, callTimeoutMs: this.#callOptions.timeoutMs })
   }
 
   /** The lock of this name if it is free, otherwise `undefined`. */
   tryLock(name: Text, options: LockOptions = {}): Promise<Lock | undefined> {
-    return Lock.tryTake(this.rpc, name, { ...options, callTimeoutMs: this.#within.timeoutMs })
+    return Lock.tryTake(this.rpc, name, { ...options, callTimeoutMs: this.#callOptions.timeoutMs })
   }
 
-  /** The election of this name: to lead, or to know who does. */
+  /** The election of this name, to campaign in or to observe. */
   election(name: Text): Election {
-    return new Election(this.rpc, name, this.#within)
+    return new Election(this.rpc, name, this.#callOptions)
   }
 
-  /** Ends all calls, watches and renewals. */
+  /** Cancels all calls, watches and lease renewals. */
   close(): Promise<void> {
     return this.rpc.close()
   }

@@ -7,18 +7,20 @@ export interface User {
   readonly password: string
 }
 
-/** A token that was not used for some minutes may have ended; a stream cannot be sent again. */
+/**
+ * An unused token expires after a few minutes. A stream cannot be retried, so it gets a fresh one.
+ */
 const FRESH_MS = 60_000
 
-/** What servers say when a token is to be had anew. */
+/** The errors after which a new token is needed. */
 const STALE: ReadonlySet<string> = new Set([
   errors.INVALID_AUTH_TOKEN.message,
   errors.AUTH_OLD_REVISION.message,
-  // The server took the call for one without a token.
+  // The server treated the call as unauthenticated.
   errors.USER_EMPTY.message,
 ])
 
-/** The token of a user: fetched when it is first needed, and again when a server refuses it. */
+/** A user's auth token. It is fetched on first use, and again when a server rejects it. */
 export class Tokens {
   readonly #authenticate: () => Promise<string>
   #fetching: Promise<string> | undefined
@@ -28,29 +30,30 @@ export class Tokens {
     this.#authenticate = authenticate
   }
 
-  /** Empty while the cluster has no authentication. Callers that ask together share one. */
+  /** Empty while authentication is disabled. Concurrent callers share one login. */
   current(): Promise<string> {
     this.#fetching ??= this.#fetch()
     return this.#fetching
   }
 
-  /** Whether the token of a stream that was opened then is not fresh any more. */
+  /** Whether the token of a stream that was opened at `openedMs` may have expired. */
   mayHaveEnded(openedMs: number): boolean {
     return monotonicMs() - openedMs > FRESH_MS
   }
 
-  /** One that was fetched lately. */
+  /** A recently fetched token. */
   fresh(): Promise<string> {
     if (this.mayHaveEnded(this.#fetchedMs)) this.#fetching = undefined
     return this.current()
   }
 
   /**
-   * Whether a call that began at `sinceMs` failed for its token; the next one then gets another.
+   * Whether a call that started at `sinceMs` failed because of its token. If so, the next call
+   * fetches a new one.
    */
   isRefused(message: string, sinceMs: number): boolean {
     if (!STALE.has(message)) return false
-    // Calls that were refused together cause one new token.
+    // Concurrent rejections cause only one login.
     if (this.#fetchedMs <= sinceMs) this.#fetching = undefined
     return true
   }

@@ -11,7 +11,7 @@ import {
 import type { Lease } from './client-lease.js'
 import { boundsOf, bytesOf, Entry, type Keys, type Text } from './keys.js'
 
-/** What must be true of a key; `is` says how the two sides compare, by default `=`. */
+/** A condition on a key. `is` is the comparison operator, `=` by default. */
 export type Condition = Readonly<{ key: Text }> &
   (
     | Readonly<{ exists: boolean }>
@@ -28,27 +28,27 @@ export type Condition = Readonly<{ key: Text }> &
 export type Operation =
   | Readonly<{ put: Text; value: Text; lease?: bigint | Lease }>
   | Readonly<{ get: Keys }>
-  | Readonly<{ delete: Keys /** Whether the result says what was there. */; previous?: boolean }>
+  | Readonly<{ delete: Keys /** Whether to return the deleted entries. */; previous?: boolean }>
 
 export interface Transaction {
-  /** All must hold. Default: nothing is asked. */
+  /** All conditions must hold. Default: none. */
   readonly if?: readonly Condition[]
   readonly do?: readonly Operation[]
   readonly else?: readonly Operation[]
 }
 
 export interface TransactionResult {
-  /** Whether the conditions held, so that `do` was done and not `else`. */
+  /** Whether the conditions held, so that `do` ran instead of `else`. */
   readonly succeeded: boolean
   readonly revision: number
-  /** One for each operation that was done. */
+  /** One result for each operation that ran. */
   readonly results: readonly OperationResult[]
 }
 
 export interface OperationResult {
-  /** What a `get` found, and what a `delete` with `previous` took away. */
+  /** The entries that a `get` found, or that a `delete` with `previous` deleted. */
   readonly entries: readonly Entry[]
-  /** How many there were. */
+  /** The number of keys found or deleted. */
   readonly count: number
 }
 
@@ -86,7 +86,7 @@ function requestOf(operation: Operation): RequestOp {
   }
   if ('get' in operation)
     return RequestOp.create({ requestRange: RangeRequest.create(boundsOf(operation.get)) })
-  // Who may write does not always have the right to read.
+  // Previous values are opt-in, because a user with write permission may lack read permission.
   const { delete: keys, previous: prevKv = false } = operation
   return RequestOp.create({ requestDeleteRange: { ...boundsOf(keys), prevKv } })
 }

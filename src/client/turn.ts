@@ -7,51 +7,54 @@ import { whenOver } from './patience.js'
 import { changeValue, leavePlace, type Place, takePlace, waitForTurn } from './queue-place.js'
 import type { Condition } from './transaction.js'
 
-/** After so long the place of a program that died is free, s. */
+/** The default TTL of the lease: the time until the lock of a crashed holder is free. */
 const TTL_SECONDS = 15
-/** Before a server is asked again that could not answer, ms. */
-const PAUSE_MS = 100
+/** Delay before a retry after a transient error. */
+const RETRY_DELAY_MS = 100
 
-/** After these the same may be asked again: a lease has one place, however often it is taken. */
-const PASSING: readonly number[] = [STATUS.DEADLINE_EXCEEDED, STATUS.UNAVAILABLE]
+/** Statuses that are safe to retry: a lease has one key in a queue, however often it joins. */
+const TRANSIENT: readonly number[] = [STATUS.DEADLINE_EXCEEDED, STATUS.UNAVAILABLE]
 
 const EXPIRED = { status: STATUS.FAILED_PRECONDITION, message: 'session is expired' } as const
 
 export interface TurnOptions {
-  /** After how long others have their turn when this program has died, in seconds. Default 15. */
+  /** The TTL of the lease: the time until others can take over after a crash. Default: 15. */
   readonly ttlSeconds?: number
-  /** Several locks and elections can share a lease. Default: one of its own. */
+  /** A lease to use. Several locks and elections can share one. Default: a new lease. */
   readonly lease?: Lease
-  /** How long to wait, ms. Default: for ever. */
+  /** How long to wait, in ms. Default: forever. */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
 }
 
 export interface TurnWanted {
   readonly name: Uint8Array
-  /** What the others see. */
+  /** The value of the key, which other clients can read. */
   readonly value: Uint8Array
-  /** Gives up when others are before it. */
+  /** Give up instead of waiting if another key is ahead. */
   readonly isAtOnce?: boolean
-  /** How long one call may take. */
+  /** Timeout of each call. */
   readonly callTimeoutMs: number
 }
 
-/** The first place in a queue, held for as long as its lease lives. */
+/** The ownership of a lock or a leadership: the oldest key of a queue, while its lease is valid. */
 export class Turn {
   readonly place: Place
   readonly #lease: Lease
   readonly #isOwnLease: boolean
-  readonly #within: { readonly timeoutMs: number }
+  readonly #callOptions: { readonly timeoutMs: number }
 
   private constructor(place: Place, lease: Lease, isOwnLease: boolean, timeoutMs: number) {
     this.place = place
     this.#lease = lease
     this.#isOwnLease = isOwnLease
-    this.#within = { timeoutMs }
+    this.#callOptions = { timeoutMs }
   }
 
-  /** Resolves once no one is before us; to undefined when someone is and we are not to wait. */
+  /**
+   * Resolves once no key is ahead. Resolves to undefined if one is, and the request is
+   * non-blocking.
+   */
   static async take(
     client: EtcdClient,
     wanted: TurnWanted,
@@ -59,59 +62,61 @@ export class Turn {
   ): Promise<Turn | undefined> {
     const { ttlSeconds = TTL_SECONDS, timeoutMs = Number.POSITIVE_INFINITY, signal } = options
     const { callTimeoutMs } = wanted
-    const patience = { untilMs: monotonicMs() + timeoutMs, signal }
+    const deadline = { untilMs: monotonicMs() + timeoutMs, signal }
     const granting = {
       timeoutMs: Math.min(callTimeoutMs, timeoutMs),
       ...(signal === undefined ? {} : { signal }),
     }
     const lease = options.lease ?? (await Lease.grant(client, ttlSeconds, granting))
     const ending = new AbortController()
-    let why: ClientError | undefined
+    let cause: ClientError | undefined
     const endWith = (failure: ConstructorParameters<typeof ClientError>[0]): void => {
-      why ??= new ClientError(failure)
+      cause ??= new ClientError(failure)
       ending.abort()
     }
     const releases = [
-      whenOver(patience, endWith),
+      whenOver(deadline, endWith),
       whenOver({ untilMs: Number.POSITIVE_INFINITY, signal: lease.lost }, () => endWith(EXPIRED)),
     ]
     const isOwnLease = options.lease === undefined
     const waiter = new Waiter(client, wanted, lease, ending.signal)
     try {
       const isOurs = await waiter.wait()
-      // The answer may have come too late.
+      // The response may have arrived after the lease was lost.
       if (lease.lost.aborted) throw new ClientError(EXPIRED)
       if (isOurs && waiter.place !== undefined)
         return new Turn(waiter.place, lease, isOwnLease, callTimeoutMs)
       await leave(waiter.place, lease, isOwnLease, callTimeoutMs)
       return undefined
     } catch (error) {
-      // If this fails too, the lease ends in its time.
+      // If this fails too, the lease expires after its TTL.
       await leave(waiter.place, lease, isOwnLease, callTimeoutMs).catch(() => undefined)
-      throw why ?? error
+      throw cause ?? error
     } finally {
       for (const release of releases) release()
     }
   }
 
-  /** Aborted when the turn may be over, though it was not given up. */
+  /** Aborted when the ownership may have been lost without a release. */
   get lost(): AbortSignal {
     return this.#lease.lost
   }
 
-  /** Holds in a transaction as long as the turn lasts, whatever the clocks say. */
+  /**
+   * A transaction condition that is true while the ownership lasts. It does not depend on clocks.
+   */
   get held(): Condition {
     const { key, createdAt: createRevision } = this.place
     return { key, createRevision }
   }
 
-  /** Changes what the others see; false when the turn is over. */
+  /** Changes the value of the key. Returns false if the ownership was lost. */
   async change(value: Uint8Array): Promise<boolean> {
-    return !this.lost.aborted && (await changeValue(this.place, value, this.#within))
+    return !this.lost.aborted && (await changeValue(this.place, value, this.#callOptions))
   }
 
   async release(): Promise<void> {
-    await leave(this.place, this.#lease, this.#isOwnLease, this.#within.timeoutMs)
+    await leave(this.place, this.#lease, this.#isOwnLease, this.#callOptions.timeoutMs)
   }
 }
 
@@ -122,43 +127,43 @@ async function leave(
   timeoutMs: number,
 ): Promise<void> {
   if (isOwnLease) await lease.revoke({ timeoutMs })
-  // Who found a place of this lease does not take it from the one that made it.
+  // A key that existed before belongs to the caller that created it, so it is not deleted here.
   else if (place?.earlierValue === undefined && place !== undefined)
     await leavePlace(place, { timeoutMs })
 }
 
-/** Waits in a queue also over servers that cannot answer. */
+/** Waits in a queue, and retries after transient errors. */
 class Waiter {
   place: Place | undefined
   readonly #client: EtcdClient
-  readonly #wanted: TurnWanted
+  readonly #request: TurnWanted
   readonly #lease: Lease
   readonly #signal: AbortSignal
 
   constructor(client: EtcdClient, wanted: TurnWanted, lease: Lease, signal: AbortSignal) {
     this.#client = client
-    this.#wanted = wanted
+    this.#request = wanted
     this.#lease = lease
     this.#signal = signal
   }
 
-  /** Whether it is our turn. */
+  /** Whether the key has become the oldest of the queue. */
   async wait(): Promise<boolean> {
     for (;;) {
       try {
         return await this.#try()
       } catch (thrown) {
         const { status } = ClientError.from(thrown)
-        if (this.#signal.aborted || !PASSING.includes(status)) throw thrown
-        await sleep(PAUSE_MS, this.#signal)
+        if (this.#signal.aborted || !TRANSIENT.includes(status)) throw thrown
+        await sleep(RETRY_DELAY_MS, this.#signal)
       }
     }
   }
 
   async #try(): Promise<boolean> {
-    const { name, value, isAtOnce, callTimeoutMs: timeoutMs } = this.#wanted
+    const { name, value, isAtOnce, callTimeoutMs: timeoutMs } = this.#request
     const wanted = { name, value, lease: this.#lease.id }
-    // Not ended by the signal: a key that is put must be known, so that it can be taken away.
+    // Not cancelled by the signal: a key that was created must be known, so that it can be deleted.
     this.place ??= await takePlace(this.#client, wanted, { timeoutMs })
     const { earlierValue, isFirst } = this.place
     if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0)

@@ -8,53 +8,53 @@ import { bareReason, type ClientError } from './client-error.js'
 import { METHODS } from './methods.js'
 import { type Watcher, WatchStream } from './shared-watch-stream.js'
 
-/** Pauses between two attempts to go on grow from the one to the other, ms. */
-const PAUSE_MS_MIN = 10
-const PAUSE_MS_MAX = 1000
-/** Servers set a limit of their own; those beyond it are on another stream. */
+/** Bounds of the exponential backoff before a stream is reopened. */
+const BACKOFF_MS_MIN = 10
+const BACKOFF_MS_MAX = 1000
+/** Servers limit the watches per stream. Further watches get another stream. */
 const WATCHES_PER_STREAM_MAX = 10_000
 
-/** Whether it makes no sense to go on elsewhere: as etcd's client has it. */
+/** Whether resuming on another stream is pointless, by the rules of etcd's client. */
 const isFinal = ({ status, message, isUnsent }: ClientError): boolean =>
   message === errors.NO_LEADER.message ||
   status === STATUS.CANCELLED ||
   (!isUnsent && status !== STATUS.UNAVAILABLE && status !== STATUS.INTERNAL)
 
 /**
- * The watches of all who say the same of themselves, over one stream: a server allows a connection
- * no more than some hundred. One that breaks is opened again, for all that were on it.
+ * Multiplexes the watches with equal metadata over one stream, because servers limit the streams
+ * per connection. A broken stream is reopened for all of its watches.
  */
 export class WatchGroup {
   readonly #calls: Calls
-  readonly #said: Said
+  readonly #metadata: Said
   readonly #watchesPerStreamMax: number
   readonly #streams = new Set<WatchStream>()
-  readonly #places = new Map<Watcher, WatchStream>()
-  /** Those who wait for the next stream. */
+  readonly #streamOf = new Map<Watcher, WatchStream>()
+  /** Watchers that wait for the next stream. */
   readonly #waiting = new Set<Watcher>()
   #reopening: NodeJS.Timeout | undefined
-  #pauseMs = PAUSE_MS_MIN
+  #backoffMs = BACKOFF_MS_MIN
 
-  constructor(calls: Calls, said: Said, watchesPerStreamMax = WATCHES_PER_STREAM_MAX) {
+  constructor(calls: Calls, metadata: Said, watchesPerStreamMax = WATCHES_PER_STREAM_MAX) {
     this.#calls = calls
-    this.#said = said
+    this.#metadata = metadata
     this.#watchesPerStreamMax = watchesPerStreamMax
   }
 
   get isIdle(): boolean {
-    return this.#places.size === 0 && this.#waiting.size === 0
+    return this.#streamOf.size === 0 && this.#waiting.size === 0
   }
 
   add(watcher: Watcher): void {
-    if (this.#reopening === undefined) this.#place(watcher)
+    if (this.#reopening === undefined) this.#assign(watcher)
     else this.#waiting.add(watcher)
   }
 
-  /** The last one to leave a stream ends it. */
+  /** A stream closes when its last watcher is removed. */
   remove(watcher: Watcher): void {
     this.#waiting.delete(watcher)
-    const stream = this.#places.get(watcher)
-    this.#places.delete(watcher)
+    const stream = this.#streamOf.get(watcher)
+    this.#streamOf.delete(watcher)
     stream?.remove(watcher)
     if (stream?.size === 0) stream.end()
     if (!this.isIdle) return
@@ -63,56 +63,56 @@ export class WatchGroup {
   }
 
   requestProgress(watcher: Watcher): void {
-    this.#places.get(watcher)?.requestProgress(watcher)
+    this.#streamOf.get(watcher)?.requestProgress(watcher)
   }
 
-  #place(watcher: Watcher): void {
-    const hasRoom = ({ size }: WatchStream): boolean => size < this.#watchesPerStreamMax
-    const stream = [...this.#streams].find(hasRoom) ?? this.#open()
-    this.#places.set(watcher, stream)
+  #assign(watcher: Watcher): void {
+    const hasCapacity = ({ size }: WatchStream): boolean => size < this.#watchesPerStreamMax
+    const stream = [...this.#streams].find(hasCapacity) ?? this.#open()
+    this.#streamOf.set(watcher, stream)
     stream.add(watcher)
   }
 
   #open(): WatchStream {
     const stream = new WatchStream({
-      stream: this.#calls.stream(METHODS.watch, this.#said),
+      stream: this.#calls.stream(METHODS.watch, this.#metadata),
       takesBack: (response) => this.#isRefusedToken(stream, response),
-      onEnd: (left, error) => this.#onEnd(stream, left, error),
+      onEnd: (remaining, error) => this.#onEnd(stream, remaining, error),
     })
     this.#streams.add(stream)
     return stream
   }
 
-  /** Whether a watch was refused because the stream was opened with a token that has ended. */
+  /** Whether a watch was rejected because the token of its stream has expired. */
   #isRefusedToken({ openedMs }: WatchStream, { cancelReason }: WatchResponse): boolean {
     const reason = bareReason(cancelReason)
-    if (this.#calls.isRefusedToken(reason, openedMs, this.#said)) return true
-    // So says etcd 3.4 of such a token too.
+    if (this.#calls.isRefusedToken(reason, openedMs, this.#metadata)) return true
+    // etcd 3.4 reports an expired token as a permission error.
     return reason === errors.PERMISSION_DENIED.message && this.#calls.hasOldToken(openedMs)
   }
 
-  #onEnd(stream: WatchStream, left: readonly Watcher[], error: ClientError | undefined): void {
+  #onEnd(stream: WatchStream, remaining: readonly Watcher[], error: ClientError | undefined): void {
     this.#streams.delete(stream)
-    for (const watcher of left) this.#places.delete(watcher)
+    for (const watcher of remaining) this.#streamOf.delete(watcher)
     if (error !== undefined && isFinal(error)) {
-      for (const watcher of left) watcher.onFailed(error)
+      for (const watcher of remaining) watcher.onFailed(error)
       return
     }
-    for (const watcher of left) this.#waiting.add(watcher)
+    for (const watcher of remaining) this.#waiting.add(watcher)
     if (this.#waiting.size === 0 || this.#reopening !== undefined) return
-    this.#reopening = setTimeout(() => this.#reopen(), this.#pauseMs)
-    this.#pauseMs = Math.min(this.#pauseMs * 2, PAUSE_MS_MAX)
+    this.#reopening = setTimeout(() => this.#reopen(), this.#backoffMs)
+    this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX)
   }
 
   #reopen(): void {
     this.#reopening = undefined
     const waiting = [...this.#waiting]
     this.#waiting.clear()
-    for (const watcher of waiting) this.#place(watcher)
+    for (const watcher of waiting) this.#assign(watcher)
   }
 
-  /** A server watches: the next time that is lost, another is asked at once. */
+  /** A watch was established, which resets the backoff. */
   onWatching(): void {
-    this.#pauseMs = PAUSE_MS_MIN
+    this.#backoffMs = BACKOFF_MS_MIN
   }
 }

@@ -9,18 +9,18 @@ import type { Watcher } from './shared-watch-stream.js'
 import type { WatchGroup } from './watch-group.js'
 
 /**
- * Bytes of events that may wait for a reader, beside the response that goes beyond. Then the server
- * stops to watch for it, and goes on from there when all was read: others do not wait for it.
+ * Unread event bytes above which a watch is paused. It is cancelled on the server, and resumes once
+ * the reader has caught up, so that it does not block other watches on the stream.
  */
 const UNREAD_BYTES_MAX = 4 << 20
-/** What an event takes beside its keys and values. */
+/** Estimated memory of an event, apart from its keys and values. */
 const EVENT_BYTES = 200
 
 export type WatchOptions = Omit<CallOptions, 'timeoutMs'>
 
 export interface WatchHost {
   readonly group: WatchGroup
-  /** The client is closed. */
+  /** Aborted when the client closes. */
   readonly closing: AbortSignal
 }
 
@@ -31,23 +31,23 @@ const sizeOf = ({ events }: WatchResponse): number =>
   events.reduce((sum, event) => sum + EVENT_BYTES + bytesOf(event), EVENT_BYTES)
 
 /**
- * The events of a range of keys, in order. A watch whose connection is lost goes on elsewhere from
- * where it was, without a hole or a repetition. It begins at once, and is read by one loop.
+ * The events of a key range, in order. After a lost connection the watch resumes, without gaps or
+ * duplicates. It starts immediately, and only one loop may iterate over it.
  */
 export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   readonly #group: WatchGroup
   readonly #request: WatchCreateRequest
   readonly #releases: (() => void)[] = []
   readonly #created: Promise<WatchResponse>
-  #onCreated: (answer: WatchResponse | ClientError) => void = () => undefined
-  /** The next event is of this revision or a later one; 0 = the first answer says it. */
+  #onCreated: (response: WatchResponse | ClientError) => void = () => undefined
+  /** The lowest revision of the next event; 0 until the first response arrives. */
   #next: Revision
   #fragments: readonly Event[] = []
   #unread: WatchResponse[] = []
   #unreadBytes = 0
-  #state: 'beginning' | 'watching' | 'held' | 'over' = 'beginning'
+  #state: 'starting' | 'watching' | 'paused' | 'finished' = 'starting'
   #wantsProgress = false
-  /** Why there is no more; what was received before is read first. */
+  /** The error that ended the watch. Earlier responses are delivered first. */
   #failure: ClientError | undefined
   #isCancelled = false
   #wake: (() => void) | undefined
@@ -61,36 +61,36 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     this.#request = WatchCreateRequest.create(request)
     this.#next = this.#request.startRevision
     this.#created = new Promise((resolve, reject) => {
-      this.#onCreated = (answer) =>
-        answer instanceof ClientError ? reject(answer) : resolve(answer)
+      this.#onCreated = (response) =>
+        response instanceof ClientError ? reject(response) : resolve(response)
     })
-    // Who reads the events gets the reason.
+    // The reader of the events receives the error.
     this.#created.catch(() => undefined)
     const untilMs = Number.POSITIVE_INFINITY
     this.#releases.push(
       whenOver({ untilMs, signal: closing }, () => this.cancel()),
       whenOver({ untilMs, signal }, () => this.onFailed(new ClientError(CANCELLED))),
     )
-    if (this.#state === 'over') this.#finish()
+    if (this.#state === 'finished') this.#finish()
     else group.add(this)
   }
 
   /**
-   * Resolves once the server watches: each change from then on is seen. Its answer may say
-   * `canceled` instead, and is the last response then.
+   * Resolves once the server has created the watch: every later change is delivered. If the
+   * response says `canceled` instead, it is the last one.
    */
   created(): Promise<WatchResponse> {
     return this.#created
   }
 
-  /** Asks the server to say up to which revision all events were sent. */
+  /** Requests a progress notification: the revision up to which all events were sent. */
   async requestProgress(): Promise<void> {
     await this.#created
     this.#wantsProgress = true
     if (this.#state === 'watching') this.#group.requestProgress(this)
   }
 
-  /** Ends the watch, and the loop that reads it; so does closing the client. */
+  /** Cancels the watch and ends the loop that reads it. Closing the client does the same. */
   cancel(): void {
     this.#isCancelled = true
     this.#onCreated(new ClientError(CANCELLED))
@@ -98,8 +98,8 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   }
 
   /**
-   * Responses of the server, fragments put together. The last one may say `canceled`, and why: for
-   * example that the revision was compacted. Rejects with a ClientError.
+   * The server's responses, with fragments reassembled. The last one may say `canceled` with a
+   * reason, such as a compacted revision. Rejects with a ClientError.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void, void> {
     try {
@@ -113,8 +113,8 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
         }
         if (this.#unread.length > 0) continue
         if (this.#failure !== undefined) throw this.#failure
-        if (this.#state === 'held') {
-          this.#state = 'beginning'
+        if (this.#state === 'paused') {
+          this.#state = 'starting'
           this.#group.add(this)
         }
         await new Promise<void>((resolve) => {
@@ -138,7 +138,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
       this.#state = 'watching'
       this.#group.onWatching()
       this.#fragments = []
-      // From here on nothing is missed, also when the stream breaks before the first event.
+      // From here on no event is missed, even if the stream breaks before the first one.
       if (this.#next === 0) this.#next = revision((response.header?.revision ?? 0) + 1)
       if (this.#wantsProgress) this.#group.requestProgress(this)
     }
@@ -150,17 +150,17 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     this.#fragments = response.fragment ? events : []
     if (response.fragment) return
     const last = events.at(-1)?.kv?.modRevision
-    // Without events it says that everything up to its revision was sent.
+    // A response without events means that everything up to its revision was sent.
     const seen = last ?? response.header?.revision ?? 0
     if (seen >= this.#next) this.#next = revision(seen + 1)
     if (response.canceled) this.#finish()
     this.#push({ ...response, events })
     if (this.#unreadBytes <= UNREAD_BYTES_MAX || this.#state !== 'watching') return
-    this.#state = 'held'
+    this.#state = 'paused'
     this.#group.remove(this)
   }
 
-  // The revision is not taken for the next one: older servers answer before they have sent all.
+  // The watch does not advance to this revision: older servers respond before all events are sent.
   onProgress(response: WatchResponse): void {
     this.#wantsProgress = false
     this.#push(response)
@@ -179,7 +179,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   }
 
   #finish(): void {
-    this.#state = 'over'
+    this.#state = 'finished'
     for (const release of this.#releases.splice(0)) release()
     this.#group.remove(this)
     this.#wake?.()

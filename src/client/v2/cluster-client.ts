@@ -1,4 +1,4 @@
-/** The client of the v2 API: asks one endpoint after the other, and fails as Go's client does. */
+/** The v2 API client: fails over between endpoints, and reports errors like Go's client. */
 import { type IncomingHttpHeaders, request, STATUS_CODES } from 'node:http'
 import { escapePath } from '../../net/http1/go-path.js'
 import { readWhole } from '../../net/http1/read-body.js'
@@ -9,18 +9,18 @@ import { callErrorText, isTlsFailure, type Route } from './http-route.js'
 /** One request to any endpoint of the cluster. */
 export interface V2Ask {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
-  /** Behind the endpoint's own path; not escaped yet. */
+  /** Appended to the endpoint's path. Not yet escaped. */
   readonly path: string
   readonly query?: Readonly<Record<string, string>>
-  /** A form as fields, or JSON as text. */
+  /** Form fields, or a JSON string. */
   readonly body?: Readonly<Record<string, string>> | string
-  /** Waits for an event as long as it takes. */
+  /** A long poll, which has no timeout. */
   readonly isWait?: boolean
   /** Only one endpoint is tried, even if it is unreachable, as in Go's client. */
   readonly isOneShot?: boolean
-  /** Ends the request early. */
+  /** Cancels the request. */
   readonly signal?: AbortSignal | undefined
-  /** `onRequest` does not get it. */
+  /** Do not pass the request to `onRequest`. */
   readonly isQuiet?: boolean
   /** Called when the request can reach a server. */
   readonly onConnected?: () => void
@@ -31,14 +31,14 @@ export interface V2Reply {
   readonly body: string
   /** X-Etcd-Index; 0 when there is none. */
   readonly index: number
-  /** In hex; '' when the server does not say. */
+  /** In hex; '' if the server does not send it. */
   readonly clusterId: string
 }
 
-/** The server said no, in its own words or as etcd's client prints it. */
+/** The server rejected the request. The message is the server's, or that of etcd's client. */
 export class V2Refusal extends Error {
-  override readonly name = 'V2Refusal'
-  /** Of an answer about keys; undefined = none, or what answers is no etcd. */
+  override readonly name = 'V2Rejection'
+  /** The error code of a keys response. Undefined if there is none, or the server is not etcd. */
   readonly code: number | undefined
 
   constructor(message: string, code?: number, options?: ErrorOptions) {
@@ -47,12 +47,12 @@ export class V2Refusal extends Error {
   }
 }
 
-/** A request that got no answer. */
+/** A request that got no response. */
 export class NoReply extends Error {
-  override readonly name = 'NoReply'
-  /** No connection, or none in time; TLS that one side refuses; a member that does not serve. */
+  override readonly name = 'V2Unavailable'
+  /** A failed or timed-out connection, a failed TLS handshake, or a member that is unavailable. */
   readonly why: 'connection' | 'tls' | 'member'
-  /** The causes, one a line, once every endpoint was tried; '' when the request ended before. */
+  /** The causes, one per line, if every endpoint was tried; otherwise ''. */
   readonly detail: string
 
   constructor(why: NoReply['why'], message: string, detail = '') {
@@ -70,15 +70,15 @@ export class NoReply extends Error {
 
 export interface ClusterClientOptions {
   readonly endpoints: readonly string[]
-  /** For one request to one endpoint, until the header of its answer, ms. Default: no limit. */
+  /** Timeout of one request to one endpoint, until its response header. Default: none. */
   readonly timeoutMs?: number
-  /** For a whole call that is no wait, ms; 0 = no limit. */
+  /** Timeout of a whole call, except long polls. 0 = none. */
   readonly totalTimeoutMs: number
   readonly credentials?: { readonly username: string; readonly password: string } | undefined
   readonly route: Route
-  /** Default: ANSWER_BYTES_MAX. */
+  /** Default: RESPONSE_BYTES_MAX. */
   readonly answerBytesMax?: number
-  /** Gets each request to any endpoint before it is sent. */
+  /** Called before each request is sent. */
   readonly onRequest?: ((request: SentRequest) => void) | undefined
 }
 
@@ -88,13 +88,13 @@ export interface SentRequest {
   readonly body: string | undefined
 }
 
-/** A tree in JSON; the v2 store keeps all of it in memory as well. */
-const ANSWER_BYTES_MAX = 512 * 1024 * 1024
+/** Enough for a whole tree as JSON, which the v2 store also keeps in memory. */
+const RESPONSE_BYTES_MAX = 512 * 1024 * 1024
 const REDIRECTS_MAX = 10
-/** The longest that Node.js waits, ms: almost 25 days. */
+/** The longest delay that a Node.js timer supports: almost 25 days. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
-/** As Go encodes a query or form, with the keys in order. */
+/** Encodes a query or a form as Go does, with sorted keys. */
 function encodeForm(fields: Readonly<Record<string, string>>): string {
   const form = new URLSearchParams(fields)
   form.sort()
@@ -121,7 +121,7 @@ function redirectOf({ location }: IncomingHttpHeaders, from: URL): URL {
 export class ClusterClient {
   readonly #options: ClusterClientOptions
   #endpoints: readonly string[] = []
-  /** The place of the endpoint that is asked first, modulo their count. */
+  /** The index of the endpoint to try first, modulo the number of endpoints. */
   #first = 0
 
   constructor(options: ClusterClientOptions) {
@@ -137,7 +137,7 @@ export class ClusterClient {
     return this.#options.credentials
   }
 
-  /** Begins with a random one, so that not all clients of a cluster ask the same member. */
+  /** Starts at a random endpoint, to spread clients over the members. */
   setEndpoints(endpoints: readonly string[]): void {
     const inOrder = (urls: readonly string[]): string => JSON.stringify([...urls].sort())
     if (inOrder(endpoints) === inOrder(this.#endpoints)) return
@@ -146,7 +146,7 @@ export class ClusterClient {
   }
 
   /**
-   * Throws a NoReply when no endpoint responds. A write fails over only while no connection was
+   * Throws a V2Unavailable if no endpoint responds. A write fails over only while no connection was
    * established: after a timeout, a reset or a 5xx status it may have been applied.
    */
   async ask(ask: V2Ask): Promise<V2Reply> {
@@ -181,7 +181,7 @@ export class ClusterClient {
     throw new NoReply(why, [message, ...lines].join('; '), lines.join(''))
   }
 
-  /** Asks this endpoint alone. Throws a NoReply when it does not answer. */
+  /** Sends the request to this endpoint only. Throws a V2Unavailable if it does not respond. */
   async askAt(endpoint: string, ask: V2Ask, signal = ask.signal): Promise<V2Reply> {
     let url = urlOf(endpoint, ask)
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects += 1) {
@@ -196,25 +196,25 @@ export class ClusterClient {
     throw new NoReply('member', 'client: too many redirects')
   }
 
-  /** Resolves to the whole answer; rejects with a NoReply. */
+  /** Resolves to the complete response. Rejects with a V2Unavailable. */
   #send(
     url: URL,
     endpoint: string,
     { method, body: given, isWait, isQuiet, signal, onConnected }: V2Ask,
   ): Promise<{ status: number; headers: IncomingHttpHeaders; body: string }> {
-    const { answerBytesMax = ANSWER_BYTES_MAX, credentials, timeoutMs = 0 } = this.#options
+    const { answerBytesMax = RESPONSE_BYTES_MAX, credentials, timeoutMs = 0 } = this.#options
     const isForm = typeof given === 'object'
     const body = isForm ? encodeForm(given) : given
     const type = isForm ? 'application/x-www-form-urlencoded' : 'application/json'
     if (isQuiet !== true) this.#options.onRequest?.({ method, url, body })
     return new Promise((resolve, reject) => {
-      const way = this.#options.route(url)
+      const routeOptions = this.#options.route(url)
       const content = body === undefined ? {} : { 'content-type': type }
       const sent = request({
-        ...way,
+        ...routeOptions,
         ...(signal && { signal }),
         method,
-        headers: { host: url.host, ...content, ...way.headers },
+        headers: { host: url.host, ...content, ...routeOptions.headers },
         auth: credentials && `${credentials.username}:${credentials.password}`,
       })
       if (onConnected !== undefined) whenConnected(sent, onConnected)

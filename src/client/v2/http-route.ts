@@ -1,4 +1,4 @@
-/** How requests of HTTP/1 get to a server: straight, or through a proxy. */
+/** Routes HTTP/1 requests to a server, directly or through a proxy. */
 import { once } from 'node:events'
 import type { RequestOptions } from 'node:http'
 import { isIP, type Socket } from 'node:net'
@@ -8,24 +8,24 @@ import type { TlsDialer } from '../client-tls.js'
 import { tunnelTo } from '../http-tunnel.js'
 import { type Environment, httpProxy, proxyUrlTo, targetOf } from '../proxy-settings.js'
 
-/** What a request to a URL asks for, and over which connection. */
+/** The request target and the connection for a URL. */
 export type Route = (url: URL) => RequestOptions
 
 export const DIAL_TIMEOUT_MS = 30_000
 
 const TLS_CODES = /^(?:CERT_|UNABLE_TO_|SELF_SIGNED_|DEPTH_ZERO_|ERR_TLS_|ERR_SSL_|EPROTO)/
 
-/** Whether one side does not trust the other, or speaks no TLS: the next call fails as well. */
+/** Whether the TLS handshake failed. A retry would fail in the same way. */
 export const isTlsFailure = (error: NodeJS.ErrnoException): boolean =>
   TLS_CODES.test(error.code ?? '')
 
-/** Why a call failed, as Go's client says it. */
+/** Describes a failed call in the wording of Go's client. */
 export function callErrorText(error: Error): string {
   if (error.message === 'socket hang up') return 'EOF'
   return isTlsFailure(error) ? handshakeErrorText(error) : networkErrorText(error)
 }
 
-/** Straight to the server. As in etcd, `unix://host:port` names a socket file `host:port`. */
+/** A direct connection. As in etcd, `unix://host:port` names a socket file `host:port`. */
 export const directRoute =
   (connectTls: TlsDialer): Route =>
   (url) => ({
@@ -33,7 +33,7 @@ export const directRoute =
     createConnection: () => dial(new URL('/', url), { dialTimeoutMs: DIAL_TIMEOUT_MS, connectTls }),
   })
 
-/** A connection that takes more than one step. */
+/** Adapts an asynchronous connection setup to `createConnection`. */
 const connection =
   (make: () => Promise<Socket>): RequestOptions['createConnection'] =>
   (_options, made) => {
@@ -42,14 +42,14 @@ const connection =
     return undefined
   }
 
-/** An HTTP proxy on the way gets plain requests whole, and tunnels for those over TLS. */
+/** Sends plaintext requests to the proxy with an absolute URL, and tunnels TLS requests. */
 export function proxyRoute(proxy: URL, connectTls: TlsDialer): Route {
   const { authorization, ...server } = httpProxy(proxy)
-  /** A proxy that cannot be reached gives another error than a server that cannot. */
+  /** An unreachable proxy has a different error message than an unreachable server. */
   const toProxy = async (): Promise<Socket> => {
     const socket = dial(proxy, { dialTimeoutMs: DIAL_TIMEOUT_MS, connectTls })
-    const standing = once(socket, proxy.protocol === 'https:' ? 'secureConnect' : 'connect')
-    await standing.catch((error) => {
+    const connected = once(socket, proxy.protocol === 'https:' ? 'secureConnect' : 'connect')
+    await connected.catch((error) => {
       throw new Error(`proxyconnect tcp: ${callErrorText(error)}`)
     })
     return socket
@@ -73,7 +73,7 @@ export function proxyRoute(proxy: URL, connectTls: TlsDialer): Route {
 
 const VARIABLES = { 'http:': 'HTTP_PROXY', 'https:': 'HTTPS_PROXY' } as const
 
-/** Straight to the server, or through the proxy that the environment has for it, as in Go. */
+/** Connects directly, or through the proxy that the environment names, as Go does. */
 export function usualRoute(connectTls: TlsDialer, environment: Environment): Route {
   const direct = directRoute(connectTls)
   return (url) => {

@@ -1,4 +1,4 @@
-/** Members, users and roles of the v2 API. Throws a V2Refusal where the server says no. */
+/** Members, users and roles of the v2 API. A rejected request throws a V2Rejection. */
 import { type ClusterClient, type V2Ask, V2Refusal } from './cluster-client.js'
 
 export interface V2Member {
@@ -8,7 +8,7 @@ export interface V2Member {
   readonly clientURLs: readonly string[]
 }
 
-/** Paths of keys; a `*` at the end stands for anything. */
+/** Key paths. A trailing `*` matches any suffix. */
 type Paths = readonly string[] | null
 
 export interface V2Permissions {
@@ -22,7 +22,7 @@ export interface V2Role {
 
 export interface V2User {
   readonly user: string
-  /** By name, or whole in lists of users. */
+  /** Role names, or complete roles in a list of users. */
   readonly roles?: readonly (string | Pick<V2Role, 'role'>)[] | null
 }
 
@@ -30,16 +30,16 @@ export const roleNamesOf = ({ roles }: V2User): readonly string[] =>
   (roles ?? []).map((role) => (typeof role === 'string' ? role : role.role))
 
 interface Expected {
-  /** The body, as it becomes JSON. */
+  /** The request body, which is sent as JSON. */
   readonly change?: object
-  /** Statuses of an answer that was carried out. */
+  /** The statuses of a successful response. */
   readonly done?: readonly number[]
-  /** Statuses of a refusal with a message. Default: all others. */
+  /** The statuses of a rejection that has a message. Default: all others. */
   readonly refused?: readonly number[]
 }
 
-/** Sends one request; returns the text of its answer. */
-async function demand(
+/** Sends one request, and returns the response body. */
+async function send(
   client: ClusterClient,
   method: V2Ask['method'],
   path: string,
@@ -63,18 +63,18 @@ const MEMBERS = '/v2/members'
 const FOUND = { done: [200], refused: [] }
 
 export async function listMembers(client: ClusterClient): Promise<readonly V2Member[]> {
-  const { members } = JSON.parse(await demand(client, 'GET', MEMBERS, FOUND)) as {
+  const { members } = JSON.parse(await send(client, 'GET', MEMBERS, FOUND)) as {
     readonly members?: readonly Partial<V2Member>[]
   }
   return (members ?? []).map(memberIn)
 }
 
 export const leader = async (client: ClusterClient): Promise<V2Member> =>
-  memberIn(JSON.parse(await demand(client, 'GET', `${MEMBERS}/leader`, FOUND)))
+  memberIn(JSON.parse(await send(client, 'GET', `${MEMBERS}/leader`, FOUND)))
 
 export async function addMember(client: ClusterClient, peerURL: string): Promise<V2Member> {
   const expected = { change: { peerURLs: [peerURL] }, done: [201], refused: [409] }
-  return memberIn(JSON.parse(await demand(client, 'POST', MEMBERS, expected)))
+  return memberIn(JSON.parse(await send(client, 'POST', MEMBERS, expected)))
 }
 
 export async function updateMember(
@@ -83,22 +83,22 @@ export async function updateMember(
   peerURLs: readonly string[],
 ): Promise<void> {
   const expected = { change: { peerURLs }, done: [204], refused: [404, 409] }
-  await demand(client, 'PUT', `${MEMBERS}/${id}`, expected)
+  await send(client, 'PUT', `${MEMBERS}/${id}`, expected)
 }
 
 export async function removeMember(client: ClusterClient, id: string): Promise<void> {
-  await demand(client, 'DELETE', `${MEMBERS}/${id}`, { done: [204, 410], refused: [] })
+  await send(client, 'DELETE', `${MEMBERS}/${id}`, { done: [204, 410], refused: [] })
 }
 
 const AUTH = '/v2/auth'
 type Kind = 'users' | 'roles'
 
 export async function setAuth(client: ClusterClient, isOn: boolean): Promise<void> {
-  await demand(client, isOn ? 'PUT' : 'DELETE', `${AUTH}/enable`)
+  await send(client, isOn ? 'PUT' : 'DELETE', `${AUTH}/enable`)
 }
 
 export async function listNames(client: ClusterClient, kind: Kind): Promise<readonly string[]> {
-  const json = JSON.parse(await demand(client, 'GET', `${AUTH}/${kind}`)) as Readonly<
+  const json = JSON.parse(await send(client, 'GET', `${AUTH}/${kind}`)) as Readonly<
     Record<string, readonly Readonly<Record<string, string>>[] | null>
   >
   const field = kind === 'users' ? 'user' : 'role'
@@ -106,38 +106,38 @@ export async function listNames(client: ClusterClient, kind: Kind): Promise<read
 }
 
 export const getUser = async (client: ClusterClient, name: string): Promise<V2User> =>
-  JSON.parse(await demand(client, 'GET', `${AUTH}/users/${name}`))
+  JSON.parse(await send(client, 'GET', `${AUTH}/users/${name}`))
 
 export const getRole = async (client: ClusterClient, name: string): Promise<V2Role> =>
-  JSON.parse(await demand(client, 'GET', `${AUTH}/roles/${name}`))
+  JSON.parse(await send(client, 'GET', `${AUTH}/roles/${name}`))
 
 export async function removeNamed(client: ClusterClient, kind: Kind, name: string): Promise<void> {
-  await demand(client, 'DELETE', `${AUTH}/${kind}/${name}`)
+  await send(client, 'DELETE', `${AUTH}/${kind}/${name}`)
 }
 
-/** What is given to a user or role, and taken back. */
+/** What is granted to a user or role, and what is revoked. */
 interface Change<Given> {
   readonly grant?: Given
   readonly revoke?: Given
 }
 
-/** Adds or changes a user: a password, or roles. */
+/** Adds a user, or changes its password or roles. */
 export async function putUser(
   client: ClusterClient,
   change: Change<readonly string[]> & { readonly user: string; readonly password?: string },
 ): Promise<void> {
   const { user, password = '', ...roles } = change
   const secret = password === '' ? {} : { password }
-  const asked = { user, ...secret, roles: null, ...roles }
-  await demand(client, 'PUT', `${AUTH}/users/${user}`, { change: asked })
+  const json = { user, ...secret, roles: null, ...roles }
+  await send(client, 'PUT', `${AUTH}/users/${user}`, { change: json })
 }
 
-/** Adds a role, or changes what it may do; gives it as it is then. */
+/** Adds a role or changes its permissions. Returns the resulting role. */
 export async function putRole(
   client: ClusterClient,
   { role, ...change }: Change<V2Permissions> & { readonly role: string },
 ): Promise<V2Role> {
   const permissions = { kv: { read: null, write: null } }
-  const asked = { role, permissions, ...change }
-  return JSON.parse(await demand(client, 'PUT', `${AUTH}/roles/${role}`, { change: asked }))
+  const json = { role, permissions, ...change }
+  return JSON.parse(await send(client, 'PUT', `${AUTH}/roles/${role}`, { change: json }))
 }

@@ -1,9 +1,9 @@
-/** Keys of the v2 API, and what servers answer about them. */
+/** Key requests and responses of the v2 API. */
 import { cleanMuxPath } from '../../net/http1/go-path.js'
 import { sleep } from '../../platform/timers.js'
 import { type ClusterClient, type V2Ask, V2Refusal, type V2Reply } from './cluster-client.js'
 
-/** A key as the API has it in JSON: what is absent is '', 0, false or none. */
+/** A node as the API encodes it in JSON. Empty, zero and false fields are omitted. */
 export interface KeyNode {
   readonly key?: string
   readonly value?: string
@@ -13,7 +13,7 @@ export interface KeyNode {
   readonly createdIndex?: number
   readonly modifiedIndex?: number
   readonly expiration?: string
-  /** Whole seconds that are left, rounded up. */
+  /** The remaining TTL in seconds, rounded up. */
   readonly ttl?: number
 }
 
@@ -21,17 +21,17 @@ export interface KeyResponse {
   readonly action: string
   readonly node: KeyNode
   readonly prevNode: KeyNode | undefined
-  /** Of the server when it answered; 0 when it does not say. */
+  /** The server's index at the time of the response; 0 if it is not sent. */
   readonly index: number
 }
 
 export const KEY_NOT_FOUND = 100
 export const KEY_EXISTS = 105
 
-/** After a wait that the server ended without an event, ms. */
+/** Delay after a long poll that the server ended without an event. */
 const EMPTY_WAIT_PAUSE_MS = 1000
 
-/** The path of a key, cleaned as Go does; a slash at its end stays. */
+/** The path of a key, cleaned as Go does. A trailing slash is kept. */
 export const keyPath = (key: string): string =>
   cleanMuxPath(key === '' ? '/v2/keys' : `/v2/keys/${key}`)
 
@@ -50,7 +50,7 @@ const FIELDS: Readonly<Record<Exclude<keyof KeyNode, 'nodes'>, string>> = {
   ttl: 'number',
 }
 
-/** Whether every field that is there has its type. */
+/** Whether every field that is present has the right type. */
 function isNode(json: unknown): json is KeyNode {
   if (!isObject(json)) return false
   const { nodes = [] } = json
@@ -73,12 +73,12 @@ function parse(body: string): Json {
     const json: unknown = JSON.parse(body)
     if (isObject(json)) return json
   } catch {
-    // What answers is no etcd.
+    // The server is not etcd.
   }
   throw notJson(body)
 }
 
-/** What an answer about keys says; undefined = nothing. Throws a V2Refusal when it says no. */
+/** Parses a keys response. Undefined for an empty body. Throws a V2Rejection for an error. */
 export function readKeys({ status, body, index }: V2Reply): KeyResponse | undefined {
   const isDone = status === 200 || status === 201
   if (isDone && body === '') return undefined
@@ -93,7 +93,7 @@ export function readKeys({ status, body, index }: V2Reply): KeyResponse | undefi
   return { action: String(json.action ?? ''), node, prevNode, index }
 }
 
-/** One request about a key. Throws a V2Refusal for an answer that says no. */
+/** Sends one key request. Throws a V2Rejection for an error response. */
 export async function askKey(client: ClusterClient, ask: V2Ask): Promise<KeyResponse> {
   const response = readKeys(await client.ask(ask))
   if (response === undefined) throw new V2Refusal('client: response body is empty', 0)
@@ -101,9 +101,11 @@ export async function askKey(client: ClusterClient, ask: V2Ask): Promise<KeyResp
 }
 
 export interface KeyWait {
-  /** As in the request: behind `/v2/keys`, where the server has its keys there. */
+  /**
+   * The request path, including the prefix under which the server serves keys, usually `/v2/keys`.
+   */
   readonly path: string
-  /** The first that counts; 0 = the next one. */
+  /** The first index to wait for; 0 = the next event. */
   readonly index: number
   readonly recursive: boolean
 }
@@ -114,12 +116,12 @@ export function waitRequest({ path, index, recursive }: KeyWait): V2Ask {
   return { method: 'GET', path, query, isWait: true }
 }
 
-/** The next event of a key; asks again when the server ends a wait without one. */
+/** The next event of a key. Polls again if the server ends a long poll without an event. */
 export async function nextEvent(client: ClusterClient, wait: KeyWait): Promise<KeyResponse> {
   for (;;) {
     const event = readKeys(await client.ask(waitRequest(wait)))
     if (event !== undefined) return event
-    // Without an index the events of a pause would be missed.
+    // Without an index, events during a delay would be missed.
     if (wait.index > 0) await sleep(EMPTY_WAIT_PAUSE_MS)
   }
 }
