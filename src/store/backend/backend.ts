@@ -15,12 +15,9 @@ import { WholeStore } from './whole-store.js'
 
 export interface BackendOptions {
   readonly engine: KeyValueEngine
-  /** Runs a task in a later turn of the event loop. */
+  /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
-  /**
-   * The engine failed to write or read: nothing more can be trusted, the process has to end. Called
-   * once.
-   */
+  /** Called once if an engine read or write fails. The process must then exit. */
   readonly onFailure: (failure: Error) => void
   /** Changes after which a flush is due (etcd's backend-batch-limit). Default 10,000. */
   readonly batchChangesMax?: number
@@ -28,40 +25,38 @@ export interface BackendOptions {
   readonly batchBytesMax?: number
   /** Unwritten bytes above which `isOverloaded`. Default 64 MiB. */
   readonly pendingBytesMax?: number
-  /** Rows that were written lately and stay in memory. Default 16 MiB. */
+  /** Size of the cache of recently written rows. Default 16 MiB. */
   readonly recentBytesMax?: number
-  /** Rows that were read from the engine and stay in memory. Default 32 MiB. */
+  /** Size of the cache of rows read from the engine. Default 32 MiB. */
   readonly cacheBytesMax?: number
-  /**
-   * Rows that a start may have to read before it is worth keeping the index. Default 10,000.
-   */
+  /** Rows that startup may have to read before the key index is persisted. Default 10,000. */
   readonly unkeptRowsMax?: number
-  /** There is a kept index, and the start does without it, which takes longer: says why. */
+  /** Called with the reason if startup ignores the persisted index, which makes it slower. */
   readonly onIndexPassedOver?: (why: string) => void
 }
 
 /**
- * The durable state behind apply: buckets over the engine, with a write buffer that reads see at
- * once. The buffer goes to the engine in batches (`BatchWriter`).
+ * The durable state that entries are applied to: etcd's buckets on a key-value engine, with a write
+ * buffer that reads see immediately. `BatchWriter` writes the buffer to the engine in batches.
  *
- * It has no clock: its owner calls `flush` every batch interval while `isDirty`, and at once when
- * `isFlushDue` — between entries, never inside one.
+ * The backend has no clock. Its owner calls `flush` every batch interval while `isDirty`, and
+ * immediately when `isFlushDue`: always between entries, never within one.
  */
 export class Backend {
-  /** Where the revisions of keys are. */
+  /** The key revisions: bucket `key`. */
   readonly rows: StoredRows
-  /** What is made of all buckets at once. */
+  /** Operations on all buckets at once: snapshots, database files and the hash. */
   readonly whole: WholeStore
   readonly #engine: KeyValueEngine
   readonly #options: Required<BackendOptions>
   readonly #small: SmallBuckets
   readonly #totals = new RowTotals()
   readonly #writer: BatchWriter
-  readonly #indexKeeper: IndexKeeper
-  /** The engine stays open until the reads under way have ended. */
+  readonly #indexPersister: IndexKeeper
+  /** Keeps the engine open until the reads in flight have finished. */
   readonly #reads: ReadGate
-  /** Who waits for the end of the engine: two at most. */
-  readonly #closers: Completion[] = []
+  /** Callbacks of `close`; at most two. */
+  readonly #closeCallbacks: Completion[] = []
   #closed: { readonly failure: Error | undefined } | undefined
 
   constructor(options: BackendOptions) {
@@ -90,7 +85,7 @@ export class Backend {
       small,
       recent,
       recentBytesMax,
-      onWritten: () => this.#keepIndex(),
+      onWritten: () => this.#persistIndex(),
     })
     this.#writer = writer
     const totals = this.#totals
@@ -106,7 +101,7 @@ export class Backend {
     })
     const fail = (failure: Error): void => writer.fail(failure)
     this.whole = new WholeStore({ engine, backend: this, defer, reads, onFailure: fail })
-    this.#indexKeeper = new IndexKeeper({
+    this.#indexPersister = new IndexKeeper({
       engine,
       small,
       defer,
@@ -116,7 +111,7 @@ export class Backend {
     })
   }
 
-  /** The last log entry whose effects are in the buckets (buffer included). */
+  /** The last Raft entry whose effects are in the buckets, including the write buffer. */
   get consistentIndex(): LogIndex {
     return this.#writer.index
   }
@@ -125,12 +120,12 @@ export class Backend {
     return this.#writer.term
   }
 
-  /** What survives a power loss: the log must not be cut behind this. */
+  /** The last entry that survives a power loss. The WAL must keep all later entries. */
   get durableIndex(): LogIndex {
     return this.#writer.durableIndex
   }
 
-  /** What survives the end of the process. */
+  /** The last entry that survives a process exit. */
   get writtenIndex(): LogIndex {
     return this.#writer.writtenIndex
   }
@@ -140,7 +135,7 @@ export class Backend {
     return this.#writer.isDirty
   }
 
-  /** Whether a batch is on its way to the engine. */
+  /** Whether a batch is being written to the engine. */
   get isWriting(): boolean {
     return this.#writer.isWriting
   }
@@ -150,30 +145,30 @@ export class Backend {
     return this.#writer.isDue(this.#options)
   }
 
-  /** Bytes that are only in memory so far, those being written included. */
+  /** Bytes that are only in memory so far, including the batch in flight. */
   get pendingBytes(): number {
     return this.#writer.pendingBytes
   }
 
-  /** The engine does not keep up: the owner should apply nothing until this is false again. */
+  /** The engine is not keeping up. The owner should stop applying until this is false again. */
   get isOverloaded(): boolean {
     return this.#writer.isOverloaded(this.#options.pendingBytesMax)
   }
 
-  /** Bytes that the rows need, and the engine's own files beside them. */
+  /** Bytes used by the rows, plus the engine's overhead. */
   get inUseBytes(): number {
     return this.#totals.inUseBytes + this.#engine.overheadBytes
   }
 
   /**
-   * Size of the database as the quota sees it: the most that was in use since it was last
-   * defragmented, and what the engine's files take beside it.
+   * Database size for the quota: the peak usage since the last defragmentation, plus the engine's
+   * overhead.
    */
   get sizeBytes(): number {
     return this.#totals.peakBytes + this.#engine.overheadBytes
   }
 
-  /** Marks everything up to a log entry as applied; written with the next batch. */
+  /** Marks everything up to a Raft entry as applied. Written with the next batch. */
   setConsistentIndex(index: LogIndex, entryTerm: Term): void {
     this.#writer.setIndex(index, entryTerm)
   }
@@ -193,8 +188,9 @@ export class Backend {
   }
 
   /**
-   * All of a small bucket in key order, buffer included, as of now; keys without the bucket's byte.
-   * For the start. A read error fails the backend, and `onFailure` is called instead of `done`.
+   * Reads a whole small bucket as of now, in key order, including the write buffer. Keys are
+   * returned without the bucket prefix. Used at startup. A read error fails the backend, and
+   * `onFailure` is called instead of `done`.
    */
   readBucket(
     bucket: Bucket,
@@ -211,48 +207,48 @@ export class Backend {
   }
 
   /**
-   * Reads all rows of bucket `key` in revision order into the target, and counts what is in use;
-   * where an index was kept, only the rows behind it; where `read` has all of them, none. For the
-   * start, before the first change. The target's index is kept from then on. Fails when the rows
-   * cannot be read.
+   * Restores the rows of bucket `key` into the target in revision order, and counts the bytes in
+   * use. With a persisted index, only the rows after it are read; with `read`, none are. Call this
+   * at startup, before the first change. The target's index is persisted from then on. Fails if the
+   * rows cannot be read.
    */
   restoreRows(target: RestoreTarget, done: Completion, read?: ReadRows): void {
-    this.#indexKeeper.restore(target, read, (failure) => {
+    this.#indexPersister.restore(target, read, (failure) => {
       if (failure !== undefined) {
         done(failure)
         return
       }
-      this.#engine.approximateSize(WHOLE_RANGE, (unknown, bytes) => {
+      this.#engine.approximateSize(WHOLE_RANGE, (error, bytes) => {
         const { inUseBytes } = this.#totals
-        this.#totals.peakBytes = Math.max(inUseBytes, unknown === undefined ? bytes : 0)
+        this.#totals.peakBytes = Math.max(inUseBytes, error === undefined ? bytes : 0)
         done(undefined)
       })
     })
   }
 
   /**
-   * Writes everything up to now. With `sync` it is on disk when `done` comes, else it survives the
-   * end of the process. While a batch is being written, calls are gathered into the next one.
+   * Writes all changes so far. At `done` they survive a process exit, and with `sync` also a power
+   * loss. Calls made while a batch is in flight are combined into the next batch.
    */
   flush(sync: boolean, done?: Completion, onCut?: () => void): void {
     this.#writer.flush(sync, done, onCut)
   }
 
   /**
-   * Keeps the index a part at a time: with the changes that wait for the next batch, or at once
-   * when there are none.
+   * Persists the next part of the key index: with the pending changes, or immediately if there are
+   * none.
    */
-  #keepIndex(): void {
-    if (this.#closers.length > 0) return
-    const isQuiet = !this.#writer.isDirty
-    if (this.#indexKeeper.maybeWrite(this.#writer) && isQuiet) this.flush(false)
+  #persistIndex(): void {
+    if (this.#closeCallbacks.length > 0) return
+    const isClean = !this.#writer.isDirty
+    if (this.#indexPersister.maybeWrite(this.#writer) && isClean) this.flush(false)
   }
 
-  /** Frees the memory of rows that the engine has: reads get them from there. */
+  /** Drops cached rows. Later reads fetch them from the engine. */
   forgetCached(): void {
     this.#writer.forgetWritten()
     this.rows.forgetRead()
-    if (this.#closers.length === 0) this.#writer.emptyEngineBuffer()
+    if (this.#closeCallbacks.length === 0) this.#writer.emptyEngineBuffer()
   }
 
   /** Rewrites the engine's files without dead entries, in the background. */
@@ -262,18 +258,18 @@ export class Backend {
         done(failure)
         return
       }
-      defragment(this.#engine, this.#reads, (broken) => {
-        if (broken === undefined) this.#totals.peakBytes = this.#totals.inUseBytes
-        done(broken)
+      defragment(this.#engine, this.#reads, (error) => {
+        if (error === undefined) this.#totals.peakBytes = this.#totals.inUseBytes
+        done(error)
       })
     })
   }
 
   /**
-   * Writes what is left, durably, keeps the index for the next start where that pays, and closes
-   * the engine once the reads in flight have ended. From this call on, new reads fail with STOPPED
-   * and the store must not change. A second call waits for the same end: a shutdown makes one
-   * during the installation of a snapshot.
+   * Flushes durably, persists the key index if that is worthwhile, and closes the engine once the
+   * reads in flight have finished. From this call on, new reads fail with STOPPED and the store
+   * must not change. A second call waits for the first; it happens when a member shuts down while
+   * it installs a snapshot.
    */
   close(done: Completion): void {
     const closed = this.#closed
@@ -281,19 +277,19 @@ export class Backend {
       this.#options.defer(() => done(closed.failure))
       return
     }
-    this.#closers.push(done)
-    if (this.#closers.length > 1) return
+    this.#closeCallbacks.push(done)
+    if (this.#closeCallbacks.length > 1) return
     this.#reads.close()
     const finish = (failure: Error | undefined): void => {
       this.#closed = { failure }
-      for (const each of this.#closers) each(failure)
+      for (const each of this.#closeCallbacks) each(failure)
     }
     this.flush(true, (failure) => {
-      const close = (): void => this.#engine.close((broken) => finish(failure ?? broken))
+      const close = (): void => this.#engine.close((error) => finish(failure ?? error))
       const end = (): void => this.#reads.afterReads(close)
       if (failure !== undefined) end()
-      // An index that could not be written is made anew at the next start.
-      else this.#indexKeeper.finish(() => !this.isDirty, end)
+      // If the index cannot be written, the next startup rebuilds it.
+      else this.#indexPersister.finish(() => !this.isDirty, end)
     })
   }
 }

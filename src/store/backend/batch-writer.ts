@@ -10,8 +10,8 @@ import { LateRows } from './late-rows.js'
 import type { RecentRows } from './recent-rows.js'
 import type { SmallBuckets } from './small-buckets.js'
 
-/** Less stays in the engine's memory at rest: it is not worth a file of its own. */
-const EMPTIED_BYTES_MIN = 1024 * 1024
+/** An idle engine keeps a smaller memtable than this: it is not worth a table file of its own. */
+const MEMTABLE_FLUSH_BYTES_MIN = 1024 * 1024
 
 export interface BatchWriterOptions {
   readonly engine: KeyValueEngine
@@ -21,7 +21,7 @@ export interface BatchWriterOptions {
   readonly recent: RecentRows
   readonly small: SmallBuckets
   readonly recentBytesMax: number
-  /** A batch was written, and no other flush waits. */
+  /** Called when a batch was written and no other flush is waiting. */
   readonly onWritten: () => void
 }
 
@@ -32,40 +32,40 @@ interface BatchLimits {
 }
 
 /**
- * How many times as many bytes rows that came many at once may have beside other changes: what
- * comes behind a large deletion must not wait until that is written.
+ * Bulk rows may exceed the limit on pending bytes by this multiple of the limit, so that entries
+ * after a large deletion need not wait until it is written.
  */
-const MANY_SHARE = 4
+const BULK_ALLOWANCE_FACTOR = 4
 
 interface Flush {
   readonly sync: boolean
   readonly done: Completion | undefined
-  /** Called when the batch is closed: later changes are not in it. */
+  /** Called when the batch is sealed. Later changes go into the next batch. */
   readonly onCut: (() => void) | undefined
 }
 
 /**
- * Takes the changes to the engine: all since the last flush in one atomic batch, together with the
- * consistent index, so that after a crash the log is replayed from exactly there. At most one batch
- * is being written; the next one grows meanwhile.
+ * Writes all changes since the last flush to the engine in one atomic batch. The batch includes the
+ * consistent index, so that after a crash the WAL is replayed from exactly that entry. At most one
+ * batch is in flight; the next one accumulates meanwhile.
  */
 export class BatchWriter {
   readonly #options: BatchWriterOptions
   readonly #small: SmallBuckets
-  /** Changes of rows since the last flush. */
+  /** Row changes since the last flush. */
   #batch: EngineBatch | undefined
   #rowBytes = 0
-  /** Of those, and of the bytes in flight, what came as many rows at once. */
-  #manyBytes = 0
-  #manyBytesInFlight = 0
-  readonly #late = new LateRows()
+  /** The share of bulk rows in `#rowBytes` and in `#bytesInFlight`. */
+  #bulkBytes = 0
+  #bulkBytesInFlight = 0
+  readonly #tombstones = new LateRows()
   #bytesInFlight = 0
-  /** From the cut of a batch until its flushes were called back: no other batch begins. */
+  /** True from sealing a batch until its callbacks have run. No other batch starts meanwhile. */
   #isWriting = false
-  /** Written since the engine was last asked to empty its buffer. */
+  /** Bytes written since the engine was last asked to flush its memtable. */
   #bufferedBytes = 0
   /**
-   * Some batch was written without being synced; of those of an earlier process nothing is known.
+   * Whether a batch was written without sync. Initially true: an earlier process may have done so.
    */
   #hasUnsynced = true
   #failure: Error | undefined
@@ -84,7 +84,7 @@ export class BatchWriter {
     this.#durableIndex = this.#index
   }
 
-  /** The last log entry whose effects are in the changes. */
+  /** The last Raft entry whose effects are in the changes. */
   get index(): LogIndex {
     return this.#index
   }
@@ -94,25 +94,26 @@ export class BatchWriter {
     return this.#term
   }
 
-  /** What survives the end of the process. */
+  /** The last entry that survives a process exit. */
   get writtenIndex(): LogIndex {
     return this.#writtenIndex
   }
 
-  /** What survives a power loss. */
+  /** The last entry that survives a power loss. */
   get durableIndex(): LogIndex {
     return this.#durableIndex
   }
 
   /** Whether there is anything that a flush would write. */
   get isDirty(): boolean {
-    const isChanged = this.#batch !== undefined || !this.#late.isEmpty || this.#small.isChanged
+    const isChanged =
+      this.#batch !== undefined || !this.#tombstones.isEmpty || this.#small.isChanged
     return isChanged || this.#index > this.#writtenIndex
   }
 
-  /** Whether a flush would have to wait: for the one before, or for rows that are prepared. */
+  /** Whether a flush would have to wait, for the previous batch or for bulk rows to be encoded. */
   get isBusy(): boolean {
-    return this.#isWriting || !this.#late.isEmpty
+    return this.#isWriting || !this.#tombstones.isEmpty
   }
 
   /** Whether a batch is being written. */
@@ -120,7 +121,7 @@ export class BatchWriter {
     return this.#isWriting
   }
 
-  /** Whether the changes since the last flush are enough for one, and it need not wait. */
+  /** Whether the changes since the last flush fill a batch, and a flush would not have to wait. */
   isDue({ batchBytesMax, batchChangesMax }: BatchLimits): boolean {
     const batch = this.#batch
     if (batch === undefined || batch.count === 0 || this.isBusy) return false
@@ -128,9 +129,10 @@ export class BatchWriter {
     return isFull || buggify('backend/flush-due')
   }
 
-  /** Whether more waits to be written than the engine can be expected to keep up with. */
+  /** Whether more bytes are pending than the engine can be expected to keep up with. */
   isOverloaded(pendingBytesMax: number): boolean {
-    const allowedBytes = pendingBytesMax + Math.min(this.manyBytes, MANY_SHARE * pendingBytesMax)
+    const allowedBytes =
+      pendingBytesMax + Math.min(this.manyBytes, BULK_ALLOWANCE_FACTOR * pendingBytesMax)
     const isTooMuch = this.pendingBytes > allowedBytes
     return isTooMuch || buggify('backend/overloaded')
   }
@@ -140,14 +142,14 @@ export class BatchWriter {
     return this.#rowBytes + this.#small.changedBytes
   }
 
-  /** Bytes that are only in memory so far, those being written included. */
+  /** Bytes that are only in memory so far, including the batch in flight. */
   get pendingBytes(): number {
     return this.collectedBytes + this.#bytesInFlight
   }
 
-  /** Of these, the bytes of rows that came many at once. */
+  /** The part of `pendingBytes` that is bulk rows. */
   get manyBytes(): number {
-    return this.#manyBytes + this.#manyBytesInFlight
+    return this.#bulkBytes + this.#bulkBytesInFlight
   }
 
   setIndex(index: LogIndex, entryTerm: Term): void {
@@ -156,33 +158,33 @@ export class BatchWriter {
     this.#term = entryTerm
   }
 
-  /** Adds a row under the engine's key, which may change afterwards; `bytes` is what it takes. */
+  /** Adds a row of size `bytes` under an engine key. The caller may reuse `key` afterwards. */
   putRow(key: Uint8Array, value: Uint8Array, bytes: number): void {
     this.#changes().put(key, value)
     this.#rowBytes += bytes
   }
 
-  /** Adds many rows, in pieces; `bytes` is what they take. See ManyTombstones for `done`. */
+  /** Adds bulk tombstones of total size `bytes`, in chunks. See `BulkTombstones` for `done`. */
   putMany(run: TombstoneRun, bytes: number, done: () => void): void {
-    const isFirst = this.#late.isEmpty
-    this.#late.add(run, done)
+    const isFirst = this.#tombstones.isEmpty
+    this.#tombstones.add(run, done)
     this.#rowBytes += bytes
-    this.#manyBytes += bytes
-    if (isFirst) this.#options.defer(() => this.#prepare())
+    this.#bulkBytes += bytes
+    if (isFirst) this.#options.defer(() => this.#encodeTombstones())
   }
 
-  #prepare(): void {
+  #encodeTombstones(): void {
     if (this.#failure !== undefined) {
-      this.#late.forget()
+      this.#tombstones.forget()
       return
     }
     const batch = this.#changes()
-    this.#late.some((key, value) => batch.put(key, value))
-    if (!this.#late.isEmpty) this.#options.defer(() => this.#prepare())
+    this.#tombstones.some((key, value) => batch.put(key, value))
+    if (!this.#tombstones.isEmpty) this.#options.defer(() => this.#encodeTombstones())
     else if (!this.#isWriting && this.#waiting.length > 0) this.#write()
   }
 
-  /** Adds what belongs to no bucket: it waits for nothing, and no one waits for it. */
+  /** Adds an entry that belongs to no bucket. It does not count toward the pending bytes. */
   put(key: Uint8Array, value: Uint8Array): void {
     this.putRow(key, value, 0)
   }
@@ -195,42 +197,39 @@ export class BatchWriter {
     this.#changes().delete(key)
   }
 
-  /**
-   * Writes everything up to now. With `sync` it is on disk when `done` comes, else it survives the
-   * end of the process. While a batch is being written, calls are gathered into the next one.
-   */
+  /** See `Backend.flush`. */
   flush(sync: boolean, done: Completion | undefined, onCut: (() => void) | undefined): void {
     this.#waiting.push({ sync, done, onCut })
-    if (this.#failure !== undefined) this.#refuse(this.#failure)
+    if (this.#failure !== undefined) this.#failWaiting(this.#failure)
     else if (!this.isBusy) this.#write()
   }
 
-  /** Rows that are written are no longer kept in memory; those that are being written are. */
+  /** Drops written rows from memory, unless a batch is in flight. */
   forgetWritten(): void {
     if (!this.#isWriting) this.#options.recent.dropOldest(0)
   }
 
   /**
-   * Has the engine move what was written from its memory into its files, where that is much.
-   * LevelDB does so for a compaction of any range, and one without keys gives it no other work.
+   * Makes the engine flush a large memtable to its files. LevelDB does this before compacting any
+   * range, and a range without keys causes no other work.
    */
   emptyEngineBuffer(): void {
-    if (this.#bufferedBytes < EMPTIED_BYTES_MIN || this.#failure !== undefined) return
+    if (this.#bufferedBytes < MEMTABLE_FLUSH_BYTES_MIN || this.#failure !== undefined) return
     this.#bufferedBytes = 0
-    // An engine that fails here fails the next write too, which reports it.
+    // If the engine fails here, the next write fails too and reports it.
     this.#options.engine.compactRange(UNUSED_RANGE, () => undefined)
   }
 
-  /** The engine failed to write or read: nothing is written from here on. */
+  /** Records that an engine read or write failed. Nothing is written from then on. */
   fail(failure: Error): void {
     if (this.#failure !== undefined) return
     this.#failure = failure
     this.#options.onFailure(failure)
-    this.#refuse(failure)
+    this.#failWaiting(failure)
   }
 
-  /** Those who wait get the failure: a member that stops must get to its end all the same. */
-  #refuse(failure: Error): void {
+  /** Fails the waiting flushes, so that a shutdown can still complete. */
+  #failWaiting(failure: Error): void {
     const flushes = this.#waiting
     this.#waiting = []
     this.#options.defer(() => {
@@ -259,7 +258,7 @@ export class BatchWriter {
       return
     }
     const written = this.#index
-    const batch = this.#cut()
+    const batch = this.#seal()
     failpoint('beforeCommit')
     batch.write({ sync }, (failure) => {
       failpoint('afterCommit')
@@ -271,7 +270,7 @@ export class BatchWriter {
       this.#small.onWritten()
       this.#bufferedBytes += this.#bytesInFlight
       this.#bytesInFlight = 0
-      this.#manyBytesInFlight = 0
+      this.#bulkBytesInFlight = 0
       this.#writtenIndex = written
       this.#hasUnsynced = !sync
       if (sync) this.#durableIndex = written
@@ -281,9 +280,9 @@ export class BatchWriter {
     })
   }
 
-  /** Everything that is to be written, in one batch; later changes go into the next one. */
-  #cut(): EngineBatch {
-    invariant(this.#late.isEmpty, 'a batch has all rows of its revisions')
+  /** Seals all pending changes into one batch. Later changes go into the next one. */
+  #seal(): EngineBatch {
+    invariant(this.#tombstones.isEmpty, 'a batch has all rows of its revisions')
     const batch = this.#changes()
     // The consistent index is in every batch, and only there.
     failpoint('commitBeforePreCommitHook')
@@ -291,8 +290,8 @@ export class BatchWriter {
     this.#small.setMeta('term', counterBytes(this.#term))
     failpoint('commitAfterPreCommitHook')
     this.#bytesInFlight = this.collectedBytes
-    this.#manyBytesInFlight = this.#manyBytes
-    this.#manyBytes = 0
+    this.#bulkBytesInFlight = this.#bulkBytes
+    this.#bulkBytes = 0
     this.#small.moveInto(batch)
     this.#batch = undefined
     this.#rowBytes = 0
@@ -300,7 +299,7 @@ export class BatchWriter {
     return batch
   }
 
-  /** Those who waited see the engine at the index written last: only then the next batch begins. */
+  /** Runs the callbacks before the next batch starts, so they see the engine at `writtenIndex`. */
   #finish(flushes: readonly Flush[]): void {
     for (const flush of flushes) flush.done?.(undefined)
     this.#isWriting = false

@@ -1,7 +1,7 @@
 /**
- * etcd's buckets. In the engine a key is one byte for the bucket and etcd's own key behind it; the
- * bytes are in the order of the names, so that one walk over the engine meets the buckets as etcd's
- * Hash does. Format: docs/formats/backend.md.
+ * etcd's buckets. An engine key is a one-byte bucket prefix followed by etcd's key. The prefixes
+ * are in name order, so a scan of the engine visits the buckets in the order of etcd's Hash.
+ * Format: docs/formats/backend.md.
  */
 export const BUCKETS = [
   'alarm',
@@ -17,13 +17,13 @@ export const BUCKETS = [
 ] as const
 export type Bucket = (typeof BUCKETS)[number]
 
-/** The byte of the first bucket; the others follow. */
+/** Prefix of the first bucket; the others follow consecutively. */
 const FIRST_BYTE = 0x10
 
 export const bucketByte = (bucket: Bucket): number => FIRST_BYTE + BUCKETS.indexOf(bucket)
 export const KEY_BUCKET_BYTE = bucketByte('key')
 
-/** The bucket of an engine key's first byte; undefined when it is none. */
+/** The bucket with this prefix, if any. */
 export const bucketOfByte = (byte: number): Bucket | undefined => BUCKETS[byte - FIRST_BYTE]
 
 /** The engine's key for a bucket's key. */
@@ -43,12 +43,9 @@ export function bucketRange(bucket: Bucket): {
   return { start: new Uint8Array([byte]), end: new Uint8Array([byte + 1]) }
 }
 
-/**
- * Below all buckets, so that no walk over them meets it: the store's index in compact form
- * (src/store/backend/kept-index.ts).
- */
+/** Prefix of the persisted key index. It sorts below all buckets, so bucket scans never see it. */
 export const KEPT_INDEX_BYTE = 0x0e
-/** Where 0.2.0 to 0.4.0 keep theirs. */
+/** Prefix of the persisted key index of releases 0.2.0 to 0.4.0. */
 export const FORMER_INDEX_BYTE = 0x0f
 
 /** All engine keys of all buckets. */

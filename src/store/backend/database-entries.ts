@@ -6,15 +6,15 @@ import { BUCKETS, engineKey } from './buckets.js'
 const INDEX_KEY = 'consistent_index'
 const decoder = new TextDecoder()
 
-/** The log entry that etcd's database file is of; undefined when it does not say. */
+/** The consistent index of an etcd database file; undefined if it has none. */
 export function indexOfDatabase(from: BoltFile): LogIndex | undefined {
   for (const { key, value } of from.entries('meta')) if (isIndex(key)) return numberOf(value)
   return undefined
 }
 
 /**
- * What the engine keeps of etcd's database file, in the order of its keys. The file's index, where
- * it has one, becomes `index`.
+ * The engine entries for an etcd database file, in key order. If `index` is given, it replaces the
+ * file's consistent index.
  */
 export function* databaseEntries(
   from: BoltFile,
@@ -22,8 +22,8 @@ export function* databaseEntries(
 ): Generator<EngineEntry> {
   for (const bucket of BUCKETS) {
     for (const { key, value } of from.entries(bucket)) {
-      const isOther = bucket === 'meta' && index !== undefined && isIndex(key)
-      yield { key: engineKey(bucket, key), value: isOther ? counter(index) : value }
+      const isReplaced = bucket === 'meta' && index !== undefined && isIndex(key)
+      yield { key: engineKey(bucket, key), value: isReplaced ? counter(index) : value }
     }
   }
 }

@@ -11,23 +11,24 @@ import type { BoltEntry } from '../bolt/bolt-file.js'
 import { planDatabase } from '../bolt/database-writer.js'
 import { BUCKETS, type Bucket, bucketRange } from './buckets.js'
 
-/** Entries that are read at once; so few do not hold up others. */
+/** Entries read at once; few enough not to stall other work. */
 const ENTRIES_PER_READ = 200
 
 /**
- * Freezes the engine now and plans the file, which takes a first walk over it. Memory: some 10
- * bytes for each page of 4 KiB, and the part at hand. The engine's own thread does all of it where
- * there is one; what that cannot read is read here, and fails with the engine's words.
+ * Takes an engine snapshot now and plans the file's layout, which needs a first pass over it.
+ * Memory: about 10 bytes per 4 KiB page, plus the current part. The engine's worker thread does the
+ * work if there is one. If the worker fails, the engine is read here, so that any error is the
+ * engine's own.
  */
 export function createDatabaseFile(engine: KeyValueEngine): PlannedFile {
   const snapshot = engine.snapshot()
-  const byThread = engine.databaseFile?.()
-  let isGivenUp = false
+  const fromWorker = engine.databaseFile?.()
+  let isCancelled = false
   return {
-    planned: planFile({ engine, snapshot, byThread, isGivenUp: () => isGivenUp }),
+    planned: planFile({ engine, snapshot, fromWorker, isCancelled: () => isCancelled }),
     giveUp: () => {
-      isGivenUp = true
-      byThread?.giveUp()
+      isCancelled = true
+      fromWorker?.giveUp()
     },
   }
 }
@@ -35,19 +36,19 @@ export function createDatabaseFile(engine: KeyValueEngine): PlannedFile {
 interface FileSources {
   readonly engine: KeyValueEngine
   readonly snapshot: EngineSnapshot
-  readonly byThread: PlannedFile | undefined
-  readonly isGivenUp: () => boolean
+  readonly fromWorker: PlannedFile | undefined
+  readonly isCancelled: () => boolean
 }
 
 async function planFile(sources: FileSources): Promise<DatabaseFile> {
-  const { engine, snapshot, byThread, isGivenUp } = sources
+  const { engine, snapshot, fromWorker, isCancelled } = sources
   try {
-    const made = await byThread?.planned.catch(() => undefined)
+    const made = await fromWorker?.planned.catch(() => undefined)
     if (made !== undefined) {
       snapshot.close()
       return made
     }
-    const rows = (name: Bucket) => () => rowsOf(engine, name, snapshot, isGivenUp)
+    const rows = (name: Bucket) => () => rowsOf(engine, name, snapshot, isCancelled)
     const planned = await planDatabase(BUCKETS.map((name) => ({ name, rows: rows(name) })))
     const parts = planned.parts()
     return {
@@ -64,22 +65,22 @@ async function planFile(sources: FileSources): Promise<DatabaseFile> {
   }
 }
 
-/** The rows of a bucket with etcd's own keys. Throws once they are given up. */
+/** The rows of a bucket, with etcd's keys. Throws once `isCancelled` returns true. */
 export async function* rowsOf(
   engine: KeyValueEngine,
   bucket: Bucket,
   snapshot: EngineSnapshot,
-  isGivenUp: () => boolean = () => false,
+  isCancelled: () => boolean = () => false,
 ): AsyncGenerator<BoltEntry, undefined> {
   const iterator = engine.iterator(bucketRange(bucket), { snapshot })
   try {
-    // The next entries are being read while these are handled.
+    // Read ahead while the current entries are processed.
     for (let reading = read(iterator); ; ) {
       const entries = await reading
-      if (isGivenUp()) throw new Error('no one waits for the rows any more')
+      if (isCancelled()) throw new Error('reading the rows was cancelled')
       if (entries.length === 0) return undefined
       reading = read(iterator)
-      // A failure is for the next turn, which a caller that stops early does not come to.
+      // The next iteration handles a rejection, but a caller that stops early never reaches it.
       reading.catch(() => undefined)
       for (const { key, value } of entries) yield { key: key.subarray(1), value }
     }

@@ -5,9 +5,9 @@ import type { ReadGate } from './read-gate.js'
 
 /** Rewrites the engine's files without dead entries, in the background. */
 export function defragment(engine: KeyValueEngine, reads: ReadGate, done: Completion): void {
-  const unopened = failpointText('defragOpenFileError')
-  if (unopened !== undefined) {
-    done(new Error(unopened))
+  const openError = failpointText('defragOpenFileError')
+  if (openError !== undefined) {
+    done(new Error(openError))
     return
   }
   passFailpoint('defragBeforeCopy', () => {
@@ -17,10 +17,10 @@ export function defragment(engine: KeyValueEngine, reads: ReadGate, done: Comple
       return
     }
     const end = reads.begin()
-    engine.compactRange(WHOLE_RANGE, (broken) => {
+    engine.compactRange(WHOLE_RANGE, (error) => {
       end()
       const text = failpointText('defragdbFail')
-      const failure = text === undefined ? broken : new Error(text)
+      const failure = text === undefined ? error : new Error(text)
       if (failure !== undefined) done(failure)
       else passFailpoint('defragBeforeRename', () => done(undefined))
     })

@@ -3,13 +3,12 @@ import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { BUCKETS, type Bucket, bucketByte, WHOLE_RANGE } from './buckets.js'
 
-/** Entries that one step reads. */
 const ENTRIES_PER_READ = 1000
 
 /** Meta keys that differ between members with the same content. */
 const UNHASHED_META = new Set(['consistent_index', 'storageVersion', 'term'])
 
-/** etcd's Hash over all buckets as they are in an engine now. */
+/** Computes etcd's Hash over the current contents of all buckets. */
 export function hashEngine(
   engine: KeyValueEngine,
   done: (failure: Error | undefined, hash: number) => void,
@@ -34,7 +33,7 @@ export function hashEngine(
 
 class BucketHasher {
   #hash = 0
-  /** Buckets whose name was hashed. */
+  /** Number of buckets whose name has been hashed. */
   #begun = 0
 
   add({ key, value }: EngineEntry): void {

@@ -1,8 +1,8 @@
 /** The engine that is in use. */
 export const LIVE = 'leveldb'
-/** A snapshot that is being received: worthless until it is whole. */
+/** A snapshot that is being received. It is useless until it is complete. */
 export const RECEIVING = 'leveldb.receiving'
-/** A whole snapshot that has to become the live engine, whatever happens. */
+/** A complete snapshot that must become the live engine, even after a crash. */
 export const INSTALLING = 'leveldb.installing'
 /** The live engine before an installation. */
 export const REPLACED = 'leveldb.replaced'
@@ -12,7 +12,7 @@ export const IMPORTED_DATABASE = 'imported.db'
 const STAGED = /^leveldb\.([0-9a-f]{16})\.staged$/
 
 /**
- * A whole snapshot that waits until its raft snapshot is durable; 16 hex digits of the log index.
+ * A complete snapshot that waits until its Raft snapshot is durable; the index as 16 hex digits.
  */
 export const stagedName = (index: number): string =>
   `leveldb.${index.toString(16).padStart(16, '0')}.staged`

@@ -30,13 +30,13 @@ import type { SmallBuckets } from './small-buckets.js'
 import { readStored, UnreadableStore } from './unreadable-store.js'
 
 const ROWS_PER_READ = 1000
-/** A scan has read about so much when others get their turn: a member may be running meanwhile. */
+/** A scan yields to the event loop after about this many bytes, because a member may be running. */
 const SCAN_BYTES = 1024 * 1024
-/** The index is written anew when one row in so many is not in it. */
-const BEHIND_SHARE = 4
-/** Parts that are removed in one stretch. */
-const REMOVED_MAX = 200
-/** At the end so many parts go into one batch. */
+/** The index is rewritten when it lacks one row in this many. */
+const UNINDEXED_DIVISOR = 4
+/** Maximum number of parts removed in one step. */
+const REMOVED_PARTS_MAX = 200
+/** Parts per batch when the index is written at shutdown. */
 const PARTS_PER_BATCH = 64
 
 type Changes = Pick<EngineBatch, 'put' | 'delete'>
@@ -45,32 +45,31 @@ export interface IndexKeeperOptions {
   readonly engine: KeyValueEngine
   readonly small: SmallBuckets
   readonly totals: RowTotals
-  /** Runs a task in a later turn of the event loop. */
+  /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
-  /** Rows that a start may have to read before it is worth keeping the index. */
+  /** Rows that startup may have to read before the key index is persisted. */
   readonly unkeptRowsMax: number
-  /** There is a kept index, and the start does without it. */
-  readonly onPassedOver: (why: string) => void
+  /** Called with the reason if startup ignores the persisted index. */
+  readonly onPassedOver: (reason: string) => void
 }
 
 /**
- * Brings the rows into an index at the start, and keeps that index beside the rows from then on,
- * part by part, so that the next start reads only the rows that came later. Whatever ends the
- * process, the index that was whole last is there.
+ * Restores the key index at startup, and then persists it in the engine part by part, so that the
+ * next startup reads only newer rows. The last complete index survives any crash.
  */
 export class IndexKeeper {
   readonly #options: IndexKeeperOptions
-  /** What the rows were read into; undefined also when its index cannot be kept. */
+  /** The restored store; undefined before the restore, or if its index cannot be persisted. */
   #target: RestoreTarget | undefined
-  /** The index that the engine keeps. */
-  #kept: KeptIndex | undefined
-  /** Rows that had been added when that was begun. */
-  #keptAdded = 0
+  /** The last complete index in the engine. */
+  #persisted: KeptIndex | undefined
+  /** `RowTotals.addedCount` when writing that index started. */
+  #addedCountAtPersist = 0
   /** The engine has the header of an index that the start rejected. */
-  #hasRejectedHead = false
-  /** The index that is being written. */
-  #round: IndexRound | undefined
-  /** Behind the last part that may lie in each place. */
+  #hasRejectedHeader = false
+  /** The pass that is writing a new index. */
+  #pass: IndexRound | undefined
+  /** For each area, one more than the highest part number that it may contain. */
   readonly #ends: Record<Place, number> = { 0: 0, 1: 0, 2: 0 }
 
   constructor(options: IndexKeeperOptions) {
@@ -78,8 +77,8 @@ export class IndexKeeper {
   }
 
   /**
-   * Reads all rows in revision order into the target, and counts them; where an index was kept,
-   * only those behind it. None where `read` has all of them. For the start, before the first
+   * Restores all rows into the target in revision order, and counts them. With a persisted index,
+   * only the rows after it are read; with `read`, none are. Call this at startup, before the first
    * change.
    */
   restore(target: RestoreTarget, read: ReadRows | undefined, done: Completion): void {
@@ -96,49 +95,49 @@ export class IndexKeeper {
     }
     const compactedMain = readStored('how far compactions got', () => this.#compactedMain())
     this.#findParts([...PLACES], (failure) => {
-      if (failure === undefined) this.#readKept(target, compactedMain, done)
+      if (failure === undefined) this.#readPersisted(target, compactedMain, done)
       else done(failure)
     })
   }
 
-  #findParts([place, ...rest]: readonly Place[], done: Completion): void {
-    if (place === undefined) {
+  #findParts([area, ...rest]: readonly Place[], done: Completion): void {
+    if (area === undefined) {
       done(undefined)
       return
     }
-    partsIn(this.#options.engine, place, (failure, end) => {
-      this.#ends[place] = end
+    partsIn(this.#options.engine, area, (failure, end) => {
+      this.#ends[area] = end
       if (failure === undefined) this.#findParts(rest, done)
       else done(failure)
     })
   }
 
-  #readKept(target: RestoreTarget, compactedMain: number, done: Completion): void {
+  #readPersisted(target: RestoreTarget, compactedMain: number, done: Completion): void {
     const { engine, totals, onPassedOver } = this.#options
     readKeptIndex(engine, { compactedMain, target }, (failure, outcome) => {
       if (failure !== undefined) {
         done(failure)
         return
       }
-      this.#kept = outcome.kept
-      if (outcome.kept !== undefined) {
+      this.#persisted = outcome.persisted
+      if (outcome.persisted !== undefined) {
         mark('backend/index-read')
-        totals.restoreIndexed(outcome.rows, outcome.kept.lastMain)
-      } else if (outcome.why !== undefined) {
+        totals.restoreIndexed(outcome.rows, outcome.persisted.lastMain)
+      } else if (outcome.reason !== undefined) {
         mark('backend/index-passed-over')
-        this.#hasRejectedHead = true
-        onPassedOver(outcome.why)
+        this.#hasRejectedHeader = true
+        onPassedOver(outcome.reason)
       }
       this.#readRows(target, done)
     })
   }
 
   #readRows(target: RestoreTarget, done: Completion): void {
-    if (this.#kept === undefined) this.#scanRows(target, done)
+    if (this.#persisted === undefined) this.#scanRows(target, done)
     else this.#iterateRows(target, done)
   }
 
-  /** All rows, the quickest way. */
+  /** Reads all rows with a direct scan, which is the fastest way. */
   #scanRows(target: RestoreTarget, done: Completion): void {
     const { engine, defer, totals } = this.#options
     let scan: EngineScan | undefined
@@ -156,7 +155,7 @@ export class IndexKeeper {
           }
         }
       } catch {
-        // The engine itself may know how to read it, and says what is wrong otherwise.
+        // Fall back to the engine's iterator. It may succeed, and otherwise it reports the error.
         scan?.close()
         target.forgetIndexParts()
         totals.forget()
@@ -174,18 +173,18 @@ export class IndexKeeper {
   }
 
   /**
-   * The next rows are being read while the last ones are handled; one that makes no sense ends it
-   * when they have come.
+   * Reads ahead while rows are processed, so an invalid row is reported only when the read in
+   * flight has finished.
    */
   #iterateRows(target: RestoreTarget, done: Completion): void {
-    const from = this.#kept === undefined ? 0 : this.#kept.lastMain + 1
+    const from = this.#persisted === undefined ? 0 : this.#persisted.lastMain + 1
     const iterator = this.#options.engine.iterator(rowRange(from, Number.POSITIVE_INFINITY))
     let unreadable: UnreadableStore | undefined
     const onEntries = (failure: Error | undefined, entries: readonly EngineEntry[]): void => {
-      const broken = unreadable ?? failure
-      if (broken !== undefined || entries.length === 0) {
+      const readFailure = unreadable ?? failure
+      if (readFailure !== undefined || entries.length === 0) {
         iterator.close()
-        done(broken)
+        done(readFailure)
         return
       }
       iterator.next(ROWS_PER_READ, onEntries)
@@ -204,122 +203,121 @@ export class IndexKeeper {
     else totals.lastMain = row.main
   }
 
-  /** Rows that a start would have to read now. */
-  #rowsBehind(target: RestoreTarget): number {
+  /** Number of rows that a startup would have to read now. */
+  #unindexedRows(target: RestoreTarget): number {
     const { totals } = this.#options
-    const kept = this.#kept
-    const isUsable = kept !== undefined && kept.lastMain >= target.compactedRevision
-    return isUsable ? totals.addedCount - this.#keptAdded : totals.rowCount
+    const persisted = this.#persisted
+    const isUsable = persisted !== undefined && persisted.lastMain >= target.compactedRevision
+    return isUsable ? totals.addedCount - this.#addedCountAtPersist : totals.rowCount
   }
 
   /**
-   * Adds the next part of the index to a batch where that is due: one some hundred revisions long.
-   * False when there is nothing to write. The batch has all rows that the index knows, or they were
-   * written before.
+   * Adds the next part of the index (a few hundred revisions) to a batch, if one is due. Returns
+   * false if there is nothing to write. All rows in the index must be in this or an earlier batch.
    */
   maybeWrite(changes: Changes): boolean {
     const target = this.#target
     if (target === undefined) return false
-    if (this.#hasRejectedHead) {
+    if (this.#hasRejectedHeader) {
       // A small store gets no new index, and an earlier release would trust this one again.
-      this.#hasRejectedHead = false
+      this.#hasRejectedHeader = false
       deleteHead(changes)
       return true
     }
-    if (this.#round === undefined) {
+    if (this.#pass === undefined) {
       const { totals, unkeptRowsMax } = this.#options
-      const behind = this.#rowsBehind(target)
-      const isFar = behind >= unkeptRowsMax && behind * BEHIND_SHARE >= totals.rowCount
-      const isDue = behind > 0 && (isFar || buggify('backend/few-are-many'))
-      if (!isDue) return this.#removeSome(changes, REMOVED_MAX)
+      const unindexed = this.#unindexedRows(target)
+      const isStale = unindexed >= unkeptRowsMax && unindexed * UNINDEXED_DIVISOR >= totals.rowCount
+      const isDue = unindexed > 0 && (isStale || buggify('backend/few-are-many'))
+      if (!isDue) return this.#removeSome(changes, REMOVED_PARTS_MAX)
     }
     this.#writeNext(target, changes)
     return true
   }
 
-  /** Writes the next part, or the head behind the last one; begins where nothing was begun. */
+  /** Writes the next part, or the header after the last part. Starts a pass if none is running. */
   #writeNext(target: RestoreTarget, changes: Changes): void {
-    // What a compaction removes meanwhile, the parts so far may have as living.
-    if (this.#round !== undefined && this.#round.lastMain < target.compactedRevision) {
-      this.#round = undefined
+    // The parts written so far may list keys as live that a newer compaction has removed.
+    if (this.#pass !== undefined && this.#pass.lastMain < target.compactedRevision) {
+      this.#pass = undefined
     }
-    this.#round ??= this.#begin(target)
-    const round = this.#round
-    if (round === undefined) return
-    const outcome = round.write(changes)
-    this.#ends[round.place] = Math.max(this.#ends[round.place], round.partCount)
+    this.#pass ??= this.#begin(target)
+    const pass = this.#pass
+    if (pass === undefined) return
+    const outcome = pass.write(changes)
+    this.#ends[pass.area] = Math.max(this.#ends[pass.area], pass.partCount)
     if (outcome === 'more') return
     if (outcome === 'lost') {
-      this.#round = this.#begin(target)
+      this.#pass = this.#begin(target)
       return
     }
-    this.#round = undefined
-    this.#kept = outcome
-    this.#keptAdded = round.addedCount
+    this.#pass = undefined
+    this.#persisted = outcome
+    this.#addedCountAtPersist = pass.addedCount
   }
 
   #begin(target: RestoreTarget): IndexRound | undefined {
     const { totals } = this.#options
     const { addedCount } = totals
-    // In data imported from etcd a compaction may have removed the newest rows. A round below the
+    // In data imported from etcd, a compaction may have removed the newest rows. A pass below the
     // compacted revision would be abandoned at each step.
     const lastMain = Math.max(totals.lastMain, target.compactedRevision)
-    const round = IndexRound.begin(target, {
-      place: this.#kept?.place === 0 ? 1 : 0,
+    const pass = IndexRound.begin(target, {
+      area: this.#persisted?.area === 0 ? 1 : 0,
       lastMain,
       addedCount,
     })
-    if (round === undefined) this.#target = undefined
-    return round
+    if (pass === undefined) this.#target = undefined
+    return pass
   }
 
   /** Removes unused parts. The index of 0.2.0 to 0.4.0 stays until this release has its own. */
   #removeSome(changes: Changes, partsMax: number): boolean {
-    const kept = this.#kept
-    let room = partsMax
-    for (const place of PLACES) {
-      if (place === FORMER && kept === undefined) continue
-      const end = place === kept?.place ? kept.partCount : 0
-      for (; room > 0 && this.#ends[place] > end; room--) {
-        deletePart(changes, place, --this.#ends[place])
+    const persisted = this.#persisted
+    let budget = partsMax
+    for (const area of PLACES) {
+      if (area === FORMER && persisted === undefined) continue
+      const end = area === persisted?.area ? persisted.partCount : 0
+      for (; budget > 0 && this.#ends[area] > end; budget--) {
+        deletePart(changes, area, --this.#ends[area])
       }
     }
-    return room < partsMax
+    return budget < partsMax
   }
 
   /**
-   * Brings the kept index up to date where that pays, at the end. `isStill` says whether nothing
-   * has changed since the call.
+   * Updates the persisted index at shutdown, if that is worthwhile. `isUnchanged` returns whether
+   * the store is unchanged since this call.
    */
-  finish(isStill: () => boolean, done: Completion): void {
+  finish(isUnchanged: () => boolean, done: Completion): void {
     const target = this.#target
     const { engine, totals, unkeptRowsMax } = this.#options
-    const behind = target === undefined ? 0 : this.#rowsBehind(target)
-    if (target === undefined || behind === 0 || behind < unkeptRowsMax) {
+    const unindexed = target === undefined ? 0 : this.#unindexedRows(target)
+    if (target === undefined || unindexed === 0 || unindexed < unkeptRowsMax) {
       done(undefined)
       return
     }
-    const rowsSince = totals.addedCount - (this.#round?.addedCount ?? 0)
-    if (rowsSince > 0 && rowsSince >= unkeptRowsMax) this.#round = undefined
+    const rowsSince = totals.addedCount - (this.#pass?.addedCount ?? 0)
+    if (rowsSince > 0 && rowsSince >= unkeptRowsMax) this.#pass = undefined
     const writeSome = (failure: Error | undefined): void => {
-      if (failure !== undefined || !isStill()) {
+      if (failure !== undefined || !isUnchanged()) {
         done(failure)
         return
       }
       const batch = engine.batch()
-      let isOver = false
-      for (let parts = 0; parts < PARTS_PER_BATCH && !isOver; parts++) {
+      let isDone = false
+      for (let parts = 0; parts < PARTS_PER_BATCH && !isDone; parts++) {
         this.#writeNext(target, batch)
-        isOver = this.#round === undefined
+        isDone = this.#pass === undefined
       }
-      if (isOver) this.#removeSome(batch, Number.POSITIVE_INFINITY)
+      if (isDone) this.#removeSome(batch, Number.POSITIVE_INFINITY)
       if (batch.count === 0) done(undefined)
-      else batch.write({ sync: isOver }, isOver ? done : writeSome)
+      else batch.write({ sync: isDone }, isDone ? done : writeSome)
     }
     writeSome(undefined)
   }
 
-  /** Up to this main revision rows may be gone. */
+  /** The main revision up to which compaction may have removed rows. */
   #compactedMain(): number {
     const { small } = this.#options
     const marks = [compactionMeta.finished, compactionMeta.scheduled].map((name) => {

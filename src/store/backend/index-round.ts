@@ -3,64 +3,65 @@ import type { IndexParts, RestoreTarget } from '../../core/mvcc/restore-target.j
 import type { EngineBatch } from '../../ports/key-value-engine.js'
 import { type KeptIndex, type Place, putHead, putPart, sumOfParts } from './kept-index.js'
 
-/** Revisions in a part: half a millisecond of the event loop, three while nothing is compiled. */
+/** Revisions per part. A part blocks the event loop for 0.5 ms, or 3 ms before JIT warm-up. */
 const REVISIONS_PER_PART = 500
 
-interface RoundStart {
-  readonly place: Place
+interface PassStart {
+  readonly area: Place
   /** Main revision of the newest row. */
   readonly lastMain: number
-  /** Rows that had been added. */
+  /** `RowTotals.addedCount` at the start of the pass. */
   readonly addedCount: number
 }
 
 /**
- * One time that the index is written from its first key to its last, while the store goes on. Keys
- * that change behind the pen are as they were; the rows that changed them are above `lastMain`, and
- * a start reads those again.
+ * One pass that writes the key index from its first key to its last, while the store keeps
+ * changing. A key that changes after it was written keeps its old state in the parts. The rows that
+ * changed it are above `lastMain`, so startup reads them again.
  */
 export class IndexRound {
-  readonly place: Place
+  readonly area: Place
   readonly lastMain: number
   readonly addedCount: number
   readonly #parts: IndexParts
   #partCount = 0
   #sum = 0
 
-  /** Undefined when the target's index cannot be kept. */
-  static begin(target: RestoreTarget, start: RoundStart): IndexRound | undefined {
+  /** Returns undefined if the target's index cannot be persisted. */
+  static begin(target: RestoreTarget, start: PassStart): IndexRound | undefined {
     const parts = target.indexParts(buggify('backend/one-row-chunk') ? 1 : REVISIONS_PER_PART)
     return parts && new IndexRound(parts, start)
   }
 
-  private constructor(parts: IndexParts, { place, lastMain, addedCount }: RoundStart) {
+  private constructor(parts: IndexParts, { area, lastMain, addedCount }: PassStart) {
     this.#parts = parts
-    this.place = place
+    this.area = area
     this.lastMain = lastMain
     this.addedCount = addedCount
   }
 
-  /** Parts so far. */
+  /** Number of parts written so far. */
   get partCount(): number {
     return this.#partCount
   }
 
   /**
-   * Adds the next part to a batch. Behind the last one it adds the head, by which a start finds the
-   * index, and gives it. 'lost': the parts make no whole any more.
+   * Adds the next part to a batch. After the last part it adds the header, through which startup
+   * finds the index, and returns the index. 'lost' means that the parts written so far no longer
+   * form a consistent index.
    */
   write(batch: Pick<EngineBatch, 'put'>): KeptIndex | 'more' | 'lost' {
     const part = this.#parts.next()
     if (part === 'lost') return 'lost'
-    const { place, lastMain } = this
+    const { area, lastMain } = this
     if (part === undefined) {
-      const kept = { place, lastMain, partCount: this.#partCount }
-      putHead(batch, kept, this.#sum)
+      const persisted = { area, lastMain, partCount: this.#partCount }
+      putHead(batch, persisted, this.#sum)
       mark('backend/index-kept')
-      return kept
+      return persisted
     }
     this.#sum = sumOfParts(part, this.#sum)
-    putPart(batch, part, { place, number: this.#partCount++, sum: this.#sum })
+    putPart(batch, part, { area, number: this.#partCount++, sum: this.#sum })
     return 'more'
   }
 }

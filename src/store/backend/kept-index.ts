@@ -14,179 +14,178 @@ import { FORMER_INDEX_BYTE, KEPT_INDEX_BYTE } from './buckets.js'
  */
 const VERSION = 3
 const VERSION_AT = 0
-const PLACE_AT = 4
+const AREA_AT = 4
 const PARTS_AT = 8
 const SUM_AT = 12
 const LAST_MAIN_AT = 16
-const HEAD_SUM_AT = 24
-const HEAD_BYTES = 28
+const HEADER_SUM_AT = 24
+const HEADER_BYTES = 28
 const SUM_BYTES = 4
 const PARTS_PER_READ = 16
 
-const HEAD_KEY = new Uint8Array([KEPT_INDEX_BYTE])
-/** That of earlier versions; its parts are behind it. */
-const FORMER_HEAD_KEY = new Uint8Array([FORMER_INDEX_BYTE])
+const HEADER_KEY = new Uint8Array([KEPT_INDEX_BYTE])
+/** Header key of releases 0.2.0 to 0.4.0. Their parts follow it. */
+const LEGACY_HEADER_KEY = new Uint8Array([FORMER_INDEX_BYTE])
 
 /**
- * Where parts lie. A new index is written into one of the first two places while the other still
- * has the one before. Earlier versions have theirs in the last.
+ * Key ranges that hold parts. A new index is written to one of the first two areas while the other
+ * still holds the previous index. Releases 0.2.0 to 0.4.0 use the last area.
  */
 export const PLACES = [0, 1, 2] as const
 export type Place = (typeof PLACES)[number]
 export const FORMER: Place = 2
 const PREFIXES = [[KEPT_INDEX_BYTE, 1], [KEPT_INDEX_BYTE, 2], [FORMER_INDEX_BYTE]] as const
 
-/** What a kept index is. */
+/** Describes a copy of the key index that is stored in the engine to speed up startup. */
 export interface KeptIndex {
-  readonly place: Place
+  readonly area: Place
   readonly partCount: number
-  /** All rows up to this main revision are in it, and some of the later ones. */
+  /** The index covers all rows up to this main revision, and some later ones. */
   readonly lastMain: number
 }
 
-/** Checksum of the parts so far. */
+/** Running checksum of the parts. */
 export const sumOfParts = (part: Uint8Array, before: number): number =>
   crc32c(part, 0, part.length, before)
 
-/** Puts a part into a batch; `sum` is that of all parts up to this one. Returns its bytes. */
+/** Adds a part to a batch. `sum` is the running checksum including this part. */
 export function putPart(
   batch: Pick<EngineBatch, 'put'>,
   part: Uint8Array,
-  { place, number, sum }: Readonly<{ place: Place; number: number; sum: number }>,
+  { area, number, sum }: Readonly<{ area: Place; number: number; sum: number }>,
 ): void {
   const value = new Uint8Array(part.length + SUM_BYTES)
   value.set(part)
   viewOf(value).setUint32(part.length, sum)
-  batch.put(keyOfPart(place, number), value)
+  batch.put(keyOfPart(area, number), value)
 }
 
-/** Makes the index that was written the one that a start reads. */
+/** Writes the header, which makes this index the one that startup reads. */
 export function putHead(
   batch: Pick<EngineBatch, 'put'>,
-  { place, partCount, lastMain }: KeptIndex,
+  { area, partCount, lastMain }: KeptIndex,
   sum: number,
 ): void {
-  const bytes = new Uint8Array(HEAD_BYTES)
+  const bytes = new Uint8Array(HEADER_BYTES)
   const view = viewOf(bytes)
   view.setUint32(VERSION_AT, VERSION)
-  view.setUint32(PLACE_AT, place)
+  view.setUint32(AREA_AT, area)
   view.setUint32(PARTS_AT, partCount)
   view.setUint32(SUM_AT, sum)
   view.setBigUint64(LAST_MAIN_AT, BigInt(lastMain))
-  view.setUint32(HEAD_SUM_AT, crc32c(bytes, 0, HEAD_SUM_AT))
-  batch.put(HEAD_KEY, bytes)
+  view.setUint32(HEADER_SUM_AT, crc32c(bytes, 0, HEADER_SUM_AT))
+  batch.put(HEADER_KEY, bytes)
 }
 
-/** Removes the header, so that no start reads the index, whichever release it is. */
+/** Removes the header, so that no release reads the index at startup. */
 export function deleteHead(batch: Pick<EngineBatch, 'delete'>): void {
-  batch.delete(HEAD_KEY)
+  batch.delete(HEADER_KEY)
 }
 
-/** Removes a part that no index has any more; the first one of earlier versions with its head. */
-export function deletePart(batch: Pick<EngineBatch, 'delete'>, place: Place, number: number): void {
-  batch.delete(keyOfPart(place, number))
-  if (place === FORMER && number === 0) batch.delete(FORMER_HEAD_KEY)
+/** Removes an unused part. The legacy header is removed together with the first legacy part. */
+export function deletePart(batch: Pick<EngineBatch, 'delete'>, area: Place, number: number): void {
+  batch.delete(keyOfPart(area, number))
+  if (area === FORMER && number === 0) batch.delete(LEGACY_HEADER_KEY)
 }
 
-/** Behind the last part that lies in a place, whatever became of its index. */
+/** Finds one more than the highest part number in an area, whether or not its index is valid. */
 export function partsIn(
   engine: KeyValueEngine,
-  place: Place,
+  area: Place,
   done: (failure: Error | undefined, end: number) => void,
 ): void {
-  const iterator = engine.iterator(rangeOf(place, 0), { isReverse: true })
+  const iterator = engine.iterator(rangeOf(area, 0), { isReverse: true })
   iterator.next(1, (failure, [last]) => {
     iterator.close()
-    done(failure, last === undefined ? 0 : numberOf(place, last.key) + 1)
+    done(failure, last === undefined ? 0 : numberOf(area, last.key) + 1)
   })
 }
 
-/** An index that fits, or why there is none: undefined = none was kept. */
+/** A usable index, or the reason why there is none. The reason is undefined if none was written. */
 export type ReadOutcome =
-  | Readonly<{ kept: KeptIndex; rows: IndexedRows }>
-  | Readonly<{ kept?: never; why: string | undefined }>
+  | Readonly<{ persisted: KeptIndex; rows: IndexedRows }>
+  | Readonly<{ persisted?: never; reason: string | undefined }>
 
 /**
- * Reads the kept index into the target, if it is whole, of this format and not older than a
- * compaction: that may have removed the tombstone of a key which lives there. Otherwise the target
- * has forgotten what it took over. Fails when the engine does.
+ * Reads the persisted index into the target. The index must be complete, of the current version and
+ * not older than a compaction, which may have removed the tombstone of a key that the index lists
+ * as live. Otherwise the target discards the parts it has restored. Fails if the engine does.
  */
 export function readKeptIndex(
   engine: KeyValueEngine,
   { compactedMain, target }: Readonly<{ compactedMain: number; target: RestoreTarget }>,
   done: (failure: Error | undefined, outcome: ReadOutcome) => void,
 ): void {
-  const stored = engine.get(HEAD_KEY)
-  const head = stored && decodeHead(stored)
-  if (typeof head !== 'object' || head.lastMain < compactedMain) {
-    done(undefined, { why: typeof head === 'object' ? 'older than a compaction' : head })
+  const stored = engine.get(HEADER_KEY)
+  const header = stored && decodeHeader(stored)
+  if (typeof header !== 'object' || header.lastMain < compactedMain) {
+    done(undefined, { reason: typeof header === 'object' ? 'older than a compaction' : header })
     return
   }
-  const { place, partCount, lastMain } = head
-  const iterator = engine.iterator(rangeOf(place, 0, partCount))
+  const { area, partCount, lastMain } = header
+  const iterator = engine.iterator(rangeOf(area, 0, partCount))
   const rows: IndexedRows = { rowCount: 0, tombstoneCount: 0, valueBytes: 0 }
   let count = 0
   let sum = 0
   const take = ({ key, value }: EngineEntry): boolean => {
     const end = value.length - SUM_BYTES
-    if (end < 0 || numberOf(place, key) !== count) return false
+    if (end < 0 || numberOf(area, key) !== count) return false
     const part = value.subarray(0, end)
     sum = sumOfParts(part, sum)
     count++
     return viewOf(value).getUint32(end) === sum && target.restoreIndexPart(part, lastMain, rows)
   }
-  const finish = (isWhole: boolean): void => {
+  const finish = (isComplete: boolean): void => {
     iterator.close()
-    if (!isWhole) target.forgetIndexParts()
-    done(undefined, isWhole ? { kept: head, rows } : { why: 'damaged' })
+    if (!isComplete) target.forgetIndexParts()
+    done(undefined, isComplete ? { persisted: header, rows } : { reason: 'corrupt' })
   }
-  // The next parts are being read while the last ones are taken over; damage ends it when they have
-  // come.
-  let isDamaged = false
+  // Parts are read ahead, so corruption is reported only when the read in flight has finished.
+  let isCorrupt = false
   const onEntries = (failure: Error | undefined, entries: readonly EngineEntry[]): void => {
     if (failure !== undefined) {
-      done(failure, { why: undefined })
+      done(failure, { reason: undefined })
       return
     }
-    if (isDamaged || entries.length === 0) {
-      finish(!isDamaged && count === partCount && sum === head.sum)
+    if (isCorrupt || entries.length === 0) {
+      finish(!isCorrupt && count === partCount && sum === header.sum)
       return
     }
     iterator.next(PARTS_PER_READ, onEntries)
-    isDamaged = !entries.every(take)
+    isCorrupt = !entries.every(take)
   }
   iterator.next(PARTS_PER_READ, onEntries)
 }
 
-function keyOfPart(place: Place, number: number): Uint8Array {
-  const prefix = PREFIXES[place]
+function keyOfPart(area: Place, number: number): Uint8Array {
+  const prefix = PREFIXES[area]
   const key = new Uint8Array(prefix.length + 4)
   key.set(prefix)
   viewOf(key).setUint32(prefix.length, number)
   return key
 }
 
-/** Of no part: -1. */
-function numberOf(place: Place, key: Uint8Array): number {
-  const { length } = PREFIXES[place]
+/** The part number in a key; -1 if it is not the key of a part. */
+function numberOf(area: Place, key: Uint8Array): number {
+  const { length } = PREFIXES[area]
   return key.length === length + 4 ? viewOf(key).getUint32(length) : -1
 }
 
-const rangeOf = (place: Place, from: number, until = 0xffff_ffff): EngineRange => ({
-  start: keyOfPart(place, from),
-  end: keyOfPart(place, until),
+const rangeOf = (area: Place, from: number, until = 0xffff_ffff): EngineRange => ({
+  start: keyOfPart(area, from),
+  end: keyOfPart(area, until),
 })
 
 /** Returns the header, or why it cannot be used. */
-function decodeHead(bytes: Uint8Array): (KeptIndex & { readonly sum: number }) | string {
-  if (bytes.length !== HEAD_BYTES) return 'damaged'
+function decodeHeader(bytes: Uint8Array): (KeptIndex & { readonly sum: number }) | string {
+  if (bytes.length !== HEADER_BYTES) return 'corrupt'
   const view = viewOf(bytes)
-  if (view.getUint32(HEAD_SUM_AT) !== crc32c(bytes, 0, HEAD_SUM_AT)) return 'damaged'
+  if (view.getUint32(HEADER_SUM_AT) !== crc32c(bytes, 0, HEADER_SUM_AT)) return 'corrupt'
   if (view.getUint32(VERSION_AT) !== VERSION) return 'written by another release'
-  const place = PLACES.find((each) => each === view.getUint32(PLACE_AT))
-  if (place === undefined || place === FORMER) return 'damaged'
+  const area = PLACES.find((each) => each === view.getUint32(AREA_AT))
+  if (area === undefined || area === FORMER) return 'corrupt'
   return {
-    place,
+    area,
     partCount: view.getUint32(PARTS_AT),
     sum: view.getUint32(SUM_AT),
     lastMain: Number(view.getBigUint64(LAST_MAIN_AT)),

@@ -3,22 +3,22 @@ import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import { encodeTombstone } from '../../core/mvcc/stored-key-value.js'
 import { KEY_BUCKET_BYTE } from './buckets.js'
 
-/** Rows that are prepared in one stretch: some two milliseconds of the event loop. */
-const ROWS_PER_PIECE = 1000
+/** Rows encoded in one step, which blocks the event loop for about 2 ms. */
+const ROWS_PER_CHUNK = 1000
 
-interface Late {
+interface PendingRun {
   readonly run: TombstoneRun
   readonly done: () => void
   next: number
 }
 
 /**
- * Rows that are in memory and not in a batch yet, since there are too many for one stretch. They go
- * into the batch in pieces; it is not written before it has all of them.
+ * Tombstones of large deletions that are not in an engine batch yet, because there are too many to
+ * encode in one step. They are added in chunks, and the batch is not written until it has all.
  */
 export class LateRows {
-  readonly #runs: Late[] = []
-  /** Written here alone. */
+  readonly #runs: PendingRun[] = []
+  /** Read-only outside this class. */
   isEmpty = true
 
   add(run: TombstoneRun, done: () => void): void {
@@ -26,23 +26,23 @@ export class LateRows {
     this.isEmpty = false
   }
 
-  /** Gives the next rows to `put`. */
+  /** Passes the next chunk of rows to `put`. */
   some(put: (key: Uint8Array, value: Uint8Array) => void): void {
-    const late = this.#runs[0]
-    if (late === undefined) return
-    const { main, sub, keys } = late.run
-    const until = Math.min(keys.length, late.next + ROWS_PER_PIECE)
-    for (; late.next < until; late.next++) {
-      const rowKey = encodeRowKey(main, sub + late.next, true)
-      put(withBucket(rowKey), encodeTombstone(keys[late.next] as string))
+    const pending = this.#runs[0]
+    if (pending === undefined) return
+    const { main, sub, keys } = pending.run
+    const until = Math.min(keys.length, pending.next + ROWS_PER_CHUNK)
+    for (; pending.next < until; pending.next++) {
+      const rowKey = encodeRowKey(main, sub + pending.next, true)
+      put(withBucket(rowKey), encodeTombstone(keys[pending.next] as string))
     }
     if (until < keys.length) return
     this.#runs.shift()
     this.isEmpty = this.#runs.length === 0
-    late.done()
+    pending.done()
   }
 
-  /** Nothing is written any more. */
+  /** Drops all rows. Called when nothing will be written any more. */
   forget(): void {
     this.#runs.length = 0
     this.isEmpty = true

@@ -7,15 +7,15 @@ import type {
 import { INSTALLING, LIVE, RECEIVING, REPLACED, stagedIndex, stagedName } from './engine-names.js'
 import { runSteps } from './snapshot-loader.js'
 
-/** The live engine, and the log indexes of whole snapshots beside it, ascending. */
+/** The live engine, and the Raft indexes of the staged snapshots in ascending order. */
 export interface OpenedEngine {
   readonly engine: KeyValueEngine
   readonly staged: readonly number[]
 }
 
 /**
- * Opens the live engine. First ends an installation that a crash cut off, and removes what is left
- * of snapshots that were not received whole.
+ * Opens the live engine. First completes an installation that a crash interrupted, and removes
+ * partially received snapshots.
  */
 export function openEngine(
   engines: KeyValueEngines,
@@ -27,15 +27,15 @@ export function openEngine(
       return
     }
     const steps: ((next: Completion) => void)[] = [(next) => engines.destroy(RECEIVING, next)]
-    if (names.includes(INSTALLING)) steps.push(...takeOver(engines, names.includes(LIVE)))
+    if (names.includes(INSTALLING)) steps.push(...replaceLiveSteps(engines, names.includes(LIVE)))
     else steps.push((next) => engines.destroy(REPLACED, next))
-    runSteps(steps, (broken) => {
-      if (broken !== undefined) {
-        done(broken, undefined)
+    runSteps(steps, (stepFailure) => {
+      if (stepFailure !== undefined) {
+        done(stepFailure, undefined)
         return
       }
-      engines.open(LIVE, (unopened, engine) => {
-        if (engine === undefined) done(unopened, undefined)
+      engines.open(LIVE, (openFailure, engine) => {
+        if (engine === undefined) done(openFailure, undefined)
         else done(undefined, { engine, staged: stagedIndexes(names) })
       })
     })
@@ -43,9 +43,9 @@ export function openEngine(
 }
 
 /**
- * Makes the staged snapshot of a log index the live engine; the live one must be closed, and the
- * raft snapshot of that index must be durable. From the first rename on, a crash ends in the new
- * content (see `openEngine`).
+ * Makes the staged snapshot at `index` the live engine. The live engine must be closed, and the
+ * Raft snapshot at that index must be durable. After the first rename, crash recovery completes the
+ * installation (see `openEngine`).
  */
 export function installStaged(
   engines: KeyValueEngines,
@@ -55,7 +55,7 @@ export function installStaged(
   const steps: ((next: Completion) => void)[] = [
     (next) => engines.destroy(REPLACED, next),
     (next) => engines.rename(stagedName(index), INSTALLING, next),
-    ...takeOver(engines, true),
+    ...replaceLiveSteps(engines, true),
   ]
   runSteps(steps, (failure) => {
     if (failure !== undefined) done(failure, undefined)
@@ -63,9 +63,7 @@ export function installStaged(
   })
 }
 
-/**
- * Removes staged snapshots up to and including a log index: they were installed or are out of date.
- */
+/** Removes the staged snapshots up to and including `upTo`. They were installed or are obsolete. */
 export function discardStaged(engines: KeyValueEngines, upTo: number, done: Completion): void {
   engines.list((failure, names) => {
     const old = stagedIndexes(names).filter((index) => index <= upTo)
@@ -75,10 +73,11 @@ export function discardStaged(engines: KeyValueEngines, upTo: number, done: Comp
   })
 }
 
-/**
- * `installing` becomes `leveldb`; what was there goes. Each step may be the last before a crash.
- */
-function takeOver(engines: KeyValueEngines, hasLive: boolean): ((next: Completion) => void)[] {
+/** The steps that replace the live engine with the one being installed. Each is crash-safe. */
+function replaceLiveSteps(
+  engines: KeyValueEngines,
+  hasLive: boolean,
+): ((next: Completion) => void)[] {
   const moveAside: ((next: Completion) => void)[] = [
     (next) => engines.destroy(REPLACED, next),
     (next) => engines.rename(LIVE, REPLACED, next),

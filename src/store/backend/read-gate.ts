@@ -26,7 +26,7 @@ export class ReadGate {
     return new DaemonError('STOPPED', { message })
   }
 
-  /** Keeps the engine open until the result is called, once. */
+  /** Keeps the engine open until the returned function is called, exactly once. */
   begin(): () => void {
     this.#count++
     return () => {

@@ -5,8 +5,8 @@ import { rowOfEntry } from './row-cursor.js'
 import { RowTotals } from './row-totals.js'
 
 /**
- * All rows of a store, read before it is opened, from what it is being made of: their index, and
- * what they come to. A start that has them reads no row again.
+ * The key index and totals of all rows, built from an import source before the backend is opened.
+ * With them, startup need not read the rows again.
  */
 export class ReadRows {
   readonly totals = new RowTotals()
@@ -16,19 +16,19 @@ export class ReadRows {
     this.#index = new ReadIndex(seed)
   }
 
-  /** An entry of bucket `key`; they come in order. */
+  /** Adds an entry of bucket `key`. Entries must arrive in order. */
   add(entry: EngineEntry): void {
     const row = rowOfEntry(entry, 0)
     this.totals.add(row.main, row.isTombstone, row.value.length)
     this.#index?.add(row)
   }
 
-  /** After the last row. */
+  /** Call after the last row. */
   end(): void {
     this.#index?.end()
   }
 
-  /** Hands out the index, once: it is large, and is not to live longer than its store. */
+  /** Returns the index only once: it is large, and must not outlive its store. */
   take(): ReadIndex | undefined {
     const index = this.#index
     this.#index = undefined

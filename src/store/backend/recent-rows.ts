@@ -2,18 +2,18 @@ import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import type { SegmentPart } from './row-cursor.js'
 import { RowSegment } from './row-segment.js'
 
-/** Smaller segments are joined: one of its own costs 1 KB, whatever little it holds. */
+/** Smaller segments are merged, because each segment has an overhead of 1 KB. */
 const SEGMENT_BYTES_MIN = 64 * 1024
 
 /**
- * Rows in memory: those of the batch that grows, of the one that is being written, and of written
- * ones as long as they fit. A revision's rows are in one segment, for batches are cut between
+ * The rows in memory: those of the open batch, of the batch in flight, and of written batches as
+ * far as they fit. All rows of a revision are in one segment, because batches end between
  * revisions.
  */
 export class RecentRows {
-  /** Oldest first; the last one is being filled, the one before it may be being written. */
+  /** Oldest first. The last one is being filled, and the one before it may be in flight. */
   readonly #segments: RowSegment[] = [new RowSegment()]
-  /** Of all but the last. */
+  /** Size of all segments but the last. */
   #bytes = 0
 
   append(main: number, sub: number, isTombstone: boolean, value: Uint8Array): void {
@@ -27,23 +27,23 @@ export class RecentRows {
   }
 
   get(main: number, sub: number): Uint8Array | undefined {
-    return this.#segments[this.#placeOf(main)]?.get(main, sub)
+    return this.#segments[this.#segmentIndexOf(main)]?.get(main, sub)
   }
 
   delete(main: number, sub: number): void {
-    this.#segments[this.#placeOf(main)]?.delete(main, sub)
+    this.#segments[this.#segmentIndexOf(main)]?.delete(main, sub)
   }
 
-  /** Revision of the oldest row that is here; Infinity when none is. */
+  /** Revision of the oldest row in memory; Infinity if there is none. */
   get oldestMain(): number {
     return this.#segments[0]?.firstMain ?? Number.POSITIVE_INFINITY
   }
 
-  /** Where the rows of revisions `fromMain` to `toMain` are, both included. */
+  /** The segment ranges that hold the rows of revisions `fromMain` to `toMain`, inclusive. */
   parts(fromMain: number, toMain: number): SegmentPart[] {
     const parts: SegmentPart[] = []
-    const last = this.#placeOf(toMain)
-    for (let at = Math.max(0, this.#placeOf(fromMain)); at <= last; at++) {
+    const last = this.#segmentIndexOf(toMain)
+    for (let at = Math.max(0, this.#segmentIndexOf(fromMain)); at <= last; at++) {
       const segment = this.#segments[at] as RowSegment
       parts.push({
         segment,
@@ -54,7 +54,7 @@ export class RecentRows {
     return parts
   }
 
-  /** What was appended so far goes with one batch; what comes is in the next. */
+  /** Seals the current segment with its batch. Later rows go into a new segment. */
   cut(): void {
     const filled = this.#segments[this.#segments.length - 1] as RowSegment
     if (filled.count === 0) return
@@ -62,16 +62,16 @@ export class RecentRows {
     this.#segments.push(new RowSegment())
   }
 
-  /** Written rows stay as a cache of so many bytes; the oldest go. Nothing may be being written. */
+  /** Evicts the oldest written rows until at most `bytesMax` remain. No batch may be in flight. */
   dropOldest(bytesMax: number): void {
     while (this.#segments.length > 1 && this.#bytes > bytesMax) {
       this.#bytes -= this.#segments.shift()?.bytes ?? 0
     }
-    this.#joinNewest()
+    this.#mergeNewest()
   }
 
-  /** Joins the newest written segment with the one before, where both are small. */
-  #joinNewest(): void {
+  /** Merges the newest written segment into the previous one, if both are small. */
+  #mergeNewest(): void {
     const at = this.#segments.length - 2
     const older = this.#segments[at - 1]
     const newer = this.#segments[at]
@@ -83,8 +83,10 @@ export class RecentRows {
     this.#segments.splice(at, 1)
   }
 
-  /** Place of the segment that can have the rows of a revision; -1 when that is older than all. */
-  #placeOf(main: number): number {
+  /**
+   * Index of the segment that can hold a revision; -1 if the revision is older than all segments.
+   */
+  #segmentIndexOf(main: number): number {
     let low = 0
     let high = this.#segments.length
     while (low < high) {

@@ -16,7 +16,7 @@ export function rowRange(fromMain: number, untilMain: number): EngineRange {
   return { start: bound(fromMain), end: bound(untilMain) }
 }
 
-/** The row that an engine entry of bucket `key` holds; its revision begins at `at` in the key. */
+/** Decodes an engine entry of bucket `key`. The revision starts at offset `at` of the key. */
 export function rowOfEntry({ key, value }: EngineEntry, at = 1): Row {
   return {
     main: readMain(key, at),
@@ -29,12 +29,12 @@ export function rowOfEntry({ key, value }: EngineEntry, at = 1): Row {
 /** A part of a segment as it was when a cursor was opened. */
 export interface SegmentPart {
   readonly segment: RowSegment
-  /** First place, and the place behind the last. */
+  /** Half-open range of positions in the segment. */
   readonly from: number
   readonly until: number
 }
 
-/** Walks what the engine has, then the segments, which are newer than all of it. */
+/** Iterates over the engine's rows, then over the segments, whose rows are all newer. */
 export class MergedRowCursor implements RowCursor {
   #iterator: EngineIterator | undefined
   readonly #parts: readonly SegmentPart[]
@@ -42,7 +42,7 @@ export class MergedRowCursor implements RowCursor {
   readonly #fail: (failure: Error) => void
   readonly #onClose: () => void
   #part = 0
-  #place: number
+  #position: number
   #isClosed = false
 
   constructor(
@@ -60,7 +60,7 @@ export class MergedRowCursor implements RowCursor {
     this.#defer = options.defer
     this.#fail = options.fail
     this.#onClose = options.onClose
-    this.#place = options.parts[0]?.from ?? 0
+    this.#position = options.parts[0]?.from ?? 0
   }
 
   next(rowsMax: number, done: (rows: readonly Row[]) => void): void {
@@ -100,12 +100,12 @@ export class MergedRowCursor implements RowCursor {
     while (rows.length < rowsMax) {
       const part = this.#parts[this.#part]
       if (part === undefined) break
-      if (this.#place >= part.until) {
+      if (this.#position >= part.until) {
         this.#part++
-        this.#place = this.#parts[this.#part]?.from ?? 0
+        this.#position = this.#parts[this.#part]?.from ?? 0
         continue
       }
-      const row = part.segment.rowAt(this.#place++)
+      const row = part.segment.rowAt(this.#position++)
       if (row !== undefined) rows.push(row)
     }
     return rows

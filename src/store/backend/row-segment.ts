@@ -2,14 +2,14 @@ import type { Row, TombstoneRun } from '../../core/mvcc/rows.js'
 import { encodeTombstone, tombstoneBytes } from '../../core/mvcc/stored-key-value.js'
 
 /**
- * Rows that one batch writes, in revision order: appending is a push, finding one a binary search.
- * While the batch is not written it is the write buffer; afterwards it is a cache of recent rows.
+ * The rows of one batch, in revision order, with binary search. Until the batch is written this is
+ * the write buffer; afterwards it is a cache of recent rows.
  */
 export class RowSegment {
   readonly #mains: number[] = []
   readonly #subs: number[] = []
   readonly #areTombstones: boolean[] = []
-  /** Of tombstones that came by the thousand, the key: few of them are ever read. */
+  /** A bulk tombstone is stored as its key and encoded on demand, because few are ever read. */
   readonly #values: (Uint8Array | string | undefined)[] = []
   /** Bytes of the values. */
   bytes = 0
@@ -41,7 +41,7 @@ export class RowSegment {
     }
   }
 
-  /** The value of a row, a tombstone or not; undefined when it is not here (any more). */
+  /** The value of a row or tombstone; undefined if it is not in this segment. */
   get(main: number, sub: number): Uint8Array | undefined {
     const at = this.lowerBound(main, sub)
     if (this.#mains[at] !== main || this.#subs[at] !== sub) return undefined
@@ -49,13 +49,13 @@ export class RowSegment {
     return typeof value === 'string' ? encodeTombstone(value) : value
   }
 
-  /** Forgets a row, if it is here. */
+  /** Removes a row, if it is in this segment. */
   delete(main: number, sub: number): void {
     const at = this.lowerBound(main, sub)
     if (this.#mains[at] === main && this.#subs[at] === sub) this.#values[at] = undefined
   }
 
-  /** The row at a place; undefined when it was deleted. */
+  /** The row at a position; undefined if it was deleted. */
   rowAt(at: number): Row | undefined {
     const value = this.#values[at]
     if (value === undefined) return undefined
@@ -67,7 +67,7 @@ export class RowSegment {
     }
   }
 
-  /** Adds the rows of the next segment, which stays as it is for cursors that read it. */
+  /** Appends the rows of the next segment, which is left unchanged for its open cursors. */
   takeOver(next: RowSegment): void {
     for (let at = 0; at < next.count; at++) {
       const row = next.rowAt(at)
@@ -75,7 +75,7 @@ export class RowSegment {
     }
   }
 
-  /** The first place whose revision is not below (main, sub). */
+  /** The first position whose revision is not below (main, sub). */
   lowerBound(main: number, sub: number): number {
     const mains = this.#mains
     let low = 0

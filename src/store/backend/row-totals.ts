@@ -4,22 +4,22 @@ import { ROW_KEY_BYTES } from '../../core/mvcc/row-key.js'
 import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import { tombstoneBytes } from '../../core/mvcc/stored-key-value.js'
 
-/** Bytes that an engine spends on an entry beside key and value, roughly. */
+/** Approximate engine overhead per entry, in addition to key and value. */
 const ENTRY_OVERHEAD_BYTES = 12
 
-/** What the rows of the store come to, kept up to date with each of them. */
+/** Running totals over the rows of the store. */
 export class RowTotals {
   rowCount = 0
-  /** Rows that were counted one by one since the start: all but those of a kept index. */
+  /** Rows counted individually since startup: all except those covered by a persisted index. */
   addedCount = 0
-  /** Bytes that the rows need. */
+  /** Bytes used by the rows. */
   inUseBytes = 0
-  /** The most that was in use since the store was last defragmented. */
+  /** Peak of `inUseBytes` since the last defragmentation. */
   peakBytes = 0
   /** Main revision of the newest row. */
   lastMain = 0
 
-  /** Takes over what the rows of a kept index come to. */
+  /** Restores the totals of the rows that a persisted index covers. */
   restoreIndexed({ rowCount, tombstoneCount, valueBytes }: IndexedRows, lastMain: number): void {
     const inUseBytes = rowCount * bytesInUse(false, 0) + tombstoneCount + valueBytes
     this.#restore({ rowCount, inUseBytes, lastMain })
@@ -32,13 +32,13 @@ export class RowTotals {
     this.lastMain = known.lastMain
   }
 
-  /** Takes over rows that were counted one by one elsewhere. */
+  /** Copies the totals of rows that were counted individually elsewhere. */
   takeOver(counted: RowTotals): void {
     this.#restore(counted)
     this.addedCount = counted.addedCount
   }
 
-  /** Begins anew: all rows are counted once more. */
+  /** Resets the totals, so that all rows can be counted again. */
   forget(): void {
     this.#restore({ rowCount: 0, inUseBytes: 0, lastMain: 0 })
     this.addedCount = 0

@@ -5,26 +5,26 @@ import { type Bucket, bucketByte, bucketRange, engineKey } from './buckets.js'
 
 const ENTRIES_PER_READ = 1000
 
-/** The last change of each key, under the engine's name for it; undefined = deleted. */
+/** The last change of each key, by engine key as a latin1 string; undefined = deleted. */
 type Changes = Map<string, Uint8Array | undefined>
 
 /**
- * All buckets but `key`, which has the rows. They are small and change often: of each key a batch
- * carries the last change only.
+ * All buckets except `key`, which holds the rows. They are small and change often, so a batch
+ * carries only the last change of each key.
  */
 export class SmallBuckets {
   readonly #engine: KeyValueEngine
   #changes: Changes = new Map()
   #inFlight: Changes = new Map()
   #changedBytes = 0
-  /** Whether there are changes that no batch carries yet. Written here alone. */
+  /** Whether there are changes that are in no batch yet. Read-only outside this class. */
   isChanged = false
 
   constructor(engine: KeyValueEngine) {
     this.#engine = engine
   }
 
-  /** Bytes of all changes that no batch carries yet. */
+  /** Size of the changes that are in no batch yet. */
   get changedBytes(): number {
     return this.#changedBytes
   }
@@ -54,7 +54,7 @@ export class SmallBuckets {
     this.set('meta', bytesFromLatin1(key), value)
   }
 
-  /** All of a bucket in key order, as of now; keys without the bucket's byte. */
+  /** Reads a whole bucket as of now, in key order. Keys are returned without the bucket prefix. */
   readAll(
     bucket: Bucket,
     done: (failure: Error | undefined, entries: readonly EngineEntry[]) => void,
@@ -86,7 +86,7 @@ export class SmallBuckets {
     iterator.next(ENTRIES_PER_READ, onEntries)
   }
 
-  /** Puts the changes into a batch. Reads see them until `onWritten` says that the engine does. */
+  /** Moves the changes into a batch. Reads find them in memory until `onWritten` is called. */
   moveInto(batch: EngineBatch): void {
     for (const [name, value] of this.#changes) {
       if (value === undefined) batch.delete(bytesFromLatin1(name))

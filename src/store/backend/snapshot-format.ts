@@ -1,17 +1,15 @@
 import { WireError } from '../../wire/reader.js'
 
 /**
- * How the content of the buckets travels between members (docs/formats/backend.md): a head,
- * records, a trailer. All numbers are little-endian.
+ * The format in which members send each other the backend (docs/formats/backend.md): a header,
+ * records and a trailer. All numbers are little-endian.
  */
 export const SNAPSHOT_MAGIC = new Uint8Array([0x65, 0x74, 0x63, 0x64, 0x6c, 0x76, 0x6c, 0x01])
-/** Length of key (u32) and length of value (u32) stand before each record. */
+/** Each record starts with the key length (u32) and the value length (u32). */
 export const RECORD_HEAD_BYTES = 8
-/**
- * In place of a key's length: the end; a u32 with the CRC-32C of all bytes before the CRC follows.
- */
+/** As a key length, marks the end. It is followed by the CRC-32C (u32) of all preceding bytes. */
 export const END_MARK = 0xffff_ffff
-/** Longer records are taken for damage. */
+/** Longer records are treated as corruption. */
 export const RECORD_BYTES_MAX = 1 << 30
 
 export function putWord(into: Uint8Array, at: number, value: number): void {
@@ -29,7 +27,7 @@ export function getWord(from: Uint8Array, at: number): number {
   return (a | (b << 8) | (c << 16) | (d << 24)) >>> 0
 }
 
-/** The bytes are not a whole snapshot of ours. */
+/** The error for bytes that are not a complete snapshot in this format. */
 export function damaged(reason: string): WireError {
-  return new WireError(`snapshot of the store: ${reason}`)
+  return new WireError(`invalid backend snapshot: ${reason}`)
 }

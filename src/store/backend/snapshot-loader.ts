@@ -17,11 +17,10 @@ import {
 } from './snapshot-format.js'
 
 /**
- * Takes a streamed snapshot into an engine of its own, beside the live one, and checks it. Once
- * `finish` succeeded it is staged under the log index of its raft snapshot: durable, and not
- * used before `installStaged`.
+ * Loads a streamed snapshot into a separate engine and verifies it. After `finish` succeeds, it is
+ * staged under the index of its Raft snapshot: durable, but unused until `installStaged`.
  *
- * open → receiving → finished | aborted. One call at a time; each waits for its completion.
+ * open → receiving → finished | aborted. Each call must complete before the next one.
  */
 export class SnapshotLoader {
   readonly #engines: KeyValueEngines
@@ -29,9 +28,9 @@ export class SnapshotLoader {
   #engine: KeyValueEngine | undefined
   #rest: Uint8Array = new Uint8Array(0)
   #crc = 0
-  #hasHead = false
-  #isWhole = false
-  /** Written once more at the end, synced: that makes all before it durable. */
+  #hasHeader = false
+  #isComplete = false
+  /** Written again with sync at the end, which makes all earlier writes durable. */
   #lastRecord: EngineEntry | undefined
 
   private constructor(engines: KeyValueEngines, index: number, engine: KeyValueEngine) {
@@ -40,9 +39,7 @@ export class SnapshotLoader {
     this.#engine = engine
   }
 
-  /**
-   * Begins to receive the snapshot of a log index; what an earlier attempt left behind is removed.
-   */
+  /** Starts receiving the snapshot at `index`. Removes the leftovers of an earlier attempt. */
   static open(
     engines: KeyValueEngines,
     index: number,
@@ -53,14 +50,14 @@ export class SnapshotLoader {
         done(failure, undefined)
         return
       }
-      engines.open(RECEIVING, (broken, engine) => {
-        if (engine === undefined) done(broken, undefined)
+      engines.open(RECEIVING, (openFailure, engine) => {
+        if (engine === undefined) done(openFailure, undefined)
         else done(undefined, new SnapshotLoader(engines, index, engine))
       })
     })
   }
 
-  /** Takes the next chunk, cut anywhere. Fails when the bytes cannot be a snapshot of ours. */
+  /** Loads the next chunk, which may end anywhere. Fails if the bytes are not a valid snapshot. */
   push(chunk: Uint8Array, done: Completion): void {
     const engine = this.#engine
     if (engine === undefined) {
@@ -90,14 +87,14 @@ export class SnapshotLoader {
   }
 
   /**
-   * Ends the stream: fails when it is not whole, else stages it durably. A leader that does not
-   * know yet sends a snapshot twice: what is staged under this index is whole, may be on its way to
-   * being installed, and stays; this one goes.
+   * Stages the snapshot durably, or fails if it is incomplete. A leader may send a snapshot twice.
+   * One that is already staged under this index is complete and may be about to be installed, so it
+   * is kept and the new one is discarded.
    */
   finish(done: Completion): void {
     const engine = this.#engine
-    if (engine === undefined || !this.#isWhole || this.#rest.length > 0) {
-      done(damaged('cut off'))
+    if (engine === undefined || !this.#isComplete || this.#rest.length > 0) {
+      done(damaged('truncated'))
       return
     }
     const staged = stagedName(this.#index)
@@ -118,8 +115,8 @@ export class SnapshotLoader {
   }
 
   /**
-   * Gives up and removes what was received, also when `finish` failed: an engine that stays open
-   * could not be received into again.
+   * Aborts and removes what was received. Also call this after a failed `finish`: an engine that is
+   * left open would block the next attempt.
    */
   abort(done: Completion): void {
     const engine = this.#engine
@@ -139,28 +136,29 @@ export class SnapshotLoader {
     engine.close(done)
   }
 
-  /** Reads whole records; returns how far it came. */
+  /** Reads complete records and returns the number of bytes consumed. */
   #take(bytes: Uint8Array, put: (key: Uint8Array, value: Uint8Array) => void): number {
     let at = 0
-    if (!this.#hasHead) {
+    if (!this.#hasHeader) {
       if (bytes.length < SNAPSHOT_MAGIC.length) return 0
-      if (SNAPSHOT_MAGIC.some((byte, place) => bytes[place] !== byte)) throw damaged('magic')
-      this.#hasHead = true
+      if (SNAPSHOT_MAGIC.some((byte, index) => bytes[index] !== byte))
+        throw damaged('wrong magic number')
+      this.#hasHeader = true
       at = SNAPSHOT_MAGIC.length
     }
     while (bytes.length - at >= RECORD_HEAD_BYTES) {
-      if (this.#isWhole) throw damaged('bytes after the end')
+      if (this.#isComplete) throw damaged('bytes after the end')
       const keyBytes = getWord(bytes, at)
       if (keyBytes === END_MARK) {
         const crc = crc32c(bytes, 0, at + 4, this.#crc)
-        if (getWord(bytes, at + 4) !== crc) throw damaged('checksum')
-        this.#isWhole = true
+        if (getWord(bytes, at + 4) !== crc) throw damaged('checksum mismatch')
+        this.#isComplete = true
         at += RECORD_HEAD_BYTES
         this.#crc = 0
         return this.#endsAt(bytes, at)
       }
       const size = keyBytes + getWord(bytes, at + 4)
-      if (size > RECORD_BYTES_MAX || keyBytes === 0) throw damaged('record length')
+      if (size > RECORD_BYTES_MAX || keyBytes === 0) throw damaged('bad record length')
       if (bytes.length - at < RECORD_HEAD_BYTES + size) break
       const start = at + RECORD_HEAD_BYTES
       if (bucketOfByte(bytes[start] as number) === undefined) throw damaged('unknown bucket')

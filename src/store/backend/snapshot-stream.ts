@@ -6,16 +6,16 @@ import type { SnapshotBody } from '../../ports/peer-network.js'
 import { WHOLE_RANGE } from './buckets.js'
 import { END_MARK, putWord, RECORD_HEAD_BYTES, SNAPSHOT_MAGIC } from './snapshot-format.js'
 
-/** Entries in one chunk; with values of usual size some ten kilobytes. */
+/** Entries per chunk: some tens of kilobytes with values of typical size. */
 const ENTRIES_PER_CHUNK = 200
 
-/** The store's content, frozen, as of a log entry. */
+/** The contents of the backend as of a Raft index. */
 export interface StoreSnapshot {
   readonly index: LogIndex
   readonly body: SnapshotBody
 }
 
-/** Freezes the engine now and streams it in our own format. */
+/** Takes an engine snapshot now and streams it in this program's own format. */
 export function createSnapshotBody(engine: KeyValueEngine): SnapshotBody {
   return new EngineSnapshotBody(engine.iterator(WHOLE_RANGE))
 }
@@ -23,7 +23,7 @@ export function createSnapshotBody(engine: KeyValueEngine): SnapshotBody {
 class EngineSnapshotBody implements SnapshotBody {
   readonly #iterator: EngineIterator
   #crc = 0
-  #state: 'head' | 'records' | 'end' | 'closed' = 'head'
+  #state: 'header' | 'records' | 'end' | 'closed' = 'header'
 
   constructor(iterator: EngineIterator) {
     this.#iterator = iterator
@@ -32,7 +32,7 @@ class EngineSnapshotBody implements SnapshotBody {
   next(): Promise<Uint8Array | undefined> {
     if (this.#state === 'end') return Promise.resolve(undefined)
     if (this.#state === 'closed') return Promise.reject(new Error('the snapshot was closed'))
-    if (this.#state === 'head') {
+    if (this.#state === 'header') {
       this.#state = 'records'
       return Promise.resolve(this.#summed(SNAPSHOT_MAGIC.slice()))
     }

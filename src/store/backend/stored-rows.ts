@@ -13,28 +13,28 @@ import type { SmallBuckets } from './small-buckets.js'
 import { ValueCache } from './value-cache.js'
 
 const TOMBSTONE_MARK = 0x74
-/** Tombstones that are prepared for the engine in pieces. */
-const MANY_KEYS_MIN = 1000
+/** The tombstones of a deletion of at least this many keys are encoded in chunks. */
+const BULK_KEYS_MIN = 1000
 
 export interface StoredRowsOptions {
   readonly engine: KeyValueEngine
-  /** Runs a task in a later turn of the event loop. */
+  /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
-  /** Takes changes to the engine, and learns of reads that fail. */
+  /** Writes changes to the engine, and is notified of failed reads. */
   readonly writer: BatchWriter
-  /** What `writer` was given, and may not have written yet. */
+  /** Rows that were passed to `writer` and may not be written yet. */
   readonly recent: RecentRows
   readonly small: SmallBuckets
   readonly totals: RowTotals
   /** Keeps the engine open while it is read. */
   readonly reads: ReadGate
-  /** Rows that were read from the engine and stay in memory. */
+  /** Size of the cache of rows read from the engine. */
   readonly cacheBytesMax: number
 }
 
 /**
- * The revisions of keys: bucket `key`. A row is found among those that came lately, then among
- * those that were read lately, then in the engine.
+ * The key revisions: bucket `key`. A lookup tries recently written rows, then the read cache, then
+ * the engine.
  */
 export class StoredRows implements RowStore {
   readonly #engine: KeyValueEngine
@@ -47,7 +47,7 @@ export class StoredRows implements RowStore {
   readonly #cache: ValueCache
   readonly tombstones: ManyTombstones = {
     get keysMin() {
-      return buggify('backend/few-are-many') ? 1 : MANY_KEYS_MIN
+      return buggify('backend/few-are-many') ? 1 : BULK_KEYS_MIN
     },
     append: (run, done) => {
       this.#recent.appendTombstones(run)
@@ -112,8 +112,8 @@ export class StoredRows implements RowStore {
         this.#writer.fail(failure)
         return
       }
-      missing.forEach((place, at) => {
-        values[place] = found[at]
+      missing.forEach((index, at) => {
+        values[index] = found[at]
       })
       done(values)
     })
@@ -150,7 +150,7 @@ export class StoredRows implements RowStore {
     this.#small.setMeta(key, value)
   }
 
-  /** Forgets rows that were read: they are in the engine. */
+  /** Clears the read cache. */
   forgetRead(): void {
     this.#cache.clear()
   }

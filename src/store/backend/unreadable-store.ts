@@ -1,18 +1,18 @@
 import { REPLACE_MEMBER } from '../../base/replace-member.js'
 
-/** What the store has in its files makes no sense; the message says what, and what to do. */
+/** The backend's files hold invalid data. The message says which data, and how to recover. */
 export class UnreadableStore extends Error {
   override readonly name = 'UnreadableStore'
 
   constructor(what: string, cause: unknown) {
-    const why = cause instanceof Error ? cause.message : String(cause)
-    super(`store: ${what} cannot be read: ${why}; ${REPLACE_MEMBER}`, { cause })
+    const reason = cause instanceof Error ? cause.message : String(cause)
+    super(`store: ${what} cannot be read: ${reason}; ${REPLACE_MEMBER}`, { cause })
   }
 }
 
 /**
- * Reads what comes from disk. Whatever is thrown meanwhile, a broken invariant included, shows that
- * the files hold nonsense and not that the program contradicts itself.
+ * Runs a function that decodes data from disk. Anything it throws, including an invariant
+ * violation, is reported as invalid data and not as a bug.
  */
 export function readStored<T>(what: string, read: () => T): T {
   try {

@@ -1,14 +1,14 @@
 import { copyToSlab } from '../../base/slab.js'
 
-/** Revisions with a larger sub are not cached: main and sub share one number as the map's key. */
+/** Revisions with a larger sub revision are not cached, because the map key packs main and sub. */
 const SUBS = 1024
 const MAIN_MAX = Number.MAX_SAFE_INTEGER / SUBS
-/** What a map entry and a view of bytes cost beside the bytes. */
+/** Memory overhead of a map entry and a typed array. */
 const ENTRY_BYTES = 160
 
 /**
- * Values read from the engine, bounded in bytes. Two generations: when the young one has half of
- * the bytes it becomes the old one, and what was not asked for since is forgotten.
+ * Cache of values read from the engine, bounded in bytes. It has two generations. When the young
+ * one reaches half of the limit, it replaces the old one, which evicts the values not read since.
  */
 export class ValueCache {
   readonly #bytesMax: number
@@ -22,12 +22,12 @@ export class ValueCache {
 
   get(main: number, sub: number): Uint8Array | undefined {
     if (sub >= SUBS) return undefined
-    const place = main * SUBS + sub
-    const young = this.#young.get(place)
+    const cacheKey = main * SUBS + sub
+    const young = this.#young.get(cacheKey)
     if (young !== undefined) return young
-    const old = this.#old.get(place)
-    // A copy, so that one row of the old generation does not keep its whole slab.
-    if (old !== undefined) this.#add(place, copyToSlab(old))
+    const old = this.#old.get(cacheKey)
+    // Copy, so that one row of the old generation does not keep its whole slab alive.
+    if (old !== undefined) this.#add(cacheKey, copyToSlab(old))
     return old
   }
 
@@ -36,15 +36,14 @@ export class ValueCache {
     this.#add(main * SUBS + sub, value)
   }
 
-  /** Forgets them all. */
   clear(): void {
     this.#old = new Map()
     this.#young = new Map()
     this.#youngBytes = 0
   }
 
-  #add(place: number, value: Uint8Array): void {
-    this.#young.set(place, value)
+  #add(cacheKey: number, value: Uint8Array): void {
+    this.#young.set(cacheKey, value)
     this.#youngBytes += value.length + ENTRY_BYTES
     if (this.#youngBytes * 2 < this.#bytesMax) return
     this.#old = this.#young

@@ -14,7 +14,7 @@ import { createSnapshotBody, type StoreSnapshot } from './snapshot-stream.js'
 
 export interface WholeStoreOptions {
   readonly engine: KeyValueEngine
-  /** Has the changes that wait for the engine: see `Backend`. */
+  /** Holds the changes that are not in the engine yet: see `Backend`. */
   readonly backend: {
     readonly writtenIndex: LogIndex
     flush(sync: boolean, done: Completion, onCut?: () => void): void
@@ -23,16 +23,17 @@ export interface WholeStoreOptions {
   readonly defer: (task: () => void) => void
   /** Keeps the engine open while it is read. */
   readonly reads: ReadGate
-  /** The engine cannot be read. */
+  /** Called if the engine cannot be read. */
   readonly onFailure: (failure: Error) => void
 }
 
 /**
- * All buckets as they are at one moment: for another member, as a file, as a hash. What waits is
- * written first, and the engine frozen before the next batch begins. The store goes on meanwhile.
+ * Point-in-time views of all buckets: a snapshot for another member, a database file or a hash.
+ * Pending changes are flushed first, and an engine snapshot is taken before the next batch starts.
+ * Writes continue meanwhile.
  *
- * Nothing starts on a closed backend. A snapshot or file that is open does not keep the engine
- * open: its next read fails.
+ * Nothing starts on a closed backend. An open snapshot or file does not keep the engine open: its
+ * next read fails.
  */
 export class WholeStore {
   readonly #options: WholeStoreOptions
@@ -43,9 +44,9 @@ export class WholeStore {
   }
 
   /**
-   * Everything, frozen as of one log entry, to be streamed to another member. `onCut` is called at
-   * that entry, now or when the batch under way is written: what else belongs to the snapshot is
-   * taken then. `form` is this program's own, or etcd's database file.
+   * Opens a snapshot as of one Raft entry, to be streamed to another member. `onCut` is called at
+   * that entry, either now or after the batch in flight is written, so that the caller can capture
+   * the rest of the snapshot. `form` selects this program's format or etcd's database file.
    */
   openSnapshot(
     done: (failure: Error | undefined, snapshot: StoreSnapshot | undefined) => void,
@@ -58,8 +59,7 @@ export class WholeStore {
         done(failure, undefined)
         return
       }
-      // No other batch begins before this returns, so the engine is exactly at the index written
-      // last.
+      // No other batch starts before this returns, so the engine is exactly at `writtenIndex`.
       const index = backend.writtenIndex
       if (form === 'own') {
         done(undefined, { index, body: createSnapshotBody(engine) })
@@ -67,40 +67,40 @@ export class WholeStore {
       }
       createDatabaseFile(engine).planned.then(
         (body) => done(undefined, { index, body }),
-        (broken: Error) => done(broken, undefined),
+        (error: Error) => done(error, undefined),
       )
     }, onCut)
   }
 
-  /** Whether a thread is making a database file of the store. */
+  /** Whether a worker thread is building a database file. */
   get isThreadBusy(): boolean {
     return this.#options.engine.isThreadBusy ?? false
   }
 
   /**
-   * Everything up to now as etcd's database file; the store goes on meanwhile. Who does not wait
-   * for it any more calls what this returns: `done` comes all the same.
+   * Opens the current contents as an etcd database file. Writes continue meanwhile. Returns a
+   * function that cancels the work; `done` is called even then.
    */
   openDatabaseFile(
     done: (failure: Error | undefined, file: DatabaseFile | undefined) => void,
   ): () => void {
     const { engine } = this.#options
-    let isGivenUp = false
+    let isCancelled = false
     let file: PlannedFile | undefined
     this.#flush((failure) => {
-      if (failure !== undefined || isGivenUp) {
+      if (failure !== undefined || isCancelled) {
         done(failure, undefined)
         return
       }
-      // The engine is frozen before this returns.
+      // The engine snapshot is taken before this call returns.
       file = createDatabaseFile(engine)
       file.planned.then(
         (planned) => done(undefined, planned),
-        (broken: Error) => done(broken, undefined),
+        (error: Error) => done(error, undefined),
       )
     })
     return () => {
-      isGivenUp = true
+      isCancelled = true
       file?.giveUp()
     }
   }
@@ -125,7 +125,7 @@ export class WholeStore {
     return undefined
   }
 
-  /** Gives nothing when the engine fails, which ends the process. */
+  /** Passes undefined to `done` if the engine fails, which makes the process exit. */
   #computeHash(done: (hash: number | undefined) => void): void {
     const { backend, engine, onFailure } = this.#options
     backend.flush(false, (failure) => {
@@ -133,9 +133,9 @@ export class WholeStore {
         done(undefined)
         return
       }
-      hashEngine(engine, (broken, hash) => {
-        if (broken !== undefined) onFailure(broken)
-        done(broken === undefined ? hash : undefined)
+      hashEngine(engine, (error, hash) => {
+        if (error !== undefined) onFailure(error)
+        done(error === undefined ? hash : undefined)
       })
     })
   }

@@ -2,10 +2,10 @@ import { compareBytes } from '../../core/mvcc/compare-bytes.js'
 import { type BoltFile, DEPTH_MAX } from './bolt-file.js'
 import { BoltFileError, type BoltPage } from './bolt-page.js'
 
-/** More problems are not listed: a file of gigabytes can have one on each page. */
+/** Limit on reported problems: a file of gigabytes can have one on every page. */
 const PROBLEMS_MAX = 10_000
 
-/** The keys that a page may have, by the branch above it: from the first to before the second. */
+/** The half-open key range that the parent branch allows for a page. */
 interface Bounds {
   readonly from: Uint8Array | undefined
   readonly to: Uint8Array | undefined
@@ -30,12 +30,12 @@ class PageSet {
 }
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
-const shown = (stack: readonly number[]): string => `[${stack.join(' ')}]`
+const formatStack = (stack: readonly number[]): string => `[${stack.join(' ')}]`
 
 /**
- * Lists the damage of a database file, in the texts and the order of bbolt's own check; empty when
- * it is sound. Also reports damage at which bbolt panics, such as truncated pages or wrong ids.
- * Memory: two bits for each page of the file.
+ * Lists the corruption in a database file, with the messages and in the order of bbolt's own check.
+ * Empty if the file is intact. Also reports corruption at which bbolt panics, such as truncated
+ * pages or wrong ids. Memory: two bits per page.
  */
 export function checkDatabase(file: BoltFile): readonly string[] {
   return new Check(file).run()
@@ -46,7 +46,7 @@ class Check {
   readonly #problems: string[] = []
   readonly #reached: PageSet
   readonly #freed: PageSet
-  /** Trees that share pages could have more ways through them than there are pages. */
+  /** Bounds the traversal: trees that share pages could have more paths than there are pages. */
   #visitsLeft: number
 
   constructor(file: BoltFile) {
@@ -64,7 +64,7 @@ class Check {
     for (const page of [0, 1]) this.#reached.add(page)
     if (meta.freelist !== undefined) this.#readFreelist(meta.freelist)
     this.#checkBucket(meta.root, 0)
-    // Without a list, the free pages are those that no tree has.
+    // Without a freelist, every unreachable page counts as free.
     if (meta.freelist !== undefined) this.#findLostPages()
     return this.#problems
   }
@@ -73,7 +73,7 @@ class Check {
     if (this.#problems.length < PROBLEMS_MAX) this.#problems.push(problem)
   }
 
-  /** Runs a step; damage ends it and is reported. */
+  /** Runs a step. Corruption aborts the step and is reported. */
   #guarded<T>(step: () => T): T | undefined {
     try {
       return step()
@@ -107,10 +107,10 @@ class Check {
     }
   }
 
-  /** The tree from this page on, and then those of the buckets in it. */
+  /** Checks the tree rooted at this page, and then the trees of its nested buckets. */
   #checkBucket(root: number, depth: number): void {
     if (depth > DEPTH_MAX) {
-      this.#report(`page ${root}: buckets are in each other without end`)
+      this.#report(`page ${root}: buckets are nested too deeply`)
       return
     }
     const below: number[] = []
@@ -120,18 +120,18 @@ class Check {
     for (const bucket of below) this.#checkBucket(bucket, depth + 1)
   }
 
-  /** Gives the last key below the page. `misplaced` gets what is wrong with the order of keys. */
+  /** Returns the last key of the subtree. Key order problems are added to `misplaced`. */
   #checkTree(
-    place: Readonly<{ id: number; above: readonly number[]; below: number[]; misplaced: string[] }>,
+    node: Readonly<{ id: number; above: readonly number[]; below: number[]; misplaced: string[] }>,
     bounds: Bounds,
   ): Uint8Array | undefined {
-    const { id, above, below, misplaced } = place
+    const { id, above, below, misplaced } = node
     const page = this.#guarded(() => this.#file.page(id))
     if (page === undefined) return undefined
     const stack = [...above, id]
     this.#noteReached(page, stack)
     if (stack.length > DEPTH_MAX || this.#visitsLeft <= 0) {
-      this.#report(`page ${id}: the tree leads back into itself (stack: ${shown(stack)})`)
+      this.#report(`page ${id}: the tree has a loop (stack: ${formatStack(stack)})`)
       return undefined
     }
     this.#visitsLeft -= 1
@@ -176,24 +176,24 @@ class Check {
   #noteReached(page: BoltPage, stack: readonly number[]): void {
     const { highWater } = this.#file.meta
     if (page.id > highWater) {
-      this.#report(`page ${page.id}: out of bounds: ${highWater} (stack: ${shown(stack)})`)
+      this.#report(`page ${page.id}: out of bounds: ${highWater} (stack: ${formatStack(stack)})`)
     }
     for (let id = page.id; id <= page.id + page.overflow; id += 1) {
       if (this.#reached.has(id)) {
-        this.#report(`page ${id}: multiple references (stack: ${shown(stack)})`)
+        this.#report(`page ${id}: multiple references (stack: ${formatStack(stack)})`)
       }
       this.#reached.add(id)
     }
     if (this.#freed.has(page.id)) this.#report(`page ${page.id}: reachable freed`)
     else if (!page.isNode) {
-      this.#report(`page ${page.id}: invalid type: ${page.kind} (stack: ${shown(stack)})`)
+      this.#report(`page ${page.id}: invalid type: ${page.kind} (stack: ${formatStack(stack)})`)
     }
   }
 }
 
-/** Keys ascend within a page, and are between those of the page above. */
+/** Checks that keys ascend within a page and lie within the bounds set by the parent page. */
 class KeyOrder {
-  /** The last key so far, also of the pages below. */
+  /** The last key so far, including those of child pages. */
   previous: Uint8Array | undefined
   readonly #page: BoltPage
   readonly #stack: readonly number[]
@@ -208,13 +208,13 @@ class KeyOrder {
     this.previous = bounds.from
   }
 
-  /** `where` is the page that the messages of bbolt name: of a branch, the child. */
+  /** `where` is the page that bbolt's messages name: for a branch, the child. */
   check(at: number, where: number, key: Uint8Array): void {
     const { previous } = this
     this.previous = key
-    const isBehind = previous === undefined || compareBytes(previous, key) < (at === 0 ? 1 : 0)
+    const isAscending = previous === undefined || compareBytes(previous, key) < (at === 0 ? 1 : 0)
     const isInside = this.#to === undefined || compareBytes(key, this.#to) < 0
-    if (!isBehind || !isInside) this.#explain({ at, where, key, previous })
+    if (!isAscending || !isInside) this.#explain({ at, where, key, previous })
   }
 
   #explain(
@@ -243,6 +243,6 @@ class KeyOrder {
 
   #report(problem: string): void {
     if (this.#problems.length < PROBLEMS_MAX)
-      this.#problems.push(`${problem} ${shown(this.#stack)}`)
+      this.#problems.push(`${problem} ${formatStack(this.#stack)}`)
   }
 }

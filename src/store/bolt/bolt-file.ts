@@ -10,7 +10,7 @@ export type ReadAt = (offset: number, bytes: number) => Uint8Array
 export interface BoltEntry {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** Length of the value, where that is known without it. */
+  /** Length of the value, if it is known without reading the value. */
   readonly valueBytes?: number
 }
 
@@ -18,24 +18,23 @@ const PAGE_BYTES_MIN = 512
 const PAGE_BYTES_MAX = 65_536
 /** Deeper than any tree whose branches have at least two children and whose ids fit the file. */
 export const DEPTH_MAX = 64
-/** The longest page with its continuation: values of etcd are far below it. */
+/** Maximum size of a page with its overflow pages. etcd's values are far smaller. */
 const NODE_BYTES_MAX = 2 ** 31
 
 export interface BoltMeta {
   readonly pageBytes: number
   readonly root: number
-  /** The page with the list of free pages; undefined when they are not listed. */
+  /** The freelist page; undefined if the freelist is not stored. */
   readonly freelist: number | undefined
-  /** The first page behind all that were ever used. */
+  /** The first page that has never been used. */
   readonly highWater: number
   readonly transaction: bigint
 }
 
 /**
- * The database file of etcd (bbolt), for reading. It must not change meanwhile: the caller makes
- * sure that no etcd runs on it. Pages are read when they are needed and not kept: memory
- * is that of one page for each level of a tree. Throws BoltFileError for what is no database or
- * damaged. All integers are little-endian.
+ * Reads an etcd database file (bbolt). The caller must ensure that no etcd is writing to it. Pages
+ * are read on demand and not cached, so memory use is one page per tree level. Throws BoltFileError
+ * if the file is corrupt or not a database. All integers are little-endian.
  */
 export class BoltFile {
   readonly meta: BoltMeta
@@ -48,12 +47,12 @@ export class BoltFile {
     this.meta = this.#newestMeta()
   }
 
-  /** Whole pages that the file has. */
+  /** Number of complete pages in the file. */
   get pages(): number {
     return Math.floor(this.#fileBytes / this.meta.pageBytes)
   }
 
-  /** The first meta page, or the second where a commit wrote that one last or the first is torn. */
+  /** The first meta page, or the second if it is newer or the first is torn. */
   #newestMeta(): BoltMeta {
     const first = this.#metaAt(0)
     const sizes: number[] = []
@@ -99,15 +98,15 @@ export class BoltFile {
   }
 
   /**
-   * All entries of a bucket, in bytewise order of their keys; none when there is no such bucket.
-   * The bytes are views of the page that they are in.
+   * All entries of a bucket in bytewise key order; none if the bucket does not exist. Keys and
+   * values are views of their page.
    */
   *entries(bucket: string): Generator<BoltEntry> {
     const name = new TextEncoder().encode(bucket)
     for (const { page, at } of this.#elements(this.meta.root)) {
       if (!page.isBucket(at)) continue
       const key = page.key(at)
-      if (key.length !== name.length || key.some((byte, place) => byte !== name[place])) continue
+      if (key.length !== name.length || key.some((byte, index) => byte !== name[index])) continue
       const root = this.bucketRoot(page, at)
       for (const found of this.#elements(root)) {
         if (found.page.isBucket(found.at)) continue
@@ -116,21 +115,18 @@ export class BoltFile {
     }
   }
 
-  /**
-   * Where the tree of a bucket begins: the number of a page, or, of a small bucket, the leaf that
-   * is inside its value.
-   */
+  /** The root of a bucket: a page id, or for an inline bucket the leaf stored in its value. */
   bucketRoot(page: BoltPage, at: number): number | BoltPage {
     const value = page.value(at)
-    if (value.length < BUCKET_HEAD_BYTES) throw page.damage(`bucket ${at} is cut off`)
+    if (value.length < BUCKET_HEAD_BYTES) throw page.damage(`bucket ${at} is truncated`)
     const root = readPageId(viewOf(value), 0)
     if (root !== 0) return root
     const inline = new BoltPage(value.slice(BUCKET_HEAD_BYTES), page.id)
-    if (!inline.isLeaf) throw page.damage(`bucket ${at} has a page of kind ${inline.kind} in it`)
+    if (!inline.isLeaf) throw page.damage(`inline bucket ${at} has page type ${inline.kind}`)
     return inline
   }
 
-  /** A page of any kind with its continuation. */
+  /** Reads a page of any kind, with its overflow pages. */
   page(id: number): BoltPage {
     const { pageBytes } = this.meta
     const offset = id * pageBytes
@@ -139,14 +135,14 @@ export class BoltFile {
     const bytes = this.#readAt(offset, pageBytes)
     const view = viewOf(bytes)
     const found = view.getBigUint64(0, true)
-    if (found !== BigInt(id)) throw new BoltFileError(`page ${id}: page ${found} is in its place`)
+    if (found !== BigInt(id)) throw new BoltFileError(`page ${id}: header has page id ${found}`)
     const overflow = view.getUint32(12, true)
     if (overflow === 0) return new BoltPage(bytes, id)
-    const whole = (overflow + 1) * pageBytes
-    if (whole > Math.min(left, NODE_BYTES_MAX)) {
-      throw new BoltFileError(`page ${id}: its ${overflow} further pages are out of bounds`)
+    const totalBytes = (overflow + 1) * pageBytes
+    if (totalBytes > Math.min(left, NODE_BYTES_MAX)) {
+      throw new BoltFileError(`page ${id}: its ${overflow} overflow pages are out of bounds`)
     }
-    return new BoltPage(this.#readAt(offset, whole), id)
+    return new BoltPage(this.#readAt(offset, totalBytes), id)
   }
 
   /** Elements of the leaves below a page, in order. */
@@ -154,18 +150,18 @@ export class BoltFile {
     const path: { readonly page: BoltPage; next: number }[] = []
     let visits = 0
     const enter = (page: BoltPage): void => {
-      if (!page.isNode) throw page.damage('a branch or leaf should be here')
-      // Each page is in one place of one tree: a tree with more of them leads back into itself.
+      if (!page.isNode) throw page.damage('expected a branch or leaf page')
+      // Each page occurs once in one tree, so more visits than pages mean a cycle.
       if (path.length >= DEPTH_MAX || visits > this.pages) throw page.damage('the tree has a loop')
       path.push({ page, next: 0 })
       visits += 1
     }
     enter(typeof root === 'number' ? this.page(root) : root)
-    for (let place = path.at(-1); place !== undefined; place = path.at(-1)) {
-      const { page } = place
+    for (let position = path.at(-1); position !== undefined; position = path.at(-1)) {
+      const { page } = position
       if (page.isLeaf) for (let at = 0; at < page.count; at += 1) yield { page, at }
-      if (page.isLeaf || place.next === page.count) path.pop()
-      else enter(this.page(page.child(place.next++)))
+      if (page.isLeaf || position.next === page.count) path.pop()
+      else enter(this.page(page.child(position.next++)))
     }
   }
 }

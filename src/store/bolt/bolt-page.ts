@@ -9,19 +9,19 @@ import {
   viewOf,
 } from './bolt-format.js'
 
-/** The file is no bbolt database, or a damaged one. Names the page and its kind. */
+/** The file is corrupt or not a bbolt database. The message names the page and its type. */
 export class BoltFileError extends Error {
   override readonly name = 'BoltFileError'
 }
 
-/** A 64-bit number that counts pages: more than 2^53 cannot be in a file. */
+/** Reads a 64-bit page id or page count. No file can have more than 2^53 pages. */
 export function readPageId(view: DataView, offset: number): number {
   const id = Number(view.getBigUint64(offset, true))
   if (!Number.isSafeInteger(id)) throw new BoltFileError('page id out of range')
   return id
 }
 
-/** The kind in the words of bbolt; its flags count in this order. */
+/** The page type as bbolt names it. The flags take precedence in this order. */
 export function kindOfPage(flags: number): string {
   if ((flags & PAGE_BRANCH) !== 0) return 'branch'
   if ((flags & PAGE_LEAF) !== 0) return 'leaf'
@@ -31,21 +31,21 @@ export function kindOfPage(flags: number): string {
 }
 
 /**
- * One page with the pages that continue it, as it is in the file. Elements are looked at only when
- * they are asked for; each that reaches out of the page throws a BoltFileError.
+ * One page with its overflow pages. Elements are decoded on access, and one that extends beyond the
+ * page throws a BoltFileError.
  */
 export class BoltPage {
   readonly id: number
   readonly kind: string
   readonly count: number
-  /** How many further pages belong to it. */
+  /** Number of overflow pages. */
   readonly overflow: number
   readonly #bytes: Uint8Array
   readonly #view: DataView
 
-  /** `id` is where it was read; of a page inside a bucket's value, the page that this is in. */
+  /** `id` is the page that was read; for an inline bucket, the page that contains it. */
   constructor(bytes: Uint8Array, id: number) {
-    if (bytes.length < HEADER_BYTES) throw new BoltFileError(`page ${id}: cut off`)
+    if (bytes.length < HEADER_BYTES) throw new BoltFileError(`page ${id}: truncated`)
     this.#bytes = bytes
     this.#view = viewOf(bytes)
     this.id = id
@@ -53,7 +53,7 @@ export class BoltPage {
     this.count = this.#view.getUint16(10, true)
     this.overflow = this.#view.getUint32(12, true)
     if (this.isNode && HEADER_BYTES + this.count * ELEMENT_BYTES > bytes.length) {
-      throw this.damage(`${this.count} elements are more than it has room for`)
+      throw this.damage(`${this.count} elements do not fit in the page`)
     }
   }
 
@@ -61,7 +61,7 @@ export class BoltPage {
     return this.kind === 'leaf'
   }
 
-  /** Whether it is part of a tree. */
+  /** Whether this is a branch or leaf page. */
   get isNode(): boolean {
     return this.isLeaf || this.kind === 'branch'
   }
@@ -77,7 +77,7 @@ export class BoltPage {
     return this.#slice(at, start, this.#view.getUint32(field + 4, true))
   }
 
-  /** Of a leaf. */
+  /** Leaf pages only. */
   value(at: number): Uint8Array {
     const element = HEADER_BYTES + at * ELEMENT_BYTES
     const start = element + this.#view.getUint32(element + 4, true)
@@ -85,33 +85,33 @@ export class BoltPage {
     return this.#slice(at, start + keyBytes, this.#view.getUint32(element + 12, true))
   }
 
-  /** Of a leaf: whether the value is a bucket. */
+  /** Leaf pages only: whether the value is a bucket. */
   isBucket(at: number): boolean {
     const flags = this.#view.getUint32(HEADER_BYTES + at * ELEMENT_BYTES, true)
     return (flags & ELEMENT_IS_BUCKET) !== 0
   }
 
-  /** Of a branch: the page below. */
+  /** Branch pages only: the id of a child page. */
   child(at: number): number {
     return readPageId(this.#view, HEADER_BYTES + at * ELEMENT_BYTES + 8)
   }
 
-  /** Of a list of free pages: their ids. More than 65,534 have their number in front. */
+  /** Freelist pages only: the free page ids. A count above 65,534 is stored before the ids. */
   freeIds(): number[] {
-    const many = 0xffff
-    const isLong = this.count === many
-    if (isLong && this.#bytes.length < HEADER_BYTES + 8) throw this.damage('cut off')
+    const countOverflow = 0xffff
+    const isLong = this.count === countOverflow
+    if (isLong && this.#bytes.length < HEADER_BYTES + 8) throw this.damage('truncated')
     const count = isLong ? readPageId(this.#view, HEADER_BYTES) : this.count
     const first = HEADER_BYTES + (isLong ? 8 : 0)
     if (first + count * 8 > this.#bytes.length) {
-      throw this.damage(`${count} ids are more than it has room for`)
+      throw this.damage(`${count} ids do not fit in the page`)
     }
     return Array.from({ length: count }, (_, at) => readPageId(this.#view, first + at * 8))
   }
 
   #slice(at: number, start: number, length: number): Uint8Array {
     const end = start + length
-    if (end > this.#bytes.length) throw this.damage(`element ${at} reaches out of it`)
+    if (end > this.#bytes.length) throw this.damage(`element ${at} extends beyond the page`)
     return this.#bytes.subarray(start, end)
   }
 }

@@ -18,7 +18,7 @@ interface Entry {
 }
 
 const FREELIST_PAGE = 2
-/** The list of buckets; the first bucket's own pages follow. */
+/** The root bucket, which lists the buckets. The pages of the first bucket follow it. */
 const ROOT_PAGE = 3
 
 /** Bytes that a leaf with these entries needs. */
@@ -31,9 +31,9 @@ export const leafBytes = (entries: readonly Entry[]): number =>
 /** A leaf with these entries, in the order given. */
 export function leafPage(
   entries: readonly Entry[],
-  place: Readonly<{ page: number; pages: number; flags?: number }>,
+  layout: Readonly<{ page: number; pages: number; flags?: number }>,
 ): Uint8Array {
-  const { page, pages, flags = 0 } = place
+  const { page, pages, flags = 0 } = layout
   const bytes = new Uint8Array(pages * PAGE_BYTES)
   writeHeader(viewOf(bytes), { page, flags: PAGE_LEAF, count: entries.length, pages })
   writeElements(bytes, entries, flags)
@@ -55,16 +55,16 @@ function writeElements(bytes: Uint8Array, entries: readonly Entry[], flags: numb
   }
 }
 
-/** A bucket that is written: one with a tree of its own, or one so small that it is in the list. */
+/** A bucket to write: either with its own tree, or small enough to be inline in the root bucket. */
 export interface PlannedBucket {
   readonly name: string
   readonly content: BucketPlan | readonly Entry[]
 }
 
-/** As bbolt does: a bucket whose only leaf takes no more has no page of its own. */
+/** As in bbolt, a bucket whose only leaf is at most this size is stored inline. */
 export const INLINE_BYTES_MAX = PAGE_BYTES / 4
 
-/** What the list of buckets has of one. A tree must have been placed. */
+/** A bucket's value in the root bucket. A tree must already have its pages assigned. */
 function bucketValue({ content }: PlannedBucket): Uint8Array {
   if (content instanceof BucketPlan) {
     const value = new Uint8Array(BUCKET_HEAD_BYTES)
@@ -79,8 +79,8 @@ function bucketValue({ content }: PlannedBucket): Uint8Array {
 }
 
 /**
- * Gives the trees their pages, one behind the other; the result is the number of all pages. Trees
- * in the list take 16 bytes wherever they are, so its length is known before.
+ * Assigns consecutive pages to the trees and returns the total number of pages. A tree takes 16
+ * bytes in the root bucket wherever it is, so the root's size is known in advance.
  */
 export function placeBuckets(buckets: readonly PlannedBucket[]): number {
   let page = ROOT_PAGE + listPages(buckets)
@@ -96,7 +96,7 @@ function listPages(buckets: readonly PlannedBucket[]): number {
   return Math.ceil(bytes / PAGE_BYTES)
 }
 
-/** What stands before the first tree. The names are in bytewise order; `pages` as placed. */
+/** The pages before the first tree. Buckets are in bytewise name order; `pages` is the total. */
 export function headPages(buckets: readonly PlannedBucket[], pages: number): Uint8Array {
   const rootPages = listPages(buckets)
   const bytes = new Uint8Array((ROOT_PAGE + rootPages) * PAGE_BYTES)
@@ -112,7 +112,7 @@ export function headPages(buckets: readonly PlannedBucket[], pages: number): Uin
   return bytes
 }
 
-/** Pages 0 and 1 are alike but for the transaction, which is the page's number. */
+/** Pages 0 and 1 differ only in the transaction id, which equals the page id. */
 function metaPage(page: number, pages: number): Uint8Array {
   const bytes = new Uint8Array(PAGE_BYTES)
   writeHeader(viewOf(bytes), { page, flags: PAGE_META, count: 0, pages: 1 })

@@ -2,7 +2,7 @@ import { invariant } from '../../base/invariant.js'
 import { ELEMENT_BYTES, HEADER_BYTES, PAGE_BRANCH, viewOf } from './bolt-format.js'
 import { NodeList } from './node-list.js'
 
-/** As most systems have it; a reader takes the size from the file. */
+/** The page size of most systems. Readers take the actual size from the file. */
 export const PAGE_BYTES = 4096
 
 /** Packs elements of known sizes into nodes of one page, or more for elements that need them. */
@@ -42,7 +42,7 @@ class Packer {
   }
 }
 
-/** A node's place in the file. */
+/** Position and size of a node in the file. */
 export interface NodePlace {
   readonly page: number
   readonly count: number
@@ -50,9 +50,8 @@ export interface NodePlace {
 }
 
 /**
- * Plans where the entries of one bucket go in the file. A first walk over the entries gives their
- * sizes; in a second one the leaves are written as planned, and the branches follow.
- * Takes some 10 bytes of memory for each page.
+ * Plans the file layout of one bucket. A first pass over the entries collects their sizes. A second
+ * pass writes the leaves as planned, and the branches follow. Memory: about 10 bytes per page.
  */
 export class BucketPlan {
   readonly #leaves = new Packer(1)
@@ -60,17 +59,17 @@ export class BucketPlan {
   #levels: readonly NodeList[] = []
   #firstPage = 0
 
-  /** The next entry, in bytewise order of the keys. */
+  /** Adds the next entry, in bytewise key order. */
   add(key: Uint8Array, valueBytes: number): void {
     this.#leaves.add(key, valueBytes)
   }
 
-  /** After the last entry: the pages from `firstPage` on are this bucket's. Gives the next one. */
+  /** After the last entry, assigns pages starting at `firstPage`. Returns the next free page. */
   place(firstPage: number): number {
     let below = this.#leaves.end()
     const levels = [below]
     while (below.length > 1) {
-      // With one child a branch, the levels above long keys would never come down to one root.
+      // With one child per branch, the levels above long keys would never converge to one root.
       const packer = new Packer(2)
       for (const { firstKey } of below) packer.add(firstKey, 0)
       below = packer.end()
@@ -81,7 +80,7 @@ export class BucketPlan {
     return levels.reduce((page, level) => page + level.pages, firstPage)
   }
 
-  /** The page that the tree begins at: the last one's node, or the only leaf. */
+  /** The root page: the node of the last level, which may be the only leaf. */
   get rootPage(): number {
     const below = this.#levels.slice(0, -1)
     return below.reduce((page, level) => page + level.pages, this.#firstPage)
@@ -99,7 +98,7 @@ export class BucketPlan {
     return undefined
   }
 
-  /** The branches, which stand behind the leaves, level by level. */
+  /** The branch pages, which follow the leaves level by level. */
   *branches(): Generator<Uint8Array> {
     let childPage = this.#firstPage
     let ownPage = this.#firstPage + (this.#levels[0]?.pages ?? 0)

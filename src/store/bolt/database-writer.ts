@@ -13,8 +13,8 @@ import { LeafWriter } from './leaf-writer.js'
 export interface BucketSource {
   readonly name: string
   /**
-   * The rows in bytewise order of their keys; walked twice, and both times the same. Each is used
-   * only until the next one is asked for.
+   * The rows in bytewise key order. Called twice, and must yield the same rows both times. A row is
+   * used only until the next one is requested.
    */
   rows(): AsyncIterable<BoltEntry> | Iterable<BoltEntry>
 }
@@ -26,13 +26,12 @@ export interface PlannedDatabase {
   parts(): AsyncGenerator<Uint8Array, undefined>
 }
 
-/** Pages that are handed over together: a page alone costs more to pass on than to write. */
+/** Pages are yielded in parts of this size: yielding a single page costs more than writing it. */
 const PART_BYTES = 256 * 1024
 
 /**
- * Plans a bbolt file, which takes a first walk over all rows; the second one makes its pages.
- * `buckets` are in bytewise order of their names. Memory: some 10 bytes for each page of 4 KiB,
- * and the part at hand.
+ * Plans a bbolt file in a first pass over all rows; a second pass produces its pages. `buckets`
+ * must be in bytewise name order. Memory: about 10 bytes per 4 KiB page, plus the current part.
  */
 export async function planDatabase(buckets: readonly BucketSource[]): Promise<PlannedDatabase> {
   const planned: PlannedBucket[] = []
@@ -55,7 +54,7 @@ export async function planDatabase(buckets: readonly BucketSource[]): Promise<Pl
   }
 }
 
-/** The first walk over a bucket: the rows themselves when they are few and small. */
+/** The first pass over a bucket. Returns the rows themselves if the bucket can be inline. */
 async function contentOf(source: BucketSource): Promise<PlannedBucket['content']> {
   const plan = new BucketPlan()
   let small: BoltEntry[] | undefined = []
@@ -64,12 +63,12 @@ async function contentOf(source: BucketSource): Promise<PlannedBucket['content']
     plan.add(row.key, row.valueBytes ?? row.value.length)
     if (small === undefined) return
     bytes += leafBytes([row]) - leafBytes([])
-    // Copies: a row holds until the next one only.
+    // Copy, because a row is valid only until the next one.
     if (bytes <= INLINE_BYTES_MAX) small.push({ key: row.key.slice(), value: row.value.slice() })
     else small = undefined
   }
   const rows = source.rows()
-  // An `await` for each row would take longer than the row.
+  // An `await` per row would cost more than processing the row.
   if (Symbol.iterator in rows) for (const row of rows) add(row)
   else for await (const row of rows) add(row)
   return small ?? plan
@@ -90,6 +89,6 @@ async function* leavesOf(source: BucketSource, plan: BucketPlan): AsyncGenerator
     }
   }
   const last = leaves.end()
-  if (last === undefined) throw new Error(`bucket ${source.name} gave other rows than before`)
+  if (last === undefined) throw new Error(`bucket ${source.name} changed between the two passes`)
   yield last
 }

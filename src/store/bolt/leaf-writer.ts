@@ -2,36 +2,36 @@ import type { BoltEntry } from './bolt-file.js'
 import { ELEMENT_BYTES, HEADER_BYTES, PAGE_LEAF, viewOf } from './bolt-format.js'
 import { type BucketPlan, PAGE_BYTES, writeHeader } from './bucket-plan.js'
 
-/** Writes the leaves of a bucket as they were planned, each row to its place at once. */
+/** Writes the leaves of a bucket as planned, copying each row directly to its final position. */
 export class LeafWriter {
   readonly #leaves: ReturnType<BucketPlan['leaves']>
   readonly #partBytes: number
   #part = new Uint8Array()
   #view = viewOf(this.#part)
-  /** Behind the last leaf that was begun. */
+  /** End offset of the current leaf. */
   #end = 0
-  /** Rows that the leaf at hand still wants. */
-  #wanted = 0
-  /** Where the next row's element goes, and where its key. */
+  /** Rows still missing from the current leaf. */
+  #rowsLeft = 0
+  /** Offsets of the next row's element and of its key. */
   #element = 0
   #data = 0
-  #isWrong = false
+  #hasMismatch = false
 
-  /** Leaves are handed over in parts of this size, or of one leaf that is larger. */
+  /** Leaves are returned in parts of `partBytes`, or of one leaf if that is larger. */
   constructor(plan: BucketPlan, partBytes: number) {
     this.#leaves = plan.leaves()
     this.#partBytes = partBytes
   }
 
-  /** Writes the next row; gives the leaves before it when they fill a part. */
+  /** Writes the next row. Returns the preceding leaves once they fill a part. */
   add({ key, value }: BoltEntry): Uint8Array | undefined {
-    const full = this.#wanted === 0 ? this.#begin() : undefined
+    const full = this.#rowsLeft === 0 ? this.#begin() : undefined
     const element = this.#element
     const data = this.#data
     const valueAt = data + key.length
     // More rows than planned: `end` reports it.
-    if (valueAt + value.length > this.#end) this.#isWrong = true
-    if (this.#isWrong) return full
+    if (valueAt + value.length > this.#end) this.#hasMismatch = true
+    if (this.#hasMismatch) return full
     const view = this.#view
     view.setUint32(element + 4, data - element, true)
     view.setUint32(element + 8, key.length, true)
@@ -40,23 +40,24 @@ export class LeafWriter {
     this.#part.set(value, valueAt)
     this.#element = element + ELEMENT_BYTES
     this.#data = valueAt + value.length
-    this.#wanted -= 1
+    this.#rowsLeft -= 1
     return full
   }
 
-  /** The last leaves; undefined when the rows were not those of the plan. */
+  /** Returns the last leaves; undefined if the rows did not match the plan. */
   end(): Uint8Array | undefined {
-    const isWhole = !this.#isWrong && this.#wanted === 0 && this.#leaves.next().done === true
-    return isWhole ? this.#part.subarray(0, this.#end) : undefined
+    const isComplete =
+      !this.#hasMismatch && this.#rowsLeft === 0 && this.#leaves.next().done === true
+    return isComplete ? this.#part.subarray(0, this.#end) : undefined
   }
 
   #begin(): Uint8Array | undefined {
-    const { value: place } = this.#leaves.next()
-    if (place === undefined) {
-      this.#isWrong = true
+    const { value: layout } = this.#leaves.next()
+    if (layout === undefined) {
+      this.#hasMismatch = true
       return undefined
     }
-    const { page, count, pages } = place
+    const { page, count, pages } = layout
     const bytes = pages * PAGE_BYTES
     let full: Uint8Array | undefined
     if (this.#end + bytes > this.#part.length) {
@@ -69,7 +70,7 @@ export class LeafWriter {
     this.#end = start + bytes
     const header = { page, flags: PAGE_LEAF, count, pages }
     writeHeader(viewOf(this.#part.subarray(start, this.#end)), header)
-    this.#wanted = count
+    this.#rowsLeft = count
     this.#element = start + HEADER_BYTES
     this.#data = this.#element + count * ELEMENT_BYTES
     return full

@@ -1,25 +1,25 @@
 /** One node of a tree: a leaf or a branch. */
 export interface PlannedNode {
-  /** The first one in it; a view that holds until the next node. */
+  /** The node's first key: a view that is valid until the next node. */
   readonly firstKey: Uint8Array
-  /** Its elements. */
+  /** Number of elements. */
   readonly count: number
-  /** The pages that it takes. */
+  /** Number of pages. */
   readonly pages: number
 }
 
 const CHUNK_BYTES = 64 * 1024
 /** Four lengths and two counts, at most. */
-const NODE_HEAD_BYTES_MAX = 6 * 5
+const NODE_HEADER_BYTES_MAX = 6 * 5
 const FIRST_KEY_BYTES = 64
 
 /**
- * The nodes of one level of a tree, in order: a file of gigabytes has a million. Of a key only what
- * differs from the key before it is kept, as revisions differ in a few bytes in their middle.
- * Memory: about 8 bytes for each such node.
+ * The nodes of one tree level, in order. A file of gigabytes has a million, so each key is stored
+ * as its difference from the previous key: revisions differ only in a few middle bytes. Memory:
+ * about 8 bytes per such node.
  */
 export class NodeList {
-  /** Of all nodes. */
+  /** Total over all nodes. */
   pages = 0
   length = 0
   readonly #chunks: Uint8Array[] = []
@@ -30,19 +30,19 @@ export class NodeList {
   push({ firstKey: key, count, pages }: PlannedNode): void {
     const last = this.#last
     const both = Math.min(last.length, key.length)
-    let before = 0
-    while (before < both && key[before] === last[before]) before += 1
-    let behind = 0
-    while (behind < both - before && key.at(-1 - behind) === last.at(-1 - behind)) behind += 1
-    const own = key.subarray(before, key.length - behind)
-    if (this.#end + NODE_HEAD_BYTES_MAX + own.length > this.#chunk.length) {
-      this.#chunk = new Uint8Array(Math.max(CHUNK_BYTES, NODE_HEAD_BYTES_MAX + own.length))
+    let prefix = 0
+    while (prefix < both && key[prefix] === last[prefix]) prefix += 1
+    let suffix = 0
+    while (suffix < both - prefix && key.at(-1 - suffix) === last.at(-1 - suffix)) suffix += 1
+    const middle = key.subarray(prefix, key.length - suffix)
+    if (this.#end + NODE_HEADER_BYTES_MAX + middle.length > this.#chunk.length) {
+      this.#chunk = new Uint8Array(Math.max(CHUNK_BYTES, NODE_HEADER_BYTES_MAX + middle.length))
       this.#chunks.push(this.#chunk)
       this.#end = 0
     }
-    for (const number of [count, pages, before, behind, own.length]) this.#varint(number)
-    this.#chunk.set(own, this.#end)
-    this.#end += own.length
+    for (const number of [count, pages, prefix, suffix, middle.length]) this.#varint(number)
+    this.#chunk.set(middle, this.#end)
+    this.#end += middle.length
     this.#last = key.slice()
     this.pages += pages
     this.length += 1
@@ -63,24 +63,25 @@ export class NodeList {
           value += (byte - 0x80) * factor
         }
       }
-      // A count is never 0: behind the last node of a chunk there are zeros.
+      // A count is never 0, so a zero byte marks the end of a chunk.
       while (left > 0 && at < chunk.length && chunk[at] !== 0) {
         const count = varint()
         const pages = varint()
-        const before = varint()
-        const behind = varint()
-        const own = varint()
-        const length = before + own + behind
+        const prefix = varint()
+        const suffix = varint()
+        const middle = varint()
+        const length = prefix + middle + suffix
         if (length > bytes.length) {
           const larger = new Uint8Array(length * 2)
           larger.set(bytes)
           bytes = larger
         }
         if (length !== firstKey.length || firstKey.buffer !== bytes.buffer) {
-          bytes.copyWithin(before + own, firstKey.length - behind, firstKey.length)
+          bytes.copyWithin(prefix + middle, firstKey.length - suffix, firstKey.length)
           firstKey = bytes.subarray(0, length)
         }
-        for (let place = before; place < before + own; place++) bytes[place] = chunk[at++] as number
+        for (let index = prefix; index < prefix + middle; index++)
+          bytes[index] = chunk[at++] as number
         left -= 1
         yield { firstKey, count, pages }
       }

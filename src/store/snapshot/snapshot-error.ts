@@ -3,7 +3,7 @@ export const snapshotErrorTexts = {
   /** The file is empty, or holds no data. */
   EMPTY: 'snap: empty snapshot',
   CRC_MISMATCH: 'snap: crc mismatch',
-  /** The file, or the snapshot in it, is not a message at all. */
+  /** The file, or the snapshot in it, is not a valid protobuf message. */
   UNREADABLE: 'snap: snapshot cannot be decoded',
 } as const
 

@@ -5,36 +5,36 @@ import { WireError } from '../../wire/reader.js'
 import { Writer } from '../../wire/writer.js'
 import { SnapshotError } from './snapshot-error.js'
 
-/** A snapshot as its file holds it: the encoded snapshot behind its checksum. */
+/** Encodes a snapshot file: the checksum, then the encoded snapshot. */
 export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
   const data = Snapshot.encode(snapshot)
   return SnapshotFile.encode({ crc: crc32c(data), data })
 }
 
-/** Data of so many bytes is written from where it is: each part costs a sync, a copy memory. */
-const APART_BYTES_MIN = 1024 ** 2
+/** Data of at least this size is written without a copy. Each part costs a sync, a copy memory. */
+const ZERO_COPY_BYTES_MIN = 1024 ** 2
 /** Tags of `Snapshot.data`, and of the file's checksum and data. */
 const [STATE_TAG, CRC_TAG, DATA_TAG] = [0x0a, 0x08, 0x12]
 
-/** The same bytes in parts that follow each other. Large data is one of them, and is not copied. */
+/** The bytes of `encodeSnapshotFile` in consecutive parts. Large data is one part, not a copy. */
 export function snapshotFileParts(snapshot: Snapshot): readonly Uint8Array[] {
   const { data, metadata } = snapshot
-  if (data.length < APART_BYTES_MIN) return [encodeSnapshotFile(snapshot)]
+  if (data.length < ZERO_COPY_BYTES_MIN) return [encodeSnapshotFile(snapshot)]
   const out = new Writer()
   out.byte(STATE_TAG)
   out.counter(data.length)
   const before = out.take()
-  const behind = Snapshot.encode({ metadata })
-  const parts = [before, data, behind]
+  const after = Snapshot.encode({ metadata })
+  const parts = [before, data, after]
   out.byte(CRC_TAG)
   out.uint32(parts.reduce((crc, part) => crc32c(part, 0, part.length, crc), 0))
   out.byte(DATA_TAG)
-  out.counter(before.length + data.length + behind.length)
+  out.counter(before.length + data.length + after.length)
   out.raw(before)
-  return [out.take(), data, behind]
+  return [out.take(), data, after]
 }
 
-/** Reads what `encodeSnapshotFile` wrote, or etcd. Throws SnapshotError. */
+/** Decodes a file written by `encodeSnapshotFile` or by etcd. Throws SnapshotError. */
 export function decodeSnapshotFile(bytes: Uint8Array): Snapshot {
   if (bytes.length === 0) throw new SnapshotError('EMPTY')
   const { crc, data } = decoded(() => SnapshotFile.decode(bytes))

@@ -15,31 +15,28 @@ import {
 } from './snapshot-name.js'
 import type { SpareSnapshot } from './spare-snapshot.js'
 
-/** Unfinished files, which a start removes. */
+/** Temporary files, which are removed at startup. */
 const UNFINISHED = /^(tmp|db\.tmp)/
-/**
- * Names that may be here beside snapshots: the databases, what they are made in, what was set
- * aside.
- */
+/** Other expected files: databases, temporary files, and snapshots renamed as broken. */
 const EXPECTED = /^(db|tmp.*|db\.tmp.*|.*\.snap\.db|.*\.snap\.broken)$/
 
 export interface SnapshotFilesOptions {
   readonly disk: Disk
-  /** `member/snap`, without a slash at the end. */
+  /** `member/snap`, without a trailing slash. */
   readonly directory: string
   readonly log?: Log
   readonly observer?: SnapshotFileObserver
-  /** Follows the newest snapshot, and replaces its file when that is lost. */
+  /** Keeps a copy of the newest snapshot, to replace its file if that is lost. */
   readonly spare?: SpareSnapshot
 }
 
-/** Called with how long the parts of a save took, ms. */
+/** Receives the durations of the phases of a save, in ms. */
 export interface SnapshotFileObserver {
   readonly clock: Pick<Clock, 'monotonicMs'>
   saved(took: Readonly<{ encodingMs: number; writingMs: number }>): void
 }
 
-/** Snapshot files of one member. Only one save is under way at a time. */
+/** The snapshot files of one member. At most one save is in flight. */
 export class SnapshotFiles {
   readonly #disk: Disk
   readonly #directory: string
@@ -56,10 +53,7 @@ export class SnapshotFiles {
     this.#spare = options.spare
   }
 
-  /**
-   * Creates the directory when it is missing, and removes unfinished files; returns what it
-   * removed.
-   */
+  /** Creates the directory if it is missing, and removes temporary files. Returns their names. */
   prepare(): readonly string[] {
     this.#disk.makeDirectory(this.#directory)
     const unfinished = this.#disk.list(this.#directory).filter((name) => UNFINISHED.test(name))
@@ -71,8 +65,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes a snapshot's file; at `done` it is durable under its name. It is written under another
-   * name first, so that a file with a snapshot's name is whole. Index 0 is no snapshot.
+   * Writes a snapshot file, which is durable at `done`. It is written under a temporary name and
+   * then renamed, so a file with a snapshot's name is always complete. The index must be above 0.
    */
   save(snapshot: Snapshot, done: (error: DiskError | undefined) => void): void {
     invariant(!this.#isSaving, 'one snapshot is saved at a time')
@@ -113,7 +107,7 @@ export class SnapshotFiles {
     })
   }
 
-  /** Snapshots by name, newest first. Warns of files that do not belong here. */
+  /** Snapshot file names, newest first. Warns about unexpected files. */
   list(): readonly string[] {
     const names: string[] = []
     for (const name of this.#disk.list(this.#directory)) {
@@ -131,15 +125,15 @@ export class SnapshotFiles {
   }
 
   /**
-   * The newest snapshot that is whole and that `isBacked` is true for: whether the write-ahead log
-   * has a record of it. One that cannot be read is renamed to `<name>.broken`; the spare or the one
-   * before is tried. Undefined when there is none: etcd's `snap: no available snapshot`.
+   * The newest intact snapshot that the WAL has a record of, according to `isRecorded`. An
+   * unreadable file is renamed to `<name>.broken`, and the spare or the previous snapshot is tried.
+   * Undefined if there is none: etcd's `snap: no available snapshot`.
    */
-  loadNewest(isBacked: (snapshot: SnapshotPosition) => boolean): Snapshot | undefined {
+  loadNewest(isRecorded: (snapshot: SnapshotPosition) => boolean): Snapshot | undefined {
     const spareName = this.#restoreFromSpare()
     for (const name of this.list()) {
-      const snapshot = this.#readOrSetAside(name)
-      if (snapshot === undefined || !isBacked(snapshot.metadata)) continue
+      const snapshot = this.#readOrMarkBroken(name)
+      if (snapshot === undefined || !isRecorded(snapshot.metadata)) continue
       if (name !== spareName) this.#writeSpare(snapshot)
       return snapshot
     }
@@ -153,9 +147,11 @@ export class SnapshotFiles {
     const name = snapshotName(snapshot.metadata)
     const path = this.#path(name)
     // A release without spares may have saved newer snapshots, and purged this one.
-    const isNeedless = (one: string): boolean =>
-      one >= name && parseSnapshotName(one) !== undefined && this.#readOrSetAside(one) !== undefined
-    if (this.#disk.list(this.#directory).some(isNeedless)) return name
+    const isSameOrNewerIntact = (one: string): boolean =>
+      one >= name &&
+      parseSnapshotName(one) !== undefined &&
+      this.#readOrMarkBroken(one) !== undefined
+    if (this.#disk.list(this.#directory).some(isSameOrNewerIntact)) return name
     const unfinished = this.#path(`tmp.${name}`)
     const file = this.#disk.open(unfinished, { create: true, isDurable: true })
     try {
@@ -180,13 +176,16 @@ export class SnapshotFiles {
   }
 
   /**
-   * Removes the oldest snapshots while there are more than `filesMax` (0 = keeps all), and the
-   * databases that came with snapshots older than the oldest that stays. `backed` is the index of
-   * the newest snapshot that the log has a record of: newer ones stay and do not count, as after a
-   * crash the log goes on from that one. Returns the names. Throws DiskError.
+   * Removes the oldest snapshots while there are more than `filesMax` (0 keeps all), and the
+   * databases received with snapshots older than the oldest one kept. `recordedIndex` is the index
+   * of the newest snapshot that the WAL has a record of. Newer snapshots are kept and not counted,
+   * because recovery after a crash starts from the recorded one. Returns the removed names. Throws
+   * DiskError.
    */
-  purge(filesMax: number, backed: LogIndex): readonly string[] {
-    const names = this.list().filter((name) => (parseSnapshotName(name)?.index ?? 0) <= backed)
+  purge(filesMax: number, recordedIndex: LogIndex): readonly string[] {
+    const names = this.list().filter(
+      (name) => (parseSnapshotName(name)?.index ?? 0) <= recordedIndex,
+    )
     const kept = filesMax === 0 ? names : names.slice(0, filesMax)
     const oldest = kept.at(-1)
     const oldestIndex = oldest === undefined ? undefined : parseSnapshotName(oldest)?.index
@@ -200,7 +199,7 @@ export class SnapshotFiles {
     return removed
   }
 
-  #readOrSetAside(name: string): Snapshot | undefined {
+  #readOrMarkBroken(name: string): Snapshot | undefined {
     try {
       return this.read(name)
     } catch (error) {
@@ -230,7 +229,7 @@ export class SnapshotFiles {
   }
 }
 
-/** Writes one part behind the other from `offset` on, up to the first failure. */
+/** Writes the parts consecutively from `offset`, and stops at the first failure. */
 function writeParts(
   file: DiskFile,
   [part, ...rest]: readonly Uint8Array[],
@@ -244,7 +243,7 @@ function writeParts(
   })
 }
 
-/** Passes on what is not a DiskError: it is a mistake in the program. */
+/** Rethrows anything other than a DiskError, because that is a bug. */
 function asDiskError(error: unknown): DiskError {
   if (error instanceof Error && error.name === 'DiskError') return error as DiskError
   throw error

@@ -1,6 +1,6 @@
 import { type LogIndex, logIndex, type Term, term } from '../../base/ids.js'
 
-/** Where in the log a snapshot was taken, as its file's name says it. */
+/** The Raft log position of a snapshot, as given in its file name. */
 export interface SnapshotPosition {
   readonly term: Term
   readonly index: LogIndex
@@ -11,11 +11,11 @@ const DATABASE_PATTERN = /^([0-9a-f]{16})\.snap\.db$/
 
 const hex16 = (value: number): string => value.toString(16).padStart(16, '0')
 
-/** `<term>-<index>.snap`, both as 16 hex digits: the order of names is the order of snapshots. */
+/** `<term>-<index>.snap`, both as 16 hex digits, so that names sort in snapshot order. */
 export const snapshotName = (position: SnapshotPosition): string =>
   `${hex16(position.term)}-${hex16(position.index)}.snap`
 
-/** Reads a name; undefined when it is not that of a snapshot. */
+/** Returns undefined if `name` is not a snapshot file name. */
 export function parseSnapshotName(name: string): SnapshotPosition | undefined {
   const match = PATTERN.exec(name)
   if (match === null) return undefined
@@ -25,10 +25,7 @@ export function parseSnapshotName(name: string): SnapshotPosition | undefined {
   }
 }
 
-/**
- * The index of a `<index>.snap.db`, a database that came with a snapshot; undefined for other
- * names.
- */
+/** The index in `<index>.snap.db`, a database received with a snapshot; otherwise undefined. */
 export function parseDatabaseName(name: string): LogIndex | undefined {
   const match = DATABASE_PATTERN.exec(name)
   return match === null ? undefined : logIndex(Number.parseInt(match[1] as string, 16))

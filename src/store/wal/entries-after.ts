@@ -4,16 +4,16 @@ import { validSnapshots } from './valid-snapshots.js'
 import { WalError } from './wal-error.js'
 
 /**
- * Reads the WAL from an applied entry on, which need not be that of a snapshot. Undefined when the
- * WAL cannot continue that entry: segments were purged, or a snapshot from the leader took the
- * place of entries. Throws WalError for a corrupt WAL. Cost: reads every segment.
+ * Reads the WAL after an applied entry, which need not be a snapshot's. Returns undefined if the
+ * WAL does not continue from that entry: segments were purged, or a snapshot from the leader
+ * replaced entries. Throws WalError for a corrupt WAL. Cost: reads every segment.
  */
 export function readWalAfter(
   wal: { readonly disk: Disk; readonly directory: string },
   applied: WalPosition,
 ): WalContents | undefined {
   const records = validSnapshots(wal)
-  // The backend of etcd 3.4 has no term.
+  // The backend of etcd 3.4 does not store the term.
   const from = records.find(({ index }) => index === applied.index) ?? applied
   let contents: WalContents
   try {
@@ -24,7 +24,8 @@ export function readWalAfter(
     throw error
   }
   const { entries } = contents
-  // Entries that end in a snapshot's term are the ones that were committed (Raft §5.3).
+  // If the entry at a snapshot's index has its term, all entries up to it are the committed ones
+  // (Raft §5.3).
   const isCommitted = records.every(
     ({ index, term }) => index <= from.index || entries[index - from.index - 1]?.term === term,
   )

@@ -19,15 +19,15 @@ import { WalError } from './wal-error.js'
 import type { WalOptions } from './wal-options.js'
 import { roomLimit, ZERO_STEPS_BYTES } from './zero-ahead.js'
 
-/** A log that is locked, whole, and ready to be appended to. */
+/** A WAL that is locked, verified and ready for appending. */
 export interface OpenedLog {
   readonly contents: WalContents
   readonly held: HeldSegments
-  /** Behind the last record of the tail segment. */
+  /** Offset after the last record of the tail segment. */
   readonly offset: number
-  /** Running checksum there. */
+  /** Running checksum at `offset`. */
   readonly crc: number
-  /** False when the tail segment lacks the records that open it. */
+  /** False if the tail segment lacks its initial records. */
   readonly tailHasMetadata: boolean
 }
 
@@ -37,23 +37,23 @@ const parentOf = (path: string): string => {
 }
 
 /**
- * Builds the first segment and gives it its name at the end: a log exists whole or not at all. A
- * directory that is there already may be a volume, which cannot be renamed and has more in it: then
- * the segment is renamed, otherwise `<directory>.tmp`.
+ * Creates a WAL atomically: it is built under a temporary name and then renamed. Normally
+ * `<directory>.tmp` is renamed. An existing directory may be a mount point, which cannot be renamed
+ * and may contain other files, so in that case only the segment is renamed.
  */
 export function createLog(options: WalOptions & { readonly metadata: Uint8Array }): OpenedLog {
   const { disk, directory, metadata, log } = options
   const isPresent = disk.stat(directory) !== undefined
   if (isPresent && segmentsAmong(disk.list(directory)).length > 0) throw new WalError('EXISTS')
-  const building = isPresent ? directory : `${directory}.tmp`
+  const buildDirectory = isPresent ? directory : `${directory}.tmp`
   if (!isPresent) {
-    disk.removeTree(building)
-    disk.makeDirectory(building)
+    disk.removeTree(buildDirectory)
+    disk.makeDirectory(buildDirectory)
   }
   const held = new HeldSegments(log)
   try {
     const first = segmentName(0, logIndex(0))
-    const path = `${building}/${first.name}`
+    const path = `${buildDirectory}/${first.name}`
     const file = openSegment(options, isPresent ? `${path}.tmp` : path, true)
     held.add(first, file)
     const out = new Writer()
@@ -61,14 +61,17 @@ export function createLog(options: WalOptions & { readonly metadata: Uint8Array 
     encoder.chain(out)
     encoder.metadata(out, metadata)
     encoder.snapshot(out, WalSnapshot.create())
-    const room = Math.min(ZERO_STEPS_BYTES[0], roomLimit(options.segmentBytes ?? SEGMENT_BYTES))
-    const content = new Uint8Array(Math.max(room, out.position))
+    const preallocated = Math.min(
+      ZERO_STEPS_BYTES[0],
+      roomLimit(options.segmentBytes ?? SEGMENT_BYTES),
+    )
+    const content = new Uint8Array(Math.max(preallocated, out.position))
     content.set(out.view())
     file.writeSync(content, 0)
     if (isPresent) disk.rename(`${path}.tmp`, path)
-    disk.syncDirectory(building)
+    disk.syncDirectory(buildDirectory)
     if (!isPresent) {
-      disk.rename(building, directory)
+      disk.rename(buildDirectory, directory)
       disk.syncDirectory(parentOf(directory))
     }
     const contents: WalContents = {
@@ -88,11 +91,11 @@ export function createLog(options: WalOptions & { readonly metadata: Uint8Array 
 
 export interface OpenLogOptions extends WalOptions {
   readonly from: WalPosition
-  /** Whether a snapshot counts as not found unless the log says that it is committed. */
+  /** If true, a snapshot counts as not found unless the WAL's commit index has reached it. */
   readonly mustBeCommitted?: boolean
 }
 
-/** Locks, reads and where needed repairs a log. `snapshot` is its record of `from`. */
+/** Locks and reads a WAL, and repairs its tail if needed. `snapshot` is its record of `from`. */
 export function openLog(options: OpenLogOptions): OpenedLog & { readonly snapshot: WalSnapshot } {
   const { disk, directory, from, log } = options
   const segments = segmentsFrom(listSegments(disk, directory), from.index)
@@ -106,8 +109,8 @@ export function openLog(options: OpenLogOptions): OpenedLog & { readonly snapsho
     removeUnfinished(disk, directory)
     const replayed = replaySegments(options, segments)
     const { contents, end, tailHasMetadata, snapshot } = replayed
-    const isEarly = options.mustBeCommitted && (contents.hardState?.commit ?? 0) < from.index
-    if (snapshot === undefined || isEarly) throw new WalError('SNAPSHOT_NOT_FOUND')
+    const isUncommitted = options.mustBeCommitted && (contents.hardState?.commit ?? 0) < from.index
+    if (snapshot === undefined || isUncommitted) throw new WalError('SNAPSHOT_NOT_FOUND')
     if (contents.metadata === undefined) throw new WalError('METADATA_MISSING')
     cleanTail(options, held.tail.segment, held.tail.file, replayed)
     return { contents, held, offset: end.offset, crc: end.crc, tailHasMetadata, snapshot }
@@ -127,16 +130,16 @@ function openSegment(
   return options.disk.open(path, { create, isDurable })
 }
 
-/** Segments that were begun and never got their name. */
+/** Removes segments that were created but never renamed to their final name. */
 function removeUnfinished(disk: Disk, directory: string): void {
   const unfinished = disk.list(directory).filter((name) => name.endsWith('.tmp'))
   for (const name of unfinished) disk.remove(`${directory}/${name}`)
 }
 
 /**
- * Makes sure that nothing follows the last good record. A torn record is kept in a copy first.
- * Bytes behind a zero length were never acknowledged, and would be read as records once new ones
- * reach up to them: they are zeroed.
+ * Ensures that nothing follows the last valid record. A segment with a torn record is copied before
+ * it is truncated. Bytes after a zero length field are zeroed: they were never acknowledged, and
+ * would be read as records once new records reach them.
  */
 function cleanTail(
   options: WalOptions,

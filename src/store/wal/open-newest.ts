@@ -8,8 +8,9 @@ import type { WalOptions } from './wal-options.js'
 const BEGINNING: WalPosition = { index: ZERO_INDEX, term: ZERO_TERM }
 
 /**
- * Opens a log behind the newest snapshot that it backs, or at its beginning. `loadNewest` offers
- * snapshots, the newest first, and returns the one that was accepted. Throws as `Wal.open` does.
+ * Opens the WAL at the newest snapshot that it has a record of, or else at its beginning.
+ * `loadNewest` offers snapshots, newest first, and returns the one that was accepted. Throws the
+ * same errors as `Wal.open`.
  */
 export function openAtNewest<Snapshot>(
   options: WalOptions,
@@ -24,8 +25,8 @@ export function openAtNewest<Snapshot>(
 }
 
 /**
- * Undefined when the log does not back the snapshot; it is not changed then. Nearly always it does:
- * so it is opened at once, and read a second time only to find out why that failed.
+ * Returns undefined, leaving the WAL unchanged, if the WAL has no record of the snapshot. That is
+ * rare, so the WAL is opened first, and is read again only to find out why opening failed.
  */
 function maybeOpen(options: WalOptions, from: WalPosition): OpenedWal | undefined {
   try {

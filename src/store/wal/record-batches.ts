@@ -10,36 +10,37 @@ import { RecordEncoder } from './record-encoder.js'
 import { segmentName } from './segment-name.js'
 import { LAZY_BYTES_MAX } from './wal-options.js'
 
-/** What a record can take beside an entry's own encoding. */
+/** Upper bound on the bytes that a record adds to the encoded entry. */
 const RECORD_OVERHEAD_BYTES = 32
-/** What the records of a hard state and of a segment's start can take, generously. */
+/** Generous upper bound on a hard state record plus the initial records of a segment. */
 const STATE_ALLOWANCE_BYTES = 1024
-/** For entries from this size on, room is made for all of a save at once. */
+/** If the first entry of a save is larger, buffer space for the whole save is reserved at once. */
 const LARGE_ENTRY_BYTES = 16 * 1024
 /**
- * Buffers up to this share of a segment are used again: new memory costs a large batch more than
- * its checksum. Segments are small where memory is.
+ * Buffers up to this fraction of the segment size are reused: for a large batch, allocation costs
+ * more than the checksum. The limit scales with the segment size, which is small when memory is.
  */
-const KEPT_SHARE = 1 / 8
-const KEPT_BYTES_MIN = 1024 * 1024
-/** In a simulated run some segments are full at this part of their size. */
-const SMALL_SEGMENT_PART = 16
+const REUSED_FRACTION = 1 / 8
+const REUSED_BYTES_MIN = 1024 * 1024
+/** In a simulation, some segments are cut at the segment size divided by this number. */
+const SMALL_SEGMENT_DIVISOR = 16
 
 /**
- * What is saved and not with the disk yet: records, encoded at once, in batches that each go into
- * one segment. A batch that fills its segment is sealed; what is saved next opens a new one.
+ * Records that were saved but not yet submitted to the disk. They are encoded immediately, into
+ * batches that never span segments. When a segment is full its batch is sealed, and the next save
+ * starts a new segment.
  */
 export class RecordBatches {
   readonly #segmentBytes: number
-  /** At how many bytes the segment that is filled now counts as full. */
+  /** Size at which the current segment counts as full. */
   #segmentLimit: number
   readonly #metadata: Uint8Array
   readonly #encoder: RecordEncoder
   readonly #pool: BatchPool
-  /** Full batches that end their segment, oldest first. */
+  /** Batches that complete their segment, oldest first. */
   readonly #sealed: Batch[] = []
   #filling: Batch
-  /** Where the next record will be in its segment, which may not exist yet. */
+  /** Offset of the next record in its segment, whose file may not exist yet. */
   #position: number
   /** Sequence number of that segment. */
   #sequence: number
@@ -53,13 +54,13 @@ export class RecordBatches {
     this.#segmentLimit = segmentBytes
     this.#metadata = contents.metadata
     this.#encoder = new RecordEncoder(crc)
-    this.#pool = new BatchPool(Math.max(KEPT_BYTES_MIN, segmentBytes * KEPT_SHARE))
+    this.#pool = new BatchPool(Math.max(REUSED_BYTES_MIN, segmentBytes * REUSED_FRACTION))
     this.#filling = this.#pool.take()
     this.#position = offset
     this.#sequence = held.tail.segment.sequence
     this.#hardState = contents.hardState
     this.#lastIndex = contents.lastIndex
-    if (!tailHasMetadata) this.#addOpening()
+    if (!tailHasMetadata) this.#addInitialRecords()
   }
 
   /** Index of the last entry, or snapshot, that was added. */
@@ -67,42 +68,42 @@ export class RecordBatches {
     return this.#lastIndex
   }
 
-  /** Bytes that were added and are not `onWritten`. */
+  /** Bytes that were added and not yet reported through `onWritten`. */
   get queuedBytes(): number {
     return this.#queuedBytes
   }
 
-  /** The batch that takes what is added next. */
+  /** The batch that receives the next records. */
   get filling(): Batch {
     return this.#filling
   }
 
-  /** The last batch that ends its segment and still waits. */
+  /** The newest sealed batch that has not been taken for writing. */
   get lastSealed(): Batch | undefined {
     return this.#sealed.at(-1)
   }
 
-  /** The batch that has to be written next; undefined = what there is may wait. */
+  /** The batch that must be written next; undefined if the buffered records can wait. */
   get next(): Batch | undefined {
     return this.#sealed[0] ?? (this.#filling.mustWrite ? this.#filling : undefined)
   }
 
-  /** Whether what is added next begins a new segment. */
+  /** Whether the next record starts a new segment. */
   get isSegmentFull(): boolean {
     return this.#position >= this.#segmentLimit
   }
 
-  /** Whether records that need no sync have waited for company long enough. */
+  /** Whether so many records that need no sync are buffered that they should be written. */
   get isLazyFull(): boolean {
     return this.#filling.out.position >= LAZY_BYTES_MAX || buggify('wal/write-lazy-at-once')
   }
 
-  /** No less than where the segment would end with these entries and a hard state in it. */
+  /** Upper bound on the segment's end offset after adding these entries and a hard state. */
   endWith(entries: readonly Entry[]): number {
     return this.#position + sizeBound(entries) + STATE_ALLOWANCE_BYTES
   }
 
-  /** Whether a segment that ends there is full. */
+  /** Whether a segment that ends at offset `end` is full. */
   isFullAt(end: number): boolean {
     return end >= this.#segmentLimit
   }
@@ -112,7 +113,7 @@ export class RecordBatches {
     if (entries.length === 0 && isEmpty) return
     this.#maybeStartSegment()
     const { out } = this.#filling
-    // Room for all of them at once: a buffer that grows by doubling copies large ones many times.
+    // Reserve once: a buffer that grows by doubling would copy large entries many times.
     const isLarge = (entries[0]?.data.length ?? 0) > LARGE_ENTRY_BYTES
     if (isLarge) out.reserve(sizeBound(entries))
     for (const entry of entries) {
@@ -131,13 +132,13 @@ export class RecordBatches {
     if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index
   }
 
-  /** Takes out the batch that is written now: `next`, or `filling`. */
+  /** Removes the batch that is about to be written: `next` or `filling`. */
   take(batch: Batch): void {
     if (batch === this.#filling) this.#filling = this.#pool.take()
     else this.#sealed.shift()
   }
 
-  /** Takes out everything, when nothing will be written any more. */
+  /** Removes all batches. Called when nothing will be written any more. */
   takeAll(): readonly Batch[] {
     const all = [...this.#sealed.splice(0), this.#filling]
     this.#filling = this.#pool.take()
@@ -149,14 +150,14 @@ export class RecordBatches {
     this.#queuedBytes -= bytes
   }
 
-  /** The batch's buffer may be used again. */
-  giveBack(batch: Batch): void {
-    this.#pool.giveBack(batch)
+  /** Returns the batch's buffer to the pool. */
+  release(batch: Batch): void {
+    this.#pool.release(batch)
   }
 
   /** Frees the buffers that hold no records. */
   forgetBuffers(): void {
-    this.#pool.forgetSpare()
+    this.#pool.clear()
     this.#filling.out.shrink()
   }
 
@@ -169,7 +170,7 @@ export class RecordBatches {
     if (!this.isSegmentFull) return
     mark('wal/segment-begun')
     this.#segmentLimit = buggify('wal/small-segment')
-      ? Math.ceil(this.#segmentBytes / SMALL_SEGMENT_PART)
+      ? Math.ceil(this.#segmentBytes / SMALL_SEGMENT_DIVISOR)
       : this.#segmentBytes
     if (this.#filling.out.position > 0) {
       this.#sealed.push(this.#filling)
@@ -178,11 +179,13 @@ export class RecordBatches {
     this.#sequence++
     this.#filling.startsSegment = segmentName(this.#sequence, nextIndex(this.#lastIndex))
     this.#position = 0
-    this.#addOpening()
+    this.#addInitialRecords()
   }
 
-  /** A segment can be read without those before it: checksum so far, metadata, hard state. */
-  #addOpening(): void {
+  /**
+   * Adds the running checksum, metadata and hard state, so that a segment can be read on its own.
+   */
+  #addInitialRecords(): void {
     const { out } = this.#filling
     this.#count(this.#encoder.chain(out))
     this.#count(this.#encoder.metadata(out, this.#metadata))
@@ -193,7 +196,7 @@ export class RecordBatches {
 const isEmptyHardState = (state: HardState): boolean =>
   state.term === 0 && state.vote === 0n && state.commit === 0
 
-/** No less than the bytes that the entries' records take. */
+/** Upper bound on the size of the entries' records. */
 function sizeBound(entries: readonly Entry[]): number {
   let bytes = 0
   for (const entry of entries) bytes += entrySize(entry) + RECORD_OVERHEAD_BYTES

@@ -14,26 +14,26 @@ import {
   writeFrameHeader,
 } from './record.js'
 
-/** Tag and type, tag of the checksum, five bytes of checksum at most. */
-const CRC_AT = 3
+/** Offset of the checksum in a record: after the type's tag, the type and the checksum's tag. */
+const CRC_OFFSET = 3
 const CRC_BYTES_MAX = 5
 /** Tags of walpb.Record: 1 type, 2 crc, 3 data. */
 const TAG_TYPE = 0x08
 const TAG_CRC = 0x10
 const TAG_DATA = 0x1a
-/** Holds a hard state until it is in its record. */
+/** Temporary buffer for encoding a hard state. */
 const scratch = new Writer(64)
-/** A frame's length is written in 32 bits here. */
+/** The encoder writes a frame's length as a 32-bit number. */
 const RECORD_BYTES_MAX = 0x7fff_ffff
 
 /**
- * Turns what is saved into framed records, straight into the buffer that goes to the disk, and
- * carries the checksum that runs over the data of all records from one to the next.
+ * Encodes framed records directly into the write buffer, and maintains the running checksum over
+ * the data of all records.
  */
 export class RecordEncoder {
   #crc: number
 
-  /** @param crc Running checksum of everything before: 0 at the beginning of a log. */
+  /** @param crc Running checksum of all earlier records; 0 at the beginning of a WAL. */
   constructor(crc: number) {
     this.#crc = crc
   }
@@ -43,7 +43,7 @@ export class RecordEncoder {
     return this.#crc
   }
 
-  /** Appends an entry's record; returns the bytes of its frame. */
+  /** Appends an entry record and returns the size of its frame. */
   entry(out: Writer, entry: Entry): number {
     const start = out.position
     const dataBytes = entrySize(entry)
@@ -67,11 +67,11 @@ export class RecordEncoder {
   }
 
   /**
-   * The record that opens a segment: it has no data, so the running checksum stays what it says.
+   * Appends the CRC record that starts a segment. It has no data and leaves the checksum unchanged.
    */
   chain(out: Writer): number {
     const start = out.position
-    out.reserve(FRAME_HEADER_BYTES + CRC_AT + CRC_BYTES_MAX)
+    out.reserve(FRAME_HEADER_BYTES + CRC_OFFSET + CRC_BYTES_MAX)
     out.position += FRAME_HEADER_BYTES
     const { buffer } = out
     buffer[out.position++] = TAG_TYPE
@@ -89,12 +89,13 @@ export class RecordEncoder {
   }
 
   /**
-   * Writes what precedes the data, with the widest checksum in mind; returns where the data begins.
+   * Writes the fields before the data, leaving space for the longest checksum. Returns the offset
+   * of the data.
    */
   #begin(out: Writer, type: number, dataBytes: number): number {
     invariant(dataBytes <= RECORD_BYTES_MAX, 'a record fits its frame')
-    const room = FRAME_HEADER_BYTES + CRC_AT + CRC_BYTES_MAX + 1 + 5 + dataBytes + 8
-    if (out.position + room > out.buffer.length) out.reserve(room)
+    const frameBytesMax = FRAME_HEADER_BYTES + CRC_OFFSET + CRC_BYTES_MAX + 1 + 5 + dataBytes + 8
+    if (out.position + frameBytesMax > out.buffer.length) out.reserve(frameBytesMax)
     out.position += FRAME_HEADER_BYTES
     const { buffer } = out
     buffer[out.position++] = TAG_TYPE
@@ -108,13 +109,13 @@ export class RecordEncoder {
     return out.position
   }
 
-  /** Writes the checksum once the data is there, and closes the room that a short one leaves. */
+  /** Writes the checksum of the data, and closes the gap that a short checksum leaves. */
   #finish(out: Writer, start: number, dataAt: number, dataBytes: number): number {
-    invariant(out.position === dataAt + dataBytes, 'the data has the size that was announced')
+    invariant(out.position === dataAt + dataBytes, 'the data has the size that was declared')
     this.#crc = crc32c(out.buffer, dataAt, out.position, this.#crc)
     const end = out.position
-    const crcAt = start + FRAME_HEADER_BYTES + CRC_AT
-    // Nearly every checksum takes all of the room.
+    const crcAt = start + FRAME_HEADER_BYTES + CRC_OFFSET
+    // Most checksums need all five bytes.
     const spare = this.#crc >= 0x1000_0000 ? 0 : CRC_BYTES_MAX - varintSize(this.#crc)
     if (spare > 0) out.buffer.copyWithin(crcAt + CRC_BYTES_MAX - spare, crcAt + CRC_BYTES_MAX, end)
     out.position = crcAt
@@ -123,10 +124,7 @@ export class RecordEncoder {
     return this.#close(out, start)
   }
 
-  /**
-   * Writes the frame's length and zeros behind the record: the buffer still holds what it held
-   * before.
-   */
+  /** Writes the frame header and zeroes the padding, because a reused buffer holds old bytes. */
   #close(out: Writer, start: number): number {
     const recordBytes = out.position - start - FRAME_HEADER_BYTES
     const padding = writeFrameHeader(out.buffer, start, recordBytes)

@@ -15,30 +15,29 @@ import { WalError } from './wal-error.js'
 
 /** Where reading ended. */
 export interface ReadEnd {
-  /** Place among the segments of the one that reading ended in. */
+  /** Index of the segment in which reading ended. */
   readonly segment: number
-  /** Behind the last good record in it. */
+  /** Offset after the last valid record in that segment. */
   readonly offset: number
-  /** Behind its last byte that is not zero, `offset` at least. */
+  /** Offset after the segment's last non-zero byte; at least `offset`. */
   readonly contentEnd: number
-  /** Running checksum behind the last good record. */
+  /** Running checksum after the last valid record. */
   readonly crc: number
-  /** Whether a record behind it was written in part. */
+  /** Whether a partially written record follows. */
   readonly isTorn: boolean
 }
 
-/** Behind a length of zero, the rest of its sector and the first byte of a record are looked at. */
+/** After a zero length field, the rest of its sector and the record's first byte are checked. */
 const HEADER_VIEW_BYTES = FRAME_HEADER_BYTES + SECTOR_BYTES
 
 /**
- * Walks the records of consecutive segments and verifies the checksum that runs through all of
- * them. What is damaged throws WalError; a record that was written in part ends the walk, in the
- * last segment only.
+ * Reads the records of consecutive segments and verifies the running checksum. Throws WalError on
+ * corruption. A partially written record ends the iteration, but only in the last segment.
  */
 export class RecordReader {
   readonly #paths: readonly string[]
   readonly #window: SegmentWindow
-  #at = -1
+  #segmentIndex = -1
   #offset = 0
   #crc = 0
   #isTorn = false
@@ -50,12 +49,12 @@ export class RecordReader {
     this.#open(0)
   }
 
-  /** Place of the segment that the last record came from. */
+  /** Index of the segment that the last record came from. */
   get segment(): number {
-    return this.#at
+    return this.#segmentIndex
   }
 
-  /** Behind the last good record in it. */
+  /** Offset after the last valid record in that segment. */
   get offset(): number {
     return this.#offset
   }
@@ -72,14 +71,14 @@ export class RecordReader {
       if (header !== undefined) return this.#record(header)
       if (!isUnwritten(bytes, at)) throw new WalError('BAD_LENGTH')
       if (this.#isLast) return undefined
-      this.#open(this.#at + 1)
+      this.#open(this.#segmentIndex + 1)
     }
   }
 
   /** Where reading ended; call it once, when `next` gave undefined. */
   end(): ReadEnd {
     return {
-      segment: this.#at,
+      segment: this.#segmentIndex,
       offset: this.#offset,
       contentEnd: this.#window.endOfContent(this.#offset),
       crc: this.#crc,
@@ -88,13 +87,13 @@ export class RecordReader {
   }
 
   get #isLast(): boolean {
-    return this.#at === this.#paths.length - 1
+    return this.#segmentIndex === this.#paths.length - 1
   }
 
   #open(at: number): void {
     const path = this.#paths[at]
     invariant(path !== undefined, 'a segment to open exists')
-    this.#at = at
+    this.#segmentIndex = at
     this.#offset = 0
     this.#window.open(path)
   }
@@ -111,14 +110,14 @@ export class RecordReader {
       record = WalRecord.decode(bytes.subarray(start, start + header.recordBytes))
     } catch (error) {
       if (!(error instanceof WireError)) throw error
-      return this.#damaged(header, start, () => new WalError('BAD_RECORD', { cause: error }))
+      return this.#tornOrCorrupt(header, start, () => new WalError('BAD_RECORD', { cause: error }))
     }
     if (record.type === RECORD_CRC) this.#chain(record.crc)
     else {
       const { data } = record
       const crc = data === undefined ? this.#crc : crc32c(data, 0, data.length, this.#crc)
       if (crc !== record.crc) {
-        return this.#damaged(header, start, () => new WalError('RECORD_CRC_MISMATCH'))
+        return this.#tornOrCorrupt(header, start, () => new WalError('RECORD_CRC_MISMATCH'))
       }
       this.#crc = crc
     }
@@ -126,15 +125,15 @@ export class RecordReader {
     return record
   }
 
-  /** The first segment that is read says where the checksum stands; each further one must agree. */
+  /** The first segment read sets the running checksum; each later segment must continue it. */
   #chain(crc: number): void {
     if (this.#crc !== 0 && crc !== this.#crc) throw new WalError('CHAIN_CRC_MISMATCH')
     this.#crc = crc
   }
 
   /**
-   * The header announces more than the file has. It is the end of an interrupted write when what is
-   * there begins a record of that length; otherwise the length itself is damaged.
+   * Handles a frame that extends past the end of the file. It is a torn write if the bytes present
+   * are the start of a record of that length. Otherwise the length field is corrupt.
    */
   #beyondEnd(header: FrameHeader, start: number): undefined {
     const { bytes } = this.#window
@@ -150,7 +149,7 @@ export class RecordReader {
     })
   }
 
-  #damaged(header: FrameHeader, start: number, error: () => WalError): undefined {
+  #tornOrCorrupt(header: FrameHeader, start: number, error: () => WalError): undefined {
     const end = start + header.recordBytes + header.paddingBytes
     if (this.#isLast && isTornRecord(this.#window.bytes, start, end, header))
       return this.#torn('TORN')
@@ -165,9 +164,9 @@ export class RecordReader {
 }
 
 /**
- * Whether nothing was written behind a length of zero. A sector is written whole or not at all, so
- * that no interrupted write can have left just the length out; but the next write, which was under
- * way at the same time, may have reached the same sector. No record begins with a zero.
+ * Whether a zero length field marks the end of the written data. Sector writes are atomic, so a
+ * torn write cannot omit only the length. However, the next write, which was in flight at the same
+ * time, may have reached the same sector. No record starts with a zero byte.
  */
 function isUnwritten(bytes: Uint8Array, at: number): boolean {
   return bytes[at + FRAME_HEADER_BYTES] === 0 || isZeroToSectorEnd(bytes, at)

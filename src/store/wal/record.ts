@@ -1,7 +1,7 @@
 /**
- * Framing of log records (docs/formats/wal.md). A frame is 8 bytes of length, little endian, then
- * the record, then zeros up to a multiple of 8. The low 56 bits of the length count the record's
- * bytes; when zeros follow, the top byte is 0x80 with their number in its low 3 bits.
+ * Framing of WAL records (docs/formats/wal.md). A frame is an 8-byte little-endian length, the
+ * record, and zero padding up to a multiple of 8. The low 56 bits of the length hold the record's
+ * size. If there is padding, the top byte is 0x80 plus the padding size in its low 3 bits.
  */
 
 /** walpb.Record.type. */
@@ -11,22 +11,22 @@ export const RECORD_STATE = 3
 export const RECORD_CRC = 4
 export const RECORD_SNAPSHOT = 5
 
-/** Bytes of the length in front of a record. */
+/** Size of the length field that precedes a record. */
 export const FRAME_HEADER_BYTES = 8
-/** Frames begin at multiples of this, so that the length never lies across two sectors. */
+/** Frames are aligned so that a length field never spans two sectors. */
 export const FRAME_ALIGNMENT = 8
-/** What a disk writes whole: a torn record lacks one of these, at least. */
+/** The unit that a disk writes atomically. A torn record lacks at least one sector. */
 export const SECTOR_BYTES = 512
-/** A segment is cut when so many bytes are in it: 64 million, not 64 MiB. */
+/** Size at which a segment is cut: 64 million bytes, not 64 MiB. */
 export const SEGMENT_BYTES = 64_000_000
 
-/** Zeros that follow a record of so many bytes. */
+/** Number of padding bytes after a record of this size. */
 export const paddingOf = (recordBytes: number): number =>
   (FRAME_ALIGNMENT - (recordBytes % FRAME_ALIGNMENT)) % FRAME_ALIGNMENT
 
 /**
- * What a frame's header says. `isPlausible` is false when no writer can have made it; etcd before
- * 3.0 wrote no padding, whatever the length.
+ * A decoded frame header. `isPlausible` is false if no writer can have produced it. etcd before 3.0
+ * wrote no padding, whatever the length.
  */
 export interface FrameHeader {
   readonly recordBytes: number
@@ -41,7 +41,7 @@ const readUint32 = (bytes: Uint8Array, at: number): number =>
     ((bytes[at + 3] as number) << 24)) >>>
   0
 
-/** Reads a header; undefined for eight zeros, which end a segment. */
+/** Reads a header. Returns undefined for eight zero bytes, which mark the end of a segment. */
 export function readFrameHeader(bytes: Uint8Array, at: number): FrameHeader | undefined {
   const low = readUint32(bytes, at)
   const high = readUint32(bytes, at + 4)
@@ -55,7 +55,7 @@ export function readFrameHeader(bytes: Uint8Array, at: number): FrameHeader | un
   return { recordBytes, paddingBytes, isPlausible }
 }
 
-/** Writes a header for a record of `recordBytes`, below 2^32; returns the bytes of its padding. */
+/** Writes the header for a record of `recordBytes` (below 2^32). Returns the padding size. */
 export function writeFrameHeader(bytes: Uint8Array, at: number, recordBytes: number): number {
   const padding = paddingOf(recordBytes)
   bytes[at] = recordBytes & 0xff

@@ -16,29 +16,29 @@ import { type SegmentName, segmentsAmong, segmentsFrom } from './segment-name.js
 import { SegmentWindow } from './segment-window.js'
 import { WalError, walErrorTexts } from './wal-error.js'
 
-/** The snapshot that reading starts behind; index 0 and term 0 for the beginning of the log. */
+/** The snapshot after which reading starts; index 0 and term 0 for the beginning of the WAL. */
 export interface WalPosition {
   readonly index: LogIndex
   readonly term: Term
 }
 
-/** What a log holds from a snapshot on. */
+/** The contents of a WAL from a snapshot on. */
 export interface WalContents {
-  /** As given to `Wal.create`; undefined when the log is too damaged to have one. */
+  /** As passed to `Wal.create`; undefined if a corrupt WAL has none. */
   readonly metadata: Uint8Array | undefined
-  /** The last one saved; undefined when none was. */
+  /** The last hard state saved, if any. */
   readonly hardState: HardState | undefined
-  /** Entries behind the snapshot, without a gap. Neighbours may share memory, with nothing else. */
+  /** Consecutive entries after the snapshot. They may share memory only with each other. */
   readonly entries: readonly Entry[]
-  /** Index of the last entry or snapshot in the log, whichever is higher. */
+  /** Index of the last entry or snapshot in the WAL, whichever is higher. */
   readonly lastIndex: LogIndex
-  /** Whether the log has a record of the snapshot it was opened at. */
+  /** Whether the WAL has a record of the snapshot it was opened at. */
   readonly isSnapshotFound: boolean
-  /** Whether the last record was written in part; opening for writing has cut it off. */
+  /** Whether the last record was partially written. Opening for writing truncates it. */
   readonly isTorn: boolean
 }
 
-/** A replay knows beside the contents where writing goes on. */
+/** The contents of a WAL, and the position at which writing continues. */
 export interface Replay {
   readonly contents: WalContents
   /** Segments that were read, oldest first. */
@@ -46,7 +46,7 @@ export interface Replay {
   readonly end: ReadEnd
   /** Whether the last segment has its metadata record, so that it can be read alone. */
   readonly tailHasMetadata: boolean
-  /** The log's record of the snapshot that it was read from; undefined = it has none. */
+  /** The WAL's record of the snapshot at which reading started, if it has one. */
   readonly snapshot: WalSnapshot | undefined
 }
 
@@ -54,14 +54,11 @@ export interface ReplayOptions {
   readonly disk: Disk
   readonly directory: string
   readonly from: WalPosition
-  /** So much of a segment is read at once, unless a record is longer. Default 1 MiB. */
+  /** Bytes of a segment to read at once, unless a record is longer. Default 1 MiB. */
   readonly windowBytes?: number
 }
 
-/**
- * Reads a log for its content, changing nothing and without a lock. A torn end is left out and
- * reported.
- */
+/** Reads a WAL without locking or changing it. A torn last record is skipped and reported. */
 export function readWal(options: ReplayOptions): WalContents {
   return replay(options).contents
 }
@@ -96,7 +93,7 @@ export function replaySegments(options: ReplayOptions, segments: readonly Segmen
   }
 }
 
-/** The segments in a log's directory, oldest first; the error FILE_NOT_FOUND when there is none. */
+/** The segments in a WAL directory, oldest first. Throws FILE_NOT_FOUND if there are none. */
 export function listSegments(disk: Disk, directory: string): readonly SegmentName[] {
   const isDirectory = disk.stat(directory)?.kind === 'directory'
   const segments = isDirectory ? segmentsAmong(disk.list(directory)) : []
@@ -104,20 +101,20 @@ export function listSegments(disk: Disk, directory: string): readonly SegmentNam
   return segments
 }
 
-/** The segments that reading would have to begin with are not there, or one between is missing. */
+/** The error for a missing first segment, or a gap in the sequence of segments. */
 export function notFound(directory: string, index?: LogIndex): WalError {
   const wanted = index === undefined ? 'any entry' : `entry ${index + 1}`
-  const message = `${walErrorTexts.FILE_NOT_FOUND}: no files in ${directory} that hold ${wanted}`
+  const message = `${walErrorTexts.FILE_NOT_FOUND}: no files in ${directory} that contain ${wanted}`
   return new WalError('FILE_NOT_FOUND', {
-    message: `${message} and, without a gap, all behind it`,
+    message: `${message} and all later entries without a gap`,
   })
 }
 
 const NOTHING = new Uint8Array(0)
-/** Three tags with a varint of ten bytes each. */
+/** Maximum size of an encoded hard state: three tags, each with a ten-byte varint. */
 const STATE_BYTES_MAX = 33
 
-/** Decodes what a record holds; the checksum was right, so a failure is the writer's. */
+/** Decodes a record's data. Its checksum was valid, so a failure is the writer's fault. */
 export function decodeRecord<Value>(decode: (data: Uint8Array) => Value, data: Uint8Array): Value {
   try {
     return decode(data)
@@ -130,18 +127,18 @@ export function decodeRecord<Value>(decode: (data: Uint8Array) => Value, data: U
 const isSame = (a: Uint8Array, b: Uint8Array): boolean =>
   a.length === b.length && a.every((byte, at) => byte === b[at])
 
-/** Gathers a log's content record by record. */
+/** Accumulates the contents of a WAL record by record. */
 class ReplayState {
   readonly #from: WalPosition
   #metadata: Uint8Array | undefined
   #hardState: HardState | undefined
   readonly #entries: Entry[] = []
   #lastIndex: LogIndex
-  /** Of the newest entry that the snapshot takes the place of. */
+  /** Term of the last entry read whose index is that of the snapshot. */
   #termAtStart: Term | undefined
   /** Segment of the last metadata record. */
   metadataSegment = -1
-  /** The first record of the snapshot that reading starts behind. */
+  /** The first record of the snapshot after which reading starts. */
   snapshot: WalSnapshot | undefined
 
   constructor(from: WalPosition) {
@@ -155,7 +152,8 @@ class ReplayState {
         this.#entry(decodeRecord((bytes) => Entry.decode(bytes), data))
         break
       case RECORD_STATE:
-        // No checksum covers the type: a damaged one may call an entry a state. Most are longer.
+        // The checksum does not cover the type, so a corrupt type can turn an entry into a hard
+        // state. Most entries are longer than a hard state.
         if (data.length > STATE_BYTES_MAX) throw new WalError('BAD_RECORD')
         this.#hardState = decodeRecord((bytes) => HardState.decode(bytes), data)
         break
@@ -188,9 +186,10 @@ class ReplayState {
   }
 
   /**
-   * A later entry of the same index replaces it and all behind it: a new leader overwrote them.
-   * Also one that the snapshot stands for: what was behind it is not behind the snapshot. (etcd
-   * keeps it, and the log ends in too early a term: its votes could lose what is committed.)
+   * A later entry with the same index replaces the earlier one and all its successors, because a
+   * new leader overwrote them. This also holds for an entry that the snapshot covers: its old
+   * successors do not follow the snapshot. (etcd keeps them. Its Raft log then ends in too low a
+   * term, and its votes could lose committed entries.)
    */
   #entry(entry: Entry): void {
     const { type, term, index, data } = entry
@@ -201,7 +200,7 @@ class ReplayState {
     if (at === -1) this.#termAtStart = term
     if (at < 0) return
     if (at > entries.length) throw new WalError('ENTRY_GAP')
-    // The data is a view of bytes that the next read overwrites.
+    // Copy, because the next read overwrites `data`.
     entries.push({ type, term, index, data: copyToSlab(data) })
   }
 
@@ -211,7 +210,8 @@ class ReplayState {
     if (snapshot.term !== this.#from.term) throw new WalError('SNAPSHOT_MISMATCH')
     this.snapshot ??= snapshot
     if (this.#termAtStart === undefined || this.#termAtStart === snapshot.term) return
-    // A leader sent the snapshot because the log here was not its own: no entry is behind it.
+    // The leader sent this snapshot because the local Raft log conflicted with its own, so no
+    // earlier entry follows the snapshot.
     this.#entries.length = 0
     this.#lastIndex = snapshot.index
   }

@@ -1,6 +1,6 @@
 import { type LogIndex, logIndex } from '../../base/ids.js'
 
-/** What a segment's name says: `<sequence>-<index>.wal`, both as 16 hex digits. */
+/** A parsed segment file name: `<sequence>-<index>.wal`, both as 16 hex digits. */
 export interface SegmentName {
   readonly name: string
   /** Counts segments from 0, without a gap. */
@@ -17,7 +17,7 @@ export function segmentName(sequence: number, index: LogIndex): SegmentName {
   return { name: `${hex16(sequence)}-${hex16(index)}.wal`, sequence, index }
 }
 
-/** Reads a name; undefined when it is not that of a segment. */
+/** Returns undefined if `name` is not a segment file name. */
 export function parseSegmentName(name: string): SegmentName | undefined {
   const match = PATTERN.exec(name)
   if (match === null) return undefined
@@ -27,7 +27,7 @@ export function parseSegmentName(name: string): SegmentName | undefined {
   return { name, sequence, index: logIndex(index) }
 }
 
-/** The segments among `names`, oldest first; every other name is left out. */
+/** The segments among `names`, oldest first. Other names are ignored. */
 export function segmentsAmong(names: readonly string[]): SegmentName[] {
   return names
     .map(parseSegmentName)
@@ -36,8 +36,8 @@ export function segmentsAmong(names: readonly string[]): SegmentName[] {
 }
 
 /**
- * The segments to read for what follows `index`: from the last one whose name's index is not above
- * it, to the newest. Undefined when there is none, or when a sequence number is missing.
+ * The segments to read for the entries after `index`: from the last one whose name has an index of
+ * at most `index`, to the newest. Undefined if there is none, or a sequence number is missing.
  */
 export function segmentsFrom(
   segments: readonly SegmentName[],

@@ -1,13 +1,13 @@
 import type { Disk } from '../../ports/disk.js'
 import { SECTOR_BYTES } from './record.js'
 
-/** So much is read at once, unless a record is longer. */
+/** Bytes to read at once, unless a record is longer. */
 const WINDOW_BYTES = 1024 * 1024
 const ZEROS = Buffer.alloc(64 * 1024)
 
 /**
- * The part of a segment that is being read. All parts use the same memory: new memory for a whole
- * segment takes longer than reading it.
+ * A sliding window over the segment being read. It reuses one buffer, because allocating memory for
+ * a whole segment takes longer than reading it.
  */
 export class SegmentWindow {
   readonly #disk: Disk
@@ -23,17 +23,17 @@ export class SegmentWindow {
     this.#bytesMin = bytesMin
   }
 
-  /** What was read last; the next read overwrites it. */
+  /** The current window. The next read overwrites it. */
   get bytes(): Uint8Array {
     return this.#bytes
   }
 
-  /** Where that begins in the file: at a sector, so that it has the sectors of the file. */
+  /** File offset of the window. It is sector-aligned, so sector boundaries match the file's. */
   get start(): number {
     return this.#start
   }
 
-  /** Goes to the beginning of a file. Throws DiskError, as `show` does. */
+  /** Moves to the beginning of a file. Throws DiskError, as `seek` does. */
   open(path: string): void {
     this.#path = path
     this.#fileBytes = this.#disk.stat(path)?.bytes ?? 0
@@ -41,8 +41,8 @@ export class SegmentWindow {
   }
 
   /**
-   * Sees to it that `bytes` has so many from an offset of the file on, or ends where the file does.
-   * Returns the place of the offset in it. Offsets do not decrease.
+   * Ensures that `bytes` holds `count` bytes from file offset `offset`, or ends where the file
+   * ends. Returns the position of `offset` in `bytes`. Offsets must not decrease between calls.
    */
   show(offset: number, count: number): number {
     const end = Math.min(offset + count, this.#fileBytes)
@@ -50,7 +50,7 @@ export class SegmentWindow {
     return offset - this.#start
   }
 
-  /** Reads on to the end of the file. Behind its last byte that is not zero, `offset` at least. */
+  /** Reads to the end of the file. Returns the offset after its last non-zero byte, or `offset`. */
   endOfContent(offset: number): number {
     let end = offset
     for (let next = offset; next < this.#fileBytes; next = this.#start + this.#bytes.length) {
@@ -65,17 +65,17 @@ export class SegmentWindow {
     const wanted = Math.min(Math.max(end - start, this.#bytesMin), this.#fileBytes - start)
     if (wanted > this.#buffer.length) this.#buffer = new Uint8Array(wanted)
     const read = this.#disk.readInto(this.#path, start, this.#buffer.subarray(0, wanted))
-    // The file of another process may have been cut meanwhile.
+    // Another process may have truncated the file in the meantime.
     if (read < wanted) this.#fileBytes = start + read
     this.#start = start
     this.#bytes = this.#buffer.subarray(0, read)
   }
 }
 
-/** How many bytes there are without the zeros at their end. */
+/** Length without trailing zeros. */
 function lengthOfContent(bytes: Uint8Array): number {
   let end = bytes.length
-  // Most segments end in megabytes of zeros: whole pieces are compared at once.
+  // Most segments end in megabytes of zeros, so compare whole chunks first.
   while (end >= ZEROS.length && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) {
     end -= ZEROS.length
   }

@@ -1,15 +1,12 @@
 /**
- * Decides whether a bad record is an interrupted write or damage. The rule is etcd's: only the end
- * of the last segment can be torn, and only when data is missing or a whole sector of it is zero.
- * Anything else that does not agree with its checksum is damage, which is never cut off: entries
- * behind it may have been acknowledged.
+ * Decides whether an invalid record is a torn write or corruption. The rule is etcd's: only the end
+ * of the last segment can be torn, and only if data is missing or a whole sector of it is zero. Any
+ * other checksum mismatch is corruption. That is never truncated, because later entries may have
+ * been acknowledged.
  */
 import { type FrameHeader, RECORD_METADATA, RECORD_SNAPSHOT, SECTOR_BYTES } from './record.js'
 
-/**
- * Whether the part of some sector that lies in `[start, end)` is all zero. Offsets are those of the
- * file.
- */
+/** Whether some sector's overlap with `[start, end)` is all zero. Offsets are file offsets. */
 export function hasZeroSector(bytes: Uint8Array, start: number, end: number): boolean {
   let at = start
   while (at < end) {
@@ -33,7 +30,7 @@ export function isZeroToSectorEnd(
   return true
 }
 
-/** A varint below 2^35, or undefined when the known bytes end within it. */
+/** Reads a varint below 2^35. Returns undefined if `bytes` ends inside it. */
 function readVarint(
   bytes: Uint8Array,
   start: number,
@@ -49,13 +46,12 @@ function readVarint(
 }
 
 /**
- * The bytes of a record that were written: none of its second sector when what it has there is all
- * zero.
+ * The written prefix of a record. It ends with the first sector if the record's part of the second
+ * sector is all zero.
  */
 function writtenStart(bytes: Uint8Array, start: number, recordBytes: number): Uint8Array {
   const known = bytes.subarray(start, start + recordBytes)
-  // The frame's length lies in one sector with the record's first bytes, unless it ends that
-  // sector.
+  // The length field shares a sector with the record's first bytes, unless it ends that sector.
   const header = start - 1
   const inSector = header - (header % SECTOR_BYTES) + SECTOR_BYTES - start
   if (inSector >= known.length) return known
@@ -64,9 +60,9 @@ function writtenStart(bytes: Uint8Array, start: number, recordBytes: number): Ui
 }
 
 /**
- * Whether the bytes from `start` to the end of the file can be the beginning of a record that is as
- * long as its frame says: the record's own length of its data must agree. So a damaged length is
- * not taken for a torn write.
+ * Whether the bytes from `start` to the end of the file can be a prefix of a record of the length
+ * in `header`. The record's own data length must agree, so that a corrupt length field is not
+ * mistaken for a torn write.
  */
 export function isStartOfRecord(bytes: Uint8Array, start: number, header: FrameHeader): boolean {
   if (!header.isPlausible) return false
@@ -84,8 +80,8 @@ export function isStartOfRecord(bytes: Uint8Array, start: number, header: FrameH
 }
 
 /**
- * Whether a record in `[start, end)` of the last segment that does not agree with its checksum was
- * torn. Its length must be its own: a damaged one would reach into the zeros behind the log.
+ * Whether a record in `[start, end)` of the last segment that fails its checksum is torn. Its
+ * length must be valid, because a corrupt length would reach into the preallocated zeros.
  */
 export const isTornRecord = (
   bytes: Uint8Array,

@@ -18,21 +18,20 @@ import { WalError } from './wal-error.js'
 
 const NOTHING = new Uint8Array(0)
 
-type LogFolder = Readonly<{ disk: Disk; directory: string }>
+type WalDirectory = Readonly<{ disk: Disk; directory: string }>
 
 /**
- * The snapshots that a log has records of and that are committed, oldest first: only those may be
- * restarted from.
+ * The committed snapshots that the WAL has records of, oldest first. A member may restart only from
+ * one of these.
  *
- * The segments are walked without summing up the entries: a record's checksum continues the one
- * that the record before it states, so the few records that matter are verified on their own.
- * Entries are verified when the log is opened. Throws WalError on damage; a torn end is left for
- * that too.
+ * Entries are not checksummed here, but when the WAL is opened. Each record's checksum continues
+ * the one stored in the previous record, so the few relevant records can be verified on their own.
+ * Throws WalError on corruption. A torn tail is left for `Wal.open` to repair.
  */
 export function validSnapshots(options: {
   readonly disk: Disk
   readonly directory: string
-  /** Older snapshots may be left out, with the segments that only they need. */
+  /** Snapshots below this index may be omitted, so that their segments need not be read. */
   readonly from?: LogIndex
 }): readonly WalSnapshot[] {
   const { disk, directory, from } = options
@@ -50,10 +49,10 @@ export function validSnapshots(options: {
 }
 
 /**
- * Whether the log has a record of this snapshot; without one a start may not go on from it. Reads
- * only the segments that can have one.
+ * Whether the WAL has a record of this snapshot, which is required to start from it. Reads only the
+ * segments that can contain the record.
  */
-export function isBacked(log: LogFolder, { index, term }: WalPosition): boolean {
+export function isBacked(log: WalDirectory, { index, term }: WalPosition): boolean {
   const recorded = validSnapshots({ ...log, from: index })
   return recorded.some((one) => one.index === index && one.term === term)
 }
@@ -61,9 +60,9 @@ export function isBacked(log: LogFolder, { index, term }: WalPosition): boolean 
 class SnapshotScan {
   readonly snapshots: WalSnapshot[] = []
   commit = 0
-  /** Of the record that is looked at, in its segment. */
+  /** Offset of the current record in its segment. */
   offset = 0
-  /** Checksum that the last record states. */
+  /** Checksum stored in the previous record. */
   #crc = 0
 
   segment(bytes: Uint8Array, isLast: boolean): void {
@@ -87,7 +86,7 @@ class SnapshotScan {
     }
   }
 
-  /** Why the record is not what its checksum says; undefined when it is, or does not matter. */
+  /** Returns the error of an invalid record; undefined if the record is valid or irrelevant. */
   #record(bytes: Uint8Array, hasHole: boolean): WalError | undefined {
     const record = parseRecord(bytes)
     if (record === undefined) return new WalError('BAD_RECORD')

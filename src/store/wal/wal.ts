@@ -19,44 +19,45 @@ import { roomLimit, ZeroAhead } from './zero-ahead.js'
 
 /** A durable write that takes longer is logged, ms. */
 const EXPECTED_SYNC_MS = 1000
-/** While writes are this large on average, zeros ahead only make the disk write all twice. */
+/** At or above this mean write size, preallocation only makes the disk write everything twice. */
 const BULK_BYTES_MIN = 128 * 1024
-/** About so many recent writes make that average. */
+/** Approximate number of recent writes in that moving average. */
 const MEAN_WRITES = 16
 
-/** A log that was opened, and what it holds. */
+/** An open WAL and its contents. */
 export interface OpenedWal extends WalContents {
   readonly wal: Wal
-  /** Its record of the snapshot that it was opened at. */
+  /** The WAL's record of the snapshot that it was opened at. */
   readonly snapshot: WalSnapshot
 }
 
 /**
- * The write-ahead log, open for appending. Saves are encoded at once, into the buffer that goes to
- * the disk; what is saved while a write is under way becomes the next one, whole. So each save
- * costs one durable write when it comes alone, and a share of one when many come together. A batch
- * that is not much smaller than the last one does not wait for its end: a disk takes a few writes
- * in little more time than one. Their saves complete in order, so that whatever a loss of power
- * leaves out is behind all that was acknowledged.
+ * The write-ahead log, open for appending, with group commit. Saves are encoded immediately into a
+ * write buffer, and everything saved while a write is in flight forms the next write. A single save
+ * costs one durable write; concurrent saves share one.
  *
- * After a failed write nothing more is taken: what reached the disk is unknown, and it is not asked
- * twice.
+ * A batch that is not much smaller than the one in flight does not wait for it, because a disk
+ * completes a few concurrent writes in little more time than one. Saves still complete in order, so
+ * whatever a power loss drops comes after everything that was acknowledged.
+ *
+ * After a failed write the WAL rejects all saves. The state on disk is unknown, and the write is
+ * not retried.
  */
 export class Wal {
   readonly #disk: Disk
   readonly #options: WalOptions
   readonly #segmentBytes: number
-  readonly #held: HeldSegments
-  /** What is saved and waits for the disk. */
+  readonly #segments: HeldSegments
+  /** Saved records that have not been submitted to the disk. */
   readonly #batches: RecordBatches
-  readonly #underWay = new WritesUnderWay()
-  /** The last of the durable batches whose completions are being run. */
+  readonly #inflight = new WritesUnderWay()
+  /** The last of the durable batches whose callbacks are running. */
   #completing: Batch | undefined
-  /** Where the next write begins in the tail segment. */
+  /** Offset of the next write in the tail segment. */
   #offset: number
-  /** Used bytes of the segment before, while a new one gets its first batch. */
+  /** Used bytes of the previous segment, while the first batch of a new one is written. */
   #fullSegmentBytes = 0
-  #zeroAhead: ZeroAhead
+  #preallocator: ZeroAhead
   #bytesWritten = 0
   #writeCount = 0
   #meanWriteBytes = 0
@@ -64,17 +65,17 @@ export class Wal {
   #closing: WalDone | undefined
 
   /**
-   * Creates a log in a directory that has none; throws WalError EXISTS or DiskError. Blocks for
-   * some milliseconds.
+   * Creates a WAL in a directory that has none. Throws WalError EXISTS or DiskError. Blocks for a
+   * few milliseconds.
    */
   static create(options: WalOptions & { readonly metadata: Uint8Array }): Wal {
     return new Wal(options, createLog(options))
   }
 
   /**
-   * Opens a log for appending behind a snapshot it has a record of, and gives what follows it. An
-   * end that was written in part is copied to `<segment>.broken` and cut off. Throws WalError, or
-   * DiskError.
+   * Opens a WAL for appending, at a snapshot that it has a record of, and returns what follows the
+   * snapshot. A segment with a torn tail is copied to `<segment>.broken` and truncated. Throws
+   * WalError or DiskError.
    */
   static open(options: OpenLogOptions): OpenedWal {
     const opened = openLog(options)
@@ -86,54 +87,52 @@ export class Wal {
     this.#disk = options.disk
     this.#options = options
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES
-    this.#held = held
+    this.#segments = held
     this.#batches = new RecordBatches(this.#segmentBytes, opened)
     this.#offset = offset
-    this.#zeroAhead = this.#zeroesOf(held.tail.file)
+    this.#preallocator = this.#createPreallocator(held.tail.file)
   }
 
-  /**
-   * Index of the last entry, or snapshot, that was given to the log; it may still be on its way.
-   */
+  /** Index of the last entry or snapshot that was saved. It may not be durable yet. */
   get lastIndex(): LogIndex {
     return this.#batches.lastIndex
   }
 
-  /** Bytes of records made durable since the log was opened. */
+  /** Bytes of records made durable since the WAL was opened. */
   get bytesWritten(): number {
     return this.#bytesWritten
   }
 
-  /** Writes since the log was opened: with `bytesWritten`, how much a write carried. */
+  /** Writes since the WAL was opened. With `bytesWritten`, this gives the mean write size. */
   get writeCount(): number {
     return this.#writeCount
   }
 
   /**
-   * Bytes that wait for the disk, the write under way included. The log has no maximum: the caller
-   * has these entries in its own log already and goes on behind them, so it has to look at this
-   * before it takes more.
+   * Bytes that are not durable yet, including writes in flight. The WAL enforces no limit, because
+   * these entries are already in the caller's Raft log. The caller must check this value before it
+   * accepts more entries.
    */
   get queuedBytes(): number {
     return this.#batches.queuedBytes
   }
 
-  /** Frees the memory that is kept for the next writes: megabytes after a load. */
+  /** Frees the buffers kept for future writes, which can be megabytes after heavy load. */
   forgetBuffers(): void {
     this.#batches.forgetBuffers()
   }
 
   /**
-   * Appends entries, then the hard state. Completions come in the order of the calls; one for which
-   * nothing is to be waited for (nothing to save, or no need to sync) and a failure may come before
-   * this returns. With `mustSync` all earlier saves are durable at `done` too, so that an empty
-   * save flushes what waits in memory.
+   * Appends entries, then the hard state. Callbacks run in the order of the calls. `done` may run
+   * before this returns, if the save fails or has nothing to wait for (nothing to save, or no sync
+   * needed). With `mustSync`, all earlier saves are also durable at `done`, so an empty save
+   * flushes buffered records.
    */
   save(write: WalWrite, done: WalDone): void {
     const { entries, hardState, mustSync } = write
-    const refusal = this.#refusal()
-    if (refusal !== undefined) {
-      done(refusal)
+    const rejection = this.#rejection()
+    if (rejection !== undefined) {
+      done(rejection)
       return
     }
     this.#batches.add(entries, hardState)
@@ -141,23 +140,22 @@ export class Wal {
   }
 
   /**
-   * The same, blocking the thread, when nothing else waits for the disk: it saves the way through
-   * the thread pool. False when it did nothing because something does; throws WalError.
+   * Like `save`, but blocks the thread, which avoids a round trip through the thread pool. Does
+   * nothing and returns false if other writes are pending. Throws WalError.
    */
   maybeSaveSync(write: WalWrite): boolean {
     const { entries, hardState } = write
     const batches = this.#batches
     const isIdle =
-      this.#underWay.isEmpty && this.#completing === undefined && batches.next === undefined
+      this.#inflight.isEmpty && this.#completing === undefined && batches.next === undefined
     if (!isIdle || this.#closing !== undefined || buggify('wal/refuse-inline')) return false
-    // What waits in memory has filled the segment: it has to be written first, in front of the
-    // next.
+    // Buffered records have filled the segment. They must be written before the next one starts.
     if (batches.isSegmentFull && batches.filling.out.position > 0) return false
-    const refusal = this.#refusal()
-    if (refusal !== undefined) throw refusal
+    const rejection = this.#rejection()
+    if (rejection !== undefined) throw rejection
     const end = batches.endWith(entries)
-    if (!this.#zeroAhead.isFree(end)) return false
-    if (this.#zeroAhead.isFilling && batches.isFullAt(end)) return false
+    if (!this.#preallocator.isFree(end)) return false
+    if (this.#preallocator.isFilling && batches.isFullAt(end)) return false
     batches.add(entries, hardState)
     const batch = batches.filling
     if (batch.out.position === 0 || (!write.mustSync && !batches.isLazyFull)) return true
@@ -166,28 +164,33 @@ export class Wal {
     return true
   }
 
-  /** Appends the record of a snapshot whose file is durable already; durable itself at `done`. */
+  /**
+   * Appends the record of a snapshot whose file is already durable. The record is durable at
+   * `done`.
+   */
   saveSnapshot(snapshot: WalSnapshot, done: WalDone): void {
-    const refusal = this.#refusal()
-    if (refusal !== undefined) {
-      done(refusal)
+    const rejection = this.#rejection()
+    if (rejection !== undefined) {
+      done(rejection)
       return
     }
     this.#batches.addSnapshot(snapshot)
     this.#enqueue(true, done)
   }
 
-  /** Lets segments go that hold only entries below `index`; `purge` may then remove them. */
+  /**
+   * Releases the segments that hold only entries below `index`, so that `purge` may remove them.
+   */
   releaseTo(index: LogIndex): void {
-    this.#held.releaseTo(index)
+    this.#segments.releaseTo(index)
   }
 
   /**
-   * Removes the oldest segments that were let go, while there are more than `filesMax` (0 = keeps
-   * all). Returns their names. Throws DiskError.
+   * Removes the oldest released segments while there are more than `filesMax` (0 keeps all).
+   * Returns their names. Throws DiskError.
    */
   purge(filesMax: number): readonly string[] {
-    return this.#held.purge(this.#disk, this.#options.directory, filesMax)
+    return this.#segments.purge(this.#disk, this.#options.directory, filesMax)
   }
 
   /** Whether `close` was called. */
@@ -195,52 +198,55 @@ export class Wal {
     return this.#closing !== undefined
   }
 
-  /** Writes what still waits in memory, then lets the files go. No other call may follow. */
+  /** Writes buffered records, then closes the files. No other call may follow. */
   close(done: WalDone): void {
-    invariant(this.#closing === undefined, 'a log is closed once')
+    invariant(this.#closing === undefined, 'a WAL is closed once')
     this.#closing = done
     const { filling } = this.#batches
     if (filling.out.position > 0) filling.mustWrite = true
-    this.#pump()
+    this.#maybeStartWrite()
   }
 
-  /** Why nothing can be saved now. */
-  #refusal(): WalError | undefined {
+  /** The error that a save gets now, if any. */
+  #rejection(): WalError | undefined {
     if (this.#failure !== undefined) return this.#failure
     return this.#closing === undefined ? undefined : new WalError('CLOSED')
   }
 
   #enqueue(mustSync: boolean, done: WalDone): void {
     const batch = this.#batches.filling
-    const isAlone = batch.out.position === 0 || (!mustSync && !this.#batches.isLazyFull)
-    if (isAlone && !batch.mustWrite) {
+    const canSkipWrite = batch.out.position === 0 || (!mustSync && !this.#batches.isLazyFull)
+    if (canSkipWrite && !batch.mustWrite) {
       const { lastSealed } = this.#batches
-      const last = lastSealed ?? this.#underWay.last ?? this.#completing
+      const last = lastSealed ?? this.#inflight.last ?? this.#completing
       if (last === undefined) done(undefined)
       else last.dones.push(done)
-      // No save asks for a segment to be written that was filled by what could wait.
-      if (lastSealed !== undefined) this.#pump()
+      // A segment filled only by records that need no sync has no save that would trigger its
+      // write.
+      if (lastSealed !== undefined) this.#maybeStartWrite()
       return
     }
     batch.mustWrite = true
     batch.dones.push(done)
-    this.#pump()
+    this.#maybeStartWrite()
   }
 
-  /** Starts the next write when the disk may have it. */
-  #pump(): void {
+  /** Starts the next write, if one is due and may start now. */
+  #maybeStartWrite(): void {
     const batch = this.#failure === undefined ? this.#batches.next : undefined
     if (batch === undefined) {
       if (this.#closing !== undefined) this.#maybeFinishClosing()
       return
     }
-    if (!this.#underWay.mayJoin(batch)) {
+    if (!this.#inflight.mayJoin(batch)) {
       mark('wal/behind-write')
       return
     }
     const end = this.#offset + batch.out.position
     const mayWrite =
-      batch.startsSegment === undefined ? this.#zeroAhead.isFree(end) : !this.#zeroAhead.isFilling
+      batch.startsSegment === undefined
+        ? this.#preallocator.isFree(end)
+        : !this.#preallocator.isFilling
     if (!mayWrite) return
     this.#batches.take(batch)
     const startedMs = this.#nowMs()
@@ -257,19 +263,19 @@ export class Wal {
     const { batch, file } = write
     const offset = this.#offset
     this.#offset += batch.out.position
-    this.#underWay.add(write)
+    this.#inflight.add(write)
     file.write(batch.out.view(), offset, (error) => {
       failpoint('walAfterSync')
-      this.#written(write, error)
+      this.#onWritten(write, error)
     })
   }
 
   /**
-   * The file a batch goes to. A new segment is written under another name until its first batch is
+   * The file to write a batch to. A new segment has a temporary name until its first batch is
    * durable.
    */
   #fileFor(batch: Batch): DiskFile {
-    if (batch.startsSegment === undefined) return this.#held.tail.file
+    if (batch.startsSegment === undefined) return this.#segments.tail.file
     this.#fullSegmentBytes = this.#offset
     this.#offset = 0
     const { directory } = this.#options
@@ -277,11 +283,11 @@ export class Wal {
     return this.#disk.open(path, { create: true, isDurable: !this.#options.unsafeNoFsync })
   }
 
-  #written(write: Write, error: unknown): void {
+  #onWritten(write: Write, error: unknown): void {
     write.tookMs = this.#nowMs() - write.startedMs
     if (this.#failure !== undefined) {
-      // Another one failed, and this one with it.
-      this.#underWay.fail()
+      // Another write has failed, which also failed this one.
+      this.#inflight.fail()
       this.#maybeFinishClosing()
       return
     }
@@ -290,7 +296,7 @@ export class Wal {
       this.#fail(error)
       return
     }
-    const ended = this.#underWay.takeEnded()
+    const ended = this.#inflight.takeEnded()
     const last = ended.at(-1)
     if (last === undefined) return
     try {
@@ -300,23 +306,21 @@ export class Wal {
       return
     }
     this.#completing = last.batch
-    // The next write starts before the completions run: the disk works while they do.
-    this.#pump()
-    this.#maybeFill()
+    // Start the next write first, so that the disk works while the callbacks run.
+    this.#maybeStartWrite()
+    this.#maybePreallocate()
     for (const { batch } of ended) this.#complete(batch)
     this.#completing = undefined
-    for (const { batch } of ended) this.#batches.giveBack(batch)
+    for (const { batch } of ended) this.#batches.release(batch)
     if (this.#closing !== undefined) this.#maybeFinishClosing()
   }
 
-  /**
-   * A completion may save again; what that completes has its turn behind those that wait already.
-   */
+  /** A callback may save again and append to `dones`; the new callback runs after the others. */
   #complete(batch: Batch): void {
     for (let at = 0; at < batch.dones.length; at++) batch.dones[at]?.(undefined)
   }
 
-  /** Accounts for a batch that is durable, and gives a new segment its name. */
+  /** Updates the statistics for a durable batch, and gives a new segment its final name. */
   #finish(batch: Batch, file: DiskFile, tookMs: number): void {
     if (batch.startsSegment !== undefined) this.#adoptSegment(batch, file)
     const bytes = batch.out.position
@@ -338,28 +342,28 @@ export class Wal {
     const { startsSegment } = batch
     invariant(startsSegment !== undefined, 'the batch starts a segment')
     const { directory } = this.#options
-    const previous = this.#held.tail
+    const previous = this.#segments.tail
     this.#disk.rename(file.path, `${directory}/${startsSegment.name}`)
     this.#disk.syncDirectory(directory)
     previous.file.truncate(this.#fullSegmentBytes)
-    this.#held.add(startsSegment, file)
-    this.#zeroAhead = this.#zeroesOf(file)
+    this.#segments.add(startsSegment, file)
+    this.#preallocator = this.#createPreallocator(file)
     this.#options.log?.info('created a new WAL segment', {
       path: `${directory}/${startsSegment.name}`,
     })
   }
 
-  #maybeFill(): void {
+  #maybePreallocate(): void {
     if (this.#failure !== undefined || this.#closing !== undefined) return
     if (this.#meanWriteBytes >= BULK_BYTES_MIN) return
-    if (this.#underWay.last?.startsSegment === undefined) this.#zeroAhead.maybeFill(this.#offset)
+    if (this.#inflight.last?.startsSegment === undefined) this.#preallocator.maybeFill(this.#offset)
   }
 
-  #zeroesOf(file: DiskFile): ZeroAhead {
+  #createPreallocator(file: DiskFile): ZeroAhead {
     return new ZeroAhead(file, roomLimit(this.#segmentBytes), () => {
-      // A write that waited goes first.
-      this.#pump()
-      this.#maybeFill()
+      // A waiting write has priority over further preallocation.
+      this.#maybeStartWrite()
+      this.#maybePreallocate()
     })
   }
 
@@ -376,8 +380,8 @@ export class Wal {
       this.#fail(error)
       throw this.#failure
     }
-    this.#maybeFill()
-    this.#batches.giveBack(batch)
+    this.#maybePreallocate()
+    this.#batches.release(batch)
   }
 
   #nowMs(): number {
@@ -385,15 +389,15 @@ export class Wal {
   }
 
   /**
-   * Ends the log's life: `batches`, which are no longer under way, and everything that waits fail,
-   * in order. A contradiction in the program stays one.
+   * Fails the WAL permanently. `batches`, which are no longer in flight, and all pending saves fail
+   * in order. An InvariantViolation is rethrown.
    */
   #fail(cause: unknown, ...batches: readonly Batch[]): void {
     if (cause instanceof InvariantViolation) throw cause
     const message = `${walErrorTexts.WRITE_FAILED}: ${failureText(cause)}`
     const failure = new WalError('WRITE_FAILED', { message, cause })
     this.#failure = failure
-    for (const batch of [...this.#underWay.fail(), ...batches, ...this.#batches.takeAll()])
+    for (const batch of [...this.#inflight.fail(), ...batches, ...this.#batches.takeAll()])
       for (const done of batch.dones) done(failure)
     this.#maybeFinishClosing()
   }
@@ -401,9 +405,9 @@ export class Wal {
   #maybeFinishClosing(): void {
     const done = this.#closing
     if (done === undefined) return
-    const isWriting = !this.#underWay.isEmpty || this.#completing !== undefined
-    if (isWriting || this.#zeroAhead.isFilling) return
-    this.#held.close()
+    const isWriting = !this.#inflight.isEmpty || this.#completing !== undefined
+    if (isWriting || this.#preallocator.isFilling) return
+    this.#segments.close()
     done(this.#failure)
   }
 }

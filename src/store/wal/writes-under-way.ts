@@ -2,23 +2,25 @@ import { buggify } from '../../base/buggify.js'
 import type { DiskFile } from '../../ports/disk.js'
 import type { Batch } from './batch.js'
 
-/** Writes that the disk may have at a time. */
+/** Maximum number of writes in flight. */
 const WRITES_MAX = 3
-/** A batch of this share of the last one's size does not wait for its end. */
-const SIDE_SHARE = 0.25
-/** No batch waits for one of more bytes: writing that takes longer than a sync of its own. */
+/**
+ * A batch of at least this fraction of the previous batch's size is written concurrently with it.
+ */
+const CONCURRENT_FRACTION_MIN = 0.25
+/** No batch waits for a larger batch than this: the wait would take longer than its own sync. */
 const LARGE_BATCH_BYTES = 64 * 1024
 
-/** A batch that is on its way to the disk. */
+/** A batch that was submitted to the disk. */
 export interface Write {
   readonly batch: Batch
   readonly file: DiskFile
   readonly startedMs: number
-  /** Undefined while it is under way. */
+  /** Undefined while the write is in flight. */
   tookMs: number | undefined
 }
 
-/** The writes that the disk has, oldest first. They may end in any order, and count in theirs. */
+/** The writes in flight, oldest first. They may finish in any order, but are reported in order. */
 export class WritesUnderWay {
   readonly #writes: Write[] = []
 
@@ -26,7 +28,7 @@ export class WritesUnderWay {
     return this.#writes.length === 0
   }
 
-  /** The batch that was sent last. */
+  /** The batch that was submitted last. */
   get last(): Batch | undefined {
     return this.#writes.at(-1)?.batch
   }
@@ -35,24 +37,25 @@ export class WritesUnderWay {
     this.#writes.push(write)
   }
 
-  /** Whether a batch need not wait for them. */
+  /** Whether `batch` may be written without waiting for the writes in flight. */
   mayJoin(batch: Batch): boolean {
     const { last } = this
     if (last === undefined) return true
-    // A segment gets its name once its first batch is durable, and the one before it is whole.
+    // A segment is renamed once its first batch is durable, and the previous one must be complete.
     if (last.startsSegment !== undefined || batch.startsSegment !== undefined) return false
     if (this.#writes.length >= WRITES_MAX) return false
-    const bytesMin = last.out.position > LARGE_BATCH_BYTES ? 0 : last.out.position * SIDE_SHARE
+    const bytesMin =
+      last.out.position > LARGE_BATCH_BYTES ? 0 : last.out.position * CONCURRENT_FRACTION_MIN
     return batch.out.position >= bytesMin || buggify('wal/write-beside')
   }
 
-  /** Takes out the writes that have ended, up to the first that has not. */
+  /** Removes and returns the finished writes, up to the first unfinished one. */
   takeEnded(): readonly Write[] {
     const open = this.#writes.findIndex(({ tookMs }) => tookMs === undefined)
     return this.#writes.splice(0, open < 0 ? this.#writes.length : open)
   }
 
-  /** After a failure none counts: forgets those that have ended, and gives the batches of all. */
+  /** After a failure no write counts. Drops the finished writes and returns the batches of all. */
   fail(): readonly Batch[] {
     const batches = this.#writes.map(({ batch }) => batch)
     const open = this.#writes.filter(({ tookMs }) => tookMs === undefined)

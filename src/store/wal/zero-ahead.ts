@@ -2,28 +2,27 @@ import { invariant } from '../../base/invariant.js'
 import type { DiskError, DiskFile } from '../../ports/disk.js'
 
 const MIB = 1024 * 1024
-/**
- * How far the zeros reach beyond what was there, one step after the other; the last one repeats.
- */
+/** Sizes of successive preallocation steps. The last one repeats. */
 export const ZERO_STEPS_BYTES = [MIB, 4 * MIB, 16 * MIB] as const
 
 /**
- * Zeroed room ends at a multiple of this, so that what is left behind the last record is no part of
- * a frame.
+ * Preallocated space ends at a multiple of this, so that the remainder after the last record is
+ * never a partial frame.
  */
-const ROOM_ALIGNMENT = 4096
-/** Zeros that are under way at a time: a write that reaches them waits for no more. */
-const PIECE_BYTES = 512 * 1024
+const ALIGNMENT_BYTES = 4096
+/** Bytes zeroed at a time. This bounds the wait of a write that reaches the region being zeroed. */
+const CHUNK_BYTES = 512 * 1024
 
-/** How far room may reach in a segment that is cut at `segmentBytes`. */
+/** Rounds a size up to the alignment of preallocated space. */
 export const roomLimit = (segmentBytes: number): number =>
-  Math.ceil(segmentBytes / ROOM_ALIGNMENT) * ROOM_ALIGNMENT
+  Math.ceil(segmentBytes / ALIGNMENT_BYTES) * ALIGNMENT_BYTES
 
 /**
- * Keeps zeroed room in front of the place that is written next. A durable write into room that
- * exists costs no change of the file's length or of its blocks, which is a quarter of its time; and
- * room grows with use only, so that an idle member keeps one step. A step is filled in pieces, with
- * writes between them. A failed fill is no error: the file then grows with its writes.
+ * Preallocates a segment by writing zeros ahead of the write position. A durable write into
+ * preallocated space changes neither the file's length nor its block allocation, which would take a
+ * quarter of its time. Preallocation grows only with use, so an idle member stays at one step. A
+ * step is filled in chunks, with WAL writes in between. A failed fill is not an error: the file
+ * then grows with its writes.
  */
 export class ZeroAhead {
   readonly #file: DiskFile
@@ -31,13 +30,13 @@ export class ZeroAhead {
   readonly #onFilled: () => void
   #step = 0
   #lastBytes: number = ZERO_STEPS_BYTES[0]
-  /** Where the step ends that was begun last. */
+  /** End offset of the current step. */
   #stepEnd = 0
-  /** Where the piece begins that is under way. */
+  /** Start offset of the chunk in flight. */
   #fillStart: number | undefined
-  #isGivenUp = false
+  #hasFailed = false
 
-  /** @param limit No zeros are written at or behind this offset. */
+  /** @param limit No zeros are written at or after this offset. */
   constructor(file: DiskFile, limit: number, onFilled: () => void) {
     this.#file = file
     this.#limit = limit
@@ -49,27 +48,26 @@ export class ZeroAhead {
   }
 
   /**
-   * Whether the file may be written up to `end` (exclusive) now: zeros under way must not land on
-   * it.
+   * Whether the file may be written up to `end` (exclusive) without overlapping a fill in flight.
    */
   isFree(end: number): boolean {
     return this.#fillStart === undefined || end <= this.#fillStart
   }
 
   /**
-   * Fills the next piece, of the step that was begun, or of another when less than half of the last
-   * one is left behind `end`, the end of the writes that are done or under way. Calls `onFilled`
-   * when the piece is there; what follows has to be asked for.
+   * Fills the next chunk of the current step. Starts a new step if less than half of the last one
+   * remains after `end`, the end of the finished and in-flight writes. Calls `onFilled` when the
+   * chunk is written; the caller must then request the next chunk.
    */
   maybeFill(end: number): boolean {
-    if (this.isFilling || this.#isGivenUp) return false
+    if (this.isFilling || this.#hasFailed) return false
     const start = Math.max(this.#file.bytes, end)
     if (start >= this.#stepEnd) {
       if (start - end >= this.#lastBytes / 2 || !this.#maybeBeginStep(start)) return false
     }
     this.#fillStart = start
-    const pieceEnd = Math.min(roomLimit(start + PIECE_BYTES), this.#stepEnd)
-    this.#file.fillZeros(start, pieceEnd, (error) => this.#filled(error))
+    const chunkEnd = Math.min(roomLimit(start + CHUNK_BYTES), this.#stepEnd)
+    this.#file.fillZeros(start, chunkEnd, (error) => this.#filled(error))
     return true
   }
 
@@ -84,9 +82,9 @@ export class ZeroAhead {
   }
 
   #filled(error: DiskError | undefined): void {
-    invariant(this.#fillStart !== undefined, 'only a fill under way ends')
+    invariant(this.#fillStart !== undefined, 'only a fill in flight completes')
     this.#fillStart = undefined
-    this.#isGivenUp = error !== undefined
+    this.#hasFailed = error !== undefined
     this.#onFilled()
   }
 }

@@ -144,8 +144,8 @@ describe('snapshot', () => {
     for (let at = 0; at < whole.length; at += 997) {
       const broken = whole.slice()
       broken[at] = (broken[at] ?? 0) ^ 0x40
-      await expect(receive(engines, 1, [broken])).rejects.toThrow('snapshot of the store')
-      await expect(receive(engines, 1, [whole.slice(0, at)])).rejects.toThrow('cut off')
+      await expect(receive(engines, 1, [broken])).rejects.toThrow('invalid backend snapshot')
+      await expect(receive(engines, 1, [whole.slice(0, at)])).rejects.toThrow('truncated')
     }
     const longer = [whole, new Uint8Array(1)]
     await expect(receive(engines, 1, longer)).rejects.toThrow()

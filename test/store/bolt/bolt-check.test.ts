@@ -90,7 +90,7 @@ test('the words of bbolt for pages that are lost, shared, free or of another kin
   ])
   const moved = wounded((view) => view.setBigUint64(FIRST_LEAF * PAGE, 9n, true))
   expect(moved).toEqual([
-    `page ${FIRST_LEAF}: page 9 is in its place`,
+    `page ${FIRST_LEAF}: header has page id 9`,
     `page ${FIRST_LEAF}: unreachable unfreed`,
   ])
 })
@@ -138,7 +138,7 @@ test('trees that share all their pages end', () => {
   const end = (levels + 3) * PAGE
   view.setBigUint64(end, BigInt(levels + 3), true)
   view.setUint16(end + 8, 2, true)
-  expect(checkDatabase(open(whole)).join('\n')).toContain('leads back into itself')
+  expect(checkDatabase(open(whole)).join('\n')).toContain('the tree has a loop')
   expect(() => open(whole).buckets()).toThrow('the tree has a loop')
 })
 

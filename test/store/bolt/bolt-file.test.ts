@@ -83,18 +83,18 @@ test('damaged pages are refused, none is taken for another', () => {
   const image = boltImage(content)
   const read = (broken: Uint8Array): unknown => textsOf(open(broken), 'key')
   const leaf = 4 * PAGE_BYTES
-  expect(() => read(damaged(image, leaf, 9))).toThrow('page 4: page 9 is in its place')
+  expect(() => read(damaged(image, leaf, 9))).toThrow('page 4: header has page id 9')
   expect(() => read(damaged(image, leaf + 8, 0x10))).toThrow(
-    'page 4 (freelist): a branch or leaf should be here',
+    'page 4 (freelist): expected a branch or leaf page',
   )
   expect(() => read(damaged(image, leaf + 11, 0xff))).toThrow(
-    'page 4 (leaf): 65282 elements are more than it has room for',
+    'page 4 (leaf): 65282 elements do not fit in the page',
   )
   expect(() => read(damaged(image, leaf + 14, 0xff))).toThrow(
-    'page 4: its 16711682 further pages are out of bounds',
+    'page 4: its 16711682 overflow pages are out of bounds',
   )
   expect(() => read(damaged(image, leaf + 16 + 14, 0xff))).toThrow(
-    'page 4 (leaf): element 0 reaches out of it',
+    'page 4 (leaf): element 0 extends beyond the page',
   )
   expect(() => read(image.slice(0, image.length - PAGE_BYTES))).toThrow('out of bounds')
 })

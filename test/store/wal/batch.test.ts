@@ -10,7 +10,7 @@ test('three buffers that were given back serve the next batches, emptied', () =>
     batch.out.byte(1)
     batch.dones.push(() => undefined)
     batch.mustWrite = true
-    pool.giveBack(batch)
+    pool.release(batch)
   }
   const next = five()
   expect(next.filter(({ out }) => used.some((old) => old.out === out))).toHaveLength(3)
@@ -27,6 +27,6 @@ test.each([
   const batch = pool.take()
   batch.out.reserve(bytes)
   const { buffer } = batch.out
-  pool.giveBack(batch)
+  pool.release(batch)
   expect(pool.take().out.buffer === buffer).toBe(isKept)
 })

@@ -61,7 +61,7 @@ test('a log whose beginning was purged is not read from there', async () => {
   await closed(wal)
   disk.remove(FIRST)
   const open = () => Wal.open({ disk, directory: DIRECTORY, from: BEGINNING })
-  expect(open).toThrow('wal: file not found: no files in member/wal that hold entry 1')
+  expect(open).toThrow('wal: file not found: no files in member/wal that contain entry 1')
 })
 
 test('a log that cannot be created leaves no file open', () => {

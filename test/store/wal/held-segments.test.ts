@@ -69,7 +69,7 @@ test('a disk without locks is used, and named once where there is a log', () => 
   const log = new MemoryLog()
   holdAll(log)
   holdAll(log, false)
-  const message = 'cannot lock log segments: another etcd could open the same directory'
+  const message = 'cannot lock WAL segments: another etcd could open the same directory'
   expect(log.lines).toEqual([{ message, fields: { path: `wal/${NAMES[0]}` } }])
   expect(holdAll(undefined, false).held.tail.segment).toEqual(SEGMENTS[4])
 })

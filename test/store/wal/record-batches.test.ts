@@ -106,7 +106,7 @@ test('the buffer grows once for a save of large entries, and is used again', () 
   batches.add(entries, undefined)
   expect(reserve.mock.calls[0]?.[0]).toBeGreaterThanOrEqual(batch.out.position)
   batches.take(batch)
-  batches.giveBack(batch)
+  batches.release(batch)
   batches.take(batches.filling)
   expect(batches.filling.out === batch.out).toBe(true)
 })
@@ -115,7 +115,7 @@ test('buffers that are freed at rest lose no record that waits', () => {
   const { batches } = batchesWith()
   const written = batches.filling
   batches.take(written)
-  batches.giveBack(written)
+  batches.release(written)
   batches.add([entryAt(1, 'waits')], undefined)
   const { out } = batches.filling
   const waiting = out.view().slice()

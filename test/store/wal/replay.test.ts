@@ -145,7 +145,7 @@ describe('records with right checksums', () => {
 test('a log that is missing says which entry was looked for', () => {
   const disk = diskWith(OPENING, NEXT)
   const text = (wanted: string) =>
-    `wal: file not found: no files in ${DIRECTORY} that hold ${wanted} and, without a gap, all behind it`
+    `wal: file not found: no files in ${DIRECTORY} that contain ${wanted} and all later entries without a gap`
   disk.remove(pathOf(0))
   expect(() => read(disk, 4)).toThrow(text('entry 5'))
   expect(validSnapshots({ disk, directory: DIRECTORY, from: logIndex(4) })).toEqual([])

@@ -14,6 +14,6 @@ test('damage names file, offset and cure, and keeps code and cause', () => {
   const error = new WalError('BAD_RECORD', { message: 'bad', cause }).at('wal/0.wal', 24)
   expect([error.code, error.cause]).toEqual(['BAD_RECORD', cause])
   expect(error.message).toBe(
-    `bad (wal/0.wal at offset 24); ${REPLACE_MEMBER}, or restore a backup where there is no other`,
+    `bad (wal/0.wal at offset 24); ${REPLACE_MEMBER}, or restore a backup if there is no other member`,
   )
 })
