@@ -150,7 +150,7 @@ async function* leavesOf(
     const below: number[] = []
     for (const [done, id] of level.entries()) {
       const page = await slices.withBytes(() => database.page(id))
-      if (!page.isNode) throw page.damage('a branch or leaf should be here')
+      if (!page.isNode) throw page.damage('expected a branch or leaf page')
       if (page.isLeaf) yield { page, share: done / level.length }
       for (let at = 0; !page.isLeaf && at < page.count; at++) {
         const child = page.child(at)

@@ -92,6 +92,6 @@ describe(`an index that is being written (TEST_SEED=${SEED})`, () => {
       const [hash, hashTwin] = await Promise.all(hashes)
       expect(hash?.hash, `round ${round}`).toBe(hashTwin?.hash)
     }
-    expect(member.log()).not.toContain('damaged')
+    expect(member.log()).not.toMatch(/damaged|kept-index\W+corrupt/)
   })
 })

@@ -135,7 +135,7 @@ test('names the page that is damaged in a file without a checksum', async () => 
   }
   await expect(read(withChild(branch))).rejects.toThrow(`page ${branch} (branch): the tree has a`)
   await expect(read(withChild(999))).rejects.toThrow('page 999 is out of bounds')
-  await expect(read(withChild(1))).rejects.toThrow('page 1 (meta): a branch or leaf should be')
+  await expect(read(withChild(1))).rejects.toThrow('page 1 (meta): expected a branch or leaf page')
   for (const row of [
     { key: bytesOf('short'), value: KeyValue.encode({ key: bytesOf('a') }) },
     { key: encodeRowKey(2, 0, false), value: bytesOf('\x0a\x7fcut') },
