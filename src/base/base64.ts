@@ -1,12 +1,12 @@
 /** Base64 with padding (RFC 4648 4), as Go's `base64.StdEncoding` reads it. */
 
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
-/** The six bits of each character, by its code. */
+/** The six-bit value of each character. */
 const VALUES: ReadonlyMap<string, number> = new Map(
   [...ALPHABET].map((character, value) => [character, value]),
 )
 
-/** The bytes; undefined = this is no Base64. Line ends are passed over. */
+/** Decodes Base64, ignoring line breaks. Returns undefined for invalid input. */
 export function bytesFromBase64(text: string): Uint8Array | undefined {
   const characters = text.replace(/[\r\n]/g, '')
   if (characters.length % 4 !== 0) return undefined

@@ -1,10 +1,10 @@
 /**
- * Where a simulated run may make the program do something allowed and unusual, and where it counts
- * that something rare happened. Outside a simulation both cost one look at a variable. The sites
- * stand in folders of levels 4 and 5 only; the simulator decides which of them are on in a run.
+ * Hooks for deterministic simulation. `buggify` lets a run choose legal but unusual behaviour, and
+ * `mark` counts rare branches. In production each costs one variable check. Only layers 4 and 5
+ * call them; the simulator decides which sites are enabled in a run.
  */
 
-/** Places at which a limit becomes tiny, a batch short, or something happens early. */
+/** Sites at which a limit becomes tiny, a batch becomes short, or something happens early. */
 export const BUGGIFY_SITES = [
   'backend/drop-rows',
   'backend/flush-due',
@@ -35,7 +35,7 @@ export const BUGGIFY_SITES = [
 ] as const
 export type BuggifySite = (typeof BUGGIFY_SITES)[number]
 
-/** Branches that a set of runs has to reach. */
+/** Rare branches that a set of simulation runs must cover. */
 export const COVERAGE_MARKS = [
   'backend/flushes-gathered',
   'backend/index-kept',
@@ -67,26 +67,28 @@ export const COVERAGE_MARKS = [
 ] as const
 export type CoverageMark = (typeof COVERAGE_MARKS)[number]
 
-/** What a simulated run decides and counts. */
+/** The simulator's side of the hooks. */
 export interface SimulationSeam {
-  /** Whether this pass is an unusual one. */
+  /** Whether this call takes the unusual path. */
   buggify(site: BuggifySite): boolean
   mark(name: CoverageMark): void
 }
 
 let seam: SimulationSeam | undefined
 
-/** From now on this run decides; undefined ends it. Only a simulator calls this. */
+/**
+ * Installs the hooks of a simulation run; undefined removes them. Only the simulator calls this.
+ */
 export function setSimulationSeam(given: SimulationSeam | undefined): void {
   seam = given
 }
 
-/** True when a simulated run wants the unusual here. Always false in production. */
+/** True if the simulation wants the unusual path here. Always false in production. */
 export function buggify(site: BuggifySite): boolean {
   return seam?.buggify(site) ?? false
 }
 
-/** Reports to a simulated run that something rare happened. */
+/** Reports to the simulation that a rare branch was taken. */
 export function mark(name: CoverageMark): void {
   seam?.mark(name)
 }

@@ -1,15 +1,15 @@
 /**
- * Strings that may hold any bytes, as Go's do. Text that is UTF-8 is itself; each byte that is not
- * part of UTF-8 becomes the lone surrogate U+DC00 + byte, which no UTF-8 decodes to. So nothing is
- * lost on the way there and back, and two texts are equal when their bytes are.
+ * Strings that can hold arbitrary bytes, as Go's can. Valid UTF-8 decodes normally. Each invalid
+ * byte becomes the lone surrogate U+DC00 + byte, which valid UTF-8 never decodes to. The round trip
+ * is therefore lossless, and two strings are equal if their bytes are.
  */
 
 const REPLACEMENT = '\ufffd'
-/** What a byte that is no UTF-8 is added to. */
+/** An invalid byte is escaped by adding it to this code unit. */
 const ESCAPE = 0xdc00
-/** UTF-16 units that are made into a string at once: its arguments travel on the stack. */
-const PIECE_MAX = 4096
-/** Bytes of UTF-8 that one UTF-16 unit takes at most. */
+/** Code units per `String.fromCharCode` call, whose arguments are passed on the stack. */
+const CHUNK_UNITS_MAX = 4096
+/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UTF8_BYTES_MAX = 3
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
@@ -17,7 +17,9 @@ const encoder = new TextEncoder()
 
 const isTrail = (byte: number | undefined): boolean => byte !== undefined && (byte & 0xc0) === 0x80
 
-/** Bytes of the character at `at`; 0 = it is none (RFC 3629 4: no overlong form, no surrogate). */
+/**
+ * Length of the UTF-8 sequence at `at`; 0 if it is invalid, overlong or a surrogate (RFC 3629 4).
+ */
 function characterBytes(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0
   const second = bytes[at + 1] ?? 0
@@ -42,7 +44,7 @@ function codePoint(bytes: Uint8Array, at: number, length: number): number {
 
 function escaped(bytes: Uint8Array): string {
   let text = ''
-  const units = new Uint16Array(PIECE_MAX)
+  const units = new Uint16Array(CHUNK_UNITS_MAX)
   let used = 0
   for (let at = 0; at < bytes.length; ) {
     const length = characterBytes(bytes, at)
@@ -51,7 +53,7 @@ function escaped(bytes: Uint8Array): string {
       units[used++] = 0xd800 + ((code - 0x10000) >> 10)
       units[used++] = 0xdc00 + ((code - 0x10000) & 0x3ff)
     } else units[used++] = code
-    if (used >= PIECE_MAX - 1) {
+    if (used >= CHUNK_UNITS_MAX - 1) {
       text += String.fromCharCode(...units.subarray(0, used))
       used = 0
     }
@@ -60,13 +62,15 @@ function escaped(bytes: Uint8Array): string {
   return text + String.fromCharCode(...units.subarray(0, used))
 }
 
-/** The text of `bytes`. Cost: as decoding, and more only where there is a U+FFFD. */
+/**
+ * Decodes `bytes` losslessly. Slower than plain decoding only if the result would contain U+FFFD.
+ */
 export function textFromBytes(bytes: Uint8Array): string {
   const decoded = decoder.decode(bytes)
   return decoded.includes(REPLACEMENT) ? escaped(bytes) : decoded
 }
 
-/** Writes the UTF-8 of `code` at `at`; returns where it ends. */
+/** Writes the UTF-8 encoding of `code` at `at`. Returns the end offset. */
 function putCharacter(bytes: Uint8Array, at: number, code: number): number {
   let end = at
   if (code < 0x80) {
@@ -86,7 +90,7 @@ function putCharacter(bytes: Uint8Array, at: number, code: number): number {
   return end
 }
 
-/** The bytes of a text, the inverse of `textFromBytes`. Any other lone surrogate is U+FFFD. */
+/** The inverse of `textFromBytes`. A lone surrogate that is not an escaped byte becomes U+FFFD. */
 export function bytesFromText(text: string): Uint8Array {
   if (text.isWellFormed()) return encoder.encode(text)
   const bytes = new Uint8Array(text.length * UTF8_BYTES_MAX)

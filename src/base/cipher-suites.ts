@@ -1,4 +1,4 @@
-/** Names of TLS 1.2 suites as Go spells them, with OpenSSL's name of each; what etcd accepts. */
+/** The TLS cipher suites that etcd accepts: Go's name of each, mapped to OpenSSL's. */
 const suites: Readonly<Record<string, string>> = {
   TLS_RSA_WITH_RC4_128_SHA: 'RC4-SHA',
   TLS_RSA_WITH_3DES_EDE_CBC_SHA: 'DES-CBC3-SHA',
@@ -29,7 +29,7 @@ const suites: Readonly<Record<string, string>> = {
   TLS_CHACHA20_POLY1305_SHA256: 'TLS_CHACHA20_POLY1305_SHA256',
 }
 
-/** OpenSSL's name of a suite that etcd knows by Go's name, or `undefined` for a stranger. */
+/** OpenSSL's name for a suite given by Go's name; undefined for an unknown suite. */
 export function opensslCipherName(goName: string): string | undefined {
   return Object.hasOwn(suites, goName) ? suites[goName] : undefined
 }

@@ -1,84 +1,86 @@
 import { invariant } from './invariant.js'
 
-/** Who stands behind all that a member does for itself. It comes before every client. */
+/** Client id of the member's internal requests. They have priority over all clients. */
 export const NO_CLIENT = ''
 
-interface Line<Item> {
+interface ClientQueue<Item> {
   items: Item[]
-  /** The next one; those before it are gone. */
+  /** Index of the next item. Earlier items have been dequeued. */
   at: number
 }
 
-/** Items that are gone are kept up to so many: cutting each off would move all behind it. */
-const GONE_MAX = 1000
+/**
+ * Dequeued items stay in the array up to this count, because removing each would shift the rest.
+ */
+const DEQUEUED_MAX = 1000
 
 /**
- * Items of several clients, who take turns: however many one has, each of the others waits for one
- * turn of it. Items of one client stay in order. How many there are its owner bounds.
+ * A round-robin queue over clients. However many items one client has, each other client waits for
+ * only one batch of them. The items of one client stay in order. The owner bounds the size.
  */
 export class ClientTurns<Item> {
-  /** In the order of their next turns; none is empty. */
-  readonly #lines = new Map<string, Line<Item>>()
+  /** The non-empty queues, in round-robin order. */
+  readonly #queues = new Map<string, ClientQueue<Item>>()
   #count = 0
 
   get count(): number {
     return this.#count
   }
 
-  /** The client that all items are of; undefined = there are several, or none. */
+  /** The only client with queued items; undefined if there are several or none. */
   get onlyClient(): string | undefined {
-    return this.#lines.size === 1 ? this.#lines.keys().next().value : undefined
+    return this.#queues.size === 1 ? this.#queues.keys().next().value : undefined
   }
 
   add(client: string, item: Item): void {
-    const line = this.#lines.get(client)
-    if (line === undefined) this.#lines.set(client, { items: [item], at: 0 })
-    else line.items.push(item)
+    const queue = this.#queues.get(client)
+    if (queue === undefined) this.#queues.set(client, { items: [item], at: 0 })
+    else queue.items.push(item)
     this.#count++
   }
 
   /**
-   * One client's turn: its next item, and those behind it for as long as all together cost no more
-   * than `costMax`. Empty when nothing waits.
+   * Dequeues a batch from the next client: its first item, and further items while the total cost
+   * is at most `costMax`. Empty if nothing is queued.
    */
   take(costOf: (item: Item) => number, costMax: number): readonly Item[] {
-    const client = this.#lines.has(NO_CLIENT) ? NO_CLIENT : this.#lines.keys().next().value
-    const line = client === undefined ? undefined : this.#lines.get(client)
-    if (client === undefined || line === undefined) return []
-    const { items, at: start } = line
+    const client = this.#queues.has(NO_CLIENT) ? NO_CLIENT : this.#queues.keys().next().value
+    const queue = client === undefined ? undefined : this.#queues.get(client)
+    if (client === undefined || queue === undefined) return []
+    const { items, at: start } = queue
     let cost = 0
-    for (; line.at < items.length; line.at++) {
-      cost += costOf(items[line.at] as Item)
-      if (line.at > start && cost > costMax) break
+    for (; queue.at < items.length; queue.at++) {
+      cost += costOf(items[queue.at] as Item)
+      if (queue.at > start && cost > costMax) break
     }
-    const taken = items.slice(start, line.at)
+    const taken = items.slice(start, queue.at)
     invariant(taken.length > 0, 'a client that waits has an item')
     this.#count -= taken.length
-    this.#lines.delete(client)
-    if (line.at < items.length) {
-      if (line.at > GONE_MAX) {
-        line.items = items.slice(line.at)
-        line.at = 0
+    this.#queues.delete(client)
+    if (queue.at < items.length) {
+      if (queue.at > DEQUEUED_MAX) {
+        queue.items = items.slice(queue.at)
+        queue.at = 0
       }
-      this.#lines.set(client, line)
+      this.#queues.set(client, queue)
     }
     return taken
   }
 
-  /** Lets go of those that `isKept` is false for, and returns them. */
+  /** Removes and returns the items for which `isKept` is false. */
   drop(isKept: (item: Item) => boolean): readonly Item[] {
     const dropped: Item[] = []
-    for (const [client, line] of this.#lines) {
+    for (const [client, queue] of this.#queues) {
       const kept: Item[] = []
       const before = dropped.length
-      for (let at = line.at; at < line.items.length; at++) {
-        const item = line.items[at] as Item
+      for (let at = queue.at; at < queue.items.length; at++) {
+        const item = queue.items[at] as Item
         if (isKept(item)) kept.push(item)
         else dropped.push(item)
       }
       if (dropped.length === before) continue
-      if (kept.length === 0) this.#lines.delete(client)
-      else this.#lines.set(client, { items: kept, at: 0 })
+      if (kept.length === 0) this.#queues.delete(client)
+      else this.#queues.set(client, { items: kept, at: 0 })
     }
     this.#count -= dropped.length
     return dropped

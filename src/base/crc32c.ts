@@ -13,27 +13,27 @@ for (let at = 256; at < tables.length; at++) {
   tables[at] = (shorter >>> 8) ^ (tables[shorter & 0xff] as number)
 }
 
-/** For shorter pieces no view is made. */
+/** Shorter inputs are processed without a DataView. */
 const VIEWED_BYTES_MIN = 64
-/** The view of the bytes before is kept up to this size: the log's records are in one buffer. */
-const KEPT_BYTES_MAX = 1024 * 1024
-let keptBytes: Uint8Array = new Uint8Array(0)
-let keptView: DataView = new DataView(keptBytes.buffer)
+/** The last DataView is cached for arrays up to this size, because WAL records share one buffer. */
+const CACHED_BYTES_MAX = 1024 * 1024
+let cachedBytes: Uint8Array = new Uint8Array(0)
+let cachedView: DataView = new DataView(cachedBytes.buffer)
 
 function viewOf(bytes: Uint8Array): DataView {
-  if (bytes === keptBytes) return keptView
+  if (bytes === cachedBytes) return cachedView
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  if (bytes.length <= KEPT_BYTES_MAX) {
-    keptBytes = bytes
-    keptView = view
+  if (bytes.length <= CACHED_BYTES_MAX) {
+    cachedBytes = bytes
+    cachedView = view
   }
   return view
 }
 
 /**
- * CRC-32C of `bytes[start, end)`, continued from `seed`: the CRC of what came before, 0 at the
- * beginning. Same as Go's `crc32.Update(seed, Castagnoli, bytes)`. Sixteen bytes a step, read as
- * words: 0.7 to 1 µs for 330 bytes; eight a step and byte by byte took 1.7 to 3.
+ * CRC-32C of `bytes[start, end)`, continued from `seed`: the CRC of the preceding bytes, or 0. Same
+ * as Go's `crc32.Update(seed, Castagnoli, bytes)`. Uses slicing-by-16 with word reads: 0.7 to 1 µs
+ * for 330 bytes, against 1.7 to 3 µs for slicing-by-8 with byte reads.
  */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
   const t = tables
@@ -46,7 +46,7 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
       const b = view.getInt32(at + 4, true)
       const c = view.getInt32(at + 8, true)
       const d = view.getInt32(at + 12, true)
-      // Only `a` has to wait for the step before: it comes last.
+      // Only `a` depends on the previous iteration, so it comes last.
       crc =
         (t[2816 + (b & 0xff)] as number) ^
         (t[2560 + ((b >>> 8) & 0xff)] as number) ^

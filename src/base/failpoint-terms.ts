@@ -1,10 +1,9 @@
 /**
- * The little language that says what a failpoint does: `term -> term -> ...`, where a term is
- * `modifiers action(value)`. It is the one of gofail, which etcd's own tests speak. The first term
- * whose modifiers all allow it is carried out.
+ * Parser for gofail's failpoint language, which etcd's own tests use: `term -> term -> ...`, where
+ * a term is `modifiers action(value)`. The first term that all its modifiers allow is executed.
  */
 
-/** `N*` allows N times; `P%`, written with a point (`50.0%`), allows in so many of 100 cases. */
+/** `N*` allows N times; `P%`, written with a decimal point (`50.0%`), allows P percent of calls. */
 export type Modifier =
   | { readonly kind: 'count'; left: number }
   | { readonly kind: 'percent'; readonly percent: number }
@@ -15,18 +14,18 @@ export type FailpointAction = (typeof FAILPOINT_ACTIONS)[number]
 export interface Term {
   readonly modifiers: readonly Modifier[]
   readonly action: FailpointAction
-  /** What stands in brackets; undefined when nothing does. */
+  /** The value in parentheses, if any. */
   readonly value: string | number | boolean | undefined
 }
 
-/** No text that arms a failpoint is longer, in characters. */
+/** Maximum length of a failpoint's terms, in characters. */
 export const TERMS_CHARACTERS_MAX = 4096
 
 const MODIFIER = /^(?:(\d+(?:\.\d*))%|(\d+)\*)/
 const ACTION = new RegExp(`^(?:${FAILPOINT_ACTIONS.join('|')})`)
 const VALUE = /^\((?:"([^"\\]*)"|([+-]?\d+)|(true|false))?\)/
 
-/** Reads a chain of terms; undefined when it is none. */
+/** Parses a chain of terms. Returns undefined for invalid input. */
 export function parseTerms(text: string): readonly Term[] | undefined {
   if (text.length > TERMS_CHARACTERS_MAX) return undefined
   const terms: Term[] = []
@@ -35,7 +34,7 @@ export function parseTerms(text: string): readonly Term[] | undefined {
     if (terms.length > 0) {
       if (!rest.startsWith('->')) return undefined
       rest = rest.slice(2)
-      // An arrow at the end is followed by nothing, and gofail lets that be.
+      // gofail accepts a trailing arrow.
       if (rest === '') break
     }
     const parsed = parseTerm(rest)
@@ -69,7 +68,7 @@ function parseTerm(text: string): { readonly term: Term; readonly rest: string }
 const UNIT_MS = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const
 const DURATION_PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/y
 
-/** Milliseconds of a duration as Go writes it (`1m30s`); undefined when it is none. */
+/** Parses a Go duration (`1m30s`) into milliseconds. Returns undefined for invalid input. */
 export function durationMs(text: string): number | undefined {
   if (text === '0') return 0
   let sum = 0

@@ -1,8 +1,8 @@
 /**
- * Places at which a test can make this process panic, sleep, or leave something out, under the
- * names and in the language of etcd's failpoints. Nothing can be armed before `enableFailpoints`,
- * which only the environment variables GOFAIL_HTTP and GOFAIL_FAILPOINTS lead to; until then a
- * failpoint costs one look at a boolean. docs/testing.md says where each stands.
+ * Points at which a test can make this process panic, sleep or skip a step. Names and language are
+ * those of etcd's failpoints. Nothing can be armed before `enableFailpoints`, which is called only
+ * if GOFAIL_HTTP or GOFAIL_FAILPOINTS is set. Until then a failpoint costs one boolean check.
+ * docs/testing.md lists where each one is.
  */
 import { durationMs, type Modifier, parseTerms, type Term } from './failpoint-terms.js'
 import { exhaustive } from './invariant.js'
@@ -59,20 +59,20 @@ export const FAILPOINT_NAMES = [
 
 export type FailpointName = (typeof FAILPOINT_NAMES)[number]
 
-/** What a failpoint needs of the world; the process gives it the real thing. */
+/** The side effects that failpoints need. The process supplies the real implementations. */
 export interface FailpointEffects {
   /** From 0 (inclusive) to 1 (exclusive). */
   random(): number
-  /** Blocks the thread, ms; no longer than `isArmed` says so. */
+  /** Blocks the thread for `ms`, or until `isArmed` returns false. */
   sleep(ms: number, isArmed: () => boolean): void
-  /** Calls `done` in so many ms, unless the result is called before. */
+  /** Calls `done` after `ms`. Returns a function that cancels the timer. */
   delay(ms: number, done: () => void): () => void
-  /** Ends the process as a Go panic does. */
+  /** Exits the process as a Go panic does. */
   panic(message: string): void
   print(line: string): void
 }
 
-/** Why a failpoint cannot be set or asked; the texts are gofail's. */
+/** Why a failpoint cannot be set or queried. The messages are gofail's. */
 export const failpointErrors = {
   NO_EXIST: 'failpoint: failpoint does not exist',
   DISABLED: 'failpoint: failpoint is disabled',
@@ -84,24 +84,24 @@ export type FailpointProblem = keyof typeof failpointErrors
 interface Armed {
   readonly text: string
   readonly terms: readonly Term[]
-  /** How often a term was carried out. */
+  /** Number of times a term was executed. */
   count: number
 }
 
 const names: ReadonlySet<string> = new Set(FAILPOINT_NAMES)
 const armed = new Map<string, Armed>()
-/** What sleeps without the thread: called early when its failpoint is set anew or disarmed. */
-const held = new Map<string, Set<() => void>>()
-/** Looked at before anything else is: while nothing is armed, a failpoint costs this alone. */
+/** Non-blocking sleepers by failpoint. They are woken early when it is rearmed or disarmed. */
+const sleepersByName = new Map<string, Set<() => void>>()
+/** Checked first, so that a failpoint costs nothing more while none is armed. */
 export const failpoints = { areArmed: false }
 let effects: FailpointEffects | undefined
 
-/** From now on failpoints can be armed. */
+/** Allows failpoints to be armed. */
 export function enableFailpoints(given: FailpointEffects): void {
   effects = given
 }
 
-/** Sets what a failpoint does from now on. */
+/** Sets the terms of a failpoint. */
 export function armFailpoint(name: string, text: string): FailpointProblem | undefined {
   if (!names.has(name)) return 'NO_EXIST'
   const terms = parseTerms(text)
@@ -112,7 +112,7 @@ export function armFailpoint(name: string, text: string): FailpointProblem | und
   return undefined
 }
 
-/** Lets a failpoint do nothing again. */
+/** Disables a failpoint. */
 export function disarmFailpoint(name: string): FailpointProblem | undefined {
   if (!names.has(name)) return 'NO_EXIST'
   if (!armed.delete(name)) return 'DISABLED'
@@ -133,20 +133,20 @@ export function failpointStatus(name: string): FailpointStatus {
 }
 
 function wake(name: string): void {
-  const sleepers = held.get(name)
-  held.delete(name)
+  const sleepers = sleepersByName.get(name)
+  sleepersByName.delete(name)
   for (const resume of sleepers ?? []) resume()
 }
 
 /**
- * Stands where something may go wrong. True when the failpoint is armed to return: the caller then
- * leaves out what it is about to do, if it says so.
+ * Evaluates a failpoint. Returns true if it is armed to return; a caller that supports this then
+ * skips its next step.
  */
 export function failpoint(name: FailpointName): boolean {
   return failpoints.areArmed && evaluate(name, undefined) === 'return'
 }
 
-/** The text that the failpoint is armed to return, `return("text")`: an error to be given. */
+/** The error message that the failpoint is armed to return with `return("text")`, if any. */
 export function failpointText(name: FailpointName): string | undefined {
   if (!failpoints.areArmed) return undefined
   const outcome = evaluate(name, undefined, true)
@@ -154,19 +154,19 @@ export function failpointText(name: FailpointName): string | undefined {
 }
 
 /**
- * The same where the caller can go on later: true when the failpoint sleeps, and holds up nothing
- * else meanwhile. `resume` is then called once, in a later turn or when the failpoint is disarmed.
+ * A failpoint for callers that can continue later. Returns true if it sleeps, which does not block
+ * the thread. `resume` is then called once, when the sleep ends or the failpoint is disarmed.
  */
 export function failpointHolds(name: FailpointName, resume: () => void): boolean {
-  return failpoints.areArmed && evaluate(name, resume) === 'held'
+  return failpoints.areArmed && evaluate(name, resume) === 'deferred'
 }
 
-/** Goes on with `next`: now, or when the failpoint has slept. */
+/** Calls `next`, either now or after the failpoint has slept. */
 export function passFailpoint(name: FailpointName, next: () => void): void {
   if (!failpointHolds(name, next)) next()
 }
 
-type Outcome = 'go-on' | 'return' | 'held' | { readonly text: string }
+type Outcome = 'continue' | 'return' | 'deferred' | { readonly text: string }
 
 function evaluate(
   name: FailpointName,
@@ -175,30 +175,30 @@ function evaluate(
 ): Outcome {
   const point = armed.get(name)
   const world = effects
-  if (point === undefined || world === undefined) return 'go-on'
+  if (point === undefined || world === undefined) return 'continue'
   const term = point.terms.find(({ modifiers }) => modifiers.every((one) => allows(one, world)))
-  if (term === undefined) return 'go-on'
+  if (term === undefined) return 'continue'
   point.count++
   const { action, value } = term
   if (action === 'return' && takesText) return { text: String(value ?? '') }
-  if (action !== 'sleep') return carryOut(name, term, world) ? 'return' : 'go-on'
+  if (action !== 'sleep') return execute(name, term, world) ? 'return' : 'continue'
   const ms = sleepMs(name, value, world)
-  if (ms <= 0) return 'go-on'
+  if (ms <= 0) return 'continue'
   if (resume !== undefined) {
     hold(name, { ms, resume, world })
-    return 'held'
+    return 'deferred'
   }
   world.sleep(ms, () => armed.get(name) === point)
-  return 'go-on'
+  return 'continue'
 }
 
 function hold(
   name: FailpointName,
   { ms, resume, world }: { ms: number; resume: () => void; world: FailpointEffects },
 ): void {
-  const sleepers = held.get(name) ?? new Set()
-  held.set(name, sleepers)
-  // The caller that disarms it may be in the middle of something else.
+  const sleepers = sleepersByName.get(name) ?? new Set()
+  sleepersByName.set(name, sleepers)
+  // Resume asynchronously: the code that disarms the failpoint may be in the middle of other work.
   const wakeEarly = (): void => {
     cancel()
     world.delay(0, resume)
@@ -217,7 +217,7 @@ function allows(modifier: Modifier, world: FailpointEffects): boolean {
   return true
 }
 
-function carryOut(name: FailpointName, { action, value }: Term, world: FailpointEffects): boolean {
+function execute(name: FailpointName, { action, value }: Term, world: FailpointEffects): boolean {
   switch (action) {
     case 'off':
     case 'sleep':
@@ -240,7 +240,7 @@ function carryOut(name: FailpointName, { action, value }: Term, world: Failpoint
   }
 }
 
-/** How long a term sleeps; 0 when it does not say. */
+/** Sleep duration of a term; 0 if it has no valid one. */
 function sleepMs(name: FailpointName, value: Term['value'], world: FailpointEffects): number {
   const ms = typeof value === 'string' ? durationMs(value) : value
   if (typeof ms === 'number') return ms

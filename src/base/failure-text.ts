@@ -1,6 +1,6 @@
 import { InvariantViolation } from './invariant.js'
 
-/** The text of a failure that can be reported. A contradiction of the program is thrown on. */
+/** The message of a reportable failure. An InvariantViolation is rethrown. */
 export function failureText(error: unknown): string {
   if (error instanceof InvariantViolation) throw error
   return error instanceof Error ? error.message : String(error)

@@ -1,4 +1,4 @@
-/** A span as Go prints it, e.g. `15.701311ms`, `1.5s`, `416.079µs`, `0s`. */
+/** Formats a duration as Go does, e.g. `15.701311ms`, `1.5s`, `416.079µs`, `0s`. */
 export function goDuration(milliseconds: number): string {
   const nanos = Math.round(milliseconds * 1e6)
   if (nanos === 0) return '0s'

@@ -1,11 +1,11 @@
 /**
- * JSON as Go's encoding/json writes and reads it, where equality of bytes or 64-bit numbers matter:
- * the v2 store inside snapshots, members inside log entries, `/members` between members.
+ * JSON as Go's encoding/json writes and reads it, for data where exact bytes or 64-bit numbers
+ * matter: the v2 store in snapshots, members in Raft entries, and `/members` between members.
  */
 import { bytesFromText } from './byte-text.js'
 import { invariant } from './invariant.js'
 
-/** How deep parsed JSON may nest. Members nest three deep; Go itself refuses more than 10,000. */
+/** Maximum nesting depth of parsed JSON. Members nest three deep; Go's own limit is 10,000. */
 export const JSON_DEPTH_MAX = 64
 
 const QUOTE = 0x22
@@ -20,10 +20,7 @@ const SHORT_ESCAPES: Readonly<Record<number, string>> = {
 
 const hex4 = (code: number): string => `\\u${code.toString(16).padStart(4, '0')}`
 
-/**
- * The escape of one UTF-16 unit, or `undefined` when Go writes it as it is. Surrogates are the
- * caller's.
- */
+/** The escape for one UTF-16 unit, or undefined if Go needs none. The caller handles surrogates. */
 function escapeOf(code: number): string | undefined {
   const short = SHORT_ESCAPES[code]
   if (short !== undefined) return short
@@ -35,13 +32,13 @@ function escapeOf(code: number): string | undefined {
 const isHighSurrogate = (code: number): boolean => code >= 0xd800 && code <= 0xdbff
 const isLowSurrogate = (code: number): boolean => code >= 0xdc00 && code <= 0xdfff
 
-/** Any UTF-16 unit that is not written as it is, given as what lies between those that are. */
-const NEEDS_CARE = /[^ !#-%'-;=?-[\]-\u2027\u202a-\ud7ff\ue000-\uffff]/
+/** Matches any UTF-16 unit that may need escaping, as the complement of those that never do. */
+const NEEDS_ESCAPE = /[^ !#-%'-;=?-[\]-\u2027\u202a-\ud7ff\ue000-\uffff]/
 
 /**
- * What becomes of a byte that is not UTF-8 (src/base/byte-text.ts): `shown` as Go shows it, which
- * is `\ufffd` whatever it was; `kept` as the escape of its lone surrogate, so that it can be read
- * back here. Go reads both as U+FFFD.
+ * How to write a byte that is not valid UTF-8 (see `textFromBytes`). `shown` writes `\ufffd`, as Go
+ * does. `kept` writes the escape of its lone surrogate, so that this program can read it back. Go
+ * reads both as U+FFFD.
  */
 export type RawBytes = 'shown' | 'kept'
 
@@ -52,11 +49,11 @@ export type RawBytes = 'shown' | 'kept'
  */
 export const quoteGo = (text: string): string => quote(text, 'shown')
 
-/** The same without loss: a byte that is not UTF-8 can be read back (see RawBytes). */
+/** Like `quoteGo`, but lossless: a byte that is not UTF-8 can be read back (see RawBytes). */
 export const quoteExact = (text: string): string => quote(text, 'kept')
 
 function quote(text: string, rawBytes: RawBytes): string {
-  if (!NEEDS_CARE.test(text)) return `"${text}"`
+  if (!NEEDS_ESCAPE.test(text)) return `"${text}"`
   let out = '"'
   let flushed = 0
   for (let at = 0; at < text.length; at++) {
@@ -75,16 +72,16 @@ function quote(text: string, rawBytes: RawBytes): string {
   return `${out}${text.slice(flushed)}"`
 }
 
-/** Any UTF-16 unit but those of ASCII that are written as they are. */
+/** Matches any UTF-16 unit other than ASCII that needs no escaping. */
 const NOT_PLAIN = /[^ !#-%'-;=?-[\]-~]/
 const NOT_ASCII = /[\x80-\uffff]/
 
-/** Whether `text` is ASCII that needs no more than its quotes, as nearly all is. Cost: one pass. */
+/** Whether `text` is ASCII that needs no escaping, which is the common case. Cost: one pass. */
 export const isPlainText = (text: string): boolean => !NOT_PLAIN.test(text)
 
-/** Quotes the strings of one text, and knows whether what it wrote is ASCII. */
+/** Quotes the strings of one JSON document, and tracks whether the output is all ASCII. */
 export class Quoter {
-  /** Whether all so far is ASCII: then it has as many bytes in UTF-8 as it has characters. */
+  /** Whether all output so far is ASCII, so that its UTF-8 size equals its length. */
   isAscii = true
   readonly #rawBytes: RawBytes
 
@@ -108,11 +105,11 @@ export const quoteGoList = (texts: readonly string[]): string => `[${texts.map(q
 const isRawByte = (text: string, at: number): boolean =>
   isLowSurrogate(text.charCodeAt(at)) && !(at > 0 && isHighSurrogate(text.charCodeAt(at - 1)))
 
-/** Units in which two texts that begin differently are known to differ in their bytes. */
+/** This many code units from the first difference are enough to compare two strings' bytes. */
 const DIFFERING_UNITS_MAX = 4
 
 function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  const at = a.findIndex((byte, place) => byte !== b[place])
+  const at = a.findIndex((byte, index) => byte !== b[index])
   return at === -1 || at >= b.length ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? 0)
 }
 
@@ -131,7 +128,7 @@ export function compareGo(a: string, b: string): number {
       const [restOfA, restOfB] = [a, b].map((text) =>
         bytesFromText(text.slice(at, at + DIFFERING_UNITS_MAX)),
       )
-      invariant(restOfA !== undefined && restOfB !== undefined, 'two texts have two rests')
+      invariant(restOfA !== undefined && restOfB !== undefined, 'both strings have a remainder')
       return compareBytes(restOfA, restOfB) < 0 ? -1 : 1
     }
     const leftIsSurrogate = left >= 0xd800 && left <= 0xdfff
@@ -158,7 +155,7 @@ export type ExactJson =
 const WHITESPACE = ' \t\n\r'
 const NUMBER = /-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/y
 
-class Refused extends Error {}
+class ParseError extends Error {}
 
 class ExactParser {
   readonly #text: string
@@ -168,7 +165,7 @@ class ExactParser {
     this.#text = text
   }
 
-  /** The value at the start; what follows it is not looked at. */
+  /** Parses the first value and ignores the rest of the input. */
   first(): ExactJson {
     return this.#value(0)
   }
@@ -176,7 +173,7 @@ class ExactParser {
   document(): ExactJson {
     const value = this.first()
     this.#skipSpace()
-    if (this.#at !== this.#text.length) throw new Refused('text after the value')
+    if (this.#at !== this.#text.length) throw new ParseError('text after the value')
     return value
   }
 
@@ -193,12 +190,12 @@ class ExactParser {
 
   #expect(token: string): void {
     this.#skipSpace()
-    if (!this.#text.startsWith(token, this.#at)) throw new Refused(`expected ${token}`)
+    if (!this.#text.startsWith(token, this.#at)) throw new ParseError(`expected ${token}`)
     this.#at += token.length
   }
 
   #value(depth: number): ExactJson {
-    if (depth > JSON_DEPTH_MAX) throw new Refused('nested too deep')
+    if (depth > JSON_DEPTH_MAX) throw new ParseError('nested too deep')
     switch (this.#peek()) {
       case '{':
         return this.#object(depth)
@@ -257,7 +254,7 @@ class ExactParser {
 
   #string(): string {
     const start = this.#at
-    if (this.#text.charAt(start) !== '"') throw new Refused('expected a string')
+    if (this.#text.charAt(start) !== '"') throw new ParseError('expected a string')
     let end = start + 1
     for (; end < this.#text.length; end++) {
       const code = this.#text.charCodeAt(end)
@@ -273,7 +270,7 @@ class ExactParser {
   #number(): ExactJson {
     NUMBER.lastIndex = this.#at
     const match = NUMBER.exec(this.#text)
-    if (match === null) throw new Refused('expected a value')
+    if (match === null) throw new ParseError('expected a value')
     this.#at += match[0].length
     const isInteger = match[1] === undefined && match[2] === undefined
     return isInteger ? BigInt(match[0]) : Number(match[0])
@@ -285,17 +282,17 @@ class ExactParser {
  * deep.
  */
 export const parseExactJson = (text: string): ExactJson | undefined =>
-  unlessRefused(() => new ExactParser(text).document())
+  tryParse(() => new ExactParser(text).document())
 
-/** The same for the first value of a stream: what follows it may be anything. */
+/** Like `parseExactJson`, but parses only the first value and ignores the rest. */
 export const parseFirstExactJson = (text: string): ExactJson | undefined =>
-  unlessRefused(() => new ExactParser(text).first())
+  tryParse(() => new ExactParser(text).first())
 
-function unlessRefused(parse: () => ExactJson): ExactJson | undefined {
+function tryParse(parse: () => ExactJson): ExactJson | undefined {
   try {
     return parse()
   } catch (thrown) {
-    if (thrown instanceof Refused || thrown instanceof SyntaxError) return undefined
+    if (thrown instanceof ParseError || thrown instanceof SyntaxError) return undefined
     throw thrown
   }
 }

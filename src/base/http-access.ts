@@ -1,20 +1,17 @@
-/**
- * Who may talk to the HTTP port, by etcd's rules: CORS, and hosts against DNS
- * rebinding.
- */
+/** etcd's access rules for the HTTP port: CORS, and a host allowlist against DNS rebinding. */
 
 export interface HttpAccessOptions {
-  /** Origins that may read answers in a browser; empty or with `*` = all. */
+  /** Origins that may read responses in a browser; empty or with `*` = all. */
   readonly corsOrigins: readonly string[]
   /** Host names that plain-HTTP requests may be addressed to; empty or with `*` = all. */
   readonly hostWhitelist: readonly string[]
-  /** Whether clients come over TLS: then the Host header needs no check. */
+  /** Whether clients connect over TLS, in which case the Host header needs no check. */
   readonly isSecure: boolean
 }
 
 /**
- * Headers (names and values in turn) that the answer to a request gets; `undefined` = the request
- * is refused for its host.
+ * Returns the response headers for a request, as alternating names and values. Returns undefined if
+ * the request must be rejected because of its host.
  */
 export type HttpAccess = (
   host: string | undefined,
@@ -29,11 +26,15 @@ const corsHeaders = (origin: string): readonly string[] => [
   ...['Access-Control-Allow-Origin', origin],
 ]
 
-/** The host of a Host header: no port, no brackets. With more colons and no brackets it is IPv6. */
+/**
+ * The host of a Host header, without port or brackets. Several colons without brackets are IPv6.
+ */
 export const withoutPort = (host: string): string =>
   /^\[(.*)\](?::\d*)?$/.exec(host)?.[1] ?? /^([^:]*):\d*$/.exec(host)?.[1] ?? host
 
-/** The rules as a function; the list for an origin is the same array each time. */
+/**
+ * Compiles the rules into a function, which returns the same array each time for a given origin.
+ */
 export function createHttpAccess(options: HttpAccessOptions): HttpAccess {
   const { corsOrigins, hostWhitelist, isSecure } = options
   const allOrigins = corsOrigins.length === 0 || corsOrigins.includes('*')

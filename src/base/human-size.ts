@@ -6,7 +6,7 @@ function wholeOf(tenths: number): number {
   return tenths % 10 === 5 ? whole + (whole % 2) : Math.round(tenths / 10)
 }
 
-/** A size as etcd's log shows it beside the exact one: `20 kB`, `2.1 GB`; units of 1,000. */
+/** Formats a size as etcd's log does, in decimal units: `20 kB`, `2.1 GB`. */
 export function humanSize(bytes: number): string {
   if (bytes < 10) return `${bytes} B`
   let size = bytes

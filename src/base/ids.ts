@@ -1,6 +1,6 @@
 /**
- * Branded primitives. Counters are numbers (safe up to 2^53 - 1, proven at the codec); identities
- * that use all 64 bits are bigints. Arithmetic on ids happens in this file only.
+ * Branded primitives. Counters are numbers (at most 2^53 - 1, which the codec enforces). Ids that
+ * use all 64 bits are bigints. Arithmetic on ids happens in this file only.
  */
 declare const brand: unique symbol
 type Branded<T, Name extends string> = T & { readonly [brand]: Name }
@@ -19,7 +19,7 @@ export type ClusterId = Branded<bigint, 'ClusterId'>
  * Identity of a lease: a signed 64-bit number, positive when the server picks it. 0n = "no lease".
  */
 export type LeaseId = Branded<bigint, 'LeaseId'>
-/** Identity of a proposal: 64 bits, unsigned; unique among the members while it matters. */
+/** Identity of a proposal: 64 bits, unsigned; unique across members while it is in flight. */
 export type RequestId = Branded<bigint, 'RequestId'>
 
 export const NO_MEMBER = 0n as MemberId

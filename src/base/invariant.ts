@@ -1,4 +1,4 @@
-/** The program contradicted itself. Never caught: the process ends with exit code 70. */
+/** An internal invariant does not hold, which is a bug. Never caught: the process exits with 70. */
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation'
 }

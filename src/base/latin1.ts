@@ -3,24 +3,24 @@
  * several times faster than byte arrays. `<` on them is unsigned bytewise order.
  */
 
-/** Longest piece given to `String.fromCharCode` at once: its arguments travel on the stack. */
-const PIECE_MAX = 4096
+/** Characters per `String.fromCharCode` call, whose arguments are passed on the stack. */
+const CHUNK_BYTES_MAX = 4096
 
 function decodePortably(bytes: Uint8Array): string {
-  if (bytes.length <= PIECE_MAX) {
+  if (bytes.length <= CHUNK_BYTES_MAX) {
     return String.fromCharCode.apply(null, bytes as unknown as number[])
   }
   let text = ''
-  for (let at = 0; at < bytes.length; at += PIECE_MAX) {
-    const piece = bytes.subarray(at, at + PIECE_MAX)
-    text += String.fromCharCode.apply(null, piece as unknown as number[])
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES_MAX) {
+    const chunk = bytes.subarray(at, at + CHUNK_BYTES_MAX)
+    text += String.fromCharCode.apply(null, chunk as unknown as number[])
   }
   return text
 }
 
 let decode: (bytes: Uint8Array) => string = decodePortably
 let encodeInto: ((text: string, target: Uint8Array, at: number) => void) | undefined
-/** From this length on the native encoder is quicker: 0.10 µs instead of 0.30 µs for 64 bytes. */
+/** From this length on the native encoder is faster: 0.10 µs instead of 0.30 µs for 64 bytes. */
 const NATIVE_LENGTH_MIN = 24
 
 /** The bytes as a string of the same length, every byte one character. */
@@ -35,7 +35,7 @@ export function bytesFromLatin1(text: string): Uint8Array {
   return bytes
 }
 
-/** Writes the same bytes into `target` from `start` on, where there must be room for them. */
+/** Writes the bytes of `text` into `target` at `start`. `target` must be large enough. */
 export function writeLatin1(text: string, target: Uint8Array, start: number): void {
   const { length } = text
   if (length >= NATIVE_LENGTH_MIN && encodeInto !== undefined) encodeInto(text, target, start)
@@ -43,14 +43,14 @@ export function writeLatin1(text: string, target: Uint8Array, start: number): vo
 }
 
 /**
- * Lets the platform put its native decoder in place of the portable one: 0.10 µs instead of 0.46 µs
- * for a key of 64 bytes. It must give the same strings.
+ * Installs a native decoder in place of the portable one: 0.10 µs instead of 0.46 µs for a key of
+ * 64 bytes. It must return the same strings.
  */
 export function useLatin1Decoder(native: (bytes: Uint8Array) => string): void {
   decode = native
 }
 
-/** The same the other way: writes all of a text into `target` from `at` on. */
+/** Installs a native encoder, which writes all of `text` into `target` at `at`. */
 export function useLatin1Encoder(
   native: (text: string, target: Uint8Array, at: number) => void,
 ): void {

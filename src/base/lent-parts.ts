@@ -1,54 +1,55 @@
 /**
- * Buffers for the parts of large answers, which are used again once they are sent. As garbage V8
- * lets tens of megabytes of them gather, and glibc keeps the most that it ever had.
+ * A pool of buffers for the parts of large responses. Without reuse, V8 lets tens of megabytes of
+ * them accumulate as garbage, and glibc does not return that peak to the system.
  */
 
-/** Smaller parts get memory of their own, so that less than about half of a buffer is wasted. */
+/** Smaller parts are allocated separately, so that at most about half of a buffer is wasted. */
 export const LENT_PART_BYTES_MIN = 32 * 1024
-/** Size of each buffer. Larger parts get memory of their own too. */
+/** Size of each pooled buffer. Larger parts are also allocated separately. */
 const BUFFER_BYTES = 69 * 1024
-/** Buffers that wait for the next part; more are left to the collector. */
-const SPARE_MAX = 128
+/** Maximum number of free buffers. Further ones are left to the garbage collector. */
+const FREE_MAX = 128
 
-/** Each marks where a free buffer begins, whatever its own length. */
-const spare: Uint8Array[] = []
-const lent = new WeakSet<Uint8Array>()
-/** Buffers that were made since the spare ones were freed. */
-let madeCount = 0
+/** Free buffers. Only the start of each view matters, not its length. */
+const free: Uint8Array[] = []
+const acquired = new WeakSet<Uint8Array>()
+/** Buffers allocated since the pool was last cleared. */
+let allocatedCount = 0
 
 /**
- * Those that will be kept are made in pairs, a size that glibc returns to the system (bin/etcd).
- * Further ones are garbage soon, and memory from the system costs more than they do.
+ * Buffers that will stay in the pool are allocated in pairs, a size that glibc returns to the
+ * system when freed (bin/etcd). Further buffers are short-lived, and not worth the cost of memory
+ * from the system.
  */
 function makeBuffer(): Uint8Array {
-  if (madeCount >= SPARE_MAX) return new Uint8Array(BUFFER_BYTES)
-  madeCount += 2
+  if (allocatedCount >= FREE_MAX) return new Uint8Array(BUFFER_BYTES)
+  allocatedCount += 2
   const pair = new Uint8Array(2 * BUFFER_BYTES)
-  spare.push(pair.subarray(BUFFER_BYTES))
+  free.push(pair.subarray(BUFFER_BYTES))
   return pair
 }
 
 /**
- * Room for a part that is sent once, to one receiver. It may hold bytes of an earlier answer: the
- * caller overwrites all of it. A part that is never returned is ordinary garbage.
+ * Returns a buffer for a part that is sent once, to one receiver. It may hold bytes of an earlier
+ * response, so the caller must overwrite all of it. If never released, it is garbage collected.
  */
 export function lendPart(length: number): Uint8Array {
   if (length < LENT_PART_BYTES_MIN || length > BUFFER_BYTES) return new Uint8Array(length)
-  const { buffer, byteOffset } = spare.pop() ?? makeBuffer()
+  const { buffer, byteOffset } = free.pop() ?? makeBuffer()
   const part = new Uint8Array(buffer, byteOffset, length)
-  lent.add(part)
+  acquired.add(part)
   return part
 }
 
-/** Takes back parts that no one reads any more. Passes over those that are not from `lendPart`. */
+/** Returns buffers that are no longer read to the pool. Ignores those not from `acquireBuffer`. */
 export function returnParts(parts: readonly Uint8Array[]): void {
   for (const part of parts) {
-    if (lent.delete(part) && spare.length < SPARE_MAX) spare.push(part)
+    if (acquired.delete(part) && free.length < FREE_MAX) free.push(part)
   }
 }
 
-/** Frees the spare buffers: the next load makes them anew. */
+/** Frees the pooled buffers. */
 export function forgetSpareParts(): void {
-  spare.length = 0
-  madeCount = 0
+  free.length = 0
+  allocatedCount = 0
 }

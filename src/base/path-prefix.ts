@@ -1,4 +1,7 @@
-/** The part of a key that it is counted under; '' for one without a slash behind its first part. */
+/**
+ * The prefix under which a key is counted in statistics: its first `depth` path components, with
+ * the trailing slash. '' for a key without a slash.
+ */
 export function pathPrefix(key: string, depth: number): string {
   let end = key.startsWith('/') ? 0 : -1
   for (let part = 0; part < depth; part += 1) {

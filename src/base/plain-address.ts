@@ -1,3 +1,3 @@
-/** A client by its IPv4 address, also where a socket of both families has it as one of IPv6. */
+/** Converts an IPv4-mapped IPv6 address, as a dual-stack socket reports it, to plain IPv4. */
 export const plainAddress = (address: string): string =>
   address.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, '')

@@ -1,3 +1,3 @@
-/** What an operator does about a member whose files are damaged. */
+/** The recovery hint for a member with corrupt data files. */
 export const REPLACE_MEMBER =
   'replace this member (member remove, then member add with an empty data directory)'

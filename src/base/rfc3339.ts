@@ -1,6 +1,6 @@
 /**
- * Times as Go writes them in JSON (time.RFC3339Nano), from and to unix nanoseconds, by arithmetic
- * alone: the pure folders have no calendar of the host's.
+ * Converts between Unix nanoseconds and Go's time.RFC3339Nano. Uses only arithmetic, because the
+ * pure layers may not use `Date`.
  */
 
 const NANOS_PER_SECOND = 1_000_000_000n
@@ -14,7 +14,7 @@ const floorDivide = (a: bigint, b: bigint): bigint => {
   return a % b < 0n ? quotient - 1n : quotient
 }
 
-/** Year, month and day of a day counted from 1970-01-01 (years start in March while we count). */
+/** Converts days since 1970-01-01 to a calendar date. Internally, years start in March. */
 function civilOfDay(day: number): { year: number; month: number; dayOfMonth: number } {
   const shifted = day + EPOCH_DAYS
   const era = Math.floor(shifted / DAYS_PER_ERA)

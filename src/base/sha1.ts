@@ -1,6 +1,6 @@
 /**
- * SHA-1 (FIPS 180-4) in plain ECMAScript: member and cluster ids are cut from it, and the pure
- * folders have no crypto. Ids only; nothing here is a matter of secrecy.
+ * SHA-1 (FIPS 180-4) in plain ECMAScript, because the pure layers cannot use `node:crypto`. It is
+ * used only to derive member and cluster ids, never for security.
  */
 import { invariant } from './invariant.js'
 

@@ -1,6 +1,6 @@
 /**
- * Work that takes long and says the same to each caller: one run at a time. Who asks while one is
- * under way shares the next, which begins later than the question.
+ * Runs an expensive operation at most once at a time and shares its result. Callers that arrive
+ * during a run share the next run, so a result is never older than the request.
  */
 export class SharedRun<T> {
   readonly #run: (done: (result: T) => void) => void

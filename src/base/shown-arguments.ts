@@ -1,12 +1,12 @@
 const HIDDEN = '***'
 /** A flag whose value is a secret, and comes as the next argument. */
 const SECRET_FLAG = /^--?([\w-]*password|join-token)$/
-/** The same with its value. */
+/** A secret flag in the form `--flag=value`. */
 const SECRET_VALUE = /^(--?(?:[\w-]*password|join-token)=).*$/s
 /** The password in a URL. */
 const URL_PASSWORD = /(:\/\/[^/@:\s]*:)[^/@\s]*@/g
 
-/** A command line as the log and the pages for debugging show it: without passwords. */
+/** Masks passwords and join tokens in a command line, for the server log and debug endpoints. */
 export const shownArguments = (args: readonly string[]): readonly string[] =>
   args.map((argument, at) =>
     SECRET_FLAG.test(args[at - 1] ?? '')

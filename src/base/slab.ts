@@ -1,19 +1,18 @@
 /**
- * Pieces of bytes share slabs of this size: one allocation outside the heap for hundreds of them.
- * The allocator returns it to the system as soon as it is freed, which it does not with a smaller
- * one (bin/etcd).
+ * Small byte arrays share slabs of this size, so that hundreds need one off-heap allocation. The
+ * allocator returns a block of this size, unlike a smaller one, to the system when it is freed
+ * (bin/etcd).
  */
 const SLAB_BYTES = 256 * 1024
-/** Larger ones get memory of their own, so that a slab is never wasted on one. */
+/** Larger arrays are allocated separately, so that a slab is never wasted on one. */
 const SLAB_ITEM_BYTES_MAX = 16 * 1024
 
 let slab = new Uint8Array(SLAB_BYTES)
 let slabUsed = 0
 
 /**
- * A copy of `bytes[start, end)` in a shared slab: a third of the cost of an allocation of its own.
- * The slab lives as long as any of its pieces, so this is for what is kept in the order it was
- * made.
+ * Copies `bytes[start, end)` into a shared slab, at a third of the cost of a separate allocation. A
+ * slab lives as long as any view of it, so use this for data that is freed in allocation order.
  */
 export function copyToSlab(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
   const length = end - start
@@ -25,6 +24,6 @@ export function copyToSlab(bytes: Uint8Array, start = 0, end = bytes.length): Ui
   const at = slabUsed
   slabUsed += length
   slab.set(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end), at)
-  // `subarray` looks for a class of the slab's own first, which takes twice as long.
+  // `subarray` looks up the species constructor first, and takes twice as long.
   return new Uint8Array(slab.buffer, at, length)
 }

@@ -1,4 +1,4 @@
-/** What a failed system call says, in the words of Go, which operators know from etcd. */
+/** Go's messages for system call errors, which operators know from etcd. */
 const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EEXIST: 'file exists',
@@ -10,7 +10,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EROFS: 'read-only file system',
 }
 
-/** By the error's code; undefined = the code is another, or there is none. */
+/** Go's message for the error's code; undefined if the code is missing or not listed. */
 export function systemReason(error: unknown): string | undefined {
   const code = error instanceof Object && 'code' in error ? error.code : undefined
   return typeof code === 'string' ? REASONS[code] : undefined

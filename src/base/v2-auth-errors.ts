@@ -1,6 +1,6 @@
 /**
- * What the v2 API says when a change of users and roles is refused: texts and HTTP statuses of
- * etcd. `%s` stands for the names that belong there, in their order.
+ * The errors of the v2 auth API, with etcd's messages and HTTP statuses. Each `%s` is a placeholder
+ * for a name.
  */
 
 interface V2AuthErrorDefinition {
@@ -48,14 +48,14 @@ export const v2AuthErrors = {
 
 export type V2AuthErrorCode = keyof typeof v2AuthErrors
 
-/** One refusal, as a value: the code, and the text with its names. */
+/** One v2 auth error as a value, with the names filled into its message. */
 export interface V2AuthRefusal {
   readonly code: V2AuthErrorCode
   readonly httpStatus: number
   readonly message: string
 }
 
-/** Makes a refusal; `names` fill the places of the text. */
+/** Creates an error value. `names` replace the placeholders in order. */
 export function refuseV2Auth(code: V2AuthErrorCode, ...names: readonly string[]): V2AuthRefusal {
   const { httpStatus, message } = v2AuthErrors[code]
   const rest = [...names]

@@ -10,9 +10,7 @@ interface V2ErrorDefinition {
 
 const define = (message: string, httpStatus = 400): V2ErrorDefinition => ({ message, httpStatus })
 
-/**
- * Every code that etcd 2.3 to 3.5 can name, by number. Some are historic and never sent any more.
- */
+/** Every code of etcd 2.3 to 3.5, by number. Some are historic and no longer sent. */
 export const v2Errors = {
   100: define('Key not found', 404),
   101: define('Compare failed', 412),
@@ -50,7 +48,7 @@ export const v2Errors = {
 
 export type V2ErrorCode = keyof typeof v2Errors
 
-/** The codes that the store itself gives, by what they mean. */
+/** Names for the codes that the v2 store itself returns. */
 export const V2_CODES = {
   keyNotFound: 100,
   compareFailed: 101,
@@ -66,9 +64,9 @@ export const V2_CODES = {
 export interface V2Error {
   readonly code: V2ErrorCode
   readonly message: string
-  /** What it was about (a path, a comparison); empty = left out of the answer. */
+  /** The subject of the error (a path, a comparison); if empty, it is omitted from the response. */
   readonly cause: string
-  /** The store's index when it failed; 0 for errors of parsing. */
+  /** The v2 store's index at the time of the failure; 0 for parse errors. */
   readonly index: number
 }
 
@@ -77,10 +75,10 @@ export function createV2Error(code: V2ErrorCode, cause: string, index: number): 
   return { code, message: v2Errors[code].message, cause, index }
 }
 
-/** The HTTP status that etcd answers `error` with. */
+/** etcd's HTTP status for `error`. */
 export const v2HttpStatus = (error: V2Error): number => v2Errors[error.code].httpStatus
 
-/** The body of an answer, without the newline that follows it on the wire. */
+/** The response body, without its trailing newline. */
 export function encodeV2Error(error: V2Error): string {
   const cause = error.cause === '' ? '' : `,"cause":${quoteGo(error.cause)}`
   const message = `"message":${quoteGo(error.message)}`

@@ -5,7 +5,7 @@ import { idToHex, type MemberId, memberId, parseHexId } from './ids.js'
 export const CLUSTER_NAMESPACE = '/0'
 /** The root of users' keys; `/v2/keys/X` is `/1/X`. Read-only as a node. */
 export const KEYS_NAMESPACE = '/1'
-/** The root of users and roles of the v2 API. Made by the first of them; holds no keys. */
+/** The root of the v2 API's users and roles. Created with the first of them; holds no keys. */
 export const AUTH_NAMESPACE = '/2'
 
 export const MEMBERS_PATH = '/0/members'
@@ -19,7 +19,7 @@ export const removedMemberPath = (id: MemberId): string => `${REMOVED_MEMBERS_PA
 
 const ATTRIBUTES = /^\/0\/members\/([0-9a-fA-F]{1,16})\/attributes$/
 
-/** Whose attributes a path holds; `undefined` when it is not such a path. */
+/** The member whose attributes `path` holds; undefined for any other path. */
 export function parseMemberAttributesPath(path: string): MemberId | undefined {
   if (!path.startsWith(MEMBERS_PATH)) return undefined
   const hex = ATTRIBUTES.exec(path)?.[1]
@@ -27,7 +27,7 @@ export function parseMemberAttributesPath(path: string): MemberId | undefined {
   return id === undefined ? undefined : memberId(id)
 }
 
-/** The member that a node under `/0/members` or `/0/removed_members` is about, by its last name. */
+/** The member id in the last component of a path under `/0/members` or `/0/removed_members`. */
 export function parseMemberPath(path: string): MemberId | undefined {
   const id = parseHexId(path.slice(path.lastIndexOf('/') + 1))
   return id === undefined ? undefined : memberId(id)

@@ -1,16 +1,20 @@
-/** Version of this project, as its package says. */
+/** Version of this project, as in package.json. */
 export const PROJECT_VERSION = '0.8.2'
 
 /**
- * Version of etcd that this daemon answers for: `/version`, `--version`, peer headers, and the
- * newest cluster version that it can run under.
+ * The etcd version that this server reports in `/version`, `--version` and peer headers. It is also
+ * the newest cluster version that it supports.
  */
 export const SERVER_VERSION = '3.7.4'
 
-/** What `--version` and the log say of the commit: builds of this project do not note it. */
+/**
+ * The commit shown by `--version` and in the server log. Builds of this project do not record it.
+ */
 export const GIT_SHA = 'Not provided'
 
-/** How members of this program know each other from those of etcd: header `X-Server-Program`. */
+/**
+ * Value of the `X-Server-Program` header, which distinguishes this program's members from etcd's.
+ */
 export const PROGRAM = 'etcd-server'
 
 /** Oldest cluster version a member of ours can join (header `X-Min-Cluster-Version`). */

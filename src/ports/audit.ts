@@ -1,9 +1,9 @@
-/** What the audit log is given. Types only. */
+/** Interface to the audit log. Types only. */
 
-/** Which calls it gets: changes and refusals, all, refusals alone, or none. */
+/** Which calls are logged: none, writes and denied calls, all, or only denied calls. */
 export type AuditLevel = 'none' | 'write' | 'all' | 'denied'
 
-/** One key, or all from `key` to `range_end`. Bytes that are no UTF-8 are lone surrogates. */
+/** One key, or the range from `key` to `range_end`. Invalid UTF-8 bytes are lone surrogates. */
 export interface AuditedRange {
   readonly key: string
   readonly range_end?: string
@@ -11,7 +11,7 @@ export interface AuditedRange {
 
 /** One line of the audit log. */
 export interface AuditEntry {
-  /** `KV/Put`; of the v2 API `PUT /v2/keys`. */
+  /** For example `KV/Put`, or `PUT /v2/keys` for the v2 API. */
   readonly method: string
   /** '' = the caller sent no credentials, or invalid ones. */
   readonly user: string
@@ -19,22 +19,22 @@ export interface AuditEntry {
   readonly certificate: string
   readonly address: string
   readonly keys: readonly AuditedRange[]
-  /** Users, roles, leases and members that it was about. */
+  /** The users, roles, leases and members that the call concerned. */
   readonly about: readonly string[]
-  /** Name of a gRPC status; of the v2 API what HTTP calls the status. */
+  /** Name of the gRPC status, or of the HTTP status for the v2 API. */
   readonly outcome: string
-  /** Why it failed; '' = it did not. */
+  /** The error message; '' on success. */
   readonly error: string
-  /** Of the store, in the answer; 0 = it names none. */
+  /** The store revision in the response; 0 if it has none. */
   readonly revision: number
   readonly durationMs: number
 }
 
-/** Where entries go. */
+/** Receives audit entries. */
 export interface AuditSink {
   readonly level: AuditLevel
   readonly nowMs: () => number
   readonly write: (entry: AuditEntry) => void
-  /** Whether calls must wait for better times, as what they do could not be written down. */
+  /** Whether calls must be rejected for now, because they could not be logged. */
   readonly isBlocked: () => boolean
 }

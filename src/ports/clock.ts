@@ -1,4 +1,4 @@
-/** The doors to time and chance. Types only. */
+/** Interfaces to time, scheduling and randomness. Types only. */
 
 export interface Clock {
   /** Milliseconds since an arbitrary start; never goes back, fractions allowed. */
@@ -9,21 +9,18 @@ export interface Clock {
 
 /** Runs work later on the member's thread. */
 export interface Scheduler {
-  /**
-   * Runs `work` once, after the input that is ready now has been read: what arrives together is
-   * batched.
-   */
+  /** Runs `work` once, after all ready input has been read, so that concurrent input is batched. */
   soon(work: () => void): void
   /**
-   * Runs `work` once, when what runs now has returned. For input that comes in one piece: there is
-   * nothing to wait for.
+   * Runs `work` once, as soon as the current call stack has returned. For input that arrives all at
+   * once, when there is nothing to wait for.
    */
   next(work: () => void): void
-  /** Runs `work` once, `delayMs` from now at the earliest; the result takes it back. */
+  /** Runs `work` once, after at least `delayMs`. Returns a function that cancels it. */
   later(delayMs: number, work: () => void): () => void
 }
 
 export interface Entropy {
-  /** A whole number from 0 (inclusive) to `bound` (exclusive); `bound` from 1 to 2^32. */
+  /** An integer from 0 (inclusive) to `bound` (exclusive); `bound` from 1 to 2^32. */
   below(bound: number): number
 }

@@ -1,17 +1,17 @@
 /**
- * The door to files: node:fs in production, a simulated disk that loses power in tests. Types only;
- * the contract is test/contract/disk.contract.ts.
+ * Interface to the file system: node:fs in production, and in tests a simulated disk that can lose
+ * power. Types only; the contract is test/contract/disk.contract.ts.
  *
- * Metadata operations are synchronous: they happen at start, when a log segment is cut and at
- * purges. They throw a DiskError. Writes to an open file end in a completion, called once, never
- * from inside the call that asked for it.
+ * Metadata operations are synchronous and throw DiskError. They happen at startup, when a WAL
+ * segment is cut, and during purges. Writes to an open file complete through a callback, which is
+ * called once and never synchronously.
  *
- * Durability: a completed write to a file opened with `isDurable` survives a power loss, its length
- * included. A file created, renamed or removed is so durably only after `syncDirectory` of its
- * directory. Nothing else is promised.
+ * Durability: a completed write to a file opened with `isDurable` survives a power loss, including
+ * the file's length. Creating, renaming or removing a file is durable only after `syncDirectory` on
+ * its directory. Nothing else is guaranteed.
  */
 
-/** What went wrong, in the words of the callers that can act on it; everything else is `IO`. */
+/** The failures that callers can act on. Everything else is `IO`. */
 export type DiskErrorCode = 'NOT_FOUND' | 'EXISTS' | 'NO_SPACE' | 'DENIED' | 'IO'
 
 /** A file operation failed. The message names the operation and the path. */
@@ -21,18 +21,18 @@ export interface DiskError extends Error {
   readonly path: string
 }
 
-/** Ends a write: undefined when it succeeded. */
+/** Completion callback of a write. The error is undefined on success. */
 export type DiskDone = (error: DiskError | undefined) => void
 
 export interface DiskEntry {
   readonly kind: 'file' | 'directory'
-  /** Length of a file; of a directory unspecified. */
+  /** Length of a file; unspecified for a directory. */
   readonly bytes: number
 }
 
 /**
- * `held`: another process, or another open file of this one, has the lock. `unsupported`: this
- * machine cannot lock; the caller says so in the log and goes on.
+ * `held`: another process, or another open file of this process, has the lock. `unsupported`: this
+ * system cannot lock files; the caller logs that and continues.
  */
 export type LockOutcome = 'locked' | 'held' | 'unsupported'
 
@@ -46,11 +46,11 @@ export interface OpenOptions {
   readonly isDurable: boolean
 }
 
-/** An open file. One write or fill at a time per region: those under way must not overlap. */
+/** An open file. Writes and fills in flight must not overlap. */
 export interface DiskFile {
-  /** As it was opened; a rename does not change it. */
+  /** The path at the time of opening. A rename does not change it. */
   readonly path: string
-  /** Length now, writes under way not counted. */
+  /** Current length, excluding writes in flight. */
   readonly bytes: number
   /**
    * Writes all of `bytes` at `offset`; they must not change until `done`. A gap before `offset`
@@ -61,16 +61,13 @@ export interface DiskFile {
   writeSync(bytes: Uint8Array, offset: number): void
   /** Writes real zeros from `start` (inclusive) to `end` (exclusive), in several writes. */
   fillZeros(start: number, end: number, done: DiskDone): void
-  /** Cuts the file, or extends it with zeros; durable after the next `sync`. */
+  /** Truncates the file, or extends it with zeros. Durable after the next `sync`. */
   truncate(bytes: number): void
   /** Makes everything in the file durable. */
   sync(): void
-  /**
-   * Takes the file's exclusive lock without waiting; `close` gives it back, so does the end of the
-   * process.
-   */
+  /** Takes an exclusive lock without waiting. `close` or process exit releases it. */
   tryLock(): LockOutcome
-  /** No call may follow, none may be under way. */
+  /** No operation may be in flight, and none may follow. */
   close(): void
 }
 
@@ -89,9 +86,11 @@ export interface Disk {
   removeTree(path: string): void
   /** Makes the directory's names durable: what was created, renamed or removed in it. */
   syncDirectory(path: string): void
-  /** The whole content; the bytes are the caller's own, a plain Uint8Array. */
+  /** Reads a whole file into a plain Uint8Array that the caller owns. */
   read(path: string): Uint8Array
-  /** Fills `target` from an offset of the file on; returns how far: less only at its end. */
+  /**
+   * Fills `target` from file offset `offset`. Returns the bytes read, fewer only at end of file.
+   */
   readInto(path: string, offset: number, target: Uint8Array): number
   open(path: string, options: OpenOptions): DiskFile
 }

@@ -1,14 +1,13 @@
 /**
- * The door to the ordered key-value engine under the backend: LevelDB in production, a sorted map
+ * Interface to the ordered key-value engine under the backend: LevelDB in production, a sorted map
  * in the simulator. Types only; the contract is test/contract/key-value-engine.contract.ts.
  *
- * Whatever takes time ends in a completion, called once, never from inside the call that asked for
- * it.
+ * Slow operations complete through a callback, which is called once and never synchronously.
  */
 
-/** Ends an operation: undefined when it succeeded. */
+/** Completion callback of an operation. The failure is undefined on success. */
 export type Completion = (failure: Error | undefined) => void
-/** Ends an operation that gives something. */
+/** Completion callback of an operation with a result. */
 export type CompletionWith<T> = (failure: Error | undefined, result: T) => void
 
 /** Half-open range of keys, unsigned bytewise. */
@@ -24,79 +23,70 @@ export interface EngineEntry {
   readonly value: Uint8Array
 }
 
-/**
- * Changes that become visible and durable together. Handed over once; unusable after `write` or
- * `discard`.
- */
+/** Changes that become visible and durable atomically. Unusable after `write` or `discard`. */
 export interface EngineBatch {
   /** The bytes are copied before this returns. A later change of the same key in the batch wins. */
   put(key: Uint8Array, value: Uint8Array): void
   delete(key: Uint8Array): void
-  /** Changes so far. */
+  /** Number of changes so far. */
   readonly count: number
   /**
-   * Applies all of it atomically. With `sync` it and all earlier batches are on disk when `done`
-   * comes; without, a power loss may take the newest batches with it, never one from the middle.
-   * One write at a time per engine. A batch without changes does nothing, whatever `sync` says.
+   * Applies the batch atomically. With `sync`, it and all earlier batches are durable at `done`.
+   * Without, a power loss may drop the newest batches, but never one in the middle. One write at a
+   * time per engine. An empty batch does nothing, even with `sync`.
    */
   write(options: { readonly sync: boolean }, done: Completion): void
   discard(): void
 }
 
-/** A frozen state of the engine. Must be closed; several readers may use it. */
+/** A point-in-time view of the engine. Must be closed; several readers may use it. */
 export interface EngineSnapshot {
   close(): void
 }
 
-/**
- * Walks a range in key order over the state at its creation. One `next` at a time. Must be closed.
- */
+/** Iterates over a range in key order, as of its creation. One `next` at a time. Must be closed. */
 export interface EngineIterator {
   /** Up to `entriesMax` further entries; fewer only near the end, none at the end. */
   next(entriesMax: number, done: CompletionWith<readonly EngineEntry[]>): void
-  /** Safe to call more than once; a `next` under way still completes. */
+  /** Safe to call more than once. A `next` in flight still completes. */
   close(): void
 }
 
-/** The store's content as etcd's database file, made while it is read. Must be closed. */
+/** The backend's contents as an etcd database file, generated as it is read. Must be closed. */
 export interface DatabaseFile {
   /** Length of the whole file. */
   readonly bytes: number
   /** The next part; undefined at the end. One call at a time. */
   next(): Promise<Uint8Array | undefined>
-  /**
-   * SHA-256 of all parts, once there are no more; absent where the reader has to make it itself.
-   */
+  /** SHA-256 of all parts, after the last one. If absent, the reader must compute it. */
   readonly sum?: () => Uint8Array
   close(): void
 }
 
-/** A database file whose length is being found, which takes a walk over the whole store. */
+/** A database file whose length is being computed, which needs a pass over the whole backend. */
 export interface PlannedFile {
-  /** Rejects when the store cannot be read, and when the file was given up. */
+  /** Rejects if the engine cannot be read or the file was cancelled. */
   readonly planned: Promise<DatabaseFile>
-  /** Ends the work on a file that no one waits for any more. */
+  /** Cancels the work on a file that is no longer needed. */
   giveUp(): void
 }
 
-/** A walk over entries that gives each at once. Must be closed, once. */
+/** A synchronous iterator over entries. Must be closed exactly once. */
 export interface EngineScan {
   /**
-   * The next entry, its key without the first byte, which holds until the next call; undefined at
-   * the end. Throws when the store cannot be read.
+   * The next entry, with the first byte of its key removed; undefined at the end. It is valid until
+   * the next call. Throws if the engine cannot be read.
    */
   next(): EngineEntry | undefined
   close(): void
 }
 
 export interface KeyValueEngine {
-  /** What the engine's files took beside the content when it was opened, bytes. */
+  /** Bytes that the engine's files took in addition to their contents when it was opened. */
   readonly overheadBytes: number
-  /** Whether a damaged end of the content was ever cut off; default false. */
+  /** Whether a corrupt tail of the contents was ever truncated. Default false. */
   readonly wasCut?: boolean
-  /**
-   * The value, or undefined when the key is absent. Synchronous; the bytes are the caller's own.
-   */
+  /** The value, or undefined if the key is absent. Synchronous; the caller owns the bytes. */
   get(key: Uint8Array): Uint8Array | undefined
   /**
    * Values of many keys, read off the main thread where the engine can; undefined for absent ones.
@@ -113,30 +103,30 @@ export interface KeyValueEngine {
       | { readonly snapshot?: never; readonly isReverse: boolean },
   ): EngineIterator
   /**
-   * Walks the keys that begin with a byte, several times as quickly as an iterator, on the thread
-   * at hand. No write may be under way at the call.
+   * Scans the keys with a given first byte on the calling thread, several times faster than an
+   * iterator. No write may be in flight when this is called.
    */
   scan(firstByte: number): EngineScan
   snapshot(): EngineSnapshot
   /**
-   * All buckets as of this call as a database file that a thread of its own makes. Absent where the
-   * engine has none. Fails when the thread cannot read the content: the engine may still.
+   * All buckets as of this call, as a database file built by a worker thread. Absent if the engine
+   * has no such thread. Fails if the thread cannot read the contents; the engine itself still may.
    */
   readonly databaseFile?: () => PlannedFile
-  /** Whether such a thread is at work, and takes processor time from others. */
+  /** Whether that worker thread is running and competing for CPU time. */
   readonly isThreadBusy?: boolean
-  /** Bytes on disk of the range, without what is still in the engine's memory; cheap. */
+  /** Bytes that the range takes on disk, excluding the memtable. Cheap. */
   approximateSize(range: EngineRange, done: CompletionWith<number>): void
-  /** Rewrites the range without its dead entries, in the background: reads and writes go on. */
+  /** Rewrites the range without its dead entries, in the background. Reads and writes continue. */
   compactRange(range: EngineRange, done: Completion): void
   /**
-   * Waits for what is under way, then gives everything back. No call may follow: what has a
-   * completion fails, the rest throws.
+   * Waits for operations in flight, then releases all resources. Later calls fail through their
+   * callback, or throw if they have none.
    */
   close(done: Completion): void
 }
 
-/** Where engines live: each in a directory of its own, below one parent. */
+/** A set of named engines, each in its own directory under one parent. */
 export interface KeyValueEngines {
   /** Opens the named engine; creates it when absent. */
   open(name: string, done: CompletionWith<KeyValueEngine | undefined>): void

@@ -1,10 +1,10 @@
-/** The door to the log. Types only. */
+/** Interface to the server log. Types only. */
 
 export type LogFields = Readonly<Record<string, unknown>>
 
 /**
- * Structured log, one line an event. Messages are constant texts (tools wait for some); details are
- * fields.
+ * Structured log, one line per event. Messages are constant strings, because tools wait for some of
+ * them. Details go into fields.
  */
 export interface Log {
   /** Whether debug lines are written: callers skip costly formatting when not. */

@@ -1,11 +1,11 @@
 /**
- * The door to the other members: etcd's peer protocol in production, virtual links in the
+ * Interface to the other members: etcd's peer protocol in production, virtual links in the
  * simulator. Types only.
  */
 import type { MemberId } from '../base/ids.js'
 import type { Message } from '../wire/raftpb.js'
 
-/** The body that follows a MsgSnap: the store's content at the snapshot's index, in chunks. */
+/** The body that follows a MsgSnap: the backend's contents at the snapshot's index, in chunks. */
 export interface SnapshotBody {
   /**
    * The next chunk, or undefined at the end; at most one call at a time. Rejects when it cannot be
@@ -17,8 +17,8 @@ export interface SnapshotBody {
 }
 
 /**
- * What the member asks of the network. Sending never blocks: what cannot be queued is dropped and
- * reported.
+ * The member's calls to the network. Sending never blocks: a message that cannot be queued is
+ * dropped and reported.
  */
 export interface PeerNetwork {
   /**
@@ -26,11 +26,11 @@ export interface PeerNetwork {
    * are dropped.
    */
   send(messages: readonly Message[]): void
-  /** Lets what was sent leave now: the caller is about to keep the thread busy. */
+  /** Writes queued messages now, because the caller is about to block the thread. */
   flush(): void
   /** Sends one MsgSnap with its body; the outcome comes back through `PeerEvents.snapshotSent`. */
   sendSnapshot(message: Message, body: SnapshotBody): void
-  /** Starts talking to a member; a second call for the same id updates its URLs. */
+  /** Connects to a member. A second call for the same id updates its URLs. */
   addPeer(id: MemberId, urls: readonly string[]): void
   /**
    * A sender that is not (yet) in our membership: reached by pipeline only, until it becomes a
@@ -40,8 +40,8 @@ export interface PeerNetwork {
   updatePeer(id: MemberId, urls: readonly string[]): void
   removePeer(id: MemberId): void
   /**
-   * Monotonic milliseconds since which the peer has been reachable without a break; undefined when
-   * it is not.
+   * Monotonic time in ms since which the peer has been continuously reachable; undefined if it is
+   * unreachable.
    */
   activeSinceMs(id: MemberId): number | undefined
   /** Whether the peer is known to run etcd and not this program; false until it was reached. */
@@ -50,7 +50,7 @@ export interface PeerNetwork {
   isOfThisProgram(id: MemberId): boolean
 }
 
-/** What the network reports to the member. All calls are synchronous and quick. */
+/** The network's calls to the member. All are synchronous and fast. */
 export interface PeerEvents {
   /** A message from a peer whose cluster id, version and membership were checked. */
   deliver(message: Message): void
@@ -58,16 +58,17 @@ export interface PeerEvents {
   unreachable(id: MemberId): void
   snapshotSent(id: MemberId, outcome: 'finish' | 'failure'): void
   /**
-   * A peer answered that we were removed from the cluster (403 on the pipeline, 410 on a stream).
+   * A peer responded that this member was removed from the cluster (403 on the pipeline, 410 on a
+   * stream).
    */
   removedFromCluster(): void
-  /** Whether the id was a member and is not any more: its requests are refused for ever. */
+  /** Whether the id belongs to a removed member, whose requests are always rejected. */
   isRemoved(id: MemberId): boolean
   /** Whether the id is a member now. */
   isMember(id: MemberId): boolean
   /**
-   * Takes the body of a MsgSnap before the message is delivered. Resolves once it is durable;
-   * rejects when it is not in a form that this daemon can take over.
+   * Receives the body of a MsgSnap before the message is delivered. Resolves once the body is
+   * durable; rejects if this server cannot import its format.
    */
   receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void>
 }

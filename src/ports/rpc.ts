@@ -1,25 +1,25 @@
 /**
- * Where the services meet the gRPC server: a table of methods, and what a handler is given for a
- * call. Handlers know nothing of HTTP/2; the server knows nothing of etcd. Types only.
+ * Interface between the services and the gRPC server: the method table and the calls that handlers
+ * receive. Handlers know nothing of HTTP/2, and the server knows nothing of etcd. Types only.
  */
 import type { Codec } from '../wire/codec.js'
 
 /** gRPC status codes by number (grpc.io/docs/guides/status-codes). */
 export type GrpcStatus = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16
 
-/** How a call that failed is answered. `message` is sent percent-encoded as `grpc-message`. */
+/** The status of a failed call. `message` is sent percent-encoded as `grpc-message`. */
 export interface RpcFailure {
   readonly status: GrpcStatus
   readonly message: string
 }
 
-/** What the client proved about itself in the TLS handshake. */
+/** The client's identity as verified in the TLS handshake. */
 export interface PeerCertificate {
   /** Subject common name; '' when there is none. */
   readonly commonName: string
 }
 
-/** What every handler can ask about its call. Metadata is decoded on first use only. */
+/** Information about a call, available to every handler. Metadata is decoded on first use. */
 export interface CallContext {
   /**
    * First value of a request metadata key (lower-case), or undefined. `-bin` values as latin1 of
@@ -30,14 +30,11 @@ export interface CallContext {
   readonly remoteAddress: string
   /** Present only on a verified client certificate. */
   readonly peerCertificate: PeerCertificate | undefined
-  /**
-   * Milliseconds of the monotonic clock at which the client stops waiting; Infinity when it did not
-   * say.
-   */
+  /** The client's deadline on the monotonic clock, in ms; Infinity if it set none. */
   readonly deadlineMs: number
   /**
-   * True once the client cancelled, its deadline passed or its connection ended: a reply goes
-   * nowhere.
+   * True once the client cancelled, its deadline passed or its connection closed. A response is
+   * then discarded.
    */
   readonly isCancelled: boolean
   /**
@@ -63,16 +60,16 @@ export interface UnaryCall<Response> extends CallContext {
   fail(failure: RpcFailure): void
 }
 
-/** A call with a stream of responses; also of requests when the method says so. */
+/** A call with a stream of responses and, depending on the method, a stream of requests. */
 export interface StreamCall<Response> extends CallContext {
   /**
-   * Queues one response. The result is false while more than the send limit waits for the client to
-   * read: the handler should stop until `onDrain`. Ignored once cancelled or ended.
+   * Queues one response. Returns false while the queue exceeds the send limit; the handler should
+   * then pause until `onDrain`. Ignored once cancelled or ended.
    */
   send(response: Response): boolean
   /**
-   * The same for a response that is already encoded, given in parts which together are one message,
-   * so that what many calls share is encoded once. The parts must not change afterwards.
+   * Like `send`, for a response that is already encoded. The parts together form one message, so
+   * that bytes shared by many calls are encoded once. The parts must not change afterwards.
    */
   sendEncoded(parts: readonly Uint8Array[]): boolean
   /** Bytes queued and not yet given to the socket. */
@@ -87,23 +84,23 @@ export interface StreamCall<Response> extends CallContext {
   fail(failure: RpcFailure): void
 }
 
-/** Takes the requests of a client stream, one at a time and in order. */
+/** Receives the requests of a client stream, one at a time and in order. */
 export interface RequestListener<Request> {
   onRequest(request: Request): void
   /** The client half-closed: no more requests. */
   onRequestsEnd(): void
 }
 
-/** A response that leaves as its client takes it, so that it need not be in memory as a whole. */
+/** A response that is produced in chunks as the client reads it, so it is never all in memory. */
 export interface PiecedResponse {
   /** Bytes of its encoding. */
   readonly length: number
   /**
-   * Gives the next parts of the encoding, each time a whole number of fields; none = that was all.
-   * `done` is not called from inside. One call at a time.
+   * Produces the next parts of the encoding, always whole fields; an empty array marks the end.
+   * `done` is never called synchronously. One call at a time.
    */
   next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void
-  /** Nothing more is read. Safe to call more than once. */
+  /** Stops producing the response. Safe to call more than once. */
   close(): void
 }
 
@@ -114,16 +111,16 @@ export interface UnaryMethod<Request, Response> {
   readonly request: Codec<Request, unknown>
   readonly response: Codec<unknown, Response>
   /**
-   * The encoding of a large response in parts, which are sent without being copied and must not
-   * change; undefined = it is small.
+   * Encodes a large response in parts, which are sent without copying and must not change. Returns
+   * undefined for a small response.
    */
   readonly inParts?: ((response: Response) => readonly Uint8Array[] | undefined) | undefined
-  /** The response when it is one that leaves in pieces; its receiver closes it. */
+  /** Returns the response as a ChunkedResponse, if it is one. The caller must close it. */
   readonly inPieces?: ((response: Response) => PiecedResponse | undefined) | undefined
   /**
-   * `bytes` is the request as it came; like every bytes field inside `request` it is a view that
-   * lives only until the handler returns. A handler that throws answers INTERNAL, an
-   * InvariantViolation ends the process.
+   * `bytes` is the encoded request. Like every bytes field in `request`, it is a view that is valid
+   * only until the handler returns. If the handler throws, the call fails with INTERNAL; an
+   * InvariantViolation makes the process exit.
    */
   handle(request: Request, call: UnaryCall<Response>, bytes: Uint8Array): void
 }
@@ -146,25 +143,25 @@ export interface ClientStreamMethod<Request, Response> {
   handle(call: StreamCall<Response>): RequestListener<Request>
 }
 
-/** A method as the server's table holds it: its message types are known to the method alone. */
+/** A method in the server's table. Only the method itself knows its message types. */
 export type RpcMethod =
   | UnaryMethod<unknown, unknown>
   | ServerStreamMethod<unknown, unknown>
   | ClientStreamMethod<unknown, unknown>
 
 /**
- * Where a request came from and, if that is known, whether and how long its client waits. The
- * member takes over `onCancel` of a call whose write it proposes.
+ * Where a request came from and, if known, whether and how long its client is waiting. The member
+ * sets `onCancel` on a call whose write it proposes.
  */
 export type CallerPlace = Pick<CallContext, 'remoteAddress'> &
   Partial<Pick<CallContext, 'deadlineMs' | 'isCancelled' | 'isAbandoned' | 'onCancel'>>
 
-/** Notified of every call, for metrics. Must be quick and must not throw. */
+/** Notified of every call, for metrics. Must be fast and must not throw. */
 export interface RpcObserver {
   started(method: RpcMethod): void
   /** `bytes` of one message without its five-byte prefix. */
   received(method: RpcMethod, bytes: number): void
   sent(method: RpcMethod, bytes: number): void
-  /** `tookMs` from the request's head to the last of the reply. */
+  /** `tookMs` is the time from the request headers to the end of the response. */
   handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallerPlace): void
 }

@@ -1,20 +1,23 @@
-/** Where a member reports what it does for a request that is traced. Types only. */
+/** Interface through which a member reports the stages of a traced request. Types only. */
 import type { RequestId } from '../base/ids.js'
 
-/** Runs once, when what it belongs to has ended. */
+/** A completion callback, called once. */
 type Done<Outcome> = (outcome: Outcome) => void
 
 /**
- * Follows requests through the member. It exists only while traces are on. A callback comes back as
- * it was given when its request is not traced.
+ * Follows requests through the member. Exists only while tracing is enabled. For a request that is
+ * not traced, a callback is returned unchanged.
  */
 export interface RequestTracer {
-  /** The request that is handled now was proposed. */
+  /** The current request was proposed. */
   proposed<Outcome>(id: RequestId, done: Done<Outcome>): Done<Outcome>
-  /** Entries go to the log. The result, if any, is called when they are on disk. */
+  /**
+   * Entries are being written to the WAL. The returned function, if any, is called once they are
+   * durable.
+   */
   writing(entries: readonly { readonly data: Uint8Array }[]): (() => void) | undefined
-  /** The entry of a proposal is applied now; that ends when the proposal does. */
+  /** A proposal's entry is being applied. This stage ends when the proposal completes. */
   applying(id: RequestId): void
-  /** The request that is handled now waits until this member is in step. */
+  /** The current request is waiting for this member to catch up (a linearizable read). */
   reading<Outcome>(done: Done<Outcome>): Done<Outcome>
 }
