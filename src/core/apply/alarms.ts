@@ -5,7 +5,7 @@ import { AlarmMember, type AlarmRequest } from '../../wire/rpc.js'
 export type AlarmKind = 'NOSPACE' | 'CORRUPT'
 
 /**
- * Where active alarms are kept: bucket `alarm`, the encoded AlarmMember as key, nothing as value.
+ * Storage of active alarms: bucket `alarm`, with the encoded AlarmMember as key and an empty value.
  */
 export interface AlarmRows {
   putAlarm(key: Uint8Array): void
@@ -31,8 +31,7 @@ export class Alarms {
   }
 
   /**
-   * Takes over what the bucket holds, in place of what was known. Keys that are no alarm are left
-   * out.
+   * Replaces the active alarms with those in the bucket. Keys of unknown alarm types are ignored.
    */
   restore(keys: Iterable<Uint8Array>): void {
     this.#active.clear()
@@ -63,7 +62,7 @@ export class Alarms {
     this.#rows.putAlarm(encode(alarm))
   }
 
-  /** Whether there was such an alarm. */
+  /** Returns whether the alarm was active. */
   deactivate(alarm: Alarm): boolean {
     if (!this.#active.delete(nameOf(alarm))) return false
     this.#rows.deleteAlarm(encode(alarm))

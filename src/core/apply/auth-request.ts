@@ -4,18 +4,18 @@ import { Permission } from '../../wire/mvccpb.js'
 import type { OperationRequest } from '../../wire/raft-envelope.js'
 import { ROOT_ROLE, type V3AuthState } from '../auth/v3-auth-state.js'
 
-/** What the root role may do, whatever was granted to it. */
+/** The permission reported for the root role, whatever was granted to it. */
 const EVERYTHING = Permission.create({ permType: 'READWRITE', rangeEnd: Uint8Array.of(0) })
 
 /** Any request about users, roles and authentication. */
 export type AuthRequest = Extract<OperationRequest, { readonly operation: `auth${string}` }>
 
-/** Why it was refused, or its response without the header. */
+/** An error code, or the response without its header. */
 export type AuthAnswer = ErrorCode | object
 
 /**
- * Carries out what an entry asks of users and roles. `tokenIndex` is what the token of an
- * `Authenticate` ends with: every member waits for that entry before it looks for the token.
+ * Applies an auth request. `tokenIndex` returns the suffix of the token for an `Authenticate`:
+ * every member waits for that entry before it looks up the token.
  */
 export function applyAuthRequest(
   auth: V3AuthState,
@@ -33,7 +33,7 @@ export function applyAuthRequest(
     case 'authenticate': {
       const { name, simpleToken } = entry.request
       if (!auth.isEnabled) return 'AUTH_NOT_ENABLED'
-      // The member that was asked has checked the password.
+      // The member that received the request has already checked the password.
       if (auth.user(name)?.noPassword !== false) return 'AUTH_FAILED'
       return { token: simpleToken === '' ? '' : `${simpleToken}.${tokenIndex()}` }
     }

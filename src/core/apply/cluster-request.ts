@@ -1,4 +1,4 @@
-/** Entries about the cluster itself: its version, a downgrade, what members say of themselves. */
+/** Entries about the cluster itself: its version, a downgrade, or a member's attributes. */
 import type { V3Request } from '../../wire/raft-envelope.js'
 import { parseVersion } from '../membership/cluster-version.js'
 import type { Membership } from '../membership/membership.js'
@@ -14,7 +14,7 @@ export const isClusterRequest = (entry: V3Request): entry is ClusterRequest =>
   entry.operation === 'clusterMemberAttrSet' ||
   entry.operation === 'downgradeInfoSet'
 
-/** False when the entry names a version that is none: nothing changes then. */
+/** Returns false, and changes nothing, if the entry has an invalid version. */
 export function applyClusterRequest(
   membership: Membership,
   entry: ClusterRequest,
@@ -30,7 +30,7 @@ export function applyClusterRequest(
     membership.setAttributes(memberID, { name, clientUrls }, sinks)
   } else {
     const { enabled, ver } = entry.request
-    // As in etcd, a target without a downgrade counts for nothing.
+    // As in etcd, the target version is ignored unless the downgrade is enabled.
     membership.setDowngrade({ isEnabled: enabled, targetVersion: enabled ? ver : '' }, sinks)
   }
   return true

@@ -1,11 +1,11 @@
 import type { ErrorCode } from '../../base/errors.js'
 import type { Revision } from '../../base/ids.js'
 
-/** What applying a committed request gave its proposer. */
+/** The result of applying a committed request, for its proposer. */
 export type ApplyOutcome =
   | {
       readonly kind: 'applied'
-      /** The response message without its header; which one follows from the operation. */
+      /** The response message without its header. Its type depends on the operation. */
       readonly response: object
       /** For the response header. */
       readonly revision: Revision
@@ -13,6 +13,6 @@ export type ApplyOutcome =
   | {
       readonly kind: 'failed'
       readonly code: ErrorCode
-      /** Where there is more to say than the catalogue's text. */
+      /** A more specific message than the one in the error catalogue. */
       readonly message?: string
     }

@@ -1,8 +1,6 @@
 import type { PutRequest, TxnRequest } from '../../wire/rpc.js'
 
-/**
- * What etcd reckons for a put beside key and value, and for a lease; bytes.
- */
+/** etcd's estimates of the bytes that a put needs beyond key and value, and that a lease needs. */
 const PUT_OVERHEAD_BYTES = 256
 export const LEASE_COST_BYTES = 64
 
@@ -11,7 +9,7 @@ export function putCost(request: PutRequest): number {
   return PUT_OVERHEAD_BYTES + request.key.length + request.value.length
 }
 
-/** Bytes that the quota check counts for a transaction: those of its dearer branch. */
+/** Bytes that the quota check counts for a transaction: those of its more expensive branch. */
 export function txnCost(request: TxnRequest): number {
   return Math.max(branchCost(request.success), branchCost(request.failure))
 }

@@ -25,7 +25,7 @@ import { applyClusterRequest, isClusterRequest } from './cluster-request.js'
 import type { ApplyOutcome } from './outcome.js'
 import { LEASE_COST_BYTES, putCost, txnCost } from './request-cost.js'
 
-/** Where leases are kept: bucket `lease`. */
+/** Storage of leases: bucket `lease`. */
 export interface LeaseRows {
   putLease(key: Uint8Array, value: Uint8Array): void
   deleteLease(key: Uint8Array): void
@@ -39,18 +39,18 @@ export interface StateMachineParts {
   readonly membership: Membership
   readonly leaseRows: LeaseRows
   readonly membershipSinks: MembershipSinks
-  /** Whether what checkpoints say outlives a restart; memory follows them in any case. */
+  /** Whether lease checkpoints are persisted. They are always applied in memory. */
   readonly persistsCheckpoints: boolean
-  /** Whether the backend has room for so many bytes more. */
+  /** Whether the backend quota allows this many more bytes. */
   readonly hasRoomFor: (bytes: number) => boolean
-  /** What tokens say of the entry that gives them. */
+  /** The index that a new simple token carries. */
   readonly tokenIndex: () => number
 }
 
 /** What one entry changed. */
 export interface Applied {
   readonly outcome: ApplyOutcome
-  /** Changes of keys, all of the revision that the store has now; empty when there were none. */
+  /** The key changes, which all have the store's current revision. */
   readonly events: StoreEvents
   /** The request took the backend over its quota: the member raises the NOSPACE alarm. */
   readonly isOverQuota: boolean
@@ -64,9 +64,8 @@ const failedWith = (code: ErrorCode): Applied => ({
 })
 
 /**
- * The replicated state machine: the same entries in the same order give the same state and the same
- * answers on every member. `nowMs` only feeds the leader's own lease
- * clock.
+ * The replicated state machine: the same entries in the same order produce the same state and the
+ * same responses on every member. `nowMs` is used only for the leader's lease deadlines.
  */
 export class StateMachine {
   readonly #parts: StateMachineParts
@@ -80,7 +79,7 @@ export class StateMachine {
   apply(entry: V3Request, nowMs: number): Applied {
     const { store } = this.#parts
     const before = store.currentRevision
-    const applied = this.#carryOut(entry, nowMs)
+    const applied = this.#execute(entry, nowMs)
     const after = store.currentRevision
     invariant(
       after === (applied.events.length > 0 ? before + 1 : before),
@@ -89,15 +88,15 @@ export class StateMachine {
     )
     invariant(
       applied.outcome.kind === 'applied' || applied.events.length === 0 || applied.isOverQuota,
-      'what was refused changed no key',
+      'a rejected request changes no key',
       () => `${entry.operation}: ${applied.events.length} events`,
     )
     return applied
   }
 
   /**
-   * Follows an entry that the store has already, after a restart. Memory and the v2 tree begin with
-   * the last snapshot, which does not have what later entries say about the cluster.
+   * After a restart, replays an entry that the backend has already applied. The in-memory
+   * membership and the v2 tree start from the last snapshot, which lacks later cluster requests.
    */
   replay(entry: V3Request): void {
     const { membership, membershipSinks } = this.#parts
@@ -106,26 +105,26 @@ export class StateMachine {
     }
   }
 
-  #carryOut(entry: V3Request, nowMs: number): Applied {
+  #execute(entry: V3Request, nowMs: number): Applied {
     const { alarms } = this.#parts
-    if (alarms.isActive('CORRUPT') && isRefusedWhenCorrupt(entry.operation)) {
+    if (alarms.isActive('CORRUPT') && isRejectedWhenCorrupt(entry.operation)) {
       return failedWith('CORRUPT')
     }
     if (alarms.isActive('NOSPACE') && this.#needsSpace(entry)) return failedWith('NO_SPACE')
-    const refusal = authoriseEntry(this.#parts, entry)
-    if (refusal !== undefined) return failedWith(refusal)
+    const authError = authoriseEntry(this.#parts, entry)
+    if (authError !== undefined) return failedWith(authError)
     const { store } = this.#parts
     switch (entry.operation) {
       case 'put': {
         const isOverQuota = !this.#parts.hasRoomFor(putCost(entry.request))
-        return capped(wrote(applyPut(store, entry.request, this.#leaseExists)), isOverQuota)
+        return withQuota(fromWrite(applyPut(store, entry.request, this.#leaseExists)), isOverQuota)
       }
       case 'deleteRange':
-        return wrote(applyDeleteRange(store, entry.request))
+        return fromWrite(applyDeleteRange(store, entry.request))
       case 'txn': {
         const cost = txnCost(entry.request)
         const isOverQuota = cost > 0 && !this.#parts.hasRoomFor(cost)
-        return capped(wrote(applyTxn(store, entry.request, this.#leaseExists)), isOverQuota)
+        return withQuota(fromWrite(applyTxn(store, entry.request, this.#leaseExists)), isOverQuota)
       }
       case 'range':
         return this.#range(entry.request)
@@ -133,7 +132,7 @@ export class StateMachine {
         return this.#compact(entry.request)
       case 'leaseGrant': {
         const isOverQuota = !this.#parts.hasRoomFor(LEASE_COST_BYTES)
-        return capped(this.#grant(entry.request, nowMs), isOverQuota)
+        return withQuota(this.#grant(entry.request, nowMs), isOverQuota)
       }
       case 'leaseRevoke':
         return this.#revoke(leaseId(entry.request.ID))
@@ -149,7 +148,7 @@ export class StateMachine {
         return isDone ? this.#done({}) : failedWith('INTERNAL')
       }
       default:
-        return this.#users(entry)
+        return this.#applyAuth(entry)
     }
   }
 
@@ -174,9 +173,9 @@ export class StateMachine {
     }
   }
 
-  #users(entry: AuthRequest): Applied {
-    const answer = applyAuthRequest(this.#parts.auth, entry, this.#parts.tokenIndex)
-    return typeof answer === 'string' ? failedWith(answer) : this.#done(answer)
+  #applyAuth(entry: AuthRequest): Applied {
+    const result = applyAuthRequest(this.#parts.auth, entry, this.#parts.tokenIndex)
+    return typeof result === 'string' ? failedWith(result) : this.#done(result)
   }
 
   #range(request: RangeRequest): Applied {
@@ -197,12 +196,12 @@ export class StateMachine {
     const granted = lessor.grant(id, request.TTL, nowMs)
     if (granted.kind === 'refused') return failedWith(granted.code)
     const row = lessor.rowOf(id)
-    invariant(row !== undefined, 'a lease that was granted is kept', () => String(id))
+    invariant(row !== undefined, 'a granted lease exists', () => String(id))
     leaseRows.putLease(leaseRowKey(id), row)
     return this.#done({ ID: id, TTL: granted.ttl })
   }
 
-  /** Deletes the attached keys, in order, under one revision; no keys use no revision. */
+  /** Deletes the attached keys in order, in one revision. A lease without keys uses no revision. */
   #revoke(id: LeaseId): Applied {
     const { lessor, store, leaseRows } = this.#parts
     if (!lessor.has(id)) return failedWith('LEASE_NOT_FOUND')
@@ -212,7 +211,7 @@ export class StateMachine {
     const { events } = transaction.end()
     invariant(
       events.length === keys.length,
-      'each key of a lease is there until the lease ends',
+      'every attached key exists until its lease is revoked',
       () => `lease ${id}: ${events.length} of ${keys.length} keys`,
     )
     lessor.revoke(id)
@@ -235,27 +234,27 @@ export class StateMachine {
   #alarm(request: AlarmRequest): Applied {
     const { alarms } = this.#parts
     const { memberID: memberId, alarm: kind } = request
-    const shown = (list: readonly { memberId: bigint; kind: string }[]): Applied =>
+    const respond = (list: readonly { memberId: bigint; kind: string }[]): Applied =>
       this.#done({ alarms: list.map((alarm) => ({ memberID: alarm.memberId, alarm: alarm.kind })) })
     switch (request.action) {
       case 'GET':
-        return shown(alarms.list(memberId, kind))
+        return respond(alarms.list(memberId, kind))
       case 'ACTIVATE':
-        if (kind === 'NONE' || kind === 'UNKNOWN') return shown([])
+        if (kind === 'NONE' || kind === 'UNKNOWN') return respond([])
         alarms.activate({ memberId, kind })
-        return shown([{ memberId, kind }])
+        return respond([{ memberId, kind }])
       case 'DEACTIVATE':
-        if (kind === 'NONE' || kind === 'UNKNOWN') return shown([])
-        return shown(alarms.deactivate({ memberId, kind }) ? [{ memberId, kind }] : [])
+        if (kind === 'NONE' || kind === 'UNKNOWN') return respond([])
+        return respond(alarms.deactivate({ memberId, kind }) ? [{ memberId, kind }] : [])
       case 'UNKNOWN':
-        return shown([])
+        return respond([])
       default:
         return exhaustive(request.action)
     }
   }
 }
 
-function wrote<Response extends object>(written: WriteOutcome<Response>): Applied {
+function fromWrite<Response extends object>(written: WriteOutcome<Response>): Applied {
   if (written.kind === 'failed') return failedWith(written.code)
   const { revision, events } = written.result
   return {
@@ -265,13 +264,13 @@ function wrote<Response extends object>(written: WriteOutcome<Response>): Applie
   }
 }
 
-/** As in etcd, what takes the store over its quota is done, but answered as refused. */
-function capped(applied: Applied, isOverQuota: boolean): Applied {
+/** As in etcd, a request that exceeds the quota is applied, but its response is an error. */
+function withQuota(applied: Applied, isOverQuota: boolean): Applied {
   if (!isOverQuota || applied.outcome.kind === 'failed') return applied
   return { outcome: { kind: 'failed', code: 'NO_SPACE' }, events: applied.events, isOverQuota }
 }
 
-function isRefusedWhenCorrupt(operation: V3Request['operation']): boolean {
+function isRejectedWhenCorrupt(operation: V3Request['operation']): boolean {
   switch (operation) {
     case 'put':
     case 'range':

@@ -1,6 +1,6 @@
 /**
- * Who may do what, by the rules of etcd 3.5. Asked for each request, before it goes into the log
- * and again when its entry is applied.
+ * Authorization by the rules of etcd 3.5. Each request is checked before it is proposed, and again
+ * when its entry is applied.
  */
 import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId } from '../../base/ids.js'
@@ -13,17 +13,17 @@ import { keyRange } from './key-ranges.js'
 import type { KeyRight } from './permissions.js'
 import type { V3AuthState } from './v3-auth-state.js'
 
-/** Who makes a request, as an entry's header names them. Revision 0 = no identity. */
+/** The caller's identity, as in an entry's header. Revision 0 = unauthenticated. */
 export type Caller = Pick<RequestHeader, 'username' | 'authRevision'>
 
 export const NOBODY: Caller = { username: '', authRevision: 0 }
 
-/** What the rules look at. Keys of leases are latin1 strings. */
+/** The state that authorization reads. Keys of leases are latin1 strings. */
 export interface GuardedState {
   readonly auth: V3AuthState
   readonly lessor: {
     keysOf(id: LeaseId): readonly string[]
-    /** Between which keys those are; undefined = there are none. */
+    /** Inclusive bounds on the lease's keys; undefined if it has none. */
     keySpan(id: LeaseId): { readonly first: string; readonly last: string } | undefined
     list(): readonly LeaseId[]
   }
@@ -43,52 +43,55 @@ export type GuardedRequest =
       readonly request: { readonly ID: LeaseId; readonly keys: boolean }
     }
   | { readonly operation: 'leaseLeases' }
-  /** Anything that needs a user, with any rights. */
+  /** Any request that needs an authenticated user, but no particular permission. */
   | { readonly operation: 'any-user' }
-  /** Anything that needs the role root. */
+  /** Any request that needs the root role. */
   | { readonly operation: 'any-admin' }
 
-/** Why the caller may not make the request; undefined = they may. */
+/** Returns the error for an unauthorized request; undefined if it is allowed. */
 export function authorise(
   state: GuardedState,
   caller: Caller,
-  asked: GuardedRequest,
+  guarded: GuardedRequest,
 ): ErrorCode | undefined {
   const { auth, lessor } = state
   if (!auth.isEnabled) return undefined
-  switch (asked.operation) {
+  switch (guarded.operation) {
     case 'range':
-      return onKeys(auth, caller, asked.request, 'read')
+      return checkKeys(auth, caller, guarded.request, 'read')
     case 'query':
-      return onRange(auth, caller, asked, 'read')
+      return checkRange(auth, caller, guarded, 'read')
     case 'watch': {
-      const { key, rangeEnd } = asked.request
-      return onKeys(auth, caller, { key: key.length === 0 ? FIRST_KEY : key, rangeEnd }, 'read')
+      const { key, rangeEnd } = guarded.request
+      return checkKeys(auth, caller, { key: key.length === 0 ? FIRST_KEY : key, rangeEnd }, 'read')
     }
     case 'put':
-      return onPut(state, caller, asked.request)
+      return checkPut(state, caller, guarded.request)
     case 'deleteRange':
-      return onDeletion(auth, caller, asked.request)
+      return checkDeletion(auth, caller, guarded.request)
     case 'txn':
-      return onTxn(state, caller, asked.request)
+      return checkTxn(state, caller, guarded.request)
     case 'leaseRevoke':
     case 'leaseKeepAlive':
-      return asUser(caller) ?? onLease(state, caller, asked.request.ID, 'write')
+      return requireUser(caller) ?? checkLease(state, caller, guarded.request.ID, 'write')
     case 'leaseTimeToLive':
-      if (!asked.request.keys) return asUser(caller)
-      return asUser(caller) ?? onLease(state, caller, asked.request.ID, 'read')
+      if (!guarded.request.keys) return requireUser(caller)
+      return requireUser(caller) ?? checkLease(state, caller, guarded.request.ID, 'read')
     case 'leaseLeases':
-      return asUser(caller) ?? firstOf(lessor.list(), (id) => onLease(state, caller, id, 'read'))
+      return (
+        requireUser(caller) ??
+        firstError(lessor.list(), (id) => checkLease(state, caller, id, 'read'))
+      )
     case 'leaseGrant':
     case 'any-user':
-      return asUser(caller)
+      return requireUser(caller)
     case 'alarm':
-      return asked.request.action === 'GET' ? asUser(caller) : asAdmin(auth, caller)
+      return guarded.request.action === 'GET' ? requireUser(caller) : requireAdmin(auth, caller)
     case 'authUserGet':
-      return asked.request.name === caller.username ? undefined : asAdmin(auth, caller)
+      return guarded.request.name === caller.username ? undefined : requireAdmin(auth, caller)
     case 'authRoleGet': {
-      const isOwn = auth.rolesOf(caller.username)?.includes(asked.request.role) === true
-      return isOwn ? undefined : asAdmin(auth, caller)
+      const isOwn = auth.rolesOf(caller.username)?.includes(guarded.request.role) === true
+      return isOwn ? undefined : requireAdmin(auth, caller)
     }
     case 'authenticate':
     case 'authStatus':
@@ -112,15 +115,15 @@ export function authorise(
     case 'authRoleGrantPermission':
     case 'authRoleRevokePermission':
     case 'any-admin':
-      return asAdmin(auth, caller)
+      return requireAdmin(auth, caller)
     default:
-      return exhaustive(asked)
+      return exhaustive(guarded)
   }
 }
 
 /**
- * The same for an entry that is applied. Members propose some kinds in their own name; of those,
- * who asked is checked before they go into the log only.
+ * Like `authorise`, for an entry that is being applied. Members propose some kinds of entries on
+ * their own behalf, so callers of those kinds are checked only before the proposal.
  */
 export function authoriseEntry(state: GuardedState, entry: V3Request): ErrorCode | undefined {
   if (!state.auth.isEnabled) return undefined
@@ -135,7 +138,7 @@ export function authoriseEntry(state: GuardedState, entry: V3Request): ErrorCode
     case 'leaseGrant':
       return undefined
     case 'leaseRevoke':
-      return onLease(state, caller, entry.request.ID, 'write')
+      return checkLease(state, caller, entry.request.ID, 'write')
     default:
       return authorise(state, caller, entry)
   }
@@ -143,129 +146,132 @@ export function authoriseEntry(state: GuardedState, entry: V3Request): ErrorCode
 
 const FIRST_KEY = new Uint8Array([0])
 
-const asUser = (caller: Caller): ErrorCode | undefined =>
+const requireUser = (caller: Caller): ErrorCode | undefined =>
   caller.authRevision === 0 ? 'USER_EMPTY' : undefined
 
-function asAdmin(auth: V3AuthState, { username }: Caller): ErrorCode | undefined {
+function requireAdmin(auth: V3AuthState, { username }: Caller): ErrorCode | undefined {
   if (username === '') return 'USER_EMPTY'
   if (auth.isAdmin(username)) return undefined
   return auth.rolesOf(username) === undefined ? 'USER_NOT_FOUND' : 'PERMISSION_DENIED'
 }
 
-/** Why no key is open to the caller, whatever their roles say. */
-const withoutStanding = (auth: V3AuthState, caller: Caller): ErrorCode | undefined =>
-  asUser(caller) ?? (caller.authRevision < auth.revision ? 'AUTH_OLD_REVISION' : undefined)
+/**
+ * The error for a caller who is unauthenticated or has a stale auth revision, whatever the roles.
+ */
+const checkIdentity = (auth: V3AuthState, caller: Caller): ErrorCode | undefined =>
+  requireUser(caller) ?? (caller.authRevision < auth.revision ? 'AUTH_OLD_REVISION' : undefined)
 
-function onKeys(
+function checkKeys(
   auth: V3AuthState,
   caller: Caller,
   { key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
-  right: KeyRight,
+  access: KeyRight,
 ): ErrorCode | undefined {
-  if (rangeEnd.length === 0) return onKey(auth, caller, key, right)
+  if (rangeEnd.length === 0) return checkKey(auth, caller, key, access)
   const range = { key: latin1FromBytes(key), end: latin1FromBytes(rangeEnd) }
-  return onRange(auth, caller, range, right)
+  return checkRange(auth, caller, range, access)
 }
 
-function onRange(
+function checkRange(
   auth: V3AuthState,
   caller: Caller,
   { key, end }: { readonly key: string; readonly end: string },
-  right: KeyRight,
+  access: KeyRight,
 ): ErrorCode | undefined {
-  const refusal = withoutStanding(auth, caller)
-  if (refusal !== undefined) return refusal
+  const error = checkIdentity(auth, caller)
+  if (error !== undefined) return error
   const { username } = caller
   if (auth.isAdmin(username)) return undefined
-  const isOpen =
+  const isAllowed =
     end === ''
-      ? auth.mayTouchKey(username, key, right)
-      : auth.mayTouchRange(username, keyRange(key, end), right)
-  return isOpen ? undefined : 'PERMISSION_DENIED'
+      ? auth.mayTouchKey(username, key, access)
+      : auth.mayTouchRange(username, keyRange(key, end), access)
+  return isAllowed ? undefined : 'PERMISSION_DENIED'
 }
 
-function onKey(
+function checkKey(
   auth: V3AuthState,
   caller: Caller,
   key: Uint8Array,
-  right: KeyRight,
+  access: KeyRight,
 ): ErrorCode | undefined {
-  const refusal = withoutStanding(auth, caller)
-  if (refusal !== undefined) return refusal
+  const error = checkIdentity(auth, caller)
+  if (error !== undefined) return error
   if (auth.isAdmin(caller.username)) return undefined
-  const isOpen = auth.mayTouchKey(caller.username, latin1FromBytes(key), right)
-  return isOpen ? undefined : 'PERMISSION_DENIED'
+  const isAllowed = auth.mayTouchKey(caller.username, latin1FromBytes(key), access)
+  return isAllowed ? undefined : 'PERMISSION_DENIED'
 }
 
-/** The right must hold for all keys of the lease; of one without keys, anyone may dispose. */
-function onLease(
+/** The permission is needed for all keys of the lease. A lease without keys is open to anyone. */
+function checkLease(
   { auth, lessor }: GuardedState,
   caller: Caller,
   id: LeaseId,
-  right: KeyRight,
+  access: KeyRight,
 ): ErrorCode | undefined {
   if (auth.isAdmin(caller.username)) return undefined
   const span = lessor.keySpan(id)
   if (span === undefined) return undefined
-  const refusal = withoutStanding(auth, caller)
-  if (refusal !== undefined) return refusal
-  // A lease may have thousands of keys. Mostly one look is enough for all of them.
+  const error = checkIdentity(auth, caller)
+  if (error !== undefined) return error
+  // A lease may have thousands of keys, and usually one range check covers them all.
   const { username } = caller
   invariant(
     span.first <= span.last,
-    'the first key of a lease is not behind its last one',
+    'the first key of a lease is not after its last one',
     () => `lease ${id}: ${JSON.stringify(span)}`,
   )
   const around = { start: span.first, end: `${span.last}\0` }
-  if (auth.mayTouchRange(username, around, right)) return undefined
-  const isOpen = lessor.keysOf(id).every((key) => auth.mayTouchKey(username, key, right))
-  return isOpen ? undefined : 'PERMISSION_DENIED'
+  if (auth.mayTouchRange(username, around, access)) return undefined
+  const isAllowed = lessor.keysOf(id).every((key) => auth.mayTouchKey(username, key, access))
+  return isAllowed ? undefined : 'PERMISSION_DENIED'
 }
 
-/** Who cannot revoke a lease must not attach keys to it either. */
-function onPut(state: GuardedState, caller: Caller, put: PutRequest): ErrorCode | undefined {
+/** A caller who may not revoke a lease must not attach keys to it either. */
+function checkPut(state: GuardedState, caller: Caller, put: PutRequest): ErrorCode | undefined {
   const { auth } = state
   return (
-    onKey(auth, caller, put.key, 'write') ??
-    (put.lease === 0n ? undefined : onLease(state, caller, put.lease, 'write')) ??
-    (put.prevKv ? onKey(auth, caller, put.key, 'read') : undefined)
+    checkKey(auth, caller, put.key, 'write') ??
+    (put.lease === 0n ? undefined : checkLease(state, caller, put.lease, 'write')) ??
+    (put.prevKv ? checkKey(auth, caller, put.key, 'read') : undefined)
   )
 }
 
-function onDeletion(
+function checkDeletion(
   auth: V3AuthState,
   caller: Caller,
   request: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array; readonly prevKv: boolean },
 ): ErrorCode | undefined {
   return (
-    onKeys(auth, caller, request, 'write') ??
-    (request.prevKv ? onKeys(auth, caller, request, 'read') : undefined)
+    checkKeys(auth, caller, request, 'write') ??
+    (request.prevKv ? checkKeys(auth, caller, request, 'read') : undefined)
   )
 }
 
-/** Both branches, whichever would run. */
-function onTxn(state: GuardedState, caller: Caller, txn: TxnRequest): ErrorCode | undefined {
-  const onOperation = (operation: RequestOp): ErrorCode | undefined => {
+/** Checks both branches, regardless of which would run. */
+function checkTxn(state: GuardedState, caller: Caller, txn: TxnRequest): ErrorCode | undefined {
+  const checkOperation = (operation: RequestOp): ErrorCode | undefined => {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation
-    if (requestRange !== undefined) return onKeys(state.auth, caller, requestRange, 'read')
-    if (requestPut !== undefined) return onPut(state, caller, requestPut)
-    if (requestDeleteRange !== undefined) return onDeletion(state.auth, caller, requestDeleteRange)
-    return requestTxn === undefined ? undefined : onTxn(state, caller, requestTxn)
+    if (requestRange !== undefined) return checkKeys(state.auth, caller, requestRange, 'read')
+    if (requestPut !== undefined) return checkPut(state, caller, requestPut)
+    if (requestDeleteRange !== undefined)
+      return checkDeletion(state.auth, caller, requestDeleteRange)
+    return requestTxn === undefined ? undefined : checkTxn(state, caller, requestTxn)
   }
   return (
-    firstOf(txn.compare, (compare) => onKeys(state.auth, caller, compare, 'read')) ??
-    firstOf(txn.success, onOperation) ??
-    firstOf(txn.failure, onOperation)
+    firstError(txn.compare, (compare) => checkKeys(state.auth, caller, compare, 'read')) ??
+    firstError(txn.success, checkOperation) ??
+    firstError(txn.failure, checkOperation)
   )
 }
 
-function firstOf<Item>(
+function firstError<Item>(
   items: readonly Item[],
-  refusalOf: (item: Item) => ErrorCode | undefined,
+  check: (item: Item) => ErrorCode | undefined,
 ): ErrorCode | undefined {
   for (const item of items) {
-    const refusal = refusalOf(item)
-    if (refusal !== undefined) return refusal
+    const error = check(item)
+    if (error !== undefined) return error
   }
   return undefined
 }

@@ -1,14 +1,14 @@
 /**
- * An invite lets one new member into a cluster with authentication. It is a user without roles,
- * whose name says what the invite is good for: so every member has it, of etcd itself too, only the
- * hash of its password is kept, and only root can make one.
+ * An invite admits one new member to a cluster with authentication. It is stored as a user without
+ * roles, whose name encodes the invite. As a result every member has it, including etcd members,
+ * only the hash of its password is stored, and only root can create one.
  */
 import { base64FromBytes, bytesFromBase64 } from '../../base/base64.js'
 
 export interface Invite {
   /** Unique among invites; letters and digits. */
   readonly id: string
-  /** Unix time from which on it lets no one in. */
+  /** Unix time at which it expires. */
   readonly expiresAtSeconds: number
   /** The only member that it is for; '' = any. */
   readonly memberName: string
@@ -16,11 +16,11 @@ export interface Invite {
 
 const INVITE_USER = /^member-invite\/([0-9a-z]+)\/(\d{1,12})\/(.*)$/s
 
-/** The name of the user that stands for an invite. */
+/** The name of the user that represents an invite. */
 export const inviteUser = ({ id, expiresAtSeconds, memberName }: Invite): string =>
   `member-invite/${id}/${expiresAtSeconds}/${memberName}`
 
-/** The invite that a user stands for; undefined for all others. */
+/** The invite that a user represents; undefined for an ordinary user. */
 export function inviteOf(username: string): Invite | undefined {
   const [, id, seconds, memberName] = INVITE_USER.exec(username) ?? []
   if (id === undefined || memberName === undefined) return undefined
@@ -30,19 +30,19 @@ export function inviteOf(username: string): Invite | undefined {
 export const isExpired = ({ expiresAtSeconds }: Invite, unixSeconds: number): boolean =>
   unixSeconds >= expiresAtSeconds
 
-/** Who has the token logs in with these. */
+/** The credentials that an invite token contains. */
 export interface InviteLogin {
   readonly user: string
   readonly password: string
 }
 
-/** What an operator hands on: one word without characters that a shell looks at. */
+/** The token that an operator passes on: one word without shell metacharacters. */
 export function inviteToken({ user, password }: InviteLogin): string {
   const encoded = base64FromBytes(new TextEncoder().encode(`${password}:${user}`))
   return encoded.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
 }
 
-/** Reads a token back; undefined when it is none. */
+/** Decodes a token. Returns undefined if it is invalid. */
 export function readInviteToken(token: string): InviteLogin | undefined {
   const given = token.trim().replaceAll('-', '+').replaceAll('_', '/')
   const bytes = bytesFromBase64(given.padEnd(Math.ceil(given.length / 4) * 4, '='))

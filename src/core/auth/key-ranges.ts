@@ -1,18 +1,18 @@
 /** A set of keys as ranges that neither overlap nor touch. Keys are latin1 strings. */
 import { invariant } from '../../base/invariant.js'
 
-/** Behind all keys: no byte is as large. */
+/** Sorts after all keys, because no byte is this large. */
 export const BEHIND_ALL = '\u0100'
 
-/** From `start`, and up to but without `end`. */
+/** The half-open range [start, end). */
 export interface KeyRange {
   readonly start: string
   readonly end: string
 }
 
 /**
- * The range that a request or a permission names: a key alone, the keys before `end`, or with the
- * end '\0' all from `key` on.
+ * The range of a request or permission: a single key if `end` is '', all keys from `key` on if it
+ * is '\0', and otherwise the keys before `end`.
  */
 export function keyRange(key: string, end: string): KeyRange {
   if (end === '') return { start: key, end: `${key}\0` }
@@ -24,7 +24,7 @@ export class KeyRanges {
   readonly #starts: string[] = []
   readonly #ends: string[] = []
 
-  /** Ranges without keys are passed over. */
+  /** Empty ranges are ignored. */
   constructor(ranges: readonly KeyRange[]) {
     const ordered = ranges
       .filter(({ start, end }) => start < end)
@@ -40,18 +40,18 @@ export class KeyRanges {
   }
 
   hasKey(key: string): boolean {
-    const end = this.#endAround(key)
+    const end = this.#endOfRangeAt(key)
     return end !== undefined && key < end
   }
 
-  /** Whether all keys of the range are in the set; of one without keys, whether its start is. */
+  /** Whether all keys of the range are in the set. For an empty range, whether its start is. */
   covers({ start, end }: KeyRange): boolean {
-    const ownEnd = this.#endAround(start)
+    const ownEnd = this.#endOfRangeAt(start)
     return ownEnd !== undefined && start < ownEnd && end <= ownEnd
   }
 
   /** The end of the last range that begins at `key` or before it. */
-  #endAround(key: string): string | undefined {
+  #endOfRangeAt(key: string): string | undefined {
     let low = 0
     let high = this.#starts.length
     while (low < high) {
@@ -63,10 +63,10 @@ export class KeyRanges {
     const start = this.#starts[low - 1] ?? ''
     const end = this.#ends[low - 1] ?? ''
     const next = this.#starts[low]
-    // A right to keys that no permission names would show here.
+    // Disorder here could grant access to keys that no permission covers.
     invariant(
       start < end && (next === undefined || end < next),
-      'ranges of keys are in order and apart',
+      'ranges of keys are sorted and disjoint',
       () => JSON.stringify({ start, end, next }),
     )
     return end

@@ -1,18 +1,18 @@
-/** Permissions of roles: how a list of them changes, and which keys they open. */
+/** The permissions of roles: how a list of them changes, and which keys they cover. */
 import { latin1FromBytes } from '../../base/latin1.js'
 import type { Permission } from '../../wire/mvccpb.js'
 import { KeyRanges, keyRange } from './key-ranges.js'
 
-/** What is done with keys. */
+/** A type of access to keys. */
 export type KeyRight = 'read' | 'write'
 export type KeyRights = Readonly<Record<KeyRight, KeyRanges>>
 
-/** The keys that the permissions of a user's roles open together. */
+/** The readable and the writable keys under the combined permissions of a user's roles. */
 export function keyRightsOf(permissions: readonly Permission[]): KeyRights {
   const rangesOf = (other: Permission['permType']): KeyRanges =>
     new KeyRanges(
       permissions
-        // As on etcd, an empty key stands behind all others: such a permission gives nothing.
+        // As in etcd, an empty key sorts after all others, so such a permission grants nothing.
         .filter(({ key, permType }) => key.length > 0 && permType !== other)
         .map(({ key, rangeEnd }) => keyRange(latin1FromBytes(key), latin1FromBytes(rangeEnd))),
     )
@@ -25,7 +25,7 @@ export const isSameRange = (a: RangeBytes, b: RangeBytes): boolean =>
   latin1FromBytes(a.key) === latin1FromBytes(b.key) &&
   latin1FromBytes(a.rangeEnd) === latin1FromBytes(b.rangeEnd)
 
-/** A key alone, a range that is not empty, or all from a key on. */
+/** Whether this is a single key, a non-empty range, or all keys from a key on. */
 export function isRange({ key, rangeEnd }: RangeBytes): boolean {
   if (key.length === 0) return false
   const { start, end } = keyRange(latin1FromBytes(key), latin1FromBytes(rangeEnd))
@@ -33,17 +33,17 @@ export function isRange({ key, rangeEnd }: RangeBytes): boolean {
 }
 
 /**
- * With one more, or with another type for the range. etcd compares only the first permission of a
- * key with the new one: a further range that begins there is listed again.
+ * Adds a permission, or changes the type of one with the same range. etcd compares only the first
+ * permission with the same key, so another range that starts at that key is listed twice.
  */
 export function withPermission(
   held: readonly Permission[],
   perm: Permission,
 ): readonly Permission[] {
   const key = latin1FromBytes(perm.key)
-  const place = held.findIndex((other) => latin1FromBytes(other.key) >= key)
-  const first = held[place]
-  if (first !== undefined && isSameRange(first, perm)) return held.with(place, perm)
-  const behind = held.findIndex((other) => latin1FromBytes(other.key) > key)
-  return held.toSpliced(behind === -1 ? held.length : behind, 0, perm)
+  const index = held.findIndex((other) => latin1FromBytes(other.key) >= key)
+  const first = held[index]
+  if (first !== undefined && isSameRange(first, perm)) return held.with(index, perm)
+  const after = held.findIndex((other) => latin1FromBytes(other.key) > key)
+  return held.toSpliced(after === -1 ? held.length : after, 0, perm)
 }

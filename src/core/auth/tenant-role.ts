@@ -1,24 +1,25 @@
 /**
- * A tenant is a role that no user has: its one permission is a text with the tenant's prefix and
- * limits. So every member has it, of etcd itself too, and only root can change it.
+ * A tenant is stored as a role that no user has. The key of its one permission is JSON with the
+ * tenant's prefix and limits. As a result every member has it, including etcd members, and only
+ * root can change it.
  */
 import { bytesFromText, textFromBytes } from '../../base/byte-text.js'
 import type { Permission } from '../../wire/mvccpb.js'
 
-/** What a tenant can be limited to, by name; without one there is no limit. */
+/** The limits that a tenant can have. An absent limit means unlimited. */
 export const TENANT_LIMITS = ['maxBytes', 'maxKeys', 'maxWatches', 'writesPerSecond'] as const
 export type TenantLimit = (typeof TENANT_LIMITS)[number]
 export type TenantLimits = Readonly<Partial<Record<TenantLimit, number>>>
 
-/** Those who use the keys that begin with `prefix`, together. */
+/** All clients that use the keys starting with `prefix`. */
 export interface Tenant {
   readonly name: string
-  /** A text as in base/byte-text; never empty. */
+  /** May hold arbitrary bytes (see `textFromBytes`). Never empty. */
   readonly prefix: string
   readonly limits: TenantLimits
 }
 
-/** Further tenants, by name, are not held to anything: each has series of metrics. */
+/** Tenants beyond this many, in name order, are not limited, because each adds metric series. */
 export const TENANTS_MAX = 1000
 
 const ROLE_START = 'tenant/'
@@ -26,18 +27,18 @@ const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/
 
 export const isTenantName = (name: string): boolean => NAME.test(name)
 
-/** The role that stands for a tenant. */
+/** The role that represents a tenant. */
 export const tenantRole = (name: string): string => `${ROLE_START}${name}`
 
-/** The name of the tenant that a role stands for; undefined for all others. */
+/** The name of the tenant that a role represents; undefined for an ordinary role. */
 export function tenantNameOf(role: string): string | undefined {
   const name = role.startsWith(ROLE_START) ? role.slice(ROLE_START.length) : ''
   return isTenantName(name) ? name : undefined
 }
 
-/** A tenant's settings as its role has them. */
+/** A tenant's settings as stored in its role. */
 interface Stored {
-  /** Counts the changes. One is two entries of the log: between them the newer text counts. */
+  /** Version counter. A change takes two Raft entries, and between them the higher version wins. */
   readonly change: number
   readonly tenant: Tenant
   readonly key: Uint8Array
@@ -48,14 +49,14 @@ const isLimit = (value: unknown): value is number =>
 
 function read(name: string, { key, rangeEnd }: Permission): Stored | undefined {
   if (rangeEnd.length > 0) return undefined
-  let said: unknown
+  let parsed: unknown
   try {
-    said = JSON.parse(textFromBytes(key))
+    parsed = JSON.parse(textFromBytes(key))
   } catch {
     return undefined
   }
-  if (typeof said !== 'object' || said === null) return undefined
-  const { change, prefix, ...rest } = said as Readonly<Record<string, unknown>>
+  if (typeof parsed !== 'object' || parsed === null) return undefined
+  const { change, prefix, ...rest } = parsed as Readonly<Record<string, unknown>>
   if (!isLimit(change) || typeof prefix !== 'string' || prefix === '') return undefined
   const limits = Object.fromEntries(
     TENANT_LIMITS.flatMap((limit) => (isLimit(rest[limit]) ? [[limit, rest[limit]]] : [])),
@@ -63,7 +64,7 @@ function read(name: string, { key, rangeEnd }: Permission): Stored | undefined {
   return { change, tenant: { name, prefix, limits }, key }
 }
 
-/** The permissions of a tenant's role that are settings, the ones that count first. */
+/** The permissions of a tenant's role that hold settings, with the effective one first. */
 function settingsOf(name: string, permissions: readonly Permission[]): readonly Stored[] {
   const stored = permissions.flatMap((permission) => read(name, permission) ?? [])
   return stored.sort((a, b) => b.change - a.change || (a.tenant.prefix < b.tenant.prefix ? 1 : -1))
@@ -74,7 +75,7 @@ export const tenantOf = (name: string, permissions: readonly Permission[]): Tena
   settingsOf(name, permissions)[0]?.tenant
 
 /**
- * The steps by which a role describes the tenant: first it gets a permission, then it loses others.
+ * The steps that store a tenant in its role: grant the new permission, then revoke the old ones.
  */
 export function tenantChange(
   { name, prefix, limits }: Tenant,
@@ -86,7 +87,7 @@ export function tenantChange(
   return { grant, revoke: old.map(({ key }) => key) }
 }
 
-/** What knows the roles of the cluster. */
+/** Read access to the cluster's roles. */
 interface Roles {
   roleNames(): readonly string[]
   permissionsOf(name: string): readonly Permission[] | undefined

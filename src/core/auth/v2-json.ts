@@ -1,32 +1,33 @@
 /**
- * Users and roles read from JSON as Go reads them into its structs: names of fields in any case,
- * unknown ones skipped, `null` for "as it was". Requests and the tree have the same form.
+ * Parses users and roles as Go unmarshals JSON into structs: field names are case-insensitive,
+ * unknown fields are skipped, and `null` leaves a field unchanged. Requests and the tree use the
+ * same format.
  */
 import { type ExactJson, parseExactJson, parseFirstExactJson } from '../../base/go-json.js'
 import { type GoStrings, NO_PERMISSIONS, type V2Permissions, type V2Role } from './v2-role.js'
 import type { V2UserRequest } from './v2-user.js'
 
-/** A value that does not fit its field. */
-class Misfit extends Error {}
+/** A value has the wrong type for its field. */
+class TypeMismatch extends Error {}
 
 type Fields = Readonly<Record<string, (value: ExactJson) => void>>
 
-/** Hands the members of an object to `fields`, whose names are in lower case. */
+/** Passes each property of an object to its handler in `fields`, whose names are lower case. */
 function readObject(json: ExactJson, fields: Fields): void {
   if (json === null) return
-  if (!(json instanceof Map)) throw new Misfit('not an object')
+  if (!(json instanceof Map)) throw new TypeMismatch('not an object')
   for (const [name, value] of json as ReadonlyMap<string, ExactJson>) {
     if (value !== null) fields[name.toLowerCase()]?.(value)
   }
 }
 
 function readText(json: ExactJson): string {
-  if (typeof json !== 'string') throw new Misfit('not a string')
+  if (typeof json !== 'string') throw new TypeMismatch('not a string')
   return json.replace(/\p{Surrogate}/gu, '\ufffd')
 }
 
 function readStrings(json: ExactJson): readonly string[] {
-  if (!Array.isArray(json)) throw new Misfit('not an array')
+  if (!Array.isArray(json)) throw new TypeMismatch('not an array')
   return json.map((item: ExactJson) => (item === null ? '' : readText(item)))
 }
 
@@ -104,7 +105,7 @@ function readAs<T>(json: ExactJson | undefined, read: (json: ExactJson) => T): T
   try {
     return read(json)
   } catch (thrown) {
-    if (thrown instanceof Misfit) return undefined
+    if (thrown instanceof TypeMismatch) return undefined
     throw thrown
   }
 }
@@ -117,10 +118,10 @@ export const parseUserRequest = (body: string): V2UserRequest | undefined =>
 export const parseRoleRequest = (body: string): V2Role | undefined =>
   readAs(parseFirstExactJson(body), readRole)
 
-/** A user as the tree has it. */
+/** Parses a user as stored in the tree. */
 export const parseStoredUser = (text: string): V2UserRequest | undefined =>
   readAs(parseExactJson(text), readUser)
 
-/** A role as the tree has it. */
+/** Parses a role as stored in the tree. */
 export const parseStoredRole = (text: string): V2Role | undefined =>
   readAs(parseExactJson(text), readRole)

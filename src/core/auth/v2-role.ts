@@ -1,19 +1,19 @@
 /**
- * Roles of the v2 API: which keys may be read and written. What a role looks
- * like in the tree and in answers is the same JSON.
+ * Roles of the v2 API: which keys may be read and written. The tree and responses use the same JSON
+ * for a role.
  */
 import { compareGo, quoteGo, quoteGoList } from '../../base/go-json.js'
 import { refuseV2Auth, type V2AuthRefusal } from '../../base/v2-auth-errors.js'
 
 /** The role that may do everything; it is not in the tree. */
 export const ROOT_ROLE_NAME = 'root'
-/** The role of callers that give no user name. */
+/** The role of unauthenticated callers. */
 export const GUEST_ROLE_NAME = 'guest'
 
 /** A Go slice: `null` prints differently from an empty one, and the two are not equal. */
 export type GoStrings = readonly string[] | null
 
-/** Patterns of keys: exact, or ending in `*` for everything that begins so. */
+/** Key patterns: an exact key, or a prefix followed by `*`. */
 export interface V2Permissions {
   readonly read: GoStrings
   readonly write: GoStrings
@@ -22,9 +22,9 @@ export interface V2Permissions {
 export interface V2Role {
   readonly role: string
   readonly permissions: V2Permissions
-  /** What a request adds; stored only when it was given and empty. */
+  /** Permissions that a request adds; stored only if given and empty. */
   readonly grant?: V2Permissions | undefined
-  /** What a request takes away; as `grant`. */
+  /** Permissions that a request removes; stored like `grant`. */
   readonly revoke?: V2Permissions | undefined
 }
 
@@ -32,10 +32,10 @@ export const NO_PERMISSIONS: V2Permissions = { read: null, write: null }
 const ALL_KEYS: V2Permissions = { read: ['/*'], write: ['/*'] }
 
 export const ROOT_ROLE: V2Role = { role: ROOT_ROLE_NAME, permissions: ALL_KEYS }
-/** What guests may do unless somebody decided before authentication was turned on: everything. */
+/** Guests may do everything, unless their role was defined before authentication was enabled. */
 export const DEFAULT_GUEST_ROLE: V2Role = { role: GUEST_ROLE_NAME, permissions: ALL_KEYS }
 
-/** Whether nothing is named at all. */
+/** Whether there are no patterns at all. */
 export function isEmptyPermissions(permissions: V2Permissions | undefined): boolean {
   return (permissions?.read?.length ?? 0) === 0 && (permissions?.write?.length ?? 0) === 0
 }
@@ -50,7 +50,7 @@ const samePermissions = (a: V2Permissions | undefined, b: V2Permissions | undefi
     ? a === b
     : sameStrings(a.read, b.read) && sameStrings(a.write, b.write)
 
-/** Whether two roles are equal as Go's reflect.DeepEqual has it. */
+/** Whether two roles are equal according to Go's reflect.DeepEqual. */
 export const sameRole = (a: V2Role, b: V2Role): boolean =>
   a.role === b.role &&
   samePermissions(a.permissions, b.permissions) &&
@@ -76,7 +76,7 @@ export type RoleOutcome =
 
 const sorted = (set: ReadonlySet<string>): readonly string[] => [...set].sort(compareGo)
 
-/** Adds patterns; the first that is there already is given back instead. */
+/** Adds patterns. If one is already present, returns that pattern instead. */
 function granted(to: GoStrings, more: GoStrings): Set<string> | string {
   const set = new Set(to)
   for (const pattern of more ?? []) {
@@ -86,15 +86,15 @@ function granted(to: GoStrings, more: GoStrings): Set<string> | string {
   return set
 }
 
-/** Takes patterns away; those that are not there do not matter. */
+/** Removes patterns, ignoring those that are not present. */
 function revoked(from: GoStrings, less: GoStrings): readonly string[] {
-  const gone = new Set(less)
-  return sorted(new Set((from ?? []).filter((pattern) => !gone.has(pattern))))
+  const removed = new Set(less)
+  return sorted(new Set((from ?? []).filter((pattern) => !removed.has(pattern))))
 }
 
 /**
- * `role` with what `change` grants and then revokes, sorted. Refused: a pattern that it has
- * already.
+ * Applies the grants and then the revocations of `change`, and sorts the result. Fails if the role
+ * already has a granted pattern, or if nothing changes.
  */
 export function updateRole(role: V2Role, change: V2Role): RoleOutcome {
   let { permissions } = role
@@ -122,20 +122,20 @@ export function updateRole(role: V2Role, change: V2Role): RoleOutcome {
   return { kind: 'role', role: updated }
 }
 
-/** What somebody wants to do with a key. */
+/** An access to a key. */
 export interface KeyAccess {
-  /** As in the URL: behind `/v2/keys`, with its slash at the end if there was one. */
+  /** As in the URL after `/v2/keys`, including any trailing slash. */
   readonly key: string
   readonly isWrite: boolean
   /** The key with everything below it. */
   readonly isRecursive: boolean
 }
 
-/** An empty pattern, which ends etcd's connection, matches nothing. */
+/** An empty pattern matches nothing. (etcd drops the connection at one.) */
 const matches = (pattern: string, { key, isRecursive }: KeyAccess): boolean =>
   pattern.endsWith('*') ? key.startsWith(pattern.slice(0, -1)) : !isRecursive && key === pattern
 
-/** Whether a role allows it. What is recursive needs a pattern that ends in `*`. */
+/** Whether a role allows an access. A recursive access needs a pattern that ends in `*`. */
 export function allows({ role, permissions }: V2Role, access: KeyAccess): boolean {
   if (role === ROOT_ROLE_NAME) return true
   const patterns = (access.isWrite ? permissions.write : permissions.read) ?? []

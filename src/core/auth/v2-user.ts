@@ -3,7 +3,7 @@ import { compareGo, quoteGo } from '../../base/go-json.js'
 import { refuseV2Auth, type V2AuthRefusal } from '../../base/v2-auth-errors.js'
 import { encodeStrings, type GoStrings, ROOT_ROLE_NAME, sameStrings } from './v2-role.js'
 
-/** The user without whom authentication cannot be turned on; it always has the root role. */
+/** Authentication cannot be enabled without this user, which always has the root role. */
 export const ROOT_USER_NAME = 'root'
 
 export interface V2User {
@@ -13,15 +13,15 @@ export interface V2User {
   readonly roles: GoStrings
 }
 
-/** What a request says: a user, and what is to be changed of one that is there. */
+/** A request to create a user, or to change an existing one. */
 export interface V2UserRequest extends V2User {
   /** Roles to add. */
   readonly grant: GoStrings
-  /** Roles to take away. */
+  /** Roles to remove. */
   readonly revoke: GoStrings
 }
 
-/** The JSON of the tree and of answers; without the password where that is empty. */
+/** The JSON for the tree and for responses. An empty password is omitted. */
 export function encodeUser({ user, password, roles }: V2User): string {
   const fields = [`"user":${quoteGo(user)}`]
   if (password !== '') fields.push(`"password":${quoteGo(password)}`)
@@ -42,8 +42,9 @@ export type UserOutcome =
 const refused = (refusal: V2AuthRefusal): UserOutcome => ({ kind: 'refused', refusal })
 
 /**
- * `user` with the roles that `change` grants and then revokes, sorted, and with `passwordHash` if
- * there is a new one. Refused: a role that it has already, or has not; a change of nothing.
+ * Applies the grants and then the revocations of `change`, sorts the roles, and sets `passwordHash`
+ * if given. Fails if the user already has a granted role or lacks a revoked one, or if nothing
+ * changes.
  */
 export function updateUser(
   user: V2User,

@@ -8,7 +8,7 @@ import { Role, User } from '../../wire/mvccpb.js'
 
 export type AuthBucket = 'auth' | 'authUsers' | 'authRoles'
 
-/** Where changes go. */
+/** Receives changes to the auth buckets. */
 export interface AuthRows {
   putAuth(bucket: AuthBucket, key: Uint8Array, value: Uint8Array): void
   deleteAuth(bucket: AuthBucket, key: Uint8Array): void
@@ -42,7 +42,7 @@ export function revisionRow(revision: number): AuthRow {
 const found = (rows: readonly AuthRow[], key: Uint8Array): Uint8Array | undefined =>
   rows.find((row) => latin1FromBytes(row.key) === latin1FromBytes(key))?.value
 
-/** Whether the bucket `auth` says that authentication is on. */
+/** Whether authentication is enabled according to bucket `auth`. */
 export function readEnabled(rows: readonly AuthRow[]): boolean {
   const value = found(rows, ENABLED_KEY)
   return value?.length === 1 && value[0] === 1
@@ -57,7 +57,7 @@ export function readRevision(rows: readonly AuthRow[]): number {
 
 export const readUser = ({ value }: AuthRow): User => User.decode(value)
 
-/** A permission of a type that no etcd has gives no right, and could not be written again. */
+/** Drops permissions of an unknown type: they grant nothing, and could not be encoded again. */
 export function readRole({ value }: AuthRow): Role {
   const role = Role.decode(value)
   const keyPermission = role.keyPermission.filter(({ permType }) => permType !== 'UNKNOWN')

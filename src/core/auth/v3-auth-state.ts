@@ -35,60 +35,59 @@ import {
   userRow,
 } from './v3-auth-rows.js'
 
-/** The user without whom authentication cannot be on. */
+/** Authentication cannot be enabled without this user. */
 export const ROOT_USER = 'root'
 /** The role that may do everything. */
 export const ROOT_ROLE = 'root'
 
-/** What tokens and the access link read. */
+/** The read-only view used by token providers and access checks. */
 export interface AuthView {
   readonly isEnabled: boolean
   /** The auth revision, as etcd counts it. */
   readonly revision: number
   /**
-   * undefined = there is no such user. `passwordHash` is bcrypt's text; '' for a user without a
-   * password.
+   * Undefined if there is no such user. `passwordHash` is a bcrypt hash, or '' without a password.
    */
   user(name: string): { readonly passwordHash: string; readonly noPassword: boolean } | undefined
   /** Whether the user has the role root. */
   isAdmin(name: string): boolean
 }
 
-/** Notified of entries that give or end tokens. Must be quick and must not throw. */
+/** Notified of entries that issue or invalidate tokens. Must be fast and must not throw. */
 export interface AuthObserver {
   /** An `Authenticate` entry was applied; the token is as the client gets it, with its index. */
   authenticated(user: string, simpleToken: string): void
-  /** The user was deleted, or has another password: as on etcd its simple tokens end. */
+  /** The user was deleted or its password changed. As in etcd, its simple tokens become invalid. */
   userChanged(user: string): void
   enabled?(): void
   disabled(): void
 }
 
-/** A user with what follows from its roles. */
+/** A user with the data derived from its roles. */
 interface Account {
-  /** Of this account alone: a user who was deleted and made anew gets another. */
+  /** Unique to this account: a user that is deleted and created again gets a new number. */
   readonly number: number
-  /** The auth revision from which on name and password are these, as far as is known here. */
+  /** The auth revision since which name and password are unchanged, as far as this member knows. */
   readonly since: number
   readonly user: User
   readonly isAdmin: boolean
-  /** Worked out when first asked for; it holds until a role changes. */
-  rights: KeyRights | undefined
+  /** Computed on first use, and cached until a role changes. */
+  allowedKeys: KeyRights | undefined
 }
 
 const NO_PASSWORD = new Uint8Array(0)
 
 /**
- * Users, roles and permissions of the v3 API: the same on all members, since only log entries
- * change them. Each operation answers with why it was refused, in etcd's order of checks; undefined
- * = it was done.
+ * Users, roles and permissions of the v3 API. They are the same on all members, since only Raft
+ * entries change them. Each operation returns an error code, checked in etcd's order, or undefined
+ * on success.
  */
 export class V3AuthState implements AuthView {
   readonly #rows: AuthRows
   readonly #accounts = new Map<string, Account>()
   readonly #roles = new Map<string, Role>()
   #accountsMade = 0
-  /** The auth revision after which authentication was last turned off, as far as is known here. */
+  /** The auth revision at which authentication was last disabled, as far as this member knows. */
   #disabledAt = 0
   #isEnabled = false
   #revision = 0
@@ -96,15 +95,15 @@ export class V3AuthState implements AuthView {
   constructor(rows: AuthRows, stored: StoredAuth = { auth: [], authUsers: [], authRoles: [] }) {
     this.#rows = rows
     this.#revision = readRevision(stored.auth)
-    for (const row of stored.authUsers) this.#keepUser(readUser(row), this.#revision)
+    for (const row of stored.authUsers) this.#cacheUser(readUser(row), this.#revision)
     for (const row of stored.authRoles) {
       const role = readRole(row)
       this.#roles.set(nameOf(role), role)
     }
     this.#isEnabled = readEnabled(stored.auth)
-    // etcd begins at 1 with a row of its own: its members take the count from a snapshot.
-    if (this.#revision === 0) this.#countChange()
-    // Revision 0 in a request says that no one is signed in.
+    // Like etcd, start at 1 and store it: etcd members read the revision from a snapshot.
+    if (this.#revision === 0) this.#bumpRevision()
+    // Revision 0 in a request means that the caller is unauthenticated.
     invariant(this.#revision > 0, 'an auth revision is above 0', () => String(this.#revision))
   }
 
@@ -138,20 +137,20 @@ export class V3AuthState implements AuthView {
   }
 
   /**
-   * Whether who was found to be the user at an auth revision still is: since then the user was not
-   * deleted, and has the same password, and authentication was not off.
+   * Whether an authentication at `authRevision` is still valid: since then the user was not
+   * deleted, its password did not change, and authentication was not disabled.
    */
   isStill(name: string, authRevision: number): boolean {
     const account = this.#accounts.get(name)
     return account !== undefined && authRevision >= Math.max(account.since, this.#disabledAt)
   }
 
-  /** Of a user, in order; undefined = there is no such user. */
+  /** A user's roles, sorted; undefined if there is no such user. */
   rolesOf(name: string): readonly string[] | undefined {
     return this.#accounts.get(name)?.user.roles
   }
 
-  /** Of a role, by key; undefined = there is no such role. */
+  /** A role's permissions, sorted by key; undefined if there is no such role. */
   permissionsOf(name: string): readonly Permission[] | undefined {
     return this.#roles.get(name)?.keyPermission
   }
@@ -164,14 +163,14 @@ export class V3AuthState implements AuthView {
     return [...this.#roles.keys()].sort(compareGo)
   }
 
-  /** Whether a user who is no admin may do it to one key. */
-  mayTouchKey(name: string, key: string, right: KeyRight): boolean {
-    return this.#rightsOf(name)?.[right].hasKey(key) ?? false
+  /** Whether a non-admin user has this access to a key. */
+  mayTouchKey(name: string, key: string, access: KeyRight): boolean {
+    return this.#allowedKeysOf(name)?.[access].hasKey(key) ?? false
   }
 
-  /** The same for a range. */
-  mayTouchRange(name: string, range: KeyRange, right: KeyRight): boolean {
-    return this.#rightsOf(name)?.[right].covers(range) ?? false
+  /** Whether a non-admin user has this access to all keys of a range. */
+  mayTouchRange(name: string, range: KeyRange, access: KeyRight): boolean {
+    return this.#allowedKeysOf(name)?.[access].covers(range) ?? false
   }
 
   enable(): ErrorCode | undefined {
@@ -188,7 +187,7 @@ export class V3AuthState implements AuthView {
     if (!this.#isEnabled) return
     this.#isEnabled = false
     this.#put('auth', enabledRow(false))
-    this.#countChange()
+    this.#bumpRevision()
     this.#disabledAt = this.#revision
   }
 
@@ -199,7 +198,7 @@ export class V3AuthState implements AuthView {
     const password = options.noPassword ? NO_PASSWORD : bytesFromBase64(request.hashedPassword)
     if (password === undefined) return 'NO_PASSWORD_USER'
     this.#putUser({ name: bytesFromText(name), password, roles: [], options }, this.#revision + 1)
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -209,7 +208,7 @@ export class V3AuthState implements AuthView {
     if (account === undefined) return 'USER_NOT_FOUND'
     this.#accounts.delete(name)
     this.#rows.deleteAuth('authUsers', account.user.name)
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -220,18 +219,18 @@ export class V3AuthState implements AuthView {
     const password = hasNone ? NO_PASSWORD : bytesFromBase64(request.hashedPassword)
     if (password === undefined) return 'NO_PASSWORD_USER'
     this.#putUser({ ...user, password }, this.#revision + 1)
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
-  /** A role that the user has already changes nothing. */
+  /** Granting a role that the user already has changes nothing. */
   grantRole(name: string, role: string): ErrorCode | undefined {
     const user = this.#accounts.get(name)?.user
     if (user === undefined) return 'USER_NOT_FOUND'
     if (role !== ROOT_ROLE && !this.#roles.has(role)) return 'ROLE_NOT_FOUND'
     if (user.roles.includes(role)) return undefined
     this.#putUser({ ...user, roles: [...user.roles, role].sort(compareGo) })
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -242,7 +241,7 @@ export class V3AuthState implements AuthView {
     if (user === undefined) return 'USER_NOT_FOUND'
     if (!user.roles.includes(role)) return 'ROLE_NOT_GRANTED'
     this.#putUser(withoutRole(user, role))
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -250,7 +249,7 @@ export class V3AuthState implements AuthView {
     if (name === '') return 'ROLE_EMPTY'
     if (this.#roles.has(name)) return 'ROLE_EXISTS'
     this.#putRole({ name: bytesFromText(name), keyPermission: [] })
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -267,7 +266,7 @@ export class V3AuthState implements AuthView {
       'no user keeps a deleted role',
       () => name,
     )
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -276,10 +275,10 @@ export class V3AuthState implements AuthView {
     if (!isRange(perm) || perm.permType === 'UNKNOWN') return 'INVALID_AUTH_MANAGEMENT'
     const role = this.#roles.get(name)
     if (role === undefined) return 'ROLE_NOT_FOUND'
-    // The request's bytes are part of a log entry, which would stay in memory with them.
+    // Copy the bytes. They are views of a Raft entry, and would keep it in memory.
     const kept = { ...perm, key: perm.key.slice(), rangeEnd: perm.rangeEnd.slice() }
     this.#putRole({ ...role, keyPermission: withPermission(role.keyPermission, kept) })
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -289,20 +288,20 @@ export class V3AuthState implements AuthView {
     const keyPermission = role.keyPermission.filter((held) => !isSameRange(held, request))
     if (keyPermission.length === role.keyPermission.length) return 'PERMISSION_NOT_GRANTED'
     this.#putRole({ ...role, keyPermission })
-    this.#countChange()
+    this.#bumpRevision()
     return undefined
   }
 
-  #rightsOf(name: string): KeyRights | undefined {
+  #allowedKeysOf(name: string): KeyRights | undefined {
     const account = this.#accounts.get(name)
     if (account === undefined) return undefined
-    account.rights ??= keyRightsOf(
+    account.allowedKeys ??= keyRightsOf(
       account.user.roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []),
     )
-    return account.rights
+    return account.allowedKeys
   }
 
-  #keepUser(user: User, since?: number): void {
+  #cacheUser(user: User, since?: number): void {
     invariant(
       since === undefined || since <= this.#revision + 1,
       'a password is of a revision that was reached',
@@ -316,27 +315,27 @@ export class V3AuthState implements AuthView {
       since: since ?? before?.since ?? 0,
       user,
       isAdmin,
-      rights: undefined,
+      allowedKeys: undefined,
     })
   }
 
-  /** `since` is given with a new name or password. */
+  /** Pass `since` when the name or password is new. */
   #putUser(user: User, since?: number): void {
-    this.#keepUser(user, since)
+    this.#cacheUser(user, since)
     this.#put('authUsers', userRow(user))
   }
 
   #putRole(role: Role): void {
     this.#roles.set(nameOf(role), role)
     this.#put('authRoles', roleRow(role))
-    for (const account of this.#accounts.values()) account.rights = undefined
+    for (const account of this.#accounts.values()) account.allowedKeys = undefined
   }
 
   #put(bucket: 'auth' | 'authUsers' | 'authRoles', { key, value }: AuthRow): void {
     this.#rows.putAuth(bucket, key, value)
   }
 
-  #countChange(): void {
+  #bumpRevision(): void {
     this.#revision++
     this.#put('auth', revisionRow(this.#revision))
   }

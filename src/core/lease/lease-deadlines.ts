@@ -6,22 +6,21 @@ import { PILE_UP_LEASES, REVOKE_RETRY_MS, SPREAD_LEASES_PER_SECOND } from './lim
 
 const byExpiry: HeapAccess<Lease> = {
   dueMs: (lease) => lease.expiryDueMs,
-  place: (lease) => lease.expiryPlace,
-  setPlace: (lease, place) => {
-    lease.expiryPlace = place
+  heapIndex: (lease) => lease.expiryHeapIndex,
+  setHeapIndex: (lease, heapIndex) => {
+    lease.expiryHeapIndex = heapIndex
   },
 }
 const byCheckpoint: HeapAccess<Lease> = {
   dueMs: (lease) => lease.checkpointDueMs,
-  place: (lease) => lease.checkpointPlace,
-  setPlace: (lease, place) => {
-    lease.checkpointPlace = place
+  heapIndex: (lease) => lease.checkpointHeapIndex,
+  setHeapIndex: (lease, heapIndex) => {
+    lease.checkpointHeapIndex = heapIndex
   },
 }
 
 /**
- * When leases end and when their remaining time is to be checkpointed: what only the leader keeps.
- * Empty on other members.
+ * The leases' expiry and checkpoint times. Only the leader tracks them; other members have none.
  */
 export class LeaseDeadlines {
   readonly #checkpoints: boolean
@@ -34,14 +33,14 @@ export class LeaseDeadlines {
     this.#checkpointIntervalMs = options.checkpointIntervalMs
   }
 
-  /** Gives every lease what is owed to it and `extendMs` more; replaces all deadlines before. */
+  /** Resets all deadlines: each lease gets its remaining TTL plus `extendMs`. */
   begin(leases: readonly Lease[], options: Readonly<{ extendMs: number; nowMs: number }>): void {
     const { extendMs, nowMs } = options
     this.#expiries.clear()
     this.#checkpointTimes.clear()
     for (const lease of leases) {
-      lease.expiryMs = nowMs + extendMs + timeLeftAtLeast(lease) * 1_000
-      lease.isCheckpointUnderWay = false
+      lease.expiryMs = nowMs + extendMs + remainingTtlOf(lease) * 1_000
+      lease.isCheckpointInFlight = false
     }
     if (leases.length > PILE_UP_LEASES) spread(leases)
     for (const lease of leases) {
@@ -51,7 +50,7 @@ export class LeaseDeadlines {
     }
   }
 
-  /** Nothing ends here any more. */
+  /** Clears all deadlines, so that no lease expires on this member. */
   end(leases: Iterable<Lease>): void {
     this.#expiries.clear()
     this.#checkpointTimes.clear()
@@ -59,49 +58,47 @@ export class LeaseDeadlines {
       lease.expiryMs = FOREVER
       lease.expiryDueMs = FOREVER
       lease.checkpointDueMs = FOREVER
-      lease.isCheckpointUnderWay = false
+      lease.isCheckpointInFlight = false
     }
   }
 
-  /** The lease is full from now on. Cost: O(1) when that is later than before, else log n. */
+  /** Restarts the lease's full TTL. Cost: O(1) if that postpones its expiry, otherwise O(log n). */
   fill(lease: Lease, nowMs: number): void {
     lease.expiryMs = nowMs + lease.ttl * 1_000
-    // The heap is touched only when it would look too late: it finds out by itself that an expiry
-    // moved away.
-    if (lease.expiryPlace >= 0 && lease.expiryDueMs <= lease.expiryMs) return
+    // Update the heap only if its due time is too late. `expired` detects postponed expiries.
+    if (lease.expiryHeapIndex >= 0 && lease.expiryDueMs <= lease.expiryMs) return
     lease.expiryDueMs = lease.expiryMs
     this.#expiries.put(lease)
   }
 
-  /** Puts the next checkpoint an interval ahead, if the lease has more than that left. */
+  /** Schedules the next checkpoint one interval ahead, if the lease has more than that left. */
   scheduleCheckpoint(lease: Lease, nowMs: number): void {
     if (!this.#checkpoints) return
-    if (timeLeftAtLeast(lease) * 1_000 <= this.#checkpointIntervalMs) return
+    if (remainingTtlOf(lease) * 1_000 <= this.#checkpointIntervalMs) return
     lease.checkpointDueMs = nowMs + this.#checkpointIntervalMs
     this.#checkpointTimes.put(lease)
   }
 
-  /** The lease is gone. */
   remove(lease: Lease): void {
     this.#expiries.maybeRemove(lease)
     this.#checkpointTimes.maybeRemove(lease)
   }
 
-  /** Ended leases to revoke; see `Lessor.expired`. */
+  /** Expired leases to revoke; see `Lessor.expired`. */
   expired(nowMs: number, max: number): LeaseId[] {
-    const ended: LeaseId[] = []
-    while (ended.length < max) {
+    const expired: LeaseId[] = []
+    while (expired.length < max) {
       const lease = this.#expiries.soonest
       if (lease === undefined || lease.expiryDueMs > nowMs) break
       if (lease.expiryMs > nowMs) {
         lease.expiryDueMs = lease.expiryMs
       } else {
-        ended.push(lease.id)
+        expired.push(lease.id)
         lease.expiryDueMs = nowMs + REVOKE_RETRY_MS
       }
       this.#expiries.put(lease)
     }
-    return ended
+    return expired
   }
 
   /** Checkpoints to propose; see `Lessor.dueCheckpoints`. */
@@ -117,7 +114,7 @@ export class LeaseDeadlines {
         this.scheduleCheckpoint(lease, nowMs)
         continue
       }
-      lease.isCheckpointUnderWay = true
+      lease.isCheckpointInFlight = true
       due.push({ ID: lease.id, remaining_TTL: remainingTtl })
     }
     return due
@@ -130,7 +127,7 @@ export class LeaseDeadlines {
   }
 }
 
-/** Leases in the order in which they end, equal ends by id. Cost: n log n. */
+/** Leases ordered by expiry, then by id. Cost: O(n log n). */
 export function sortByExpiry(leases: Iterable<Lease>): Lease[] {
   return [...leases].sort((a, b) => {
     if (a.expiryMs !== b.expiryMs) return a.expiryMs < b.expiryMs ? -1 : 1
@@ -138,14 +135,13 @@ export function sortByExpiry(leases: Iterable<Lease>): Lease[] {
   })
 }
 
-/** Signed order of ids, for sorting different ones. */
+/** Signed comparison of two distinct ids. */
 export function compareIds(a: LeaseId, b: LeaseId): number {
   return a < b ? -1 : 1
 }
 
 /**
- * Delays ends just so much that no second holds more of them than can be revoked. Never ends one
- * sooner.
+ * Postpones expiries just enough that no second has more than can be revoked. Never advances one.
  */
 function spread(leases: readonly Lease[]): void {
   const sorted = sortByExpiry(leases)
@@ -156,7 +152,7 @@ function spread(leases: readonly Lease[]): void {
   }
 }
 
-/** Seconds that a new leader owes the lease. */
-function timeLeftAtLeast(lease: Lease): number {
+/** The remaining TTL that a new leader must honour, in seconds. */
+function remainingTtlOf(lease: Lease): number {
   return lease.remainingTtl > 0 ? lease.remainingTtl : lease.ttl
 }

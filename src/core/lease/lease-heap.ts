@@ -1,19 +1,18 @@
 import { invariant } from '../../base/invariant.js'
 
-/** The place of an item that is in no heap. */
+/** The heap index of an item that is in no heap. */
 export const NOT_IN_HEAP = -1
 
-/** How a heap reads and writes what it keeps in its items: when they are due, and their place. */
+/** Accessors for the due time and the heap index, which are stored in the items themselves. */
 export interface HeapAccess<T> {
   dueMs(item: T): number
-  place(item: T): number
-  setPlace(item: T, place: number): void
+  heapIndex(item: T): number
+  setHeapIndex(item: T, index: number): void
 }
 
 /**
- * Items by the time at which they are due, soonest first: a binary min-heap whose items know their
- * place, so that any of them is moved or removed in log n steps without a search and without an
- * allocation.
+ * A binary min-heap ordered by due time. Items store their own index, so any of them can be moved
+ * or removed in O(log n), without a search or an allocation.
  */
 export class LeaseHeap<T> {
   readonly #items: T[] = []
@@ -32,82 +31,79 @@ export class LeaseHeap<T> {
     return this.#items[0]
   }
 
-  /**
-   * Puts the item where its due time belongs, whether it was in the heap before or not. Cost: log
-   * n.
-   */
+  /** Inserts the item, or repositions it after its due time changed. Cost: O(log n). */
   put(item: T): void {
-    const place = this.#access.place(item)
-    if (place === NOT_IN_HEAP) {
-      this.#settle(item, this.#items.length)
-      this.#rise(this.#items.length - 1)
+    const index = this.#access.heapIndex(item)
+    if (index === NOT_IN_HEAP) {
+      this.#store(item, this.#items.length)
+      this.#siftUp(this.#items.length - 1)
       return
     }
-    invariant(this.#items[place] === item, 'an item knows its place in the heap')
-    if (!this.#sink(place)) this.#rise(place)
+    invariant(this.#items[index] === item, 'an item knows its index in the heap')
+    if (!this.#siftDown(index)) this.#siftUp(index)
   }
 
-  /** Takes the item out; returns whether it was in. Cost: log n. */
+  /** Removes the item. Returns whether it was in the heap. Cost: O(log n). */
   maybeRemove(item: T): boolean {
-    const place = this.#access.place(item)
-    if (place === NOT_IN_HEAP) return false
-    invariant(this.#items[place] === item, 'an item knows its place in the heap')
+    const index = this.#access.heapIndex(item)
+    if (index === NOT_IN_HEAP) return false
+    invariant(this.#items[index] === item, 'an item knows its index in the heap')
     const last = this.#items.pop() as T
-    this.#access.setPlace(item, NOT_IN_HEAP)
+    this.#access.setHeapIndex(item, NOT_IN_HEAP)
     if (last !== item) {
-      this.#settle(last, place)
-      if (!this.#sink(place)) this.#rise(place)
+      this.#store(last, index)
+      if (!this.#siftDown(index)) this.#siftUp(index)
     }
     return true
   }
 
   clear(): void {
-    for (const item of this.#items) this.#access.setPlace(item, NOT_IN_HEAP)
+    for (const item of this.#items) this.#access.setHeapIndex(item, NOT_IN_HEAP)
     this.#items.length = 0
   }
 
-  #settle(item: T, place: number): void {
-    this.#items[place] = item
-    this.#access.setPlace(item, place)
+  #store(item: T, index: number): void {
+    this.#items[index] = item
+    this.#access.setHeapIndex(item, index)
   }
 
-  #rise(from: number): void {
+  #siftUp(from: number): void {
     const item = this.#items[from] as T
     const dueMs = this.#access.dueMs(item)
-    let place = from
-    while (place > 0) {
-      const parentPlace = (place - 1) >> 1
-      const parent = this.#items[parentPlace] as T
+    let index = from
+    while (index > 0) {
+      const parentIndex = (index - 1) >> 1
+      const parent = this.#items[parentIndex] as T
       if (this.#access.dueMs(parent) <= dueMs) break
-      this.#settle(parent, place)
-      place = parentPlace
+      this.#store(parent, index)
+      index = parentIndex
     }
-    if (place !== from) this.#settle(item, place)
+    if (index !== from) this.#store(item, index)
   }
 
   /** Returns whether the item moved. */
-  #sink(from: number): boolean {
+  #siftDown(from: number): boolean {
     const item = this.#items[from] as T
     const dueMs = this.#access.dueMs(item)
     const count = this.#items.length
-    let place = from
+    let index = from
     for (;;) {
-      let childPlace = 2 * place + 1
-      if (childPlace >= count) break
-      let child = this.#items[childPlace] as T
-      if (childPlace + 1 < count) {
-        const right = this.#items[childPlace + 1] as T
+      let childIndex = 2 * index + 1
+      if (childIndex >= count) break
+      let child = this.#items[childIndex] as T
+      if (childIndex + 1 < count) {
+        const right = this.#items[childIndex + 1] as T
         if (this.#access.dueMs(right) < this.#access.dueMs(child)) {
           child = right
-          childPlace++
+          childIndex++
         }
       }
       if (this.#access.dueMs(child) >= dueMs) break
-      this.#settle(child, place)
-      place = childPlace
+      this.#store(child, index)
+      index = childIndex
     }
-    if (place === from) return false
-    this.#settle(item, place)
+    if (index === from) return false
+    this.#store(item, index)
     return true
   }
 }

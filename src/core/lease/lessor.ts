@@ -14,9 +14,9 @@ import {
 } from './limits.js'
 
 export interface LessorOptions {
-  /** Seconds; shorter wishes are raised to it. See `minimumLeaseTtl`. */
+  /** In seconds; shorter TTLs are raised to it. See `minimumLeaseTtl`. */
   readonly minimumTtl: number
-  /** Whether the leader writes remaining times to the log. Default false. */
+  /** Whether the leader writes remaining TTLs to the Raft log. Default false. */
   readonly checkpoints?: boolean
   /** Default CHECKPOINT_INTERVAL_MS. */
   readonly checkpointIntervalMs?: number
@@ -27,14 +27,14 @@ export type GrantOutcome =
   | { readonly kind: 'refused'; readonly code: ErrorCode }
 
 /**
- * What a keep-alive met:
- * - `renewed`: the lease is full again; answer with `ttlOf`.
- * - `renewed-uncheckpoint`: the same, but answer once a checkpoint with remaining 0 is applied, so
- *   that the next leader does not start from the old remaining time.
- * - `awaiting-revoke`: it ended and its revoke is under way. Answer `not-found` once the revoke is
- *   applied, or `not-primary` once this member is demoted, whichever comes first.
- * - `not-found`: answered with TTL 0.
- * - `not-primary`: this member does not lead; forward.
+ * The outcome of a keep-alive:
+ * - `renewed`: the lease has its full TTL again. Respond with `ttlOf`.
+ * - `renewed-uncheckpoint`: the same, but respond only after a checkpoint with remaining TTL 0 is
+ *   applied, so that the next leader does not start from the old remaining TTL.
+ * - `awaiting-revoke`: the lease expired and its revoke is in flight. Respond `not-found` once the
+ *   revoke is applied, or `not-primary` once this member is demoted, whichever comes first.
+ * - `not-found`: respond with TTL 0.
+ * - `not-primary`: this member is not the leader. Forward the request.
  */
 export type RenewOutcome =
   | 'renewed'
@@ -46,23 +46,20 @@ export type RenewOutcome =
 export interface TimeToLive {
   /** Seconds, as granted. */
   readonly grantedTtl: number
-  /**
-   * Whole seconds left, cut towards zero; may be negative while a revoke is awaited. Infinity on a
-   * follower.
-   */
+  /** Seconds left, truncated. May be negative while a revoke is pending. Infinity on a follower. */
   readonly remaining: number
 }
 
 /**
- * All leases and the keys attached to them. Which leases exist, their TTLs and their keys follow
- * from the log and are equal on all members; when one ends is decided by the leader alone, which
- * proposes its revoke.
+ * All leases and their attached keys. The leases, their TTLs and their keys derive from the Raft
+ * log and are equal on all members. Only the leader decides when a lease expires, and then proposes
+ * its revoke.
  *
- * States: a lessor is a follower until `promote`, then primary until `demote`. A lease of a primary
- * is alive (before its expiry) or awaits its revoke; only applying the revoke removes it.
+ * A lessor is a follower until `promote`, and then primary until `demote`. On a primary, a lease is
+ * either alive or expired and awaiting its revoke; only applying the revoke removes it.
  *
- * Time is monotonic milliseconds, passed in. Idle leases cost nothing: a renewal only moves the
- * expiry, and the heap looks again when the earlier one comes up.
+ * Times are monotonic milliseconds, passed in by the caller. Idle leases cost nothing: a renewal
+ * only moves the expiry, and the heap is corrected when the old expiry comes up.
  */
 export class Lessor {
   readonly #minimumTtl: number
@@ -83,17 +80,17 @@ export class Lessor {
     })
   }
 
-  /** Leases that exist. */
+  /** Number of leases. */
   get size(): number {
     return this.#leases.size
   }
 
-  /** Keys that hang on a lease. */
+  /** Number of keys attached to a lease. */
   get attachedKeyCount(): number {
     return this.#leaseOfKey.size
   }
 
-  /** Whether this member decides which leases end. */
+  /** Whether this member decides when leases expire. */
   get isPrimary(): boolean {
     return this.#isPrimary
   }
@@ -141,8 +138,8 @@ export class Lessor {
   }
 
   /**
-   * Applies a revoke: removes the lease and detaches what still hangs on it. The keys to delete, in
-   * one transaction and in this order, are those of `keysOf` before. Returns false when there is no
+   * Applies a revoke: removes the lease and detaches its remaining keys. Before calling this,
+   * delete the keys of `keysOf` in that order, in one transaction. Returns false if there is no
    * such lease.
    */
   revoke(id: LeaseId): boolean {
@@ -157,7 +154,9 @@ export class Lessor {
     return true
   }
 
-  /** Fills the lease up again. Cost: O(1), without allocation; log n right after a promotion. */
+  /**
+   * Restarts the lease's full TTL. Cost: O(1) without allocation; O(log n) right after a promotion.
+   */
   renew(id: LeaseId, nowMs: number): RenewOutcome {
     if (!this.#isPrimary) return 'not-primary'
     const lease = this.#leases.get(id)
@@ -165,39 +164,40 @@ export class Lessor {
     if (lease.expiryMs <= nowMs) return 'awaiting-revoke'
     this.#deadlines.fill(lease, nowMs)
     this.#renewedCount++
-    return lease.remainingTtl > 0 || lease.isCheckpointUnderWay ? 'renewed-uncheckpoint' : 'renewed'
+    return lease.remainingTtl > 0 || lease.isCheckpointInFlight ? 'renewed-uncheckpoint' : 'renewed'
   }
 
   /**
-   * Applies a checkpoint: what was left of the lease, in seconds; 0 = full. False when there is no
-   * such lease.
+   * Applies a checkpoint of the remaining TTL in seconds; 0 = full. False if there is no such
+   * lease.
    */
   checkpoint(id: LeaseId, remainingTtl: number, nowMs: number): boolean {
     const lease = this.#leases.get(id)
     if (lease === undefined) return false
     lease.remainingTtl = Math.max(remainingTtl, 0)
-    lease.isCheckpointUnderWay = false
+    lease.isCheckpointInFlight = false
     if (this.#isPrimary) this.#deadlines.scheduleCheckpoint(lease, nowMs)
     return true
   }
 
-  /** The lease that a key hangs on; 0n = none. */
+  /** The lease that a key is attached to; 0n = none. */
   leaseOf(key: string): LeaseId {
-    // Hashing thousands of keys to look for them in an empty map takes its time.
+    // Avoid hashing thousands of keys for lookups in an empty map.
     if (this.#leaseOfKey.size === 0) return NO_LEASE
     return this.#leaseOfKey.get(key)?.id ?? NO_LEASE
   }
 
   /**
-   * Hangs the key on the lease instead of on another. Ignored when there is no such lease: rows of
-   * a store may name leases that were revoked since, and a put is refused before it comes here.
+   * Attaches the key to this lease instead of any other. Ignored if there is no such lease: stored
+   * rows may refer to leases that were revoked since, and a put with an unknown lease fails
+   * earlier.
    */
   attach(id: LeaseId, key: string): void {
     const lease = this.#leases.get(id)
     if (lease === undefined) return
     const before = this.#leaseOfKey.get(key)
     if (before === lease) return
-    if (before !== undefined) this.#unhook(before, key)
+    if (before !== undefined) this.#removeKey(before, key)
     if (lease.keys === undefined) {
       lease.keys = new Set([key])
       lease.firstKey = key
@@ -210,11 +210,11 @@ export class Lessor {
     this.#leaseOfKey.set(key, lease)
   }
 
-  /** Takes the key off the lease; does nothing when it does not hang on it. */
+  /** Detaches the key. Does nothing if it is not attached to this lease. */
   detach(id: LeaseId, key: string): void {
     const lease = this.#leaseOfKey.get(key)
     if (lease === undefined || lease.id !== id) return
-    this.#unhook(lease, key)
+    this.#removeKey(lease, key)
     this.#leaseOfKey.delete(key)
   }
 
@@ -224,7 +224,7 @@ export class Lessor {
     return keys === undefined ? [] : [...keys].sort(compareKeys)
   }
 
-  /** Two keys between which all attached ones are, themselves included; undefined = none is. */
+  /** Inclusive bounds on the attached keys; undefined if there are none. */
   keySpan(id: LeaseId): { readonly first: string; readonly last: string } | undefined {
     const lease = this.#leases.get(id)
     return lease?.keys && { first: lease.firstKey, last: lease.lastKey }
@@ -238,58 +238,51 @@ export class Lessor {
     return { grantedTtl: lease.ttl, remaining: remaining === 0 ? 0 : remaining }
   }
 
-  /**
-   * All leases, those that end first in front; equal ends (all of them, on a follower) by id. Cost:
-   * n log n.
-   */
+  /** All leases, ordered by expiry and then by id (on a follower, only by id). Cost: O(n log n). */
   list(): LeaseId[] {
     return sortByExpiry(this.#leases.values()).map((lease) => lease.id)
   }
 
   /**
-   * This member leads from now on: every lease gets the time that was left at its last checkpoint,
-   * or its full TTL, plus `extendMs` (an election timeout), because how much of it the old leader
-   * saw pass is unknown.
+   * Makes this lessor primary. Every lease gets the remaining TTL of its last checkpoint, or its
+   * full TTL, plus `extendMs` (an election timeout), because the time elapsed under the old leader
+   * is unknown.
    */
   promote(extendMs: number, nowMs: number): void {
     this.#isPrimary = true
     this.#deadlines.begin([...this.#leases.values()], { extendMs, nowMs })
   }
 
-  /** This member leads no more: nothing expires here. */
+  /** Makes this lessor a follower, on which nothing expires. */
   demote(): void {
     this.#isPrimary = false
     this.#deadlines.end(this.#leases.values())
   }
 
   /**
-   * Leases that have ended and whose revoke is to be proposed, those that ended first in front; at
-   * most `max`. The same lease comes again after REVOKE_RETRY_MS if it still exists then. Empty on
-   * a follower.
+   * Up to `max` expired leases whose revoke should be proposed, earliest first. A lease that still
+   * exists after REVOKE_RETRY_MS is returned again. Empty on a follower.
    */
   expired(nowMs: number, max = EXPIRED_PER_PASS_MAX): LeaseId[] {
     return this.#deadlines.expired(nowMs, max)
   }
 
   /**
-   * Checkpoints to propose now, at most `max` in one entry; call again while it gives `max` of
-   * them. Empty on a follower and when checkpoints are off.
+   * Up to `max` checkpoints to propose in one entry. Call again while it returns `max` of them.
+   * Empty on a follower, and if checkpoints are disabled.
    */
   dueCheckpoints(nowMs: number, max = CHECKPOINTS_PER_BATCH_MAX): LeaseCheckpoint[] {
     return this.#deadlines.dueCheckpoints(nowMs, max)
   }
 
-  /**
-   * Milliseconds until `expired` may give something; 0 = now, Infinity = not before something
-   * changes.
-   */
+  /** Milliseconds until `expired` may return a lease; 0 = now, Infinity = none is scheduled. */
   nextExpiryInMs(nowMs: number): number {
     return this.#deadlines.nextExpiryInMs(nowMs)
   }
 
   /**
-   * Replaces everything by what bucket `lease` holds; keys are attached again by the store. Not
-   * primary then.
+   * Replaces all leases with those of bucket `lease`, and demotes the lessor. The MVCC store
+   * reattaches the keys.
    */
   restore(rows: Iterable<StoredLease>): void {
     this.demote()
@@ -301,10 +294,7 @@ export class Lessor {
     }
   }
 
-  /**
-   * What bucket `lease` holds for it under `leaseRowKey(id)`; undefined when there is no such
-   * lease.
-   */
+  /** The lease's value in bucket `lease`; undefined if there is no such lease. */
   rowOf(id: LeaseId): Uint8Array | undefined {
     const lease = this.#leases.get(id)
     return lease === undefined ? undefined : leaseRowValue(lease)
@@ -319,9 +309,9 @@ export class Lessor {
     return rows.sort((a, b) => compareIds(a.ID, b.ID))
   }
 
-  #unhook(lease: Lease, key: string): void {
+  #removeKey(lease: Lease, key: string): void {
     const { keys } = lease
-    invariant(keys !== undefined, 'a lease that a key hangs on has keys')
+    invariant(keys !== undefined, 'a lease with an attached key has a key set')
     invariant(keys.has(key), 'an attached key is among the keys of its lease')
     if (keys.size === 1) lease.keys = undefined
     else keys.delete(key)

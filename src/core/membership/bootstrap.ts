@@ -1,13 +1,12 @@
-/**
- * The first entries of a new cluster's log, and what a joining member checks.
- */
+/** The first entries of a new cluster's Raft log, and the checks of a joining member. */
 import { idToHex, logIndex, term } from '../../base/ids.js'
 import { ConfChange, type Entry } from '../../wire/raftpb.js'
 import { type ClusterMember, encodeMember, sortMembers } from './cluster-member.js'
 
 /**
- * The entries that every member of a static start makes for itself: one ConfChange for each member
- * by ascending id, indexes 1 to N, term 1, all committed. Members that start later make the same.
+ * The entries that every member of a static bootstrap creates for itself: one ConfChange per member
+ * by ascending id, at indexes 1 to N in term 1, all committed. Every initial member creates the
+ * same entries, whenever it starts.
  */
 export function bootstrapEntries(members: readonly ClusterMember[]): readonly Entry[] {
   return sortMembers(members).map((member, at) => ({
@@ -26,7 +25,7 @@ export function bootstrapEntries(members: readonly ClusterMember[]): readonly En
 /** How two lists of peer URLs compare once their names are resolved. */
 export type UrlComparison =
   | { readonly isEqual: true }
-  /** `error` as etcd's text shows it; `<nil>` when the lists simply differ. */
+  /** `error` as in etcd's message; `<nil>` if the lists simply differ. */
   | { readonly isEqual: false; readonly error: string }
 
 export type AssignedMembers =
@@ -34,7 +33,7 @@ export type AssignedMembers =
   | { readonly kind: 'assigned'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'refused'; readonly reason: string }
 
-/** Compares URL lists as texts, in any order. */
+/** Compares URL lists as strings, ignoring order. */
 export function compareUrlTexts(a: readonly string[], b: readonly string[]): UrlComparison {
   const [left, right] = [[...a].sort(), [...b].sort()]
   const isEqual = left.length === right.length && left.every((url, at) => url === right[at])
@@ -43,7 +42,7 @@ export function compareUrlTexts(a: readonly string[], b: readonly string[]): Url
 
 /**
  * Matches the members of `--initial-cluster` with those of the running cluster by their peer URLs.
- * `compare` knows what the host names in them resolve to.
+ * `compare` takes the resolved host names into account.
  */
 export function validateClusterAndAssignIds(
   local: readonly ClusterMember[],
@@ -73,7 +72,7 @@ export function validateClusterAndAssignIds(
   return { kind: 'assigned', members: sortMembers(assigned) }
 }
 
-/** Whom to ask about the running cluster: the peer URLs of all but `localName`, sorted. */
+/** The sorted peer URLs of all members except `localName`, for querying the running cluster. */
 export const remotePeerUrls = (
   members: readonly ClusterMember[],
   localName: string,

@@ -17,7 +17,7 @@ export interface RaftAttributes {
   readonly isLearner: boolean
 }
 
-/** What a member says of itself once it runs. */
+/** The attributes that a member publishes once it is running. */
 export interface Attributes {
   /** Empty = not started yet. */
   readonly name: string
@@ -40,8 +40,8 @@ export const sortMembers = (members: Iterable<ClusterMember>): readonly ClusterM
   [...members].sort((a, b) => compareIds(a.id, b.id))
 
 /**
- * The id of a member from its peer URLs. A static start gives the cluster's token and no time; a
- * member added later has an empty token and the time of the request (unix seconds).
+ * Derives a member id from its peer URLs. A static bootstrap passes the cluster token and no time.
+ * A member added later has an empty token and the time of the request (Unix seconds).
  */
 export function computeMemberId(options: {
   readonly peerUrls: readonly string[]
@@ -53,7 +53,7 @@ export function computeMemberId(options: {
   return memberId(sha1Id(new TextEncoder().encode(urls + options.token + time)))
 }
 
-/** The id of a cluster from those of its first members. It never changes later. */
+/** Derives the cluster id from the ids of the initial members. It never changes. */
 export function computeClusterId(members: readonly MemberId[]): ClusterId {
   const ids = [...members].sort(compareIds)
   const bytes = new Uint8Array(ids.length * 8)
@@ -84,8 +84,8 @@ const memberFields = (member: ClusterMember): readonly string[] => [
 ]
 
 /**
- * A member: backend rows, ConfChange contexts of a static start and of updates, elements of
- * `/members`.
+ * A member's JSON, as used in backend rows, in `/members`, and in the ConfChange context of a
+ * static bootstrap or an update.
  */
 export const encodeMember = (member: ClusterMember): string => `{${memberFields(member).join(',')}}`
 
@@ -97,7 +97,7 @@ export const encodeRaftAttributes = (attributes: RaftAttributes): string =>
 export const encodeAttributes = (attributes: Attributes): string =>
   `{${attributeFields(attributes).join(',')}}`
 
-/** The body of `/members`, sorted by id, without the newline that follows it on the wire. */
+/** The body of `/members`, sorted by id, without its trailing newline. */
 export const encodeMembers = (members: readonly ClusterMember[]): string =>
   `[${sortMembers(members).map(encodeMember).join(',')}]`
 
@@ -105,7 +105,7 @@ export const encodeMembers = (members: readonly ClusterMember[]): string =>
 export const encodeAddContext = (member: ClusterMember): string =>
   `{${memberFields(member).join(',')},"isPromote":false}`
 
-/** The context of a ConfChange that makes a voter of a learner: only the id counts. */
+/** The context of a ConfChange that promotes a learner. Only the id matters. */
 export const encodePromoteContext = (id: MemberId): string =>
   `{"id":${id},"peerURLs":null,"isPromote":true}`
 
@@ -119,12 +119,12 @@ type JsonMap = ReadonlyMap<string, ExactJson>
 
 const isMap = (json: ExactJson | undefined): json is JsonMap => json instanceof Map
 
-/** A list of texts; null and absent are empty; `undefined` = something else. */
-function textList(json: ExactJson | undefined): readonly string[] | undefined {
+/** A list of strings, where null and absent mean empty; undefined for any other value. */
+function stringList(json: ExactJson | undefined): readonly string[] | undefined {
   if (json === undefined || json === null) return []
   if (!Array.isArray(json)) return undefined
-  const texts = json.filter((item): item is string => typeof item === 'string')
-  return texts.length === json.length ? texts : undefined
+  const strings = json.filter((item): item is string => typeof item === 'string')
+  return strings.length === json.length ? strings : undefined
 }
 
 function memberFrom(json: JsonMap): ClusterMember | undefined {
@@ -137,7 +137,7 @@ function memberFrom(json: JsonMap): ClusterMember | undefined {
 }
 
 function raftAttributesFrom(json: JsonMap): RaftAttributes | undefined {
-  const peerUrls = textList(json.get('peerURLs'))
+  const peerUrls = stringList(json.get('peerURLs'))
   return peerUrls === undefined
     ? undefined
     : { peerUrls, isLearner: json.get('isLearner') === true }
@@ -145,7 +145,7 @@ function raftAttributesFrom(json: JsonMap): RaftAttributes | undefined {
 
 function attributesFrom(json: JsonMap): Attributes | undefined {
   const name = json.get('name') ?? ''
-  const clientUrls = textList(json.get('clientURLs'))
+  const clientUrls = stringList(json.get('clientURLs'))
   if (typeof name !== 'string' || clientUrls === undefined) return undefined
   return { name, clientUrls }
 }
@@ -155,9 +155,7 @@ function parseMap(text: string): JsonMap | undefined {
   return isMap(json) ? json : undefined
 }
 
-/**
- * Reads what `encodeMember` and etcd write, ids to the last bit; `undefined` when it is no member.
- */
+/** Parses what `encodeMember` or etcd wrote, with exact ids. Returns undefined if it is invalid. */
 export function parseMember(text: string): ClusterMember | undefined {
   const json = parseMap(text)
   return json === undefined ? undefined : memberFrom(json)
@@ -173,7 +171,7 @@ export function parseAttributes(text: string): Attributes | undefined {
   return json === undefined ? undefined : attributesFrom(json)
 }
 
-/** Reads the context of an AddNode or AddLearnerNode; `undefined` when it is none. */
+/** Parses the context of an AddNode or AddLearnerNode. Returns undefined if it is invalid. */
 export function parseConfChangeContext(text: string): ConfChangeContext | undefined {
   const json = parseMap(text)
   const member = json === undefined ? undefined : memberFrom(json)
@@ -194,7 +192,7 @@ export function parseMembers(text: string): readonly ClusterMember[] | undefined
   return members
 }
 
-/** A member as etcd's error texts show it (Go's `%+v`). */
+/** A member as etcd's error messages show it (Go's `%+v`). */
 export function describeMember(member: ClusterMember): string {
   const raft = `{PeerURLs:[${member.peerUrls.join(' ')}] IsLearner:${member.isLearner}}`
   const attributes = `{Name:${member.name} ClientURLs:[${member.clientUrls.join(' ')}]}`

@@ -35,7 +35,7 @@ export function formatVersion(version: Version): string {
 /** `3.5`, as log lines and metrics show a cluster's version. */
 export const shortVersion = (version: Version): string => `${version.major}.${version.minor}`
 
-/** The version of a cluster whose lowest server is `version`: major and minor only. */
+/** The cluster version that corresponds to a server version: major and minor only. */
 export const clusterVersionOf = ({ major, minor }: Version): Version => ({
   major,
   minor,
@@ -73,14 +73,14 @@ export function compareVersions(a: Version, b: Version): number {
 
 /** A downgrade of the whole cluster that an operator asked for. */
 export interface DowngradeInfo {
-  /** `3.4.0`; empty when none is under way. */
+  /** For example `3.4.0`; empty if no downgrade is in progress. */
   readonly targetVersion: string
   readonly isEnabled: boolean
 }
 
 export const NO_DOWNGRADE: DowngradeInfo = { targetVersion: '', isEnabled: false }
 
-/** The version a cluster may be taken down to: one minor less; `undefined` for x.0. */
+/** The version that a cluster may be downgraded to: one minor less; `undefined` for x.0. */
 export const allowedDowngradeOf = ({ major, minor }: Version): Version | undefined =>
   minor === 0 ? undefined : { major, minor: minor - 1, patch: 0, preRelease: '' }
 
@@ -88,9 +88,9 @@ export const allowedDowngradeOf = ({ major, minor }: Version): Version | undefin
 const LAST_V2_MAJOR = 2
 
 /**
- * Whether a leader may propose `next` as the cluster's version after `current`: up, or one minor
- * down. Clusters of 2.x are brought to the next major version, as etcd 3.4 does; 3.5 leaves them
- * where they are for ever.
+ * Whether a leader may propose `next` as the cluster version after `current`: up, or one minor
+ * down. Clusters of 2.x are upgraded to the next major version, as etcd 3.4 does; etcd 3.5 never
+ * does.
  */
 export function isValidVersionChange(current: Version, next: Version): boolean {
   const [from, to] = [clusterVersionOf(current), clusterVersionOf(next)]
@@ -101,8 +101,7 @@ export function isValidVersionChange(current: Version, next: Version): boolean {
 }
 
 /**
- * The version that the servers allow: the lowest of them. `undefined` when one is not known: then
- * nothing is decided.
+ * The cluster version that the servers support: the lowest. Undefined if any version is unknown.
  */
 export function decideClusterVersion(
   servers: readonly (Version | undefined)[],
@@ -116,8 +115,8 @@ export function decideClusterVersion(
 }
 
 /**
- * What a leader should propose as the cluster's version; `undefined` = nothing. While the cluster
- * has none yet it gets what is decided or else the oldest that is supported.
+ * The cluster version that a leader should propose, if any. A cluster without a version gets the
+ * decided one, or else the oldest supported one.
  */
 export function versionToPropose(options: {
   readonly current: Version | undefined
@@ -133,12 +132,12 @@ export function versionToPropose(options: {
 }
 
 /**
- * etcd's text when this server must not run in the cluster as it is; `undefined` = it may. As since
- * 3.6, a server above the target of a downgrade goes on until it is replaced.
+ * etcd's error message if this server must not run in the cluster; undefined if it may. As in etcd
+ * since 3.6, a server above the target of a downgrade keeps running until it is replaced.
  */
 export function detectInvalidDowngrade(options: {
   readonly cluster: Version | undefined
-  /** Default: the version this daemon answers for. */
+  /** Default: SERVER_VERSION. */
   readonly server?: Version | undefined
 }): string | undefined {
   const own = options.server ?? parseVersion(SERVER_VERSION)
@@ -151,8 +150,8 @@ export function detectInvalidDowngrade(options: {
 }
 
 /**
- * The cluster versions that a server can join: `minimum` to its own, and one minor above when the
- * cluster is on its way down.
+ * The cluster versions that a server can join: from `minimum` to its own, or to one minor above
+ * during a downgrade.
  */
 export function joinableRange(options: {
   readonly server: Version
@@ -164,34 +163,34 @@ export function joinableRange(options: {
   return { lowest: options.minimum, highest }
 }
 
-const isFrom = (first: Version, version: Version | undefined): boolean =>
+const isAtLeast = (first: Version, version: Version | undefined): boolean =>
   version !== undefined && compareVersions(clusterVersionOf(version), first) >= 0
 
 const FIRST_WITH_V3_ENTRIES: Version = { major: 3, minor: 5, patch: 0, preRelease: '' }
 
 /**
- * Whether the cluster's version and the names of members go into the log as v3 requests. etcd 3.4
- * ends at these, and cannot be in a cluster of a later version; etcd 3.7 ignores the v2 requests
- * that earlier ones use.
+ * Whether the cluster version and member attributes are proposed as v3 requests. etcd 3.4 exits on
+ * these, but cannot be in a cluster of a later version. etcd 3.7 ignores the v2 requests that
+ * earlier versions use.
  */
 export const takesV3Entries = (cluster: Version | undefined): boolean =>
-  isFrom(FIRST_WITH_V3_ENTRIES, cluster)
+  isAtLeast(FIRST_WITH_V3_ENTRIES, cluster)
 
 const FIRST_WITHOUT_V2_ENTRIES: Version = { major: 3, minor: 7, patch: 0, preRelease: '' }
 
-/** Whether an etcd of this version ignores the v2 requests in the log. */
+/** Whether an etcd of this version ignores v2 requests in the Raft log. */
 export const ignoresV2Entries = (server: Version | undefined): boolean =>
-  isFrom(FIRST_WITHOUT_V2_ENTRIES, server)
+  isAtLeast(FIRST_WITHOUT_V2_ENTRIES, server)
 
 const FIRST_WITH_STORAGE_VERSION: Version = { major: 3, minor: 6, patch: 0, preRelease: '' }
 const STORAGE_VERSION_WITHOUT_ROW: Version = { major: 3, minor: 5, patch: 0, preRelease: '' }
 
 /**
- * The storage version of a cluster version: what `storageVersion` in the bucket `meta` of etcd's
- * database says. Stores of clusters before 3.6 have no such row (undefined).
+ * The storage version for a cluster version: `storageVersion` in bucket `meta` of etcd's database.
+ * Undefined for clusters before 3.6, which have no such row.
  */
 export const storageVersionOf = (cluster: Version | undefined): Version | undefined =>
-  cluster !== undefined && isFrom(FIRST_WITH_STORAGE_VERSION, cluster)
+  cluster !== undefined && isAtLeast(FIRST_WITH_STORAGE_VERSION, cluster)
     ? clusterVersionOf(cluster)
     : undefined
 
@@ -200,8 +199,8 @@ export const reportedStorageVersion = (cluster: Version | undefined): Version =>
   storageVersionOf(cluster) ?? STORAGE_VERSION_WITHOUT_ROW
 
 /**
- * Whether a server may join: at least one of the others names a cluster version, and none names one
- * out of range. `others` are the `etcdcluster` texts of those that answered.
+ * Whether a server may join: at least one other member reports a cluster version, and none reports
+ * one out of range. `others` are the `etcdcluster` strings of the members that responded.
  */
 export function isCompatibleWithCluster(
   others: readonly string[],

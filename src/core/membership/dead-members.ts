@@ -1,38 +1,38 @@
-/**
- * Which dead member gives its place to another one. Pure questions: the leader asks them.
- */
+/** Decides which dead member the leader removes in favour of its replacement. Pure functions. */
 import { idToHex, type MemberId, memberId } from '../../base/ids.js'
 import type { ClusterMember } from './cluster-member.js'
 import { quorumOf } from './reconfiguration.js'
 
-/** What one member knows about how long another one has been silent. */
+/** One member's observation of how long another member has been unreachable. */
 export interface Silence {
   /** 0 = it is connected. */
   readonly silentMs: number
-  /** False: the reporter has never reached it, and the time is since the reporter's own start. */
+  /**
+   * If false, the reporter has never reached it, and `silentMs` counts from the reporter's startup.
+   */
   readonly wasHeard: boolean
-  /** The fewest voters that the cluster has had since the silence began: the size to keep. */
+  /** The lowest voter count since the silence began, which is the cluster size to maintain. */
   readonly voterCount: number
 }
 
-/** What one member says about the others. */
+/** One member's observations of the others. */
 export interface SilenceReport {
   readonly silences: ReadonlyMap<MemberId, Silence>
-  /** Whether a member that wants to join was turned away lately, as there was no place for it. */
+  /** Whether a joining member was recently rejected because the cluster had no capacity for it. */
   readonly isJoinWaiting: boolean
 }
 
 export interface ReplacementView {
   readonly members: readonly ClusterMember[]
-  /** So long no one must have heard of a member. */
+  /** A member is dead if no other has heard from it for this long. */
   readonly deadAfterMs: number
-  /** Of the leader and of all that could be asked. */
+  /** The reports of the leader and of all members that responded. */
   readonly reports: readonly SilenceReport[]
   /** Whether this member has been connected for long enough; true for the leader itself. */
   readonly isHealthy: (id: MemberId) => boolean
 }
 
-/** Why a dead member stays. */
+/** Why a dead member is not removed. */
 export type StayReason = 'no other member has taken its place' | 'another member is not connected'
 
 export type Replacement =
@@ -41,8 +41,8 @@ export type Replacement =
   | { readonly kind: 'remove'; readonly member: ClusterMember; readonly silentMs: number }
 
 /**
- * What all reports say of a member together. One that someone heard has been silent since the last
- * time; else the longest memory counts. Undefined = no one knows it.
+ * Combines all reports about a member. If any reporter has heard from it, the most recent contact
+ * counts; otherwise the longest silence does. Undefined if no report mentions it.
  */
 export function jointSilence(id: MemberId, reports: readonly SilenceReport[]): Silence | undefined {
   const known = reports.flatMap(({ silences }) => silences.get(id) ?? [])
@@ -62,10 +62,11 @@ interface Dead {
 }
 
 /**
- * The next step. A dead voter goes only when the cluster stays as large as it was when that member
- * was last heard: its successor votes already. So one death costs the quorum nothing at any moment.
- * All that are not dead have to be connected, and a quorum. A dead learner has no vote: it goes
- * when a member that wants to join finds no place.
+ * Decides the next step. A dead voter is removed only if the cluster stays as large as it was when
+ * that member was last heard from, which means that its replacement already votes. One failure
+ * therefore never weakens the quorum further. All voters that are not dead must be connected and
+ * form a quorum. A dead learner has no vote, and is removed when a joining member is rejected for
+ * lack of capacity.
  */
 export function planReplacement(view: ReplacementView): Replacement {
   const { members, deadAfterMs, reports, isHealthy } = view
@@ -93,17 +94,17 @@ export function planReplacement(view: ReplacementView): Replacement {
     : { kind: 'remove', member: next.member, silentMs: next.silence.silentMs }
 }
 
-/** More members than any cluster has: what a report may name. */
+/** Maximum number of members in a report; more than any cluster has. */
 const REPORTED_MAX = 1000
 
-/** A report as JSON; ids are hexadecimal texts. */
+/** A report as JSON, with ids as hexadecimal strings. */
 export const encodeSilenceReport = ({ silences, isJoinWaiting }: SilenceReport): string =>
   JSON.stringify({
     members: [...silences].map(([id, silence]) => ({ id: idToHex(id), ...silence })),
     isJoinWaiting,
   })
 
-/** Undefined = this is no report. */
+/** Returns undefined if the report is invalid. */
 export function parseSilenceReport(text: string): SilenceReport | undefined {
   try {
     const read = JSON.parse(text) as { members?: unknown; isJoinWaiting?: unknown } | null

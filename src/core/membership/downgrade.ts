@@ -1,7 +1,7 @@
 /**
- * The way of a cluster to the minor version below its own. Members of etcd are replaced for it.
- * Members of this program run under every version from 3.0 on, so their cluster can go down step by
- * step, and waits at each version until members of etcd have come.
+ * Downgrading a cluster to the previous minor version. etcd members must be replaced for that.
+ * Members of this program run under every cluster version from 3.0 on, so their cluster can be
+ * downgraded step by step, and waits at each version until etcd members have joined.
  */
 import { SERVER_VERSION } from '../../base/version.js'
 import {
@@ -16,7 +16,7 @@ import {
 
 /** What a member knows of another one. */
 export interface OtherServer {
-  /** Undefined = it did not answer. */
+  /** Undefined if it did not respond. */
   readonly version: Version | undefined
   readonly isOfThisProgram: boolean
 }
@@ -29,37 +29,37 @@ interface ClusterState {
 const isUpTo = (target: Version, version: Version | undefined): boolean =>
   version !== undefined && compareVersions(clusterVersionOf(version), target) <= 0
 
-/** The target of the downgrade under way; undefined = there is none. */
+/** The target of the downgrade in progress, if any. */
 const targetOf = ({ downgrade }: ClusterState): Version | undefined =>
   downgrade.isEnabled ? parseVersion(downgrade.targetVersion) : undefined
 
-/** Whether the cluster's version has come down to the target of the downgrade under way. */
+/** Whether the cluster version has reached the target of the downgrade in progress. */
 export function hasReachedTarget(cluster: ClusterState): boolean {
   const target = targetOf(cluster)
   return target !== undefined && isUpTo(target, cluster.version)
 }
 
-/** The first version whose members go on when the cluster's version goes below their own. */
-const FIRST_THAT_GOES_DOWN: Version = { major: 3, minor: 6, patch: 0, preRelease: '' }
+/** The first etcd version that keeps running when the cluster version drops below its own. */
+const FIRST_SURVIVING_DOWNGRADE: Version = { major: 3, minor: 6, patch: 0, preRelease: '' }
 
-/** Where the leader of a downgrade should take the cluster's version now; undefined = nowhere. */
+/** The cluster version that the leader should propose now for a downgrade, if any. */
 export function nextStepDown(
   cluster: ClusterState,
   others: readonly OtherServer[],
 ): Version | undefined {
   const target = targetOf(cluster)
   if (target === undefined || isUpTo(target, cluster.version)) return undefined
-  const survivesIt = ({ version, isOfThisProgram }: OtherServer): boolean =>
+  const survivesDowngrade = ({ version, isOfThisProgram }: OtherServer): boolean =>
     isOfThisProgram ||
-    (version !== undefined && compareVersions(version, FIRST_THAT_GOES_DOWN) >= 0) ||
+    (version !== undefined && compareVersions(version, FIRST_SURVIVING_DOWNGRADE) >= 0) ||
     isUpTo(target, version)
-  return others.every(survivesIt) ? target : undefined
+  return others.every(survivesDowngrade) ? target : undefined
 }
 
 /**
- * Whether the downgrade under way is over: at least one member cannot run under a later version, so
- * that the cluster stays where it is, and no member of etcd is left that has to be replaced. The
- * others may be of this program: etcd lets no new member join before a downgrade is over.
+ * Whether the downgrade in progress is complete: at least one member cannot run under a later
+ * version, which keeps the cluster version down, and no etcd member remains to be replaced. The
+ * others may run this program, because etcd lets no new member join until a downgrade is complete.
  */
 export function isDowngraded(cluster: ClusterState, others: readonly OtherServer[]): boolean {
   const target = targetOf(cluster)
@@ -72,7 +72,7 @@ export function isDowngraded(cluster: ClusterState, others: readonly OtherServer
   )
 }
 
-/** Why the cluster cannot be taken to `target` now; undefined = it can. */
+/** Why the cluster cannot be downgraded to `target` now; undefined if it can. */
 export function refusalToDowngrade(
   cluster: ClusterState,
   target: Version,
@@ -94,8 +94,8 @@ export function refusalToDowngrade(
 }
 
 /**
- * The server version that a member claims towards its peers. Leaders of etcd end a downgrade when
- * all members claim its target, which those of this program are as good as.
+ * The server version that a member reports to its peers. An etcd leader completes a downgrade when
+ * all members report its target version, which members of this program are compatible with.
  */
 export const claimedVersion = (cluster: ClusterState): string => {
   const target = targetOf(cluster)

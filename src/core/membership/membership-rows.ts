@@ -14,7 +14,7 @@ import type { MembershipRowSource, MembershipRows } from './sinks.js'
 
 const VERSION_KEY = 'clusterVersion'
 const DOWNGRADE_KEY = 'downgrade'
-/** The key in bucket `meta` that says for which etcd a store is. */
+/** The key in bucket `meta` that holds the etcd version of the storage format. */
 export const STORAGE_VERSION_KEY = 'storageVersion'
 
 const toBytes = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -29,13 +29,13 @@ export function putRemoval(rows: MembershipRows, id: MemberId): void {
   rows.put('members_removed', idToHex(id), toBytes('removed'))
 }
 
-/** Notes the cluster's version, and that the store is for an etcd of this version. */
+/** Stores the cluster version and the matching storage version. */
 export function putVersion(rows: MembershipRows, version: Version): void {
   rows.put('cluster', VERSION_KEY, toBytes(formatVersion(version)))
   putStorageVersion(rows, version)
 }
 
-/** What STORAGE_VERSION_KEY has in a cluster of this version; undefined = there is no such key. */
+/** The value of STORAGE_VERSION_KEY for a cluster version; undefined if the key must be absent. */
 export function storageVersionText(cluster: Version | undefined): string | undefined {
   const version = storageVersionOf(cluster)
   return version === undefined ? undefined : formatVersion(version)
@@ -75,7 +75,10 @@ export function readMembershipRows(source: MembershipRowSource): ReadRows {
   for (const [key, value] of source.rows('members')) {
     const member = parseMember(toText(value))
     if (member === undefined || idToHex(member.id) !== key) {
-      return { kind: 'unreadable', reason: `the row ${key} of bucket members is no member` }
+      return {
+        kind: 'unreadable',
+        reason: `the row ${key} of bucket members is not a valid member`,
+      }
     }
     members.push(member)
   }
@@ -83,7 +86,10 @@ export function readMembershipRows(source: MembershipRowSource): ReadRows {
   for (const [key] of source.rows('members_removed')) {
     const id = parseHexId(key)
     if (id === undefined) {
-      return { kind: 'unreadable', reason: `the row ${key} of bucket members_removed is no id` }
+      return {
+        kind: 'unreadable',
+        reason: `the row ${key} of bucket members_removed is not a valid id`,
+      }
     }
     removed.push(memberId(id))
   }

@@ -25,11 +25,11 @@ import {
 import { formatVersion, parseVersion, type Version } from './cluster-version.js'
 import type { MembershipTree, TreeNodeView } from './sinks.js'
 
-/** Nodes of the cluster never end, so the clock does not matter to them. */
+/** Membership nodes never expire, so the time is irrelevant. */
 const nowMs = 0
 const isDirectory = false
 
-/** What a store of either kind says about the cluster. */
+/** The membership as stored in the v2 tree or the backend. */
 export interface StoredMembership {
   readonly members: readonly ClusterMember[]
   readonly removed: readonly MemberId[]
@@ -93,18 +93,22 @@ function readMember(node: TreeNodeView): ClusterMember | undefined {
   return { id, ...raft, ...attributes }
 }
 
-/** Reads the whole membership. A node that is no member makes it unreadable: etcd panics there. */
+/**
+ * Reads the whole membership. An invalid member node makes it unreadable; etcd panics in that case.
+ */
 export function readMembershipTree(tree: MembershipTree): ReadMembership {
   const members: ClusterMember[] = []
   for (const node of childrenOf(tree, MEMBERS_PATH)) {
     const member = readMember(node)
-    if (member === undefined) return { kind: 'unreadable', reason: `${node.key} is no member` }
+    if (member === undefined)
+      return { kind: 'unreadable', reason: `${node.key} is not a valid member` }
     members.push(member)
   }
   const removed: MemberId[] = []
   for (const node of childrenOf(tree, REMOVED_MEMBERS_PATH)) {
     const id = parseMemberPath(node.key)
-    if (id === undefined) return { kind: 'unreadable', reason: `${node.key} is no member id` }
+    if (id === undefined)
+      return { kind: 'unreadable', reason: `${node.key} is not a valid member id` }
     removed.push(id)
   }
   const got = tree.get({ path: CLUSTER_VERSION_PATH, nowMs, isRecursive: false, isSorted: false })

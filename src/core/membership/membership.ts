@@ -35,7 +35,7 @@ import type { MembershipRows, MembershipSinks, MembershipTree } from './sinks.js
 /** Default of `--max-learners`: how many learners a cluster may have. */
 export const LEARNERS_MAX = 1
 
-/** Why a change of membership is refused: etcd's text, and the code for gRPC clients. */
+/** Why a membership change is rejected: etcd's message, and the code for gRPC clients. */
 export const membershipErrors = {
   ID_REMOVED: { text: 'membership: ID removed', code: 'MEMBER_NOT_FOUND' },
   ID_EXISTS: { text: 'membership: ID exists', code: 'MEMBER_EXISTS' },
@@ -63,7 +63,7 @@ export type MembershipChange =
 export type Verdict =
   | { readonly kind: 'valid'; readonly change: MembershipChange }
   | { readonly kind: 'refused'; readonly error: MembershipError }
-  /** Members of etcd end at such an entry, so it must not be proposed. */
+  /** etcd members exit on such an entry, so it must not be proposed. */
   | { readonly kind: 'unreadable'; readonly reason: string }
 
 export type InitialMembership =
@@ -119,7 +119,7 @@ export class Membership {
   }
 
   /**
-   * The members of a new cluster by `--initial-cluster`; ids and the cluster's id follow from it.
+   * The membership of a new cluster from `--initial-cluster`, with derived member and cluster ids.
    */
   static fromInitialCluster(options: {
     readonly urlsByName: ReadonlyMap<string, readonly string[]>
@@ -175,7 +175,7 @@ export class Membership {
     return this.#members.get(id)
   }
 
-  /** The member that calls itself `name`; of several, the one with the lowest id. */
+  /** The member named `name`; if there are several, the one with the lowest id. */
   memberByName(name: string): ClusterMember | undefined {
     return this.members().find((member) => member.name === name)
   }
@@ -188,7 +188,7 @@ export class Membership {
     return this.votingMembers().map((member) => member.id)
   }
 
-  /** Ids that left for good, ascending. They never come back. */
+  /** Ids of removed members, ascending. They can never be reused. */
   removedIds(): readonly MemberId[] {
     return [...this.#removed].sort(compareIds)
   }
@@ -219,14 +219,14 @@ export class Membership {
     }
   }
 
-  /** The cluster as etcd's error texts show it. */
+  /** The cluster as etcd's error messages show it. */
   describe(): string {
     const members = this.members().map(describeMember).join(' ')
     const removed = this.removedIds().map(idToHex).join(' ')
     return `{ClusterID:${idToHex(this.clusterId)} Members:[${members}] RemovedMemberIDs:[${removed}]}`
   }
 
-  /** Takes over what a snapshot or a backend says, in place of all that was known. */
+  /** Replaces the members, removed ids and version with those from a snapshot or backend. */
   restore(stored: StoredMembership): void {
     this.#members = new Map(stored.members.map((member) => [member.id, member]))
     this.#removed = new Set(stored.removed)
@@ -237,8 +237,8 @@ export class Membership {
   }
 
   /**
-   * Whether a committed ConfChange still makes sense, and what it then changes. Changes nothing.
-   * `isReplayed`: the backend applied the entry before the member restarted.
+   * Checks whether a committed ConfChange is still valid, and returns its effect without applying
+   * it. `isReplayed`: the backend applied the entry before the member restarted.
    */
   validate(change: ConfChange, { isReplayed = false } = {}): Verdict {
     const id = change.nodeId
@@ -293,7 +293,7 @@ export class Membership {
     if (member === undefined) return unreadable('failed to unmarshal member')
     if (member.id !== id) return unreadable('got different member ID')
     if (this.#isUsedByOther(id, member.peerUrls)) return refused('PEER_URL_EXISTS')
-    // `isLearner` does not count here: etcd always writes false, and raft does not follow it.
+    // Ignore `isLearner`: etcd always writes false here, and Raft does not act on it.
     return valid({ kind: 'update', id, peerUrls: member.peerUrls })
   }
 
@@ -304,7 +304,7 @@ export class Membership {
     return false
   }
 
-  /** Applies a change that `validate` gave for the state as it is now. */
+  /** Applies a change that `validate` returned for the current state. */
   apply(change: MembershipChange, sinks: MembershipSinks): void {
     switch (change.kind) {
       case 'add':
@@ -344,8 +344,7 @@ export class Membership {
   }
 
   /**
-   * Notes what a member published. A removed member may still be late with it: nothing changes
-   * then.
+   * Records a member's published attributes. A late update from a removed member changes nothing.
    */
   setAttributes(
     id: MemberId,
@@ -366,16 +365,18 @@ export class Membership {
   }
 
   /**
-   * Backups that `etcdctl` 3.4 restored name the members of the old cluster too. etcd 3.6 reads its
-   * members from these rows, so they must not go on to it (etcd issue 20967). Every member
-   * publishes itself at its start, after all entries that the rows already have.
+   * Backups restored by `etcdctl` 3.4 also list the members of the old cluster. etcd 3.6 reads its
+   * members from these rows, so they must not reach it (etcd issue 20967). Every member publishes
+   * its attributes at startup, after all entries that the rows already reflect.
    */
   #dropStrayRows(rows: MembershipRows): void {
     for (const id of this.#uncheckedRowIds) if (!this.#members.has(id)) putRemoval(rows, id)
     this.#uncheckedRowIds = []
   }
 
-  /** Sets the cluster's version. Whether this server may run under it: detectInvalidDowngrade. */
+  /**
+   * Sets the cluster version. `detectInvalidDowngrade` checks whether this server may run under it.
+   */
   setVersion(version: Version, sinks: MembershipSinks): void {
     this.#version = version
     if (sinks.tree !== undefined) saveVersion(sinks.tree, version)
@@ -387,7 +388,7 @@ export class Membership {
     if (sinks.rows !== undefined) putDowngrade(sinks.rows, info)
   }
 
-  /** Writes everything into a tree that has nothing of it yet, by ascending id. */
+  /** Writes the membership into a tree that has none yet, by ascending id. */
   writeTree(tree: MembershipTree): void {
     for (const member of this.members()) {
       saveNewMember(tree, member)
@@ -397,7 +398,7 @@ export class Membership {
     if (this.#version !== undefined) saveVersion(tree, this.#version)
   }
 
-  /** Writes everything into buckets that have nothing of it yet. */
+  /** Writes the membership into buckets that have none yet. */
   writeRows(rows: MembershipRows): void {
     for (const member of this.members()) putMember(rows, member)
     for (const id of this.removedIds()) putRemoval(rows, id)

@@ -1,6 +1,5 @@
 /**
- * Whether a change of membership may be proposed: the strict checks. Pure
- * questions.
+ * The strict reconfiguration checks: whether a membership change may be proposed. Pure functions.
  */
 import type { ErrorCode } from '../../base/errors.js'
 import type { MemberId } from '../../base/ids.js'
@@ -12,7 +11,7 @@ export const HEALTH_INTERVAL_MS = 5000
 /** How much of the leader's log a learner must have to become a voter. */
 export const LEARNER_READY_RATIO = 0.9
 
-/** How many of `voterCount` voters decide. */
+/** The quorum size for `voterCount` voters. */
 export const quorumOf = (voterCount: number): number => Math.floor(voterCount / 2) + 1
 
 const votersOf = (members: readonly ClusterMember[]): readonly ClusterMember[] =>
@@ -23,8 +22,7 @@ export const startedVoterCount = (members: readonly ClusterMember[]): number =>
   votersOf(members).filter(isStarted).length
 
 /**
- * Whether the started voters are a quorum of the cluster with one voter more. One of one always
- * may.
+ * Whether the started voters are a quorum after adding a voter. A single member may always add one.
  */
 export function isReadyToAddVotingMember(members: readonly ClusterMember[]): boolean {
   const voterCount = votersOf(members).length + 1
@@ -32,7 +30,7 @@ export function isReadyToAddVotingMember(members: readonly ClusterMember[]): boo
   return (started === 1 && voterCount === 2) || started >= quorumOf(voterCount)
 }
 
-/** Whether the started voters that stay are a quorum of those that stay. */
+/** Whether the remaining started voters are a quorum of the remaining voters. */
 export function isReadyToRemoveVotingMember(
   members: readonly ClusterMember[],
   id: MemberId,
@@ -54,9 +52,9 @@ export const isLearnerCaughtUp = (learnerMatch: number, leaderMatch: number): bo
 /** The connections to other members, for the checks of health. */
 export interface Connections {
   readonly localId: MemberId
-  /** Milliseconds on a clock that only goes forward. */
+  /** Monotonic time in milliseconds. */
   readonly nowMs: number
-  /** Since when the peer has been connected without a break; `undefined` = it is not. */
+  /** Since when the peer has been continuously connected; `undefined` if it is not connected. */
   activeSinceMs(id: MemberId): number | undefined
 }
 
@@ -70,14 +68,14 @@ const healthyCount = (voters: readonly ClusterMember[], connections: Connections
   voters.filter((voter) => isHealthy(voter.id, connections)).length
 
 /**
- * Whether the voters that are connected would still decide with one voter more that is down. etcd
- * asks this for a learner too, which may become that voter. One of one always may.
+ * Whether the connected voters would still be a quorum with one more voter that is down. etcd also
+ * checks this for a learner, which may become that voter. A single member always passes.
  */
 function isQuorumAfterAdding(voters: readonly ClusterMember[], connections: Connections): boolean {
   return voters.length === 1 || healthyCount(voters, connections) >= quorumOf(voters.length + 1)
 }
 
-/** May `member` be added? `undefined` = yes. */
+/** Why `member` may not be added; undefined if it may. */
 export function checkAdd(
   members: readonly ClusterMember[],
   member: Pick<ClusterMember, 'isLearner'>,
@@ -88,8 +86,8 @@ export function checkAdd(
 }
 
 /**
- * May the learner `member` be added where dead members are replaced? `undefined` = yes. The voters
- * that are connected have to decide as things are, not with one voter more that is down.
+ * Like `checkAdd`, for a learner in a cluster that replaces dead members. The connected voters need
+ * only be a quorum of the current voters, without one more that is down.
  */
 export function checkAddSuccessor(
   members: readonly ClusterMember[],
@@ -102,7 +100,10 @@ export function checkAddSuccessor(
   return isQuorum ? undefined : 'UNHEALTHY_CLUSTER'
 }
 
-/** May the member `id` be removed? `undefined` = yes. Learners and members that are down may go. */
+/**
+ * Why member `id` may not be removed; undefined if it may. Learners always may, and members that
+ * are down skip the health check.
+ */
 export function checkRemove(
   members: readonly ClusterMember[],
   id: MemberId,
@@ -116,9 +117,7 @@ export function checkRemove(
   return staying < quorumOf(voters.length - 1) ? 'UNHEALTHY_CLUSTER' : undefined
 }
 
-/**
- * May the learner be promoted? `undefined` = yes. Match indexes are the leader's view of progress.
- */
+/** Why the learner may not be promoted; undefined if it may. The match indexes are the leader's. */
 export function checkPromote(
   members: readonly ClusterMember[],
   progress: { readonly learnerMatch: number; readonly leaderMatch: number },

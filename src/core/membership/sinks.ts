@@ -1,18 +1,15 @@
-/**
- * Where changes of the membership are written down beside memory: the v2 tree and the backend.
- * Types only.
- */
+/** Where membership changes are persisted: the v2 tree and the backend. Types only. */
 
 /** The buckets of the backend that hold the membership. */
 export type MembershipBucket = 'members' | 'members_removed' | 'cluster'
 
-/** Takes changes of rows. Keys are ASCII. Bucket `meta` has the storage version only. */
+/** Receives row changes. Keys are ASCII. Bucket `meta` gets only the storage version. */
 export interface MembershipRows {
   put(bucket: MembershipBucket | 'meta', key: string, value: Uint8Array): void
   delete(bucket: MembershipBucket | 'meta', key: string): void
 }
 
-/** Gives the rows of a bucket, in any order. */
+/** Returns the rows of a bucket, in any order. */
 export interface MembershipRowSource {
   rows(bucket: MembershipBucket): Iterable<readonly [key: string, value: Uint8Array]>
 }
@@ -34,7 +31,8 @@ interface TreeOptions {
 }
 
 /**
- * What membership needs of the v2 store, which has this shape (folders of one level do not import).
+ * The part of the v2 store that membership needs. Declared here because sibling layers may not
+ * import each other.
  */
 export interface MembershipTree {
   get(
@@ -55,8 +53,8 @@ export interface MembershipTree {
 }
 
 /**
- * Where a change goes beside memory. `rows` is absent while entries are replayed that the backend
- * already has (index at or below its consistent index).
+ * Where a change is written in addition to memory. `rows` is absent while replaying entries that
+ * the backend already has (index at or below its consistent index).
  */
 export interface MembershipSinks {
   readonly tree?: MembershipTree | undefined

@@ -2,8 +2,8 @@ import type { TombstoneRun } from './rows.js'
 import { deleteEvent, type StoreEvent } from './store-event.js'
 
 /**
- * The changes of one transaction, in order. Those of a large deletion are made as they are looked
- * at, for most are watched by no one.
+ * The events of one transaction, in order. Those of a large deletion are created lazily, because
+ * most have no watcher.
  */
 export class ChangeList implements Iterable<StoreEvent> {
   readonly #parts: (StoreEvent | TombstoneRun)[] = []

@@ -1,12 +1,12 @@
 /**
- * Growing columns of numbers. Each is a list of fixed chunks, so that growing never copies what is
- * there: a column of a million numbers would otherwise hold the event loop each time it doubles.
+ * Growable columns of numbers. Each is a list of fixed-size chunks, so that growing never copies:
+ * doubling an array of a million numbers would block the event loop.
  */
 const CHUNK_BITS = 15
 const CHUNK_SIZE = 1 << CHUNK_BITS
 const CHUNK_MASK = CHUNK_SIZE - 1
 
-/** Whole numbers up to 2^53 - 1; 0 where nothing was set. */
+/** Integers up to 2^53 - 1; 0 where nothing was set. */
 export class CounterColumn {
   readonly #chunks: Float64Array[] = []
 
@@ -15,7 +15,7 @@ export class CounterColumn {
     return chunk === undefined ? 0 : (chunk[index & CHUNK_MASK] as number)
   }
 
-  /** The numbers at many places. Written out: pages ask for hundreds, and each call costs. */
+  /** Bulk `get`, inlined by hand because a range page needs hundreds of values. */
   getAll(indexes: readonly number[]): number[] {
     const chunks = this.#chunks
     const values = new Array<number>(indexes.length)
@@ -35,7 +35,7 @@ export class CounterColumn {
   }
 }
 
-/** Whole numbers up to 2^32 - 1; 0 where nothing was set. */
+/** Integers up to 2^32 - 1; 0 where nothing was set. */
 export class WordColumn {
   readonly #chunks: Uint32Array[] = []
 
@@ -44,7 +44,7 @@ export class WordColumn {
     return chunk === undefined ? 0 : (chunk[index & CHUNK_MASK] as number)
   }
 
-  /** The numbers at many places. Written out: pages ask for hundreds, and each call costs. */
+  /** Bulk `get`, inlined by hand because a range page needs hundreds of values. */
   getAll(indexes: readonly number[]): number[] {
     const chunks = this.#chunks
     const values = new Array<number>(indexes.length)

@@ -7,17 +7,20 @@ const SCHEDULED = 'scheduledCompactRev'
 const FINISHED = 'finishedCompactRev'
 /** How many past compaction hashes are kept for HashKV, as in etcd. */
 const HASHES_MAX = 10
-/** Places without a row to look at, of deleted and of newer keys: so many a slice for each row. */
-const PLACES_PER_ROW = 16
+/**
+ * Bounds the slots visited per batch, as a multiple of its row limit. Slots of deleted or newer
+ * keys have no row to count.
+ */
+const SLOTS_PER_ROW = 16
 
 export interface CompactionOptions {
   /**
-   * Whether a tombstone exactly at the compacted revision stays, as since etcd 3.5.16 and 3.4.34.
-   * HashKV leaves it out in any case, so members of both kinds agree.
+   * Whether a tombstone exactly at the compacted revision is kept, as etcd does since 3.5.16 and
+   * 3.4.34. HashKV always omits it, so members of both kinds agree.
    */
   readonly keepsTombstoneAtRevision: boolean
   /**
-   * Whether the rows are hashed before they go, so that HashKV at exactly that revision equals
+   * Whether rows are hashed before they are removed, so that HashKV at exactly that revision equals
    * etcd's.
    */
   readonly hashesRows: boolean
@@ -30,26 +33,26 @@ interface Bounds {
 
 interface Work {
   readonly main: number
-  /** Next slot to look at. */
+  /** Next slot to visit. */
   slot: number
 }
 
 /**
- * The physical side of compactions, in slices. `schedule` records the intent durably; a restart
- * before the end begins again. Of several that wait, only the newest is carried out: it removes
- * what the others would.
+ * Physical compaction, in batches. `schedule` records the revision durably, so an interrupted
+ * compaction is repeated after a restart. Of several pending compactions only the newest runs,
+ * because it removes everything that the others would.
  */
 export class Compaction {
   readonly #state: StoreState
   readonly #options: CompactionOptions
   readonly #hashes = new Map<number, KeyValueHash>()
   /**
-   * Compactions whose hash is to be computed, oldest first: that of the first is under way. Their
-   * rows have to stay until it is done. At most HASHES_MAX wait.
+   * Compactions whose hash is pending, oldest first. The first is being hashed, and at most
+   * HASHES_MAX more wait. Their rows must be kept until they are hashed.
    */
   readonly #hashing: Bounds[] = []
   #work: Work | undefined
-  /** The newest revision that waits for its turn; 0 = none. */
+  /** The newest revision that is waiting to be compacted; 0 = none. */
   #nextMain = 0
   #freedRowCount = 0
 
@@ -58,7 +61,7 @@ export class Compaction {
     this.#options = options
   }
 
-  /** Rows freed since the start. */
+  /** Rows freed since startup. */
   get freedRowCount(): number {
     return this.#freedRowCount
   }
@@ -81,9 +84,9 @@ export class Compaction {
   }
 
   /**
-   * Accepts a compaction that the store has made visible already. `previous` is the one before it;
-   * undefined for one that a restart cut off: rows that its hash would have to cover may be gone,
-   * so it has none, as in etcd.
+   * Schedules a compaction that the store has already made visible. `previous` is the preceding
+   * compacted revision. It is undefined for a compaction resumed after a restart, which gets no
+   * hash, as in etcd, because some of the rows to hash may be gone.
    */
   schedule(main: number, previous: number | undefined): void {
     failpoint('compactBeforeCommitScheduledCompact')
@@ -95,11 +98,13 @@ export class Compaction {
     }
     this.#hashing.push({ revision: main, compactRevision: previous })
     if (this.#hashing.length === 1) this.#hashNext()
-    // The hash of the oldest that waits would be forgotten for those behind it anyway.
+    // The hash of the oldest waiting compaction would be evicted by the later ones anyway.
     else if (this.#hashing.length > HASHES_MAX + 1) this.#hashing.splice(1, 1)
   }
 
-  /** One scan at a time, however many compactions a member that catches up applies at once. */
+  /**
+   * Runs one scan at a time, even if a member that is catching up applies many compactions at once.
+   */
   #hashNext(): void {
     const [bounds] = this.#hashing
     if (bounds === undefined || this.#state.rows.isClosed) return
@@ -119,8 +124,8 @@ export class Compaction {
   }
 
   /**
-   * Looks at about `rowsMax` rows, as etcd counts them: those that stay too. 'waiting': readers
-   * below the revision have to end first, or the hash is being computed; ask again later.
+   * Processes about `rowsMax` rows, counting kept rows too, as etcd does. 'waiting' means that
+   * readers below the revision or the hash must finish first; call again later.
    */
   some(rowsMax: number): 'more' | 'done' | 'waiting' {
     if (this.#work === undefined) {
@@ -131,8 +136,8 @@ export class Compaction {
     }
     failpoint('compactAfterAcquiredBatchTxLock')
     const work = this.#work
-    // As in etcd, a slice that is full is never the last.
-    if (this.#lookAt(work, rowsMax) >= rowsMax || work.slot < this.#state.index.slotEnd) {
+    // As in etcd, a full batch is never the last.
+    if (this.#freeRows(work, rowsMax) >= rowsMax || work.slot < this.#state.index.slotEnd) {
       failpoint('compactBeforeCommitBatch')
       failpoint('compactAfterCommitBatch')
       return 'more'
@@ -141,12 +146,12 @@ export class Compaction {
     return this.isPending ? 'more' : 'done'
   }
 
-  /** Frees rows from `work.slot` on. Returns how many it looked at. */
-  #lookAt(work: Work, rowsMax: number): number {
+  /** Frees rows starting at `work.slot`. Returns the number of rows visited. */
+  #freeRows(work: Work, rowsMax: number): number {
     const { index, rows } = this.#state
     const { chains } = index
     const options = { main: work.main, keepsTombstone: this.#options.keepsTombstoneAtRevision }
-    const slotEnd = Math.min(index.slotEnd, work.slot + rowsMax * PLACES_PER_ROW)
+    const slotEnd = Math.min(index.slotEnd, work.slot + rowsMax * SLOTS_PER_ROW)
     let rowCount = 0
     while (work.slot < slotEnd && rowCount < rowsMax) {
       index.compactSlot(work.slot, options, (link) => {

@@ -4,26 +4,26 @@ import type { StoreClosed } from './store-closed.js'
 import { eventOfRow, type StoreEvent } from './store-event.js'
 import type { StoreState } from './store-state.js'
 
-const ROWS_PER_SLICE = 500
-/** Of events that are read for one answer; a single revision may exceed it. */
+const ROWS_PER_CHUNK = 500
+/** Limit on the event bytes read in one call. A single revision may exceed it. */
 const BYTES_MAX = 8 * 1024 * 1024
 
 /** Events of past revisions, or why there are none. */
 export type EventsOutcome =
   | Readonly<{
       kind: 'events'
-      /** In revision order; the events of one revision are never cut apart. */
+      /** In revision order. The events of one revision are never split. */
       events: readonly StoreEvent[]
-      /** Where to read on: everything below it was read. */
+      /** The revision at which to continue. Everything below it was read. */
       nextRevision: Revision
     }>
   | Readonly<{ kind: 'compacted'; compactRevision: Revision }>
   | StoreClosed
 
 /**
- * Reads rows and makes the events of them again. Compactions at or below `from` change nothing
- * here, because they keep every row of their own revision; one above it refuses the answer: rows
- * may be missing in it.
+ * Reads rows and reconstructs their events. A compaction at or below `from` has no effect, because
+ * it keeps every row of its own revision. A compaction above `from` makes the read fail, because
+ * rows may be missing.
  */
 export function readEvents(
   state: StoreState,
@@ -60,7 +60,7 @@ export function readEvents(
       events.push(eventOfRow(row))
     }
     if (rows.length === 0) finish(wanted.to + 1)
-    else cursor.next(ROWS_PER_SLICE, onRows)
+    else cursor.next(ROWS_PER_CHUNK, onRows)
   }
-  cursor.next(ROWS_PER_SLICE, onRows)
+  cursor.next(ROWS_PER_CHUNK, onRows)
 }

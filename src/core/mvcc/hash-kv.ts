@@ -5,8 +5,8 @@ import type { Row } from './rows.js'
 import type { StoreState } from './store-state.js'
 import { readStoredKey } from './stored-key-value.js'
 
-/** Rows hashed in one stretch: about a millisecond of the event loop. */
-const ROWS_PER_SLICE = 500
+/** Rows hashed in one step, which blocks the event loop for about 1 ms. */
+const ROWS_PER_CHUNK = 500
 const BUCKET_NAME = new Uint8Array([0x6b, 0x65, 0x79])
 
 export interface KeyValueHash {
@@ -18,11 +18,11 @@ export interface KeyValueHash {
 }
 
 /**
- * Computes etcd's HashKV in slices: CRC-32C of bucket `key` up to `revision`, without what a
- * compaction at `compactRevision` removes. Compactions above
- * `compactRevision` remove nothing until it is done; whatever else happens meanwhile is above
- * `revision` and does not count. `keepsTombstones` is for the hash of a compaction at `revision`,
- * which keeps the tombstones there: etcd counts them when it looks whether any row is kept.
+ * Computes etcd's HashKV in chunks: the CRC-32C of bucket `key` up to `revision`, without the rows
+ * that a compaction at `compactRevision` removes. Later compactions wait until it is done, and
+ * concurrent writes are above `revision` and do not count. Set `keepsTombstones` for the hash of a
+ * compaction at `revision` that keeps the tombstones there: etcd counts them when it checks whether
+ * any row is kept.
  */
 export function hashRows(
   state: StoreState,
@@ -32,14 +32,16 @@ export function hashRows(
   const { revision, compactRevision, keepsTombstones = false } = bounds
   const pin = state.pin(compactRevision)
   const cursor = state.rows.rowCursor(0, revision)
-  const skipsUnseen =
+  const skipsInvisible =
     hasLiveKey(state, revision) || (keepsTombstones && hasTombstoneAt(state, revision))
   let hash = crc32c(BUCKET_NAME)
-  /** A tombstone's key has a mark behind, which stays; others end before it. */
+  /**
+   * One buffer for all keys. It ends in the tombstone mark, which is hashed only for tombstones.
+   */
   const key = encodeRowKey(0, 0, true)
   const isHashed = (row: Row): boolean => {
     if (row.main > compactRevision) return true
-    return isSeen(state, row, skipsUnseen ? revision : compactRevision)
+    return isVisible(state, row, skipsInvisible ? revision : compactRevision)
   }
   const onRows = (rows: readonly Row[]): void => {
     if (rows.length === 0) {
@@ -48,8 +50,8 @@ export function hashRows(
       done({ hash, revision, compactRevision })
       return
     }
-    // The next rows are being read while these are hashed.
-    cursor.next(ROWS_PER_SLICE, onRows)
+    // Read ahead while the current rows are hashed.
+    cursor.next(ROWS_PER_CHUNK, onRows)
     for (const row of rows) {
       if (!isHashed(row)) continue
       writeRevision(key, 0, row.main, row.sub)
@@ -57,16 +59,16 @@ export function hashRows(
       hash = crc32c(row.value, 0, row.value.length, crc32c(key, 0, keyBytes, hash))
     }
   }
-  cursor.next(ROWS_PER_SLICE, onRows)
+  cursor.next(ROWS_PER_CHUNK, onRows)
 }
 
-/** Whether a reader at `revision` sees this very row. No reader sees a tombstone. */
-function isSeen(state: StoreState, row: Row, revision: number): boolean {
+/** Whether this row is the one visible at `revision`. A tombstone is never visible. */
+function isVisible(state: StoreState, row: Row, revision: number): boolean {
   if (row.isTombstone) return false
   const { index } = state
   const slot = index.slotOf(readStoredKey(row.value))
   const link = slot === NO_SLOT ? 0 : index.seenAt(slot, revision)
-  // Link 0, which stands for none, has revision 0.
+  // Link 0, the null link, has revision 0.
   return index.chains.main(link) === row.main && index.chains.sub(link) === row.sub
 }
 
@@ -80,8 +82,9 @@ function hasTombstoneAt({ index }: StoreState, revision: number): boolean {
 }
 
 /**
- * etcd skips rows that only readers before `revision` see if some row is kept. Otherwise it hashes
- * all that is stored: at the end of the compaction, what a reader at its revision sees.
+ * Whether any key is live at `revision`. If so, etcd's hash skips the rows visible only before
+ * `revision`. Otherwise it hashes all stored rows: once the compaction has finished, those visible
+ * at the compacted revision.
  */
 export function hasLiveKey(state: StoreState, revision: number): boolean {
   let isFound = false

@@ -4,12 +4,12 @@ import type { StoreState } from './store-state.js'
 type Done = (hash: KeyValueHash) => void
 
 /**
- * HashKV for several callers at once. A hash is of one revision, whatever comes later: who asks for
- * one that is being computed waits for its end.
+ * Deduplicates concurrent HashKV requests. The hash of a revision never changes, so a request for
+ * one that is being computed waits for that result.
  */
 export class HashRuns {
   readonly #state: StoreState
-  /** Who waits, by revision and compacted revision. */
+  /** Waiting callbacks, by revision and compacted revision. */
   readonly #waiting = new Map<string, Done[]>()
 
   constructor(state: StoreState) {

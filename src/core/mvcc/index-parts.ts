@@ -6,20 +6,20 @@ import { NO_SLOT } from './key-index.js'
 import type { IndexedRows, IndexParts } from './restore-target.js'
 import type { StoreState } from './store-state.js'
 
-/** A part ends with the key that reaches this, however few revisions it has. */
+/** A part ends with the key that reaches this size, however few revisions it has. */
 const PART_BYTES = 64 * 1024
-/** A sub revision, doubled, and the mark of a tombstone. */
+/** Maximum of the encoded sub revision: twice the sub revision, plus 1 for a tombstone. */
 const MARK_MAX = 0xffff_ffff
 
 /**
- * Writes the index in the order of its keys. A key has what it shares with the one before it in the
- * same part, the rest of its bytes, how many revisions follow, what is known of the newest one, and
- * these revisions from the oldest on, main revisions as differences. A key with many revisions goes
- * on in the next parts. Format: docs/formats/backend.md.
+ * Serializes the key index in key order, with prefix compression within each part. Each key has the
+ * length of the shared prefix, its remaining bytes, the number of revisions, the metadata of the
+ * newest revision, and the revisions from oldest to newest, with delta-encoded main revisions. A
+ * key with many revisions continues in the next parts. Format: docs/formats/backend.md.
  *
- * The store may change between two parts: each has its keys as they are when it is made. The
+ * The store may change between two parts; each part has its keys as of the time it is created. The
  * revisions written for one key must have no gap. Revisions that a compaction removes afterwards do
- * no harm, because a start repeats that compaction, but only if the tombstone that ends them is
+ * no harm, because startup repeats that compaction, but only if the tombstone that ends them is
  * there too.
  */
 export class IndexPartWriter implements IndexParts {
@@ -29,10 +29,10 @@ export class IndexPartWriter implements IndexParts {
   readonly #links: number[] = []
   /** Where the next part begins; undefined = nothing is left. */
   #nextKey: string | undefined = ''
-  /** Main revision up to which that key is written already; 0 = not at all. */
+  /** Main revision up to which that key has been written; 0 = not at all. */
   #writtenMain = 0
-  /** Revisions that the part at hand still takes. */
-  #room = 0
+  /** Number of revisions that still fit in the current part. */
+  #revisionsLeft = 0
 
   constructor(state: StoreState, revisionsMax: number) {
     this.#state = state
@@ -46,9 +46,9 @@ export class IndexPartWriter implements IndexParts {
     const writer = this.#writer
     let previous = ''
     this.#nextKey = undefined
-    this.#room = this.#revisionsMax
+    this.#revisionsLeft = this.#revisionsMax
     this.#state.index.walk(start, undefined, (key, slot) => {
-      if (this.#room <= 0 || writer.position >= PART_BYTES) {
+      if (this.#revisionsLeft <= 0 || writer.position >= PART_BYTES) {
         this.#nextKey = key
         return false
       }
@@ -87,17 +87,17 @@ export class IndexPartWriter implements IndexParts {
     }
   }
 
-  /** Returns the main revision up to which the key is written; 0 = all of it is. */
+  /** Returns the main revision up to which the key has been written; 0 = completely. */
   #writeRevisions(key: string, slot: number): number {
     const { chains } = this.#state.index
     const writer = this.#writer
     const links = this.#links
     const head = this.#state.index.head(slot)
-    const last = chains.linksAfter(head, this.#writtenMain, this.#room, links)
-    this.#room -= links.length
-    const isWhole = last === head
-    writer.uint32(links.length * 2 + (isWhole ? 0 : 1))
-    if (isWhole) this.#writeNewest(key, slot)
+    const last = chains.linksAfter(head, this.#writtenMain, this.#revisionsLeft, links)
+    this.#revisionsLeft -= links.length
+    const isComplete = last === head
+    writer.uint32(links.length * 2 + (isComplete ? 0 : 1))
+    if (isComplete) this.#writeNewest(key, slot)
     let before = 0
     for (let at = links.length - 1; at >= 0; at--) {
       const link = links[at] as number
@@ -107,7 +107,7 @@ export class IndexPartWriter implements IndexParts {
       writer.uint32(chains.rowBytes(link))
       before = main
     }
-    return isWhole ? 0 : before
+    return isComplete ? 0 : before
   }
 
   #writeNewest(key: string, slot: number): void {
@@ -124,14 +124,14 @@ export class IndexPartWriter implements IndexParts {
 }
 
 /**
- * Takes over the parts of an index, in order, and the leases of its living keys into `leases`. What
- * was taken over has to be forgotten once a part makes no sense.
+ * Restores the parts of a persisted index in order, and puts the leases of its live keys into
+ * `leases`. If a part is invalid, the caller must discard everything restored so far.
  */
 export class IndexPartReader {
   readonly #state: StoreState
   readonly #leases: Map<string, LeaseId>
-  readonly #names = new KeyNames()
-  /** The key that goes on in the next part, and its newest link so far. */
+  readonly #keys = new KeyDecoder()
+  /** The key that continues in the next part, and its newest link so far. */
   #openKey: string | undefined
   #openHead = 0
 
@@ -140,7 +140,7 @@ export class IndexPartReader {
     this.#leases = leases
   }
 
-  /** False when the bytes are not a part or do not follow the one before. */
+  /** Returns false if the part is invalid or does not follow the previous one. */
   read(part: Uint8Array, rows: IndexedRows): boolean {
     try {
       return this.#readKeys(new Reader(part), rows)
@@ -152,24 +152,24 @@ export class IndexPartReader {
 
   #readKeys(reader: Reader, rows: IndexedRows): boolean {
     const { index } = this.#state
-    const names = this.#names
-    names.begin()
+    const keys = this.#keys
+    keys.begin()
     while (reader.position < reader.bytesIn.length) {
-      const key = names.read(reader)
+      const key = keys.read(reader)
       if (key === undefined) return false
-      // A key that goes on shares its bytes with itself, which the index has not got yet.
-      const sharedBytes = this.#openKey === undefined ? names.sharedBytes : 0
+      // A continued key shares its prefix with itself, which is not in the index yet.
+      const sharedBytes = this.#openKey === undefined ? keys.sharedBytes : 0
       if (this.#openKey !== undefined && this.#openKey !== key) return false
       const mark = reader.uint32()
-      const isWhole = mark % 2 === 0
-      const version = isWhole ? reader.counter() : 0
+      const isComplete = mark % 2 === 0
+      const version = isComplete ? reader.counter() : 0
       const createRevision = version === 0 ? 0 : reader.counter()
       if (version !== 0 && reader.bool()) this.#leases.set(key, leaseId(reader.signedId()))
       const head = this.#readRevisions(reader, mark >>> 1, rows)
       if (head === 0) return false
-      this.#openKey = isWhole ? undefined : key
-      this.#openHead = isWhole ? 0 : head
-      if (!isWhole) continue
+      this.#openKey = isComplete ? undefined : key
+      this.#openHead = isComplete ? 0 : head
+      if (!isComplete) continue
       if (index.chains.isTombstone(head) !== (version === 0)) return false
       if (!index.restoreKey({ key, sharedBytes, head, createRevision, version })) return false
     }
@@ -203,12 +203,12 @@ export class IndexPartReader {
   }
 }
 
-/** Reads the keys of a part into one buffer, where each finds what it shares with the last one. */
-class KeyNames {
-  /** How many bytes the last key shares with the one before. */
+/** Decodes the prefix-compressed keys of a part in one buffer, which holds the previous key. */
+class KeyDecoder {
+  /** Length of the prefix that the last key shares with its predecessor. */
   sharedBytes = 0
   #buffer = new Uint8Array(0)
-  /** The start of the buffer in each length that keys had: a new view costs more than a key. */
+  /** Cached views of the buffer, by key length: creating a view costs more than decoding a key. */
   readonly #views = new Map<number, Uint8Array>()
   #last: Uint8Array = this.#buffer
 
@@ -217,7 +217,7 @@ class KeyNames {
     this.#last = this.#viewOf(0)
   }
 
-  /** The next key; undefined = the bytes are none. */
+  /** The next key; undefined if the bytes are invalid. */
   read(reader: Reader): string | undefined {
     const shared = reader.uint32()
     const rest = reader.uint32()
@@ -225,7 +225,7 @@ class KeyNames {
     if (shared > this.#last.length || rest > bytesIn.length - position) return undefined
     if (shared + rest !== this.#last.length) this.#last = this.#viewOf(shared + rest)
     const key = this.#last
-    // Most often a few bytes: a loop costs less than a view of them.
+    // Usually only a few bytes, for which a loop is cheaper than creating a view.
     for (let at = 0; at < rest; at++) key[shared + at] = bytesIn[position + at] as number
     reader.position = position + rest
     this.sharedBytes = shared

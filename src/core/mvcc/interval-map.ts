@@ -1,7 +1,7 @@
 import { invariant } from '../../base/invariant.js'
 
 /**
- * Several items in one place; a single item is kept without it, which saves a set for most keys.
+ * Several items under one key. A single item is stored directly, which saves a Set for most keys.
  */
 class Several<T> {
   readonly items = new Set<T>()
@@ -23,12 +23,13 @@ interface Node<T> {
 const FROM_KEY = '\0'
 
 /**
- * Items by the keys that they are interested in: one key each, or a half-open interval. Keys and
- * ends are latin1 strings with etcd's meaning of an end: '' = the key alone, '\0' = all keys from
- * it on. The same item may be added under several intervals, and once under each.
+ * Maps keys and half-open key intervals to items. Keys and ends are latin1 strings, and an end has
+ * etcd's meaning: '' = the key alone, '\0' = all keys from it on. An item may be added under
+ * several intervals, once under each.
  *
- * Single keys are a map. Intervals are a treap ordered by (start, end) with the largest end of each
- * subtree, so that finding the k matches of a key among n distinct intervals costs O(k log n).
+ * Single keys are stored in a Map. Intervals are stored in a treap ordered by (start, end) and
+ * augmented with the largest end of each subtree, so finding the k matches of a key among n
+ * distinct intervals costs O(k log n).
  */
 export class IntervalMap<T> {
   readonly #exact = new Map<string, T | Several<T>>()
@@ -41,14 +42,14 @@ export class IntervalMap<T> {
     return this.#count
   }
 
-  /** Adds the item; false when it was there already under this very interval. */
+  /** Adds the item. Returns false if it was already under exactly this interval. */
   add(key: string, end: string, item: T): boolean {
     const isNew = end === '' ? this.#addExact(key, item) : this.#addInterval(key, end, item)
     if (isNew) this.#count++
     return isNew
   }
 
-  /** Removes the item; false when it was not there under this very interval. */
+  /** Removes the item. Returns false if it was not under exactly this interval. */
   remove(key: string, end: string, item: T): boolean {
     const wasThere =
       end === '' ? this.#removeExact(key, item) : this.#removeInterval(key, end, item)

@@ -14,22 +14,23 @@ import {
 import type { FoundKeys } from './key-index.js'
 import type { StoreState } from './store-state.js'
 
-/** Tag of the key-values in the answer to a range. */
+/** Tag of the `kvs` field of a RangeResponse. */
 const KEY_VALUE = 18
-/** Tags, lengths and numbers between two keys, at most. */
+/** Maximum size of the tags, lengths and numbers between two keys. */
 const GAP_BYTES_MAX = 64
-/** Room for them while the keys are put together. */
+/** Placeholders for those bytes while the keys are concatenated. */
 const GAPS = Array.from({ length: GAP_BYTES_MAX }, (_, length) => '\0'.repeat(length))
 
 const leases = new Writer(1024)
 
 /**
- * Key-values without their values, as they stand in the answer to a range: one behind the other,
- * each with its tag and its length. Undefined when they take more than `bytesMax`, or when the
- * index does not have all of them.
+ * Encodes the `kvs` field of a keys-only RangeResponse: consecutive key-values, each with its tag
+ * and length. Returns undefined if they exceed `bytesMax`, or if the index lacks the metadata of
+ * one.
  *
- * Native code copies a key in the time of 20 characters here, but a call of it costs as much. So
- * all keys are copied in one: as one text, with room for what stands between them.
+ * A native call copies a whole key in the time that JavaScript copies 20 characters, but the call
+ * itself costs as much again. So all keys are concatenated into one string, with gaps for the other
+ * fields, and copied in a single call.
  */
 export function keyFields(
   state: StoreState,
@@ -60,14 +61,14 @@ export function keyFields(
       counterBytes(created[at] as number) +
       counterBytes(mains[at] as number) +
       counterBytes(versions[at] as number)
-    const behind = 3 + numberBytes + leases.position - leasesBefore
+    const trailerBytes = 3 + numberBytes + leases.position - leasesBefore
     const lengthBytes = counterBytes(length)
-    const size = 1 + lengthBytes + length + behind
+    const size = 1 + lengthBytes + length + trailerBytes
     text += GAPS[gap + 1 + counterBytes(size) + 1 + lengthBytes]
     text += key
     keyBytes[at] = length
     sizes[at] = size
-    gap = behind
+    gap = trailerBytes
   }
   text += GAPS[gap]
   if (text.length > bytesMax) return undefined
@@ -77,9 +78,9 @@ export function keyFields(
   return bytes
 }
 
-/** What stands between keys: a number of each key-value in each list. */
+/** The values for the gaps between keys. Each array has one element per key-value. */
 interface Numbers {
-  /** Bytes of the key-value, and of its key. */
+  /** Size of the key-value, and of its key. */
   readonly sizes: readonly number[]
   readonly keyBytes: readonly number[]
   readonly created: readonly number[]
@@ -87,31 +88,31 @@ interface Numbers {
   readonly versions: readonly number[]
 }
 
-/** Writes all but the keys themselves. */
+/** Writes everything except the keys. */
 function writeGaps(bytes: Uint8Array, numbers: Numbers): void {
   const { sizes, keyBytes, created, mains, versions } = numbers
   let at = 0
   let leaseAt = 0
-  for (let place = 0; place < sizes.length; place++) {
-    const size = sizes[place] as number
-    const length = keyBytes[place] as number
+  for (let item = 0; item < sizes.length; item++) {
+    const size = sizes[item] as number
+    const length = keyBytes[item] as number
     bytes[at++] = KEY_VALUE
     at = writeCounter(bytes, at, size)
     const end = at + size
     bytes[at++] = KEY
     at = writeCounter(bytes, at, length) + length
     bytes[at++] = CREATE_REVISION
-    at = writeCounter(bytes, at, created[place] as number)
+    at = writeCounter(bytes, at, created[item] as number)
     bytes[at++] = MOD_REVISION
-    at = writeCounter(bytes, at, mains[place] as number)
+    at = writeCounter(bytes, at, mains[item] as number)
     bytes[at++] = VERSION
-    at = writeCounter(bytes, at, versions[place] as number)
+    at = writeCounter(bytes, at, versions[item] as number)
     while (at < end) bytes[at++] = leases.buffer[leaseAt++] as number
-    invariant(at === end, 'a key-value takes as many bytes as were kept for it')
+    invariant(at === end, 'a key-value takes exactly the bytes reserved for it')
   }
 }
 
-/** Bytes of a number of up to 53 bits as a varint. */
+/** Size of a varint of up to 53 bits. */
 function counterBytes(value: number): number {
   if (value < 0x80) return 1
   if (value < 0x4000) return 2

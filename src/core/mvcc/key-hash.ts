@@ -1,19 +1,20 @@
-/** The seeded hash by which keys are found (src/core/mvcc/slot-table.ts). */
+/** The seeded key hash of `SlotTable`. */
 
-/** Words of the state of a hash. A word of a key has as many bytes: one offset serves for both. */
+/** Words in the hash state. A key word has as many bytes, so one offset indexes both. */
 const STATE_WORDS = 4
-/** Of what neighbours share, so many bytes at most are not hashed again. */
+/** Maximum length of a shared prefix whose hash state is reused for the next key. */
 const SHARED_BYTES_MAX = 1024
 const HASHES_MIN = 1024
 
-/** The state of a hash before the first word of a key. */
+/** The initial hash state. */
 export const startOf = ({ low, high }: Readonly<{ low: number; high: number }>): Int32Array =>
   Int32Array.of(low, high, 0x6c79_6765 ^ low, 0x7465_6462 ^ high)
 
 /**
- * HalfSipHash-1-3 (J.-P. Aumasson, D. J. Bernstein: SipHash) of the key's bytes, as 32 bits with a
- * sign, for which V8 allocates nothing. `states` are those before the first word of four bytes and
- * behind each: the hash goes on behind `knownWords`, and notes later ones as far as there is room.
+ * HalfSipHash-1-3 (J.-P. Aumasson, D. J. Bernstein: SipHash) of the key's bytes, as a signed 32-bit
+ * integer, for which V8 allocates nothing. `states` holds the initial state and the state after
+ * each four-byte word. Hashing resumes after `knownWords` words, and stores later states as far as
+ * they fit.
  */
 export function hashOf(key: string, states: Int32Array, knownWords: number): number {
   let at = knownWords * 4
@@ -23,7 +24,7 @@ export function hashOf(key: string, states: Int32Array, knownWords: number): num
   let v3 = states[at + 3] as number
   const { length } = key
   let word = 0
-  // After the whole words comes one with the rest and the length, then three rounds without a word.
+  // The full words are followed by one with the remainder and the length, then three final rounds.
   for (let rounds = (length >>> 2) - knownWords + 4; rounds > 0; rounds--) {
     if (rounds > 4) {
       word =
@@ -62,11 +63,11 @@ export function hashOf(key: string, states: Int32Array, knownWords: number): num
 }
 
 /**
- * The hashes of keys that come one after the other. What a key shares with the one before is not
- * hashed again: in order, that is most of it.
+ * Hashes a sequence of keys. The prefix that a key shares with the previous one, which for sorted
+ * keys is most of it, is not hashed again.
  */
 export class GatheredHashes {
-  /** Those of the last key. */
+  /** The intermediate hash states of the last key. */
   readonly #states = new Int32Array((SHARED_BYTES_MAX / 4 + 1) * STATE_WORDS)
   #hashes = new Int32Array(HASHES_MIN)
   #count = 0
@@ -76,7 +77,7 @@ export class GatheredHashes {
     this.#states.set(start)
   }
 
-  /** Adds a key whose first `sharedBytes`, at least, are those of the one before. */
+  /** Adds a key that shares at least its first `sharedBytes` with the previous key. */
   add(key: string, sharedBytes: number): void {
     if (this.#count === this.#hashes.length) this.#grow()
     const knownWords = Math.min(sharedBytes, SHARED_BYTES_MAX) >>> 2

@@ -11,14 +11,14 @@ export const CREATE_REVISION = 16
 export const MOD_REVISION = 24
 export const VERSION = 32
 export const LEASE = 48
-/** What all fields but the key itself take at most. */
+/** Maximum size of all fields except the key. */
 const FIELDS_BYTES_MAX = 64
 
 const writer = new Writer(64 * 1024)
 
 /**
- * Whether the index has all of a key-value but its value. It knows version and create revision of
- * the newest revision only; of an older one the row has to be read.
+ * Whether the index has all fields of a key-value except its value. It has the version and create
+ * revision only for a key's newest revision; for an older one the row must be read.
  */
 export const isIndexed = (
   { index, hasLostLeases }: StoreState,
@@ -27,8 +27,8 @@ export const isIndexed = (
 ): boolean => index.head(slot) === link && !hasLostLeases
 
 /**
- * Encoded KeyValues without their values, from the index alone; undefined for those that it does
- * not have. Ends behind the first key that goes beyond `bytesMax`.
+ * Encodes KeyValues without values, from the index alone; undefined for those that it lacks. Stops
+ * after the first key that exceeds `bytesMax`.
  */
 export function keyHeads(
   state: StoreState,
@@ -40,20 +40,21 @@ export function keyHeads(
   writer.reset()
   for (let at = 0; at < slots.length && writer.position <= bytesMax; at++) {
     const slot = slots[at] as number
-    if (isIndexed(state, slot, links[at] as number)) writeHead(state, slot)
+    if (isIndexed(state, slot, links[at] as number)) writeKeyOnly(state, slot)
     ends.push(writer.position)
   }
   const { buffer, byteOffset } = writer.take()
   let start = 0
   return ends.map((end) => {
-    const head = end === start ? undefined : new Uint8Array(buffer, byteOffset + start, end - start)
+    const encoded =
+      end === start ? undefined : new Uint8Array(buffer, byteOffset + start, end - start)
     start = end
-    return head
+    return encoded
   })
 }
 
-/** Runs for each key of a page: what the writer's methods would check each time is checked once. */
-function writeHead({ attachments, index }: StoreState, slot: number): void {
+/** Runs for every key of a page, so it reserves space once instead of in each writer method. */
+function writeKeyOnly({ attachments, index }: StoreState, slot: number): void {
   const key = index.keyOf(slot)
   const { length } = key
   writer.reserve(length + FIELDS_BYTES_MAX)
@@ -75,7 +76,7 @@ function writeHead({ attachments, index }: StoreState, slot: number): void {
   writer.id(lease)
 }
 
-/** Writes a number of up to 53 bits as a varint; returns the place behind it. */
+/** Writes a varint of up to 53 bits. Returns the end offset. */
 export function writeCounter(buffer: Uint8Array, start: number, value: number): number {
   let at = start
   let rest = value

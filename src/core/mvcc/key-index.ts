@@ -10,32 +10,34 @@ import { sortedSlots } from './sorted-slots.js'
 /** No such key. */
 export const NO_SLOT = -1
 
-/** Keys of the index, each with the revision of it that is read. */
+/** Keys of the index, each with the link of the revision to read. */
 export interface FoundKeys {
   readonly slots: readonly number[]
   readonly links: readonly number[]
 }
 
-/** A key of a kept index, whose revisions were pushed onto the chains already. */
+/** A key of a persisted index, whose revisions have already been pushed onto the chains. */
 export interface KeptKey {
   readonly key: string
-  /** So many of its first bytes, at least, are those of the key before it. */
+  /** The key shares at least this many leading bytes with the previous key. */
   readonly sharedBytes: number
   readonly head: number
   readonly createRevision: number
   readonly version: number
 }
 
-/** Keys that are not in the list, the table and the tree yet: all at once is quicker. */
+/**
+ * Keys that are not in the list, the hash table and the tree yet, because bulk loading is faster.
+ */
 interface GatheredKeys {
   readonly keys: KeysInOrder
   readonly hashes: GatheredHashes
 }
 
 /**
- * Which revisions each key has. A key has a slot, a small number; what is known of it sits in
- * columns at that number. A key of one revision costs its string, a place in the table and in the
- * tree, and 48 bytes of columns.
+ * The in-memory index from keys to their revisions (etcd's treeIndex). Each key has a slot, a small
+ * integer that indexes the columns with its metadata. A key with one revision costs its string, an
+ * entry in the hash table and in the tree, and 48 bytes of columns.
  */
 export class KeyIndex {
   readonly chains = new RevisionChains()
@@ -43,14 +45,14 @@ export class KeyIndex {
   readonly #slots: SlotTable
   /** The newest link of the key's chain; 0 = the slot is free. */
   readonly #head = new WordColumn()
-  /** Create revision and version of the living key; 0 when its newest revision is a tombstone. */
+  /** Create revision and version of a live key; 0 if its newest revision is a tombstone. */
   readonly #created = new CounterColumn()
   readonly #version = new CounterColumn()
   readonly #ordered = new OrderedKeys((slot) => this.#version.get(slot) !== 0)
   readonly #freeSlots: number[] = []
-  /** Keys of a kept index, while it is being taken over. */
+  /** Keys of a persisted index, while it is being restored. */
   #gathered: GatheredKeys | undefined
-  /** The keys are not in order yet: `endRestore` sees to that. */
+  /** True until the tree is built, at the latest by `endRestore`. */
   #isUnordered = true
   #firstRewriteMain = 0
 
@@ -58,25 +60,23 @@ export class KeyIndex {
     this.#slots = new SlotTable(this.#keys, seed)
   }
 
-  /**
-   * A compaction at this main revision or later removes rows that were restored; 0 = none does.
-   */
+  /** The lowest main revision at which a compaction removes a restored row; 0 = none. */
   get firstRewriteMain(): number {
     return this.#firstRewriteMain
   }
 
-  /** A compaction at `main` or later removes a row that was restored. */
+  /** Records that a compaction at `main` or later removes a restored row. */
   noteRewrite(main: number): void {
     const first = this.#firstRewriteMain
     if (first === 0 || main < first) this.#firstRewriteMain = main
   }
 
-  /** Keys that live at the newest revision. */
+  /** Number of keys that are live at the newest revision. */
   get liveCount(): number {
     return this.#ordered.liveCount
   }
 
-  /** Slots are below this. */
+  /** Exclusive upper bound of the slots. */
   get slotEnd(): number {
     return this.#keys.length
   }
@@ -106,7 +106,7 @@ export class KeyIndex {
     return this.#head.get(slot)
   }
 
-  /** The link of the revision that a reader at `main` sees; 0 when the key does not live there. */
+  /** The link of the revision that is visible at `main`; 0 if the key is not live there. */
   seenAt(slot: number, main: number): number {
     const link = this.chains.find(this.#head.get(slot), main)
     return link === 0 || this.chains.isTombstone(link) ? 0 : link
@@ -126,14 +126,14 @@ export class KeyIndex {
     return slot
   }
 
-  /** Says how long the value of the key's newest row is. */
+  /** Records the value size of the key's newest row. */
   setRowBytes(slot: number, bytes: number): void {
     this.chains.setRowBytes(this.#head.get(slot), bytes)
   }
 
-  /** Records a deletion of a key that lives. */
+  /** Records the deletion of a live key. */
   delete(slot: number, main: number, sub: number): void {
-    invariant(this.#version.get(slot) !== 0, 'only a living key can be deleted')
+    invariant(this.#version.get(slot) !== 0, 'only a live key can be deleted')
     this.#head.set(slot, this.chains.push(this.#head.get(slot), main, sub, true))
     this.#created.set(slot, 0)
     this.#version.set(slot, 0)
@@ -141,8 +141,8 @@ export class KeyIndex {
   }
 
   /**
-   * Records the deletion of all keys that live in [start, end), the first under the sub revision
-   * `sub`; gives their slots in order. A fraction of the cost of as many calls of `delete`.
+   * Records the deletion of all live keys in [start, end), with sub revisions starting at `sub`.
+   * Returns their slots in key order. Much cheaper than calling `delete` for each.
    */
   deleteLive(start: string, end: string | undefined, main: number, sub: number): number[] {
     const slots = this.#ordered.endLive(start, end)
@@ -156,8 +156,9 @@ export class KeyIndex {
   }
 
   /**
-   * Takes over a key of a kept index. Keys come in order and before any row; false when this one
-   * does not. It is found from the first row on, or after `endRestore`.
+   * Restores a key of a persisted index. Keys must arrive in order and before any row; returns
+   * false otherwise. The key can be looked up once the first row is restored, or after
+   * `endRestore`.
    */
   restoreKey({ key, sharedBytes, head, createRevision, version }: KeptKey): boolean {
     this.#gathered ??= { keys: new KeysInOrder(), hashes: this.#slots.gather() }
@@ -172,8 +173,8 @@ export class KeyIndex {
   }
 
   /**
-   * Takes over a row read from disk; rows come in revision order, and `endRestore` after the last.
-   * False when the keys taken over before had it already.
+   * Restores a row read from disk. Rows arrive in revision order, followed by `endRestore`. Returns
+   * false if the persisted index already had the row.
    */
   restore(
     key: string,
@@ -205,7 +206,9 @@ export class KeyIndex {
     return true
   }
 
-  /** Puts the restored keys in order: all at once is three times quicker than one by one. */
+  /**
+   * Sorts the restored keys in bulk, which is three times faster than inserting them one by one.
+   */
   endRestore(): void {
     if (this.#gathered !== undefined) this.#endGathering(this.#gathered)
     if (!this.#isUnordered) return
@@ -228,18 +231,18 @@ export class KeyIndex {
     this.#isUnordered = false
   }
 
-  /** How many keys live in [start, end) at the newest revision; O(log n). */
+  /** Number of live keys in [start, end) at the newest revision; O(log n). */
   countLive(start: string, end: string | undefined): number {
     return this.#ordered.countLive(start, end)
   }
 
-  /** The first `max` keys of [start, end) that live, in order, each with its newest link. */
+  /** The first `max` live keys of [start, end), in order, each with its newest link. */
   newest(start: string, end: string | undefined, max: number): FoundKeys {
     const slots = this.#ordered.liveSlots(start, end, max)
     return { slots, links: this.#head.getAll(slots) }
   }
 
-  /** Create revisions and versions of living keys. */
+  /** Create revisions and versions of live keys. */
   livesOf(slots: readonly number[]): { readonly created: number[]; readonly versions: number[] } {
     return { created: this.#created.getAll(slots), versions: this.#version.getAll(slots) }
   }
@@ -255,7 +258,10 @@ export class KeyIndex {
     this.#ordered.walk(start, end, visit)
   }
 
-  /** Forgets what no reader at `main` or later sees of one key; see RevisionChains.truncate. */
+  /**
+   * Removes the revisions of one key that are invisible from `main` on; see
+   * RevisionChains.truncate.
+   */
   compactSlot(
     slot: number,
     options: { readonly main: number; readonly keepsTombstone: boolean },
@@ -275,7 +281,7 @@ export class KeyIndex {
     this.#freeSlots.push(slot)
   }
 
-  /** Whether the key at this place has a row at `main` or before. */
+  /** Whether the key in this slot has a row at or before `main`. */
   hasRowAt(slot: number, main: number): boolean {
     return this.chains.find(this.#head.get(slot), main) !== 0
   }

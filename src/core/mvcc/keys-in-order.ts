@@ -1,9 +1,9 @@
 import { invariant } from '../../base/invariant.js'
 
-/** Width of nodes that are built at once: some room is left for what comes later. */
+/** Width of bulk-loaded nodes, which leaves some capacity for later inserts. */
 const BUILT_WIDTH = 56
 
-/** The lowest level of the tree of OrderedKeys. */
+/** A leaf of the B+ tree of OrderedKeys. */
 export interface Leaf {
   readonly kind: 'leaf'
   keys: string[]
@@ -13,10 +13,10 @@ export interface Leaf {
   next: Leaf | undefined
 }
 
-/** Any other level of it. */
+/** An inner node of that tree. */
 export interface Inner {
   readonly kind: 'inner'
-  /** `lows[i]`: no key of `children[i]` is below it, for i > 0; `lows[0]` is not looked at. */
+  /** For i > 0, `lows[i]` is a lower bound on the keys of `children[i]`. `lows[0]` is unused. */
   lows: string[]
   children: Node[]
   live: number
@@ -25,20 +25,18 @@ export interface Inner {
 export type Node = Leaf | Inner
 
 interface Bounded {
-  /** The first key below the node. */
+  /** The first key of the subtree. */
   readonly low: string
   readonly node: Node
 }
 
-/**
- * Keys that come in order, gathered into the leaves of a tree: nothing is compared but neighbours.
- */
+/** Bulk-loads a B+ tree from sorted keys. Only neighbouring keys are compared. */
 export class KeysInOrder {
   readonly #leaves: Leaf[] = []
-  /** What the next leaf will have; leaves get copies, which have no room to spare. */
+  /** The contents of the next leaf. Leaves get copies, which have no spare capacity. */
   readonly #keys: string[] = []
   readonly #slots: number[] = []
-  /** How many places of these two are in use. */
+  /** Number of used elements in those two arrays. */
   #width = 0
   #live = 0
   #last: string | undefined
@@ -57,7 +55,7 @@ export class KeysInOrder {
 
   /** Adds a key; false when it is not above the last one. */
   maybeAppend(key: string, slot: number, isLive: boolean): boolean {
-    invariant(!this.#isTaken, 'nothing is added to a tree this way')
+    invariant(!this.#isTaken, 'no key is added after the tree is built')
     if (this.#last !== undefined && this.#last >= key) return false
     this.#last = key
     this.#keys[this.#width] = key
@@ -67,7 +65,7 @@ export class KeysInOrder {
     return true
   }
 
-  /** Puts each key at its slot of a list, which grows once. Before the tree is taken. */
+  /** Stores each key in `list` at its slot, resizing the list once. Call this before `tree`. */
   listBySlot(list: string[]): void {
     list.length = this.count
     for (const { keys, slots } of [...this.#leaves, this.#openLeaf()]) {
@@ -94,7 +92,7 @@ export class KeysInOrder {
     this.#live = 0
   }
 
-  /** The root of the tree over all keys. Once. */
+  /** Builds the tree and returns its root. Call this only once. */
   tree(): Node {
     invariant(!this.#isTaken, 'the tree is taken once')
     this.#isTaken = true

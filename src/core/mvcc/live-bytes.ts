@@ -3,17 +3,17 @@ import { endBound } from './range-query.js'
 import type { StoreEvent } from './store-event.js'
 import type { StoreState } from './store-state.js'
 
-/** What the living keys of a range take, as far as it was looked at. */
+/** Size and number of the live keys in the scanned part of a range. */
 export interface LiveRange {
   readonly bytes: number
   readonly keys: number
-  /** The first key that was not looked at; undefined = that was all. */
+  /** The first key that was not scanned; undefined if the scan is complete. */
   readonly next: string | undefined
 }
 
 /**
- * What living keys take: the bytes of their rows, which are key, value and up to 50 bytes more. All
- * of it is in the index, so no row is read.
+ * Measures live keys by the size of their rows: key, value and up to 50 more bytes. The index has
+ * these sizes, so no row is read.
  */
 export class LiveBytes {
   readonly #state: StoreState
@@ -22,20 +22,20 @@ export class LiveBytes {
     this.#state = state
   }
 
-  /** Of one key; 0 = it does not live. */
+  /** Size of one key; 0 if it is not live. */
   of(key: string): number {
     const { index } = this.#state
     const slot = index.slotOf(key)
     return slot === NO_SLOT || !index.isLive(slot) ? 0 : index.chains.rowBytes(index.head(slot))
   }
 
-  /** Of the keys of a range of one. */
+  /** Like `within`, for a single key. */
   countOf(key: string): LiveRange {
     const bytes = this.of(key)
     return { bytes, keys: bytes === 0 ? 0 : 1, next: undefined }
   }
 
-  /** Of the event's key before the event; 0 = it did not live. Asked right after the event. */
+  /** Size of the event's key before the event; 0 if it was not live. Call right after the event. */
   before({ key, modRevision, sub }: StoreEvent): number {
     const { index } = this.#state
     const { chains } = index
@@ -47,7 +47,9 @@ export class LiveBytes {
     return link === 0 || chains.isTombstone(link) ? 0 : chains.rowBytes(link)
   }
 
-  /** Of the keys of [start, end), `end` as in RangeQuery, as far as `keysMax` known keys reach. */
+  /**
+   * Measures [start, end), with `end` as in RangeQuery. Scans at most `keysMax` keys of the index.
+   */
   within(start: string, end: string, keysMax: number): LiveRange {
     let bytes = 0
     let keys = 0
@@ -59,8 +61,8 @@ export class LiveBytes {
   }
 
   /**
-   * Visits the living keys of such a range in order, each with its bytes. Returns the first key
-   * that was not looked at; undefined = that was all.
+   * Visits the live keys of such a range in order, each with its size. Returns the first key that
+   * was not scanned, or undefined if the scan is complete.
    */
   visit(
     start: string,

@@ -40,37 +40,37 @@ export interface MvccStoreOptions {
   readonly keepsTombstoneAtRevision?: boolean
   /**
    * Whether each compaction hashes the rows before it removes any, so that HashKV at exactly the
-   * compacted revision answers as etcd 3.5 does. Costs a scan of the rows in slices. Default true.
+   * compacted revision equals that of etcd 3.5. Costs a chunked scan of the rows. Default true.
    */
   readonly hashesCompactions?: boolean
   /**
-   * Random words, so that clients cannot choose keys that collide in the index. Seen nowhere.
-   * Default fixed ones.
+   * A random seed, so that clients cannot choose keys that collide in the index. It affects no
+   * result. Default: a fixed seed.
    */
   readonly hashSeed?: HashSeed
 }
 
-/** HashKV's answer. */
+/** The result of HashKV. */
 export interface HashKvResult extends KeyValueHash {
   readonly kind: 'hash'
   readonly currentRevision: Revision
 }
 
 /**
- * The multi-version store: all revisions of all keys since the last compaction. The index of keys
- * is in memory, values are rows behind `RowStore`. Synchronous, except where a result comes through
- * a callback. Once the backend closes, every read fails with `STORE_CLOSED`.
+ * The MVCC store: all revisions of all keys since the last compaction. The key index is in memory,
+ * and the values are rows in a `RowStore`. Methods are synchronous unless they take a callback.
+ * Once the backend closes, every read fails with `STORE_CLOSED`.
  */
 export class MvccStore implements RestoreTarget {
   readonly #state: StoreState
   readonly #compaction: Compaction
   readonly #hashes: HashRuns
-  /** What living keys take. */
+  /** Sizes of live keys. */
   readonly liveBytes: LiveBytes
   #transaction: WriteTransaction | undefined
-  /** Leases of living keys, while rows are being restored. */
+  /** Leases of live keys, while rows are being restored. */
   #restoredLeases = new Map<string, LeaseId>()
-  /** Reads the parts of a kept index. */
+  /** Reads the parts of a persisted index. */
   #partReader: IndexPartReader | undefined
 
   constructor(options: MvccStoreOptions) {
@@ -88,19 +88,19 @@ export class MvccStore implements RestoreTarget {
     return revision(this.#state.currentRevision)
   }
 
-  /** Readers below this are refused; -1 when there never was a compaction. */
+  /** Reads below this revision fail; -1 if the store was never compacted. */
   get compactedRevision(): Revision {
     return revision(this.#state.compactedRevision)
   }
 
-  /** Up to here compactions were carried out; -1 = never. A physical compaction waits for this. */
+  /** Revision of the last finished compaction; -1 if none. A physical compaction waits for this. */
   get finishedCompactRevision(): Revision {
     return revision(this.#state.finishedCompactRevision)
   }
 
   /**
-   * What was done. Transactions add themselves; the caller that answers a range adds that, since
-   * `range` serves other ends too.
+   * Operation counters. Transactions update them automatically. A caller that serves a range
+   * request must count it, because `range` also has internal uses.
    */
   get counts(): StoreCounts {
     return this.#state.counts
@@ -111,12 +111,12 @@ export class MvccStore implements RestoreTarget {
     return this.#state.rows.isClosed === true
   }
 
-  /** Keys that live now. */
+  /** Number of live keys. */
   get liveKeyCount(): number {
     return this.#state.index.liveCount
   }
 
-  /** Reads in slices that have not ended. */
+  /** Number of chunked reads in progress. */
   get openReadCount(): number {
     return this.#state.pinCount
   }
@@ -127,22 +127,20 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * Takes over one row of bucket `key`; rows come in revision order, before `finishRestore`. False
-   * when a part of the kept index had it.
+   * Restores one row of bucket `key`. Rows arrive in revision order, before `finishRestore`.
+   * Returns false if the persisted index already had the row.
    */
   restoreRow(row: Row): boolean {
     return readRow(this.#state, this.#restoredLeases, row)
   }
 
-  /** Takes over an index that all rows were read into, instead of the rows. */
+  /** Adopts an index that was built from all rows, instead of restoring the rows. */
   restoreIndex(read: ReadIndex): void {
     this.#state.replaceIndex(read)
     this.#restoredLeases = read.leases
   }
 
-  /**
-   * Takes over a part of the index that `indexParts` of an earlier run wrote; see RestoreTarget.
-   */
+  /** Restores a part that `indexParts` produced in an earlier run; see RestoreTarget. */
   restoreIndexPart(part: Uint8Array, lastMain: number, rows: IndexedRows): boolean {
     const state = this.#state
     state.currentRevision = Math.max(state.currentRevision, lastMain)
@@ -157,8 +155,8 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * The index in compact form, keys in order with their revisions and leases: about 20 bytes a key
-   * beside its name. The store may change between two parts.
+   * Serializes the index: keys in order with their revisions and leases, about 20 bytes per key
+   * plus the key itself. The store may change between two parts.
    */
   indexParts(revisionsMax: number): IndexParts | undefined {
     if (this.#state.hasLostLeases) return undefined
@@ -166,9 +164,9 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * Ends the restore: reads how far compactions got, hangs keys on their leases (which must exist
-   * by now), and resumes a compaction that a restart cut off. One that was finished is carried out
-   * again when rows are there that it removed: whatever brought them back, they go.
+   * Completes the restore: reads the compaction progress, attaches keys to their leases (which must
+   * exist by now), and resumes an interrupted compaction. A finished compaction is repeated if rows
+   * that it removed are present again, for whatever reason.
    */
   finishRestore(): void {
     const state = this.#state
@@ -188,21 +186,21 @@ export class MvccStore implements RestoreTarget {
     }
     this.#restoredLeases.clear()
     const { firstRewriteMain } = state.index
-    const areRowsBack = firstRewriteMain !== 0 && firstRewriteMain <= state.compactedRevision
-    if (pending <= state.compactedRevision && !areRowsBack) return
+    const hasCompactedRows = firstRewriteMain !== 0 && firstRewriteMain <= state.compactedRevision
+    if (pending <= state.compactedRevision && !hasCompactedRows) return
     state.compactedRevision = Math.max(pending, state.compactedRevision)
     this.#compaction.schedule(state.compactedRevision, undefined)
   }
 
-  /** Reads a range at once. For more than some thousand keys use `openRange`. */
+  /** Reads a range synchronously. For more than a few thousand keys use `openRange`. */
   range(query: RangeQuery): RangeOutcome {
     if (this.isClosed) return STORE_CLOSED
     return readRange(this.#state, query, this.#state.currentRevision)
   }
 
   /**
-   * Reads the keys of a range (not a single one) without their values, for an answer of at most
-   * `bytesMax`. Undefined when it would have more, or needs rows: `range` gives those.
+   * Reads the keys of a range (not a single key) without their values, for a response of at most
+   * `bytesMax`. Returns undefined if it would be larger or rows must be read; use `range` then.
    */
   keysPage(query: RangeQuery, bytesMax: number): KeysPage | ReadFailure | undefined {
     if (this.isClosed) return STORE_CLOSED
@@ -210,36 +208,36 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * Gives what `read` does, unless its ranges have more bytes together: undefined then. Single keys
-   * do not count.
+   * Returns the result of `read`, or undefined if its ranges total more than `bytesMax`. Single
+   * keys do not count.
    */
   readWithin<Result>(bytesMax: number, read: () => Result): Result | undefined {
-    const room = { bytes: bytesMax }
-    this.#state.readRoom = room
+    const budget = { bytes: bytesMax }
+    this.#state.readBudget = budget
     try {
       const result = read()
-      return room.bytes < 0 ? undefined : result
+      return budget.bytes < 0 ? undefined : result
     } finally {
-      this.#state.readRoom = undefined
+      this.#state.readBudget = undefined
     }
   }
 
-  /** Reads a range (not a single key) in slices. */
+  /** Opens a cursor that reads a range (not a single key) in chunks. */
   openRange(query: RangeQuery): RangeCursor | ReadFailure {
     if (this.isClosed) return STORE_CLOSED
     const at = readableRevision(this.#state, query.revision ?? 0, this.#state.currentRevision)
     return typeof at === 'number' ? new RangeCursor(this.#state, query, at) : at
   }
 
-  /** How many keys of the range live now; O(log n). `end` as in RangeQuery. */
+  /** Number of live keys in the range; O(log n). `end` as in RangeQuery. */
   countNow(key: string, end: string): number {
-    // From the index alone, so it is right in a closed store too.
+    // This uses only the index, so it also works when the backend is closed.
     const state = this.#state
     const outcome = readRange(state, { key, end, isCountOnly: true }, state.currentRevision)
     return outcome.kind === 'range' ? outcome.count : 0
   }
 
-  /** Begins the one write transaction that can be open. End it in the same stretch. */
+  /** Begins a write transaction. Only one can be open, and it must end synchronously. */
   begin(): WriteTransaction {
     invariant(this.#transaction === undefined, 'one write transaction at a time')
     this.#transaction = new WriteTransaction(this.#state, () => {
@@ -248,10 +246,7 @@ export class MvccStore implements RestoreTarget {
     return this.#transaction
   }
 
-  /**
-   * What the key was before the event; undefined when it did not live or was compacted away.
-   * Encoded.
-   */
+  /** The encoded key-value before the event; undefined if the key was not live or was compacted. */
   prevKv(event: StoreEvent): Uint8Array | undefined {
     const before = event.modRevision - 1
     if (event.isCreate || before < this.#state.compactedRevision) return undefined
@@ -263,9 +258,9 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * Events of `from` to `to` (both included), at most `revisionsMax` revisions and about `bytesMax`
-   * bytes, at least one whole revision. `done` may come at once when nothing can be read, later
-   * otherwise.
+   * Reads the events of revisions `from` to `to`, inclusive: at most `revisionsMax` revisions and
+   * about `bytesMax` bytes, but at least one whole revision. `done` is called synchronously only if
+   * nothing can be read.
    */
   eventsSince(
     wanted: Readonly<{ from: number; to: number; revisionsMax: number; bytesMax?: number }>,
@@ -278,8 +273,8 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * Makes everything that no reader at `wanted` or later sees unreachable, at once; `compactSome`
-   * then frees it. Returns why not, or undefined when it was accepted.
+   * Immediately hides everything that is invisible from `wanted` on; `compactSome` then frees it.
+   * Returns an error code, or undefined on success.
    */
   compact(wanted: number): 'COMPACTED' | 'FUTURE_REVISION' | undefined {
     const state = this.#state
@@ -291,7 +286,7 @@ export class MvccStore implements RestoreTarget {
     return undefined
   }
 
-  /** Rows that compactions have freed since the start. */
+  /** Rows that compactions have freed since startup. */
   get freedRowCount(): number {
     return this.#compaction.freedRowCount
   }
@@ -302,16 +297,15 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * Frees up to about `rowsMax` rows; 'waiting' = readers have to end first, ask again in some
-   * milliseconds.
+   * Frees up to about `rowsMax` rows. On 'waiting', readers must finish first: retry in a few ms.
    */
   compactSome(rowsMax: number): 'more' | 'done' | 'waiting' {
     return this.#compaction.some(rowsMax)
   }
 
   /**
-   * Whether hashes at this revision can be compared with those of other members. Where no key is
-   * left, etcd's depend on how far a compaction has got, except those that one left behind.
+   * Whether hashes at this revision can be compared with those of other members. If no key is live,
+   * etcd's hash depends on the progress of a compaction, unless a compaction recorded it.
    */
   isHashComparable(wanted: number): boolean {
     const at = wanted <= 0 ? this.#state.currentRevision : wanted
@@ -319,20 +313,20 @@ export class MvccStore implements RestoreTarget {
     return hasLiveKey(this.#state, at)
   }
 
-  /** What compactions of this run hashed, the newest first: to compare with other members. */
+  /** The hashes of the compactions since startup, newest first, to compare with other members. */
   compactionHashes(): readonly KeyValueHash[] {
     return this.#compaction.hashes()
   }
 
   /**
-   * etcd's HashKV at a revision (0 = the current one), computed in slices; `done` never comes from
-   * inside.
+   * etcd's HashKV at a revision (0 = current), computed in chunks. `done` is never called
+   * synchronously.
    */
   hashKv(wanted: number, done: (outcome: HashKvResult) => void): ReadFailure | undefined {
     if (this.isClosed) return STORE_CLOSED
     const state = this.#state
     const currentRevision = this.currentRevision
-    // A compaction leaves its hash, which is known even when a later one removed the rows.
+    // A compaction records its hash, which stays available after a later one removes the rows.
     const known = wanted > 0 ? this.#compaction.hashAt(wanted) : undefined
     if (known !== undefined) {
       state.rows.getRows([], [], () => done({ kind: 'hash', ...known, currentRevision }))

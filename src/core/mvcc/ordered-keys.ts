@@ -1,17 +1,16 @@
 import { invariant } from '../../base/invariant.js'
 import type { Inner, KeysInOrder, Leaf, Node } from './keys-in-order.js'
 
-/** Most keys in a leaf and most children of an inner node. */
+/** Maximum number of keys in a leaf, and of children in an inner node. */
 const WIDTH_MAX = 64
-/** Neighbours that fit into this many after a removal become one. */
+/** After a removal, neighbouring nodes are merged if their combined width is at most this. */
 const MERGED_MAX = 40
 
 /**
- * Keys in order, each with a number (its slot in the index) and a mark: live or deleted. A B+ tree
- * that counts its live keys in each node, so that the number of live keys in a range costs O(log n)
- * instead of a walk.
+ * A B+ tree of keys, each with its slot in the index, and either live or deleted. Every node counts
+ * its live keys, so counting the live keys in a range costs O(log n).
  *
- * `isLive` says whether a key is live; the caller reports each change of that through `addLive`.
+ * `isLive` returns whether a key is live. The caller reports each change through `addLive`.
  */
 export class OrderedKeys {
   readonly #isLive: (slot: number) => boolean
@@ -38,9 +37,7 @@ export class OrderedKeys {
     }
   }
 
-  /**
-   * Replaces everything by the keys that were gathered; nothing may be added to those afterwards.
-   */
+  /** Replaces the tree with the bulk-loaded keys. Nothing may be added to `keys` afterwards. */
   build(keys: KeysInOrder): void {
     this.#root = keys.tree()
   }
@@ -56,8 +53,8 @@ export class OrderedKeys {
   }
 
   /**
-   * Takes all live keys of [start, end) out of the counts, and gives their slots in order. They
-   * must stop being live before anything else is asked.
+   * Subtracts all live keys of [start, end) from the counts, and returns their slots in order. The
+   * caller must mark them as deleted before the next call.
    */
   endLive(start: string, end: string | undefined): number[] {
     const slots: number[] = []
@@ -105,14 +102,14 @@ export class OrderedKeys {
     let leaf: Leaf | undefined = node
     for (let at = lowerBound(leaf.keys, start); leaf !== undefined; at = 0) {
       const { keys, slots } = leaf
-      const isWhole = end === undefined || (keys[keys.length - 1] ?? '') < end
-      const until = isWhole ? keys.length : lowerBound(keys, end)
+      const isLeafInRange = end === undefined || (keys[keys.length - 1] ?? '') < end
+      const until = isLeafInRange ? keys.length : lowerBound(keys, end)
       const areAllLive = leaf.live === keys.length
       for (; at < until && found.length < max; at++) {
         const slot = slots[at] as number
         if (areAllLive || this.#isLive(slot)) found.push(slot)
       }
-      if (!isWhole || found.length >= max) break
+      if (!isLeafInRange || found.length >= max) break
       leaf = leaf.next
     }
     return found
@@ -178,7 +175,9 @@ export class OrderedKeys {
     return node.children.length > WIDTH_MAX ? splitInner(node, at + 1) : undefined
   }
 
-  /** Keys that arrive in order leave full leaves behind; others leave halves. */
+  /**
+   * Keys inserted in ascending order leave full leaves behind. Otherwise a leaf is split in half.
+   */
   #splitLeaf(leaf: Leaf, insertedAt: number): { readonly low: string; readonly node: Node } {
     const cut = insertedAt === WIDTH_MAX ? WIDTH_MAX : WIDTH_MAX >>> 1
     const right: Leaf = {
@@ -216,7 +215,7 @@ function childOf(node: Inner, at: number): Node {
   return child
 }
 
-/** The first place whose key is not below `key`. */
+/** The first position whose key is not below `key`. */
 function lowerBound(keys: readonly string[], key: string): number {
   let low = 0
   let high = keys.length
@@ -268,7 +267,7 @@ function splitInner(
 const widthOf = (node: Node): number =>
   node.kind === 'leaf' ? node.keys.length : node.children.length
 
-/** Joins the child at `at` with a neighbour when both together are small. */
+/** Merges the child at `at` with a neighbour if they are small enough. */
 function mergeAround(parent: Inner, at: number): void {
   if (widthOf(childOf(parent, at)) > MERGED_MAX >>> 1) return
   for (const left of [at, at - 1]) {

@@ -5,10 +5,10 @@ import { STORE_CLOSED, type StoreClosed } from './store-closed.js'
 import type { Pin, StoreState } from './store-state.js'
 import { withoutValue } from './stored-key-value.js'
 
-/** Keys looked at in one stretch: less than a millisecond of the event loop. */
-const KEYS_PER_SLICE = 2000
+/** Keys visited in one step, which blocks the event loop for less than 1 ms. */
+const KEYS_PER_CHUNK = 2000
 
-/** A part of a big range. */
+/** A chunk of a large range. */
 export interface RangeSlice {
   /** Encoded KeyValues in key order; may be empty before the end. */
   readonly kvs: readonly Uint8Array[]
@@ -17,9 +17,9 @@ export interface RangeSlice {
 }
 
 /**
- * Reads a range in slices as of one revision, whatever is written meanwhile; what it reads is kept
- * from compaction until it is closed. It must be closed, and read on without waiting for slow
- * clients.
+ * Reads a range in chunks as of one revision, regardless of concurrent writes. It holds back
+ * compaction of that revision until it is closed, so it must be closed and should be read without
+ * waiting for slow clients.
  */
 export class RangeCursor {
   readonly #state: StoreState
@@ -34,7 +34,7 @@ export class RangeCursor {
   #nextKey: string
   #returned = 0
   #count = 0
-  /** Known from the start when the newest revision is read. */
+  /** Whether the count is known in advance, which is the case at the newest revision. */
   readonly #isCounted: boolean
   #isEnd = false
   #isClosed = false
@@ -55,17 +55,17 @@ export class RangeCursor {
     if (this.#isCounted) this.#count = state.index.countLive(query.key, this.#end)
   }
 
-  /** All keys of the range that live at the revision; final at the end only. */
+  /** Number of live keys in the range at the revision. Final only at the end. */
   get count(): number {
     return this.#count
   }
 
   /**
-   * Up to `kvsMax` further key-values; `done` is never called from inside. One call at a time. An
-   * open cursor does not keep the backend open, since a slow client would block the installation of
-   * a snapshot: any call may fail.
+   * Reads up to `kvsMax` more key-values. `done` is never called synchronously. One call at a time.
+   * An open cursor does not keep the backend open, since a slow client would block the installation
+   * of a snapshot: any call may fail.
    */
-  next(kvsMax: number, done: (slice: RangeSlice | StoreClosed) => void): void {
+  next(kvsMax: number, done: (chunk: RangeSlice | StoreClosed) => void): void {
     invariant(!this.#isClosed, 'a closed range cursor is not read')
     if (this.#state.rows.isClosed) {
       this.#readRows([], () => done(STORE_CLOSED))
@@ -75,7 +75,7 @@ export class RangeCursor {
     const links: number[] = []
     if (!this.#isEnd) this.#collect(kvsMax, slots, links)
     const isEnd = this.#isEnd
-    if (this.#isKeysOnly) this.#readHeads(slots, links, (kvs) => done({ kvs, isEnd }))
+    if (this.#isKeysOnly) this.#readKeysOnly(slots, links, (kvs) => done({ kvs, isEnd }))
     else this.#readRows(links, (kvs) => done({ kvs, isEnd }))
   }
 
@@ -92,23 +92,25 @@ export class RangeCursor {
     })
   }
 
-  /** Key-values without their values: rows are read only for what the index does not have. */
-  #readHeads(
+  /**
+   * Reads key-values without their values. Rows are read only where the index lacks the metadata.
+   */
+  #readKeysOnly(
     slots: readonly number[],
     links: readonly number[],
-    done: (heads: readonly Uint8Array[]) => void,
+    done: (indexed: readonly Uint8Array[]) => void,
   ): void {
-    const heads = keyHeads(this.#state, { slots, links })
+    const indexed = keyHeads(this.#state, { slots, links })
     this.#readRows(
-      links.filter((_, at) => heads[at] === undefined),
+      links.filter((_, at) => indexed[at] === undefined),
       (values) => {
         let next = 0
-        done(heads.map((head) => head ?? withoutValue(values[next++] as Uint8Array)))
+        done(indexed.map((kv) => kv ?? withoutValue(values[next++] as Uint8Array)))
       },
     )
   }
 
-  /** Goes back to the first key: the same key-values follow once more. Only at the end. */
+  /** Restarts at the first key, to read the same key-values again. Allowed only at the end. */
   rewind(): void {
     invariant(this.#isEnd, 'a range is read to its end before it is read again')
     this.#nextKey = this.#firstKey
@@ -117,7 +119,7 @@ export class RangeCursor {
     this.#isEnd = false
   }
 
-  /** Lets compaction go on. Safe to call more than once. */
+  /** Unblocks compaction. Safe to call more than once. */
   close(): void {
     this.#isClosed = true
     this.#state.unpin(this.#pin)
@@ -125,10 +127,10 @@ export class RangeCursor {
 
   #collect(kvsMax: number, slots: number[], links: number[]): void {
     const { index } = this.#state
-    let looked = 0
+    let visited = 0
     let stoppedAt: string | undefined
     index.walk(this.#nextKey, this.#end, (key, slot) => {
-      if (looked++ >= KEYS_PER_SLICE || links.length >= kvsMax) {
+      if (visited++ >= KEYS_PER_CHUNK || links.length >= kvsMax) {
         stoppedAt = key
         return false
       }

@@ -4,27 +4,27 @@ import type { RangeRequest } from '../../wire/rpc.js'
 import { compareBytes } from './compare-bytes.js'
 import { withoutValue } from './stored-key-value.js'
 
-/** Bytes of a value that fit into a number which compares as they do. */
-const MARKED_BYTES = 6
+/** Leading bytes of a value that are packed into a numeric sort key. */
+const SORT_KEY_BYTES = 6
 
 interface Entry {
   readonly encoded: Uint8Array
-  /** What it is sorted by; of a value its first bytes. */
-  readonly mark: number
-  /** Decides between equal marks, where it is sorted by value. */
+  /** The numeric sort key. For sorting by value, the value's first bytes. */
+  readonly sortKey: number
+  /** Breaks ties between equal sort keys when sorting by value. */
   readonly value: Uint8Array | undefined
 }
 
-/** Entries in the order of the answer. */
+/** Entries in response order. */
 interface Run {
   readonly entries: readonly Entry[]
-  /** Place among the runs: decides between equal entries. */
-  readonly place: number
-  /** The first entry that was not given yet. */
+  /** Position among the runs, which breaks ties between equal entries. */
+  readonly position: number
+  /** Index of the first entry that has not been returned. */
   next: number
 }
 
-/** What a range asks for beside its keys. */
+/** The options of a range request, without its keys. */
 export type RangeOptions = Omit<RangeRequest, 'key' | 'rangeEnd'>
 
 /** Whether the request drops some of the key-values that it read. */
@@ -41,20 +41,20 @@ export const isSortedByValue = ({ sortOrder, sortTarget }: RangeOptions): boolea
   sortTarget === 'VALUE' && sortOrder !== 'UNKNOWN'
 
 /**
- * The key-values of an answer that is filtered or sorted, from slices in the order of keys. Each
- * slice is sorted as it comes, and they are merged as the result is taken: no step takes longer for
- * a larger answer. Equal ones keep the order of keys; etcd leaves them in any order.
+ * Filters and sorts the key-values of a response, which arrive as chunks in key order. Each chunk
+ * is sorted on arrival, and the chunks are merged as the result is read, so no single step grows
+ * with the response. Ties keep key order; etcd leaves their order unspecified.
  */
 export class RangeOrder {
   readonly #request: RangeOptions
   readonly #limit: number
   readonly #isDescending: boolean
   readonly #target: RangeOptions['sortTarget']
-  /** A heap from the first `next` on: the run whose next entry is the first of all is in front. */
+  /** From the first call of `next` on, a heap ordered by each run's next entry. */
   readonly #runs: Run[] = []
   #isHeap = false
-  #given = 0
-  #passed = 0
+  #returned = 0
+  #matched = 0
 
   constructor(request: RangeOptions) {
     this.#request = request
@@ -63,36 +63,36 @@ export class RangeOrder {
     this.#target = request.sortOrder === 'UNKNOWN' ? 'KEY' : request.sortTarget
   }
 
-  /** Whether the limit leaves some out. */
+  /** Whether the limit excludes some key-values. */
   get hasMore(): boolean {
-    return this.#passed > this.#limit
+    return this.#matched > this.#limit
   }
 
-  /** Takes the next slice; returns the bytes of those that are kept. */
+  /** Adds the next chunk. Returns the size of the key-values that are kept. */
   add(kvs: readonly Uint8Array[]): number {
-    invariant(!this.#isHeap, 'what is taken in order is complete')
+    invariant(!this.#isHeap, 'no chunk is added once results are read')
     const entries: Entry[] = []
     for (const encoded of kvs) {
       const keyValue = KeyValue.decode(encoded)
       if (passes(this.#request, keyValue)) entries.push(this.#entryOf(encoded, keyValue))
     }
-    this.#passed += entries.length
+    this.#matched += entries.length
     if (entries.length === 0) return 0
     if (this.#target !== 'KEY') entries.sort((a, b) => this.#compare(a, b))
     else if (this.#isDescending) entries.reverse()
     if (entries.length > this.#limit) entries.length = this.#limit
-    this.#runs.push({ entries, place: this.#runs.length, next: 0 })
+    this.#runs.push({ entries, position: this.#runs.length, next: 0 })
     return entries.reduce((sum, { encoded }) => sum + encoded.length, 0)
   }
 
-  /** The next key-values of the answer, at most `max`; none at the end. */
+  /** The next key-values of the response, at most `max`; none at the end. */
   next(max: number): readonly Uint8Array[] {
     const runs = this.#runs
-    if (!this.#isHeap) for (let at = (runs.length >>> 1) - 1; at >= 0; at--) this.#sink(at)
+    if (!this.#isHeap) for (let at = (runs.length >>> 1) - 1; at >= 0; at--) this.#siftDown(at)
     this.#isHeap = true
     const kvs: Uint8Array[] = []
     const isStripped = this.#request.keysOnly && isSortedByValue(this.#request)
-    const count = Math.min(max, this.#limit - this.#given)
+    const count = Math.min(max, this.#limit - this.#returned)
     for (let run = runs[0]; run !== undefined && kvs.length < count; run = runs[0]) {
       const { encoded } = run.entries[run.next++] as Entry
       kvs.push(isStripped ? withoutValue(encoded) : encoded)
@@ -100,20 +100,20 @@ export class RangeOrder {
         const last = runs.pop()
         if (last !== undefined && last !== run) runs[0] = last
       }
-      this.#sink(0)
+      this.#siftDown(0)
     }
-    this.#given += kvs.length
+    this.#returned += kvs.length
     return kvs
   }
 
   #entryOf(encoded: Uint8Array, keyValue: KeyValue): Entry {
-    const mark = markOf(this.#target, keyValue)
-    return { encoded, mark, value: this.#target === 'VALUE' ? keyValue.value : undefined }
+    const sortKey = sortKeyOf(this.#target, keyValue)
+    return { encoded, sortKey, value: this.#target === 'VALUE' ? keyValue.value : undefined }
   }
 
   #compare(a: Entry, b: Entry): number {
-    const isByValue = a.mark === b.mark && a.value !== undefined && b.value !== undefined
-    const order = isByValue ? compareBytes(a.value, b.value) : a.mark - b.mark
+    const isByValue = a.sortKey === b.sortKey && a.value !== undefined && b.value !== undefined
+    const order = isByValue ? compareBytes(a.value, b.value) : a.sortKey - b.sortKey
     return this.#isDescending ? -order : order
   }
 
@@ -121,11 +121,11 @@ export class RangeOrder {
     const order = this.#compare(a.entries[a.next] as Entry, b.entries[b.next] as Entry)
     if (order !== 0) return order < 0
     const isBackwards = this.#target === 'KEY' && this.#isDescending
-    return isBackwards ? a.place > b.place : a.place < b.place
+    return isBackwards ? a.position > b.position : a.position < b.position
   }
 
-  /** Moves a run behind those that come before it. */
-  #sink(from: number): void {
+  /** Sifts a run down the heap. */
+  #siftDown(from: number): void {
     const runs = this.#runs
     for (let at = from; ; ) {
       let first = at
@@ -151,7 +151,7 @@ function passes(request: RangeOptions, { modRevision, createRevision }: KeyValue
   return minCreateRevision === 0 || createRevision >= minCreateRevision
 }
 
-function markOf(target: RangeOptions['sortTarget'], keyValue: KeyValue): number {
+function sortKeyOf(target: RangeOptions['sortTarget'], keyValue: KeyValue): number {
   switch (target) {
     case 'KEY':
     case 'UNKNOWN':
@@ -163,9 +163,10 @@ function markOf(target: RangeOptions['sortTarget'], keyValue: KeyValue): number 
     case 'MOD':
       return keyValue.modRevision
     case 'VALUE': {
-      let mark = 0
-      for (let at = 0; at < MARKED_BYTES; at++) mark = mark * 256 + (keyValue.value[at] ?? 0)
-      return mark
+      let sortKey = 0
+      for (let at = 0; at < SORT_KEY_BYTES; at++)
+        sortKey = sortKey * 256 + (keyValue.value[at] ?? 0)
+      return sortKey
     }
     default:
       return exhaustive(target)

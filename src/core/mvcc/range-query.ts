@@ -8,7 +8,7 @@ import { withoutValue } from './stored-key-value.js'
 /** The end that means "every key from the start on". */
 export const FROM_KEY = '\0'
 
-/** Which keys are read, and as of when. Keys are latin1 strings. */
+/** The keys to read, and the revision to read them at. Keys are latin1 strings. */
 export interface RangeQuery {
   readonly key: string
   /**
@@ -16,13 +16,13 @@ export interface RangeQuery {
    * nothing.
    */
   readonly end: string
-  /** Most key-values returned; 0 or less = all. The count does not know the limit. */
+  /** Maximum number of key-values; 0 or less = all. The count ignores the limit. */
   readonly limit?: number
   /** 0 or less = the newest. */
   readonly revision?: number
   /** Only the count is wanted. */
   readonly isCountOnly?: boolean
-  /** The key-values come without their values. Those that are current cost no look at a row. */
+  /** Omits the values. No row is read for a key's newest revision. */
   readonly isKeysOnly?: boolean
 }
 
@@ -30,7 +30,7 @@ export interface RangeResult {
   readonly kind: 'range'
   /** Encoded KeyValues in key order. */
   readonly kvs: readonly Uint8Array[]
-  /** All keys of the range that live at the revision, whatever the limit. */
+  /** Number of live keys in the range at the revision, regardless of the limit. */
   readonly count: number
   /** The store's current revision, whatever revision was read. */
   readonly revision: number
@@ -60,7 +60,7 @@ export function readableRevision(
   return revision < state.compactedRevision ? COMPACTED : revision
 }
 
-/** Reads a range at once. `current` is the newest revision that this reader may see. */
+/** Reads a range synchronously. `current` is the newest revision that this reader may see. */
 export function readRange(state: StoreState, query: RangeQuery, current: number): RangeOutcome {
   const at = readableRevision(state, query.revision ?? 0, current)
   if (typeof at !== 'number') return at
@@ -68,59 +68,59 @@ export function readRange(state: StoreState, query: RangeQuery, current: number)
   const limit = query.limit ?? 0
   const linksMax = query.isCountOnly === true ? 0 : limit > 0 ? limit : Number.POSITIVE_INFINITY
   const found = collect(state, query, { at, current, linksMax })
-  const { readRoom } = state
+  const { readBudget } = state
   const kvs =
     query.isKeysOnly === true
-      ? headsOf(state, found, readRoom)
-      : readRoom === undefined
+      ? keysOnlyOf(state, found, readBudget)
+      : readBudget === undefined
         ? state.storedValues(found.links)
-        : valuesWithin(state, found.links, readRoom)
+        : valuesWithin(state, found.links, readBudget)
   return { kind: 'range', kvs, count: found.count, revision: current }
 }
 
-/** Key-values without their values, up to the first one that there is no room for. */
-function headsOf(
+/** Key-values without their values, up to the first one that exceeds the budget. */
+function keysOnlyOf(
   state: StoreState,
   found: FoundKeys,
-  room: { bytes: number } | undefined,
+  budget: { bytes: number } | undefined,
 ): readonly Uint8Array[] {
-  const heads = keyHeads(state, found, room?.bytes)
-  const kvs = heads.map(
-    (head, at) => head ?? withoutValue(state.storedValue(found.links[at] as number)),
+  const indexed = keyHeads(state, found, budget?.bytes)
+  const kvs = indexed.map(
+    (kv, at) => kv ?? withoutValue(state.storedValue(found.links[at] as number)),
   )
-  if (room !== undefined) for (const { length } of kvs) room.bytes -= length
+  if (budget !== undefined) for (const { length } of kvs) budget.bytes -= length
   return kvs
 }
 
-/** The values up to the first one that there is no room for. */
+/** Key-values up to the first one that exceeds the budget. */
 function valuesWithin(
   state: StoreState,
   links: readonly number[],
-  room: { bytes: number },
+  budget: { bytes: number },
 ): readonly Uint8Array[] {
   const kvs: Uint8Array[] = []
   for (const link of links) {
-    if (room.bytes < 0) break
+    if (budget.bytes < 0) break
     const kv = state.storedValue(link)
-    room.bytes -= kv.length
+    budget.bytes -= kv.length
     kvs.push(kv)
   }
   return kvs
 }
 
-/** Keys without their values, as they stand in an answer. */
+/** Keys without their values, encoded as in a RangeResponse. */
 export interface KeysPage {
   readonly kind: 'keys'
-  /** The field of key-values, each with its tag and its length, in key order. */
+  /** The encoded `kvs` field: each key-value with its tag and length, in key order. */
   readonly fields: Uint8Array
-  /** How many those are. */
+  /** Number of key-values in `fields`. */
   readonly returned: number
   /** As in RangeResult. */
   readonly count: number
   readonly revision: number
 }
 
-/** Reads keys alone, in one buffer; undefined where `keyFields` is. */
+/** Reads only keys, into one buffer. Returns undefined if `encodeKeysField` does. */
 export function readKeysPage(
   state: StoreState,
   query: RangeQuery,
@@ -145,17 +145,17 @@ function readOne(state: StoreState, query: RangeQuery, at: number, current: numb
   const found = query.isCountOnly === true ? [] : [link]
   const kvs =
     query.isKeysOnly === true
-      ? headsOf(state, { slots: found.map(() => slot), links: found }, undefined)
+      ? keysOnlyOf(state, { slots: found.map(() => slot), links: found }, undefined)
       : found.map((each) => state.storedValue(each))
   return { kind: 'range', kvs, count: 1, revision: current }
 }
 
 interface Collected extends FoundKeys {
-  /** All keys of the range that live at the revision. */
+  /** Number of live keys in the range at the revision. */
   readonly count: number
 }
 
-/** The first living keys of a range, in their order. */
+/** The first live keys of a range, in order. */
 function collect(
   state: StoreState,
   query: RangeQuery,
@@ -169,7 +169,7 @@ function collect(
     const count = slots.length < linksMax ? slots.length : index.countLive(query.key, end)
     return { slots, links, count }
   }
-  // The tree counts what lives now; a past revision has to be counted one by one.
+  // The tree counts only keys that are live now, so a past revision is counted key by key.
   const slots: number[] = []
   const links: number[] = []
   let count = 0

@@ -15,14 +15,14 @@ export type RangeEvaluation =
   | Readonly<{ kind: 'done'; revision: number; reply: RangeReply }>
   | ReadFailure
 
-/** Checks what a client may ask at all; undefined = fine. `key` is required. */
+/** Validates a request; undefined = valid. `key` is required. */
 export function checkRangeRequest(request: RangeRequest): ErrorCode | undefined {
   if (request.key.length === 0) return 'EMPTY_KEY'
   const isKnown = request.sortOrder !== 'UNKNOWN' && request.sortTarget !== 'UNKNOWN'
   return isKnown ? undefined : 'INVALID_SORT_OPTION'
 }
 
-/** Whether the answer is what is read, in the order in which it is read. */
+/** Whether the response needs neither filtering nor sorting. */
 export function isInKeyOrder(request: RangeOptions): boolean {
   const { sortOrder, sortTarget } = request
   const isUnsorted = sortOrder === 'UNKNOWN' || (sortTarget === 'KEY' && sortOrder !== 'DESCEND')
@@ -30,23 +30,23 @@ export function isInKeyOrder(request: RangeOptions): boolean {
 }
 
 /**
- * What has to be read for a request. Sorting and filters need everything; otherwise one more than
- * the limit shows whether there is more. As in etcd, a sort target without an order sorts only what
- * the limit let through.
+ * The query for a request. Sorting and filters need the whole range; otherwise one key beyond the
+ * limit shows whether there are more. As in etcd, a sort target without a sort order sorts only the
+ * keys within the limit.
  */
 export function queryOf(request: RangeRequest): RangeQuery {
-  const isWhole = request.sortOrder !== 'NONE' && !isInKeyOrder(request)
+  const needsAll = request.sortOrder !== 'NONE' && !isInKeyOrder(request)
   return {
     key: latin1FromBytes(request.key),
     end: request.rangeEnd.length === 0 ? '' : latin1FromBytes(request.rangeEnd),
     revision: request.revision,
-    limit: isWhole || isFiltered(request) || request.limit <= 0 ? 0 : request.limit + 1,
+    limit: needsAll || isFiltered(request) || request.limit <= 0 ? 0 : request.limit + 1,
     isCountOnly: request.countOnly,
     isKeysOnly: request.keysOnly && !isSortedByValue(request),
   }
 }
 
-/** Evaluates a request against what `read` gives for its query. */
+/** Evaluates a request, using `read` to run its query. */
 export function evaluateRange(
   request: RangeRequest,
   read: (query: RangeQuery) => RangeOutcome,
@@ -60,13 +60,13 @@ export function evaluationOf(request: RangeOptions, outcome: RangeOutcome): Rang
   return { kind: 'done', revision: outcome.revision, reply: shapeRange(request, outcome) }
 }
 
-/** Filters, sorts and cuts what its query read for the request. */
+/** Filters, sorts and limits the result of a request's query. */
 export function shapeRange(request: RangeOptions, result: RangeResult): RangeReply {
   const { kvs, count } = result
   if (isInKeyOrder(request)) {
     const more = request.limit > 0 && kvs.length > request.limit
-    const shown = more ? kvs.slice(0, request.limit) : kvs
-    return { header: undefined, kvs: asKeyValues(shown), more, count }
+    const limited = more ? kvs.slice(0, request.limit) : kvs
+    return { header: undefined, kvs: asKeyValues(limited), more, count }
   }
   const order = new RangeOrder(request)
   order.add(kvs)

@@ -5,7 +5,7 @@ import type { Row } from './rows.js'
 import type { HashSeed } from './slot-table.js'
 import { readStoredHead, readStoredKey } from './stored-key-value.js'
 
-/** What the rows come to so far, while they are read at a start. */
+/** An index that is being built from rows at startup. */
 export interface IndexUnderWay {
   readonly index: KeyIndex
   /** Main revision of the newest row. */
@@ -13,8 +13,8 @@ export interface IndexUnderWay {
 }
 
 /**
- * Reads a row of bucket `key` into an index, and its lease into `leases`; rows come in revision
- * order. False when the index had it already.
+ * Adds a row of bucket `key` to an index, and its lease to `leases`. Rows arrive in revision order.
+ * Returns false if the index already had the row.
  */
 export function readRow(into: IndexUnderWay, leases: Map<string, LeaseId>, row: Row): boolean {
   const { main, sub } = row
@@ -38,7 +38,7 @@ export function readRow(into: IndexUnderWay, leases: Map<string, LeaseId>, row: 
   return true
 }
 
-/** An index that is read before there is a store, which then takes it over. */
+/** A key index that is built before the MVCC store exists. The store then adopts it. */
 export class ReadIndex implements IndexUnderWay {
   readonly index: KeyIndex
   readonly leases = new Map<string, LeaseId>()
@@ -52,7 +52,7 @@ export class ReadIndex implements IndexUnderWay {
     readRow(this, this.leases, row)
   }
 
-  /** Puts the keys in order, which takes a while; no row may follow. */
+  /** Sorts the keys, which is slow. No row may follow. */
   end(): void {
     this.index.endRestore()
   }

@@ -1,7 +1,7 @@
 import type { ReadIndex } from './read-index.js'
 import type { Row } from './rows.js'
 
-/** What the rows of an index come to; the reader of its parts adds to it. */
+/** Totals over the rows of a persisted index, accumulated as its parts are read. */
 export interface IndexedRows {
   rowCount: number
   /** How many of them are tombstones. */
@@ -11,30 +11,28 @@ export interface IndexedRows {
 }
 
 /**
- * Who makes an index of the rows at the start. The index can be kept in compact form beside them,
- * so that the next start needs to read only what came later: either parts, then the rows behind
- * them, or all rows.
+ * Builds the key index from the rows at startup. The index can be persisted, so that the next
+ * startup reads only newer rows. A restore consists either of parts followed by the newer rows, or
+ * of all rows.
  */
 export interface RestoreTarget {
-  /** Readers below this are refused; -1 = never compacted. */
+  /** Reads below this revision fail; -1 = never compacted. */
   readonly compactedRevision: number
-  /**
-   * Takes over one row; rows come in revision order. False when the parts had it already.
-   */
+  /** Restores one row. Rows arrive in revision order. Returns false if the parts already had it. */
   restoreRow(row: Row): boolean
-  /** Takes over an index that was read elsewhere, instead of parts and rows. */
+  /** Adopts an index that was built elsewhere, instead of parts and rows. */
   restoreIndex(read: ReadIndex): void
   /**
-   * Takes over a part of a kept index, and adds its rows to `rows`; false when it cannot be one.
-   * Parts come in order, before any row. All rows up to main revision `lastMain` are in them, and
-   * some of the later ones.
+   * Restores a part of a persisted index and adds its rows to `rows`. Returns false if the part is
+   * invalid. Parts arrive in order, before any row. They cover all rows up to main revision
+   * `lastMain`, and some later ones.
    */
   restoreIndexPart(part: Uint8Array, lastMain: number, rows: IndexedRows): boolean
-  /** Forgets the parts and rows so far: all rows follow instead. */
+  /** Discards the parts and rows restored so far. All rows follow instead. */
   forgetIndexParts(): void
   /**
-   * Writes the index part by part, each as it is at that moment, with about `revisionsMax`
-   * revisions. Undefined when the rows know more than the index.
+   * Serializes the index in parts of about `revisionsMax` revisions, each as of the time it is
+   * created. Returns undefined if the rows hold information that the index lacks.
    */
   indexParts(revisionsMax: number): IndexParts | undefined
 }

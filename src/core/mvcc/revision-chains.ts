@@ -1,13 +1,13 @@
 import { invariant } from '../../base/invariant.js'
 
-/** Marks a tombstone beside the sub revision. */
+/** Tombstone flag, stored in the word of the sub revision. */
 const TOMBSTONE = 0x8000_0000
-/** Subs share a word with the mark: one transaction can make 2^31 changes. */
+/** The sub revision shares a word with the flag, so a transaction can make 2^31 changes. */
 const SUB_MAX = TOMBSTONE - 1
 
 /**
- * Words of a link: its main revision in two of them, its sub revision with the mark, the bytes of
- * its row, and the links that it knows.
+ * 32-bit words per link: the main revision (two words), the sub revision with the tombstone flag,
+ * the row size, the previous link, the jump link and the depth.
  */
 const WORDS = 7
 const HIGH = 1
@@ -18,28 +18,28 @@ const JUMP = 5
 const DEPTH = 6
 const HIGH_UNIT = 0x1_0000_0000
 
-/** Links come in fixed chunks, so that growing never copies what is there. */
+/** Links are stored in fixed-size chunks, so that growing never copies. */
 const CHUNK_BITS = 15
 const CHUNK_LINKS = 1 << CHUNK_BITS
 const CHUNK_MASK = CHUNK_LINKS - 1
 
 /**
- * The revisions of all keys: one chain a key, from its newest revision to its oldest. A link is a
- * number, its fields lie side by side outside the JavaScript heap: 28 bytes a revision and nothing
- * for the collector.
+ * The revisions of all keys: one linked list per key, from newest to oldest. A link is an integer,
+ * and its fields are stored in typed arrays outside the JavaScript heap: 28 bytes per revision and
+ * no work for the garbage collector.
  *
- * Each link also knows one far older link (skew-binary jumps), so that finding a past revision in a
- * chain of n takes O(log n) steps, and adding one stays O(1).
+ * Each link also points to one much older link (skew-binary jump pointers), so finding a past
+ * revision in a chain of n takes O(log n) steps, while adding one stays O(1).
  */
 export class RevisionChains {
-  /** Link 0, which stands for none, has zeros everywhere. */
+  /** Link 0 is the null link. All its fields are zero. */
   readonly #chunks: Uint32Array[] = [new Uint32Array(CHUNK_LINKS * WORDS)]
-  /** First of the freed links, chained through `previous`; 0 = none. */
+  /** Head of the free list, chained through `previous`; 0 = empty. */
   #free = 0
   #used = 0
   #count = 0
 
-  /** Links in use: the revisions that the index knows. */
+  /** Number of links in use, which is the number of revisions in the index. */
   get count(): number {
     return this.#count
   }
@@ -58,12 +58,12 @@ export class RevisionChains {
   revisionsOf(links: readonly number[]): { readonly mains: number[]; readonly subs: number[] } {
     const mains = new Array<number>(links.length)
     const subs = new Array<number>(links.length)
-    for (let place = 0; place < links.length; place++) {
-      const link = links[place] as number
+    for (let offset = 0; offset < links.length; offset++) {
+      const link = links[offset] as number
       const chunk = this.#chunks[link >>> CHUNK_BITS] as Uint32Array
       const at = (link & CHUNK_MASK) * WORDS
-      mains[place] = (chunk[at + HIGH] as number) * HIGH_UNIT + (chunk[at] as number)
-      subs[place] = (chunk[at + SUB] as number) & SUB_MAX
+      mains[offset] = (chunk[at + HIGH] as number) * HIGH_UNIT + (chunk[at] as number)
+      subs[offset] = (chunk[at + SUB] as number) & SUB_MAX
     }
     return { mains, subs }
   }
@@ -72,7 +72,7 @@ export class RevisionChains {
     return this.#word(link, SUB) >= TOMBSTONE
   }
 
-  /** Bytes of the row's value, so that what is in use is known without reading rows that go. */
+  /** Size of the row's value, so that compaction can update the usage without reading the row. */
   rowBytes(link: number): number {
     return this.#word(link, ROW_BYTES)
   }
@@ -87,10 +87,10 @@ export class RevisionChains {
     return this.#word(link, PREVIOUS)
   }
 
-  /** Puts a revision in front of the chain that begins at `head` (0 = a new chain). */
+  /** Prepends a revision to the chain that starts at `head` (0 = a new chain). */
   push(head: number, main: number, sub: number, isTombstone: boolean): number {
     invariant(sub <= SUB_MAX, 'a transaction makes fewer than 2^31 changes')
-    const link = this.#take()
+    const link = this.#allocate()
     const chunk = this.#chunks[link >>> CHUNK_BITS] as Uint32Array
     const at = (link & CHUNK_MASK) * WORDS
     chunk[at] = main
@@ -98,7 +98,7 @@ export class RevisionChains {
     chunk[at + SUB] = isTombstone ? sub + TOMBSTONE : sub
     if (head !== 0) this.#join(link, head)
     else {
-      // Most keys have one revision: nothing has to be looked up for it.
+      // Most keys have only one revision, which needs no lookups.
       chunk[at + PREVIOUS] = 0
       chunk[at + JUMP] = 0
       chunk[at + DEPTH] = 1
@@ -123,8 +123,9 @@ export class RevisionChains {
   }
 
   /**
-   * The oldest `max` links, or a few more, whose main revision is above `main`: into `links`, the
-   * newest first. Returns the newest of them; O(log n) beside what it gives.
+   * Collects the oldest `max` links, or a few more, whose main revision is above `main` into
+   * `links`, newest first. Returns the newest of them. Cost: O(log n) plus the number of links
+   * collected.
    */
   linksAfter(head: number, main: number, max: number, links: number[]): number {
     const from = main === 0 ? 0 : this.#word(this.find(head, main), DEPTH)
@@ -133,7 +134,7 @@ export class RevisionChains {
       const jump = this.#word(last, JUMP)
       last = this.#word(jump, DEPTH) >= from + max ? jump : this.previous(last)
     }
-    // Those of one main revision stay together.
+    // Keep the links of one main revision together.
     if (last !== head) last = this.find(head, this.main(last))
     links.length = 0
     for (let link = last; this.#word(link, DEPTH) > from; link = this.previous(link)) {
@@ -143,28 +144,28 @@ export class RevisionChains {
   }
 
   /**
-   * Cuts the chain behind what a reader at `main` sees, and gives `visit` each link that goes. A
-   * tombstone goes too when it is the newest at `main`, unless it is exactly at `main` and
-   * `keepsTombstone`. Returns the chain's new head; 0 = nothing is left.
+   * Removes the links older than the one visible at `main`, and calls `visit` for each. A tombstone
+   * that is the newest link at `main` is removed too, unless it is exactly at `main` and
+   * `keepsTombstone` is set. Returns the new head; 0 if the chain is now empty.
    */
   truncate(
     head: number,
     options: { readonly main: number; readonly keepsTombstone: boolean },
     visit: (link: number) => void,
   ): number {
-    const seen = this.find(head, options.main)
-    if (seen === 0) return head
+    const visible = this.find(head, options.main)
+    if (visible === 0) return head
     const isKept =
-      !this.isTombstone(seen) || (options.keepsTombstone && this.main(seen) === options.main)
-    let gone = isKept ? this.previous(seen) : seen
-    if (gone === 0) return head
+      !this.isTombstone(visible) || (options.keepsTombstone && this.main(visible) === options.main)
+    let removed = isKept ? this.previous(visible) : visible
+    if (removed === 0) return head
     const kept: number[] = []
-    for (let link = head; link !== gone; link = this.previous(link)) kept.push(link)
-    while (gone !== 0) {
-      const next = this.previous(gone)
-      visit(gone)
-      this.#give(gone)
-      gone = next
+    for (let link = head; link !== removed; link = this.previous(link)) kept.push(link)
+    while (removed !== 0) {
+      const next = this.previous(removed)
+      visit(removed)
+      this.#release(removed)
+      removed = next
     }
     let rest = 0
     for (let at = kept.length - 1; at >= 0; at--) {
@@ -189,7 +190,7 @@ export class RevisionChains {
     chunk[at + DEPTH] = depth + 1
   }
 
-  #take(): number {
+  #allocate(): number {
     this.#count++
     const link = this.#free
     if (link !== 0) {
@@ -204,7 +205,7 @@ export class RevisionChains {
     return fresh
   }
 
-  #give(link: number): void {
+  #release(link: number): void {
     this.#count--
     const chunk = this.#chunks[link >>> CHUNK_BITS] as Uint32Array
     chunk[(link & CHUNK_MASK) * WORDS + PREVIOUS] = this.#free
@@ -212,9 +213,9 @@ export class RevisionChains {
   }
 
   /** One word of a link. */
-  #word(link: number, place: number): number {
+  #word(link: number, offset: number): number {
     return (this.#chunks[link >>> CHUNK_BITS] as Uint32Array)[
-      (link & CHUNK_MASK) * WORDS + place
+      (link & CHUNK_MASK) * WORDS + offset
     ] as number
   }
 }

@@ -1,8 +1,8 @@
 import { invariant } from '../../base/invariant.js'
 
 /**
- * Bytes of a row's key: main revision (u64 BE), `_`, sub revision (u64 BE); a tombstone has a `t`
- * behind.
+ * Size of a row key: main revision (u64 BE), `_`, sub revision (u64 BE). A tombstone's key has a
+ * trailing `t`.
  */
 export const ROW_KEY_BYTES = 17
 export const TOMBSTONE_KEY_BYTES = 18

@@ -9,16 +9,15 @@ export interface Row {
 }
 
 /**
- * Walks rows in revision order over the state at its creation. One `next` at a time. Must be
- * closed.
+ * Iterates over rows in revision order, as of its creation. One `next` at a time. Must be closed.
  */
 export interface RowCursor {
-  /** Up to `rowsMax` further rows, none at the end; `done` is never called from inside `next`. */
+  /** Up to `rowsMax` more rows; none at the end. `done` is never called synchronously. */
   next(rowsMax: number, done: (rows: readonly Row[]) => void): void
   close(): void
 }
 
-/** Tombstones of one revision with following sub revisions, from `sub` on. */
+/** Tombstones of one main revision, with consecutive sub revisions starting at `sub`. */
 export interface TombstoneRun {
   readonly main: number
   readonly sub: number
@@ -28,16 +27,18 @@ export interface TombstoneRun {
 
 /** Adds many tombstones at once. */
 export interface ManyTombstones {
-  /** With fewer keys it does not pay. */
+  /** Minimum number of keys for which this is worthwhile. */
   readonly keysMin: number
   /**
-   * The rows are there at once, but prepared for the disk in pieces, while others go on. Until
-   * `done`, which is not called from inside, none of them may be deleted.
+   * The rows are visible immediately, but are encoded for the disk in chunks while other work
+   * continues. None of them may be deleted before `done`, which is never called synchronously.
    */
   append(run: TombstoneRun, done: () => void): void
 }
 
-/** What the store needs of the backend: bucket `key` by revision, and bucket `meta`. */
+/**
+ * The part of the backend that the MVCC store needs: bucket `key` by revision, and bucket `meta`.
+ */
 export interface RowStore {
   /**
    * True once the backend has begun to close: no further read may start. Reads in flight run to
@@ -47,7 +48,7 @@ export interface RowStore {
   /** The value of a row that is not a tombstone; undefined when it is absent. Synchronous. */
   getRow(main: number, sub: number): Uint8Array | undefined
   /**
-   * Values of many rows that are not tombstones, in the given order; never called back from inside.
+   * Values of many non-tombstone rows, in the given order. `done` is never called synchronously.
    */
   getRows(
     mains: readonly number[],
@@ -56,9 +57,9 @@ export interface RowStore {
   ): void
   /** Adds a row. Rows come in revision order. */
   appendRow(main: number, sub: number, isTombstone: boolean, value: Uint8Array): void
-  /** A quicker way for many tombstones; absent where there is no use for it. */
+  /** An optional fast path for many tombstones. */
   readonly tombstones?: ManyTombstones
-  /** `valueBytes`: how long the row's value is. */
+  /** `valueBytes` is the size of the row's value. */
   deleteRow(main: number, sub: number, isTombstone: boolean, valueBytes: number): void
   /** Rows with `fromMain <= main <= toMain`. */
   rowCursor(fromMain: number, toMain: number): RowCursor

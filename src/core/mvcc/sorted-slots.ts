@@ -1,23 +1,19 @@
-/** Fewer keys than this are compared with each other. */
+/** Ranges of up to this many keys use a comparison sort. */
 const COMPARED_MAX = 24
-/**
- * Characters that are looked at in one step: 257 values each (the end of the key comes first), 25
- * bits in all.
- */
+/** One radix digit is three characters of 257 values each (end of key sorts first): 25 bits. */
 const BASE = 257
 const STEP = 3
-/** The rest of the 53 bits says which key of the range it was. */
-const PLACES = 2 ** 28
+/** The other 28 of a double's 53 bits hold the key's position in the range. */
+const POSITIONS = 2 ** 28
 
 /**
- * The slots of all keys in the order of the keys, which are distinct and fewer than 2^28. A radix
- * sort from the front: what all keys of a range share is skipped, the next three characters become
- * a number, and where these are equal it goes on behind them. Looks at each key some five times
- * instead of twenty.
+ * The slots of all keys, in key order. Keys must be distinct and fewer than 2^28. This is an MSD
+ * radix sort: it skips the prefix shared by a range, sorts by the next three characters, and
+ * recurses where those are equal. It reads each key about five times instead of twenty.
  */
 export function sortedSlots(keys: readonly string[]): Uint32Array {
   const slots = Uint32Array.from(keys, (_, slot) => slot)
-  /** Ranges to be sorted, each with the count of characters that its keys share. */
+  /** Ranges still to be sorted, each with the length of its shared prefix. */
   const open = [{ from: 0, until: slots.length, shared: 0 }]
   for (let range = open.pop(); range !== undefined; range = open.pop()) {
     const part = slots.subarray(range.from, range.until)
@@ -26,10 +22,10 @@ export function sortedSlots(keys: readonly string[]): Uint32Array {
       continue
     }
     const shared = sharedBy(keys, part, range.shared)
-    const marks = sortByMark(keys, part, shared)
+    const digits = sortByDigit(keys, part, shared)
     let from = 0
     for (let at = 1; at <= part.length; at++) {
-      if (at < part.length && markOf(marks, at) === markOf(marks, from)) continue
+      if (at < part.length && digitAt(digits, at) === digitAt(digits, from)) continue
       if (at - from > 1) {
         open.push({ from: range.from + from, until: range.from + at, shared: shared + STEP })
       }
@@ -39,29 +35,29 @@ export function sortedSlots(keys: readonly string[]): Uint32Array {
   return slots
 }
 
-const markOf = (marks: Float64Array, at: number): number =>
-  Math.floor((marks[at] as number) / PLACES)
+const digitAt = (digits: Float64Array, at: number): number =>
+  Math.floor((digits[at] as number) / POSITIONS)
 
-/** Sorts by the three characters behind `shared`; returns the marks, in order too. */
-function sortByMark(keys: readonly string[], part: Uint32Array, shared: number): Float64Array {
+/** Sorts by the three characters after `shared`. Returns the sorted digits with their positions. */
+function sortByDigit(keys: readonly string[], part: Uint32Array, shared: number): Float64Array {
   const before = part.slice()
-  const marks = new Float64Array(part.length)
+  const digits = new Float64Array(part.length)
   for (let at = 0; at < part.length; at++) {
     const key = keys[part[at] as number] as string
-    let mark = 0
-    for (let place = shared; place < shared + STEP; place++) {
-      mark = mark * BASE + (place < key.length ? key.charCodeAt(place) + 1 : 0)
+    let digit = 0
+    for (let offset = shared; offset < shared + STEP; offset++) {
+      digit = digit * BASE + (offset < key.length ? key.charCodeAt(offset) + 1 : 0)
     }
-    marks[at] = mark * PLACES + at
+    digits[at] = digit * POSITIONS + at
   }
-  marks.sort()
+  digits.sort()
   for (let at = 0; at < part.length; at++) {
-    part[at] = before[(marks[at] as number) % PLACES] as number
+    part[at] = before[(digits[at] as number) % POSITIONS] as number
   }
-  return marks
+  return digits
 }
 
-/** How many characters all keys of the range share; at least `shared` is known. */
+/** Length of the prefix shared by all keys of the range, which is at least `shared`. */
 function sharedBy(keys: readonly string[], part: Uint32Array, shared: number): number {
   const first = keys[part[0] as number] as string
   let most = first.length

@@ -1,17 +1,17 @@
 /**
- * Operations that were carried out, those of transactions included, as etcd's metrics count them:
- * also the reads that comparisons and previous values need.
+ * Operation counters as etcd's metrics define them. They include the operations in transactions,
+ * and the reads for comparisons and previous values.
  */
 export class StoreCounts {
   ranges = 0
   puts = 0
   deletes = 0
-  /** Stretches of more than one operation, whatever they were asked for by. */
+  /** Store transactions with more than one operation, whatever request caused them. */
   transactions = 0
-  /** Keys and values of all puts. */
+  /** Total size of the keys and values of all puts. */
   putBytes = 0
 
-  /** Adds what was done in one stretch. */
+  /** Adds the operations of one store transaction. */
   add(done: Readonly<{ ranges: number; puts: number; deletes: number; putBytes: number }>): void {
     this.ranges += done.ranges
     this.puts += done.puts
@@ -20,7 +20,7 @@ export class StoreCounts {
     if (done.ranges + done.puts + done.deletes > 1) this.transactions++
   }
 
-  /** Goes on from the counts of a store whose place this one takes. */
+  /** Adds the counters of the store that this one replaces. */
   addAll(before: StoreCounts): void {
     this.ranges += before.ranges
     this.puts += before.puts

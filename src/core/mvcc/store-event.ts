@@ -9,23 +9,22 @@ export interface StoreEvent {
   /** As a latin1 string. */
   readonly key: string
   readonly modRevision: Revision
-  /** Place among the changes of its revision, from 0. */
+  /** Position among the changes of its revision, from 0. */
   readonly sub: number
-  /** A put that made the key: its create revision is its mod revision. */
+  /** Whether this put created the key, so that its create revision equals its mod revision. */
   readonly isCreate: boolean
   /**
-   * Encoded mvccpb.KeyValue as watchers get it; of a deleted key it has the key and mod revision
-   * only.
+   * The encoded mvccpb.KeyValue for watchers. For a deletion it has only the key and mod revision.
    */
   readonly kv: Uint8Array
 }
 
-/** The events of one transaction: an array, or something that makes them when it is walked. */
+/** The events of one transaction: an array, or an iterable that creates them lazily. */
 export type StoreEvents = Iterable<StoreEvent> & { readonly length: number }
 
 /**
- * What watchers see of a deletion: the row itself holds the key only. Encoded for the first of them
- * that wants it, for most deletions are watched by no one.
+ * A deletion as watchers see it; the row itself holds only the key. It is encoded on first use,
+ * because most deletions have no watcher.
  */
 class DeleteEvent implements StoreEvent {
   readonly type = 'DELETE'
@@ -53,16 +52,16 @@ export function deleteEvent(key: string, at: Readonly<{ main: number; sub: numbe
   return new DeleteEvent(key, at)
 }
 
-/** The event that a row was made by. */
+/** Reconstructs the event that created a row. */
 export function eventOfRow(row: Row): StoreEvent {
   if (row.isTombstone) return deleteEvent(readStoredKey(row.value), row)
-  const head = readStoredHead(row.value)
+  const stored = readStoredHead(row.value)
   return {
     type: 'PUT',
-    key: head.key,
+    key: stored.key,
     modRevision: revision(row.main),
     sub: row.sub,
-    isCreate: head.createRevision === row.main,
+    isCreate: stored.createRevision === row.main,
     kv: row.value,
   }
 }

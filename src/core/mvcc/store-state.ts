@@ -14,7 +14,7 @@ export interface Pin {
   readonly above: number
 }
 
-/** What the parts of the store share. Only src/core/mvcc touches it. */
+/** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
 export class StoreState {
   #index: KeyIndex
   readonly #seed: HashSeed | undefined
@@ -23,13 +23,15 @@ export class StoreState {
   readonly counts = new StoreCounts()
   /** Main revision of the newest change; 1 when there was none. */
   currentRevision = 1
-  /** Readers below this are refused; -1 = never compacted. */
+  /** Reads below this revision fail; -1 = never compacted. */
   compactedRevision = NEVER_COMPACTED
-  /** Rows below this that no reader can see any more are gone. */
+  /** Revision of the last finished physical compaction. */
   finishedCompactRevision = NEVER_COMPACTED
-  /** Bytes that ranges may still give, below 0 once they had more; undefined = no limit. */
-  readRoom: { bytes: number } | undefined
-  /** Some rows named leases that were missing at the start: only the rows know those. */
+  /** Bytes that ranges may still return; negative once exceeded. Undefined = no limit. */
+  readBudget: { bytes: number } | undefined
+  /**
+   * Whether some rows refer to leases that were missing at startup. Only the rows have those ids.
+   */
   hasLostLeases = false
   readonly #pins = new Set<Pin>()
 
@@ -71,13 +73,13 @@ export class StoreState {
     return values
   }
 
-  /** Begins anew with an index without keys. For the restore, before the first read. */
+  /** Resets to an empty index. Only during a restore, before the first read. */
   forgetIndex(): void {
     this.#index = new KeyIndex(this.#seed)
     this.currentRevision = 1
   }
 
-  /** Takes an index that is complete. For the restore, before the first read. */
+  /** Adopts a complete index. Only during a restore, before the first read. */
   replaceIndex({ index, currentRevision }: IndexUnderWay): void {
     this.#index = index
     this.currentRevision = currentRevision
@@ -93,7 +95,7 @@ export class StoreState {
     this.#pins.delete(pin)
   }
 
-  /** Readers in slices that have not ended. */
+  /** Number of chunked reads in progress. */
   get pinCount(): number {
     return this.#pins.size
   }

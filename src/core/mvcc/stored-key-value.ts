@@ -6,7 +6,7 @@ import { PieceWriter } from '../../wire/piece-writer.js'
 import { Reader } from '../../wire/reader.js'
 
 const rows = new PieceWriter()
-/** Tags, lengths and numbers of a KeyValue, at most. */
+/** Maximum size of the tags, lengths and numbers of a KeyValue. */
 const FIELDS_BYTES_MAX = 64
 
 /** Encodes one revision of a key once: row, event and response all carry these bytes. */
@@ -17,18 +17,18 @@ export function encodeKeyValue(keyValue: Encodable<typeof KeyValue>): Uint8Array
   return rows.end()
 }
 
-/** What the row of a deletion holds: the key alone. */
+/** The value of a tombstone row: a KeyValue with only the key. */
 export const encodeTombstone = (key: string): Uint8Array =>
   encodeKeyValue({ key: bytesFromLatin1(key) })
 
-/** Bytes of that, without encoding it. */
+/** Size of `encodeTombstone(key)`, without encoding it. */
 export function tombstoneBytes({ length }: string): number {
   let bytes = 2 + length
   for (let rest = length >>> 7; rest > 0; rest >>>= 7) bytes++
   return bytes
 }
 
-/** What a row of bucket `key` says beside its revision, without its value. */
+/** All fields of a stored KeyValue except its value. */
 export interface StoredHead {
   readonly key: string
   readonly createRevision: Revision
@@ -39,7 +39,7 @@ export interface StoredHead {
 
 const NONE = leaseId(0n)
 
-/** Reads everything of an encoded KeyValue but the value. Throws WireError when it is not one. */
+/** Decodes everything but the value. Throws WireError if `encoded` is not a KeyValue. */
 export function readStoredHead(encoded: Uint8Array): StoredHead {
   const reader = new Reader(encoded)
   const end = encoded.length
@@ -93,11 +93,11 @@ export function readStoredKey(encoded: Uint8Array): string {
 
 /** The same revision with its value left out (keys_only). */
 export function withoutValue(encoded: Uint8Array): Uint8Array {
-  const { value: _, ...head } = KeyValue.decode(encoded)
-  return KeyValue.encode(head)
+  const { value: _, ...metadata } = KeyValue.decode(encoded)
+  return KeyValue.encode(metadata)
 }
 
-/** Encoded bytes where a KeyValue is to be written: they are never decoded to be encoded again. */
+/** Passes encoded bytes off as a KeyValue, so that they are written without being decoded. */
 export function asKeyValue(encoded: Uint8Array): KeyValue {
   return preEncoded<KeyValue>(encoded)
 }

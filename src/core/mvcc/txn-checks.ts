@@ -7,7 +7,7 @@ import { IntervalMap } from './interval-map.js'
 import { FROM_KEY } from './range-query.js'
 import { checkRangeRequest } from './range-request.js'
 
-/** Checks what a client may ask at all; undefined = fine. */
+/** Validates a request; undefined = valid. */
 export function checkPutRequest(request: PutRequest): ErrorCode | undefined {
   if (request.key.length === 0) return 'EMPTY_KEY'
   if (request.ignoreValue && request.value.length !== 0) return 'VALUE_PROVIDED'
@@ -15,15 +15,15 @@ export function checkPutRequest(request: PutRequest): ErrorCode | undefined {
   return undefined
 }
 
-/** Checks what a client may ask at all; undefined = fine. */
+/** Validates a request; undefined = valid. */
 export function checkDeleteRangeRequest(request: DeleteRangeRequest): ErrorCode | undefined {
   return request.key.length === 0 ? 'EMPTY_KEY' : undefined
 }
 
 /**
- * Checks a transaction before it is proposed, without looking at the store: its size, each of its
- * operations, and that no key is changed twice. A nested transaction has what its parent leaves of
- * `operationsMax`.
+ * Validates a transaction before it is proposed, without reading the store: its size, each
+ * operation, and that no key is changed twice. A nested transaction may use what its parent leaves
+ * of `operationsMax`.
  */
 export function checkTxnRequest(request: TxnRequest, operationsMax: number): ErrorCode | undefined {
   if (request === TOO_DEEP_TXN) return 'TOO_MANY_OPS'
@@ -55,7 +55,7 @@ function checkOperation(operation: RequestOp, operationsMax: number): ErrorCode 
   if (requestPut !== undefined) return checkPutRequest(requestPut)
   if (requestDeleteRange !== undefined) return checkDeleteRangeRequest(requestDeleteRange)
   if (requestTxn !== undefined) return checkOperations(requestTxn, operationsMax)
-  // An operation of no kind is answered with this text, odd as it is.
+  // An empty operation gets this error, odd as that is.
   return 'KEY_NOT_FOUND'
 }
 
@@ -64,14 +64,14 @@ interface Changes {
   readonly deletes: DeletedRanges
 }
 
-/** Deleted ranges, and which of them a put would fall into. */
+/** The ranges that a branch deletes, to detect conflicting puts. */
 class DeletedRanges {
   readonly #map = new IntervalMap<number>()
   readonly #ranges: (readonly [string, string])[] = []
 
   add(key: string, end: string): void {
-    // etcd compares the from-key mark as a plain end here, which makes the range empty: nothing
-    // collides with it.
+    // etcd treats the from-key marker as an ordinary end here, so the range is empty and never
+    // conflicts.
     if (end === FROM_KEY) return
     this.#ranges.push([key, end])
     this.#map.add(key, end, this.#ranges.length)
@@ -107,7 +107,7 @@ function collectChanges(branch: readonly RequestOp[]): Changes | undefined {
   return { puts, deletes }
 }
 
-/** Of a nested transaction only one branch runs, so its branches may put the same keys. */
+/** Only one branch of a nested transaction runs, so both may put the same keys. */
 function addNested(nested: TxnRequest, puts: Set<string>, deletes: DeletedRanges): boolean {
   const success = collectChanges(nested.success)
   const failure = collectChanges(nested.failure)

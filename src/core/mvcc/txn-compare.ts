@@ -8,8 +8,8 @@ import type { RangeOutcome, RangeQuery } from './range-query.js'
 const ABSENT = KeyValue.create()
 
 /**
- * Whether a comparison holds: for the key, or for every key of its range. A key that is absent
- * compares as zero; its value equals nothing, so any comparison of it fails.
+ * Whether a comparison holds for the key, or for every key of its range. A missing key compares as
+ * zero, except that any comparison of its value fails.
  */
 export function holds(compare: Compare, read: (query: RangeQuery) => RangeOutcome): boolean {
   const outcome = read({
@@ -40,8 +40,7 @@ function holdsFor(compare: Compare, keyValue: KeyValue): boolean {
 }
 
 /**
- * Negative, zero or positive: what is stored against what the client gave (zero when it gave
- * nothing).
+ * Compares the stored field with the client's operand, which defaults to zero. Returns its sign.
  */
 function orderOf(compare: Compare, keyValue: KeyValue): number {
   switch (compare.target) {

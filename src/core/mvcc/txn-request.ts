@@ -22,14 +22,14 @@ import { asKeyValue, asKeyValues } from './stored-key-value.js'
 import { holds } from './txn-compare.js'
 import type { TransactionResult, WriteTransaction } from './write-transaction.js'
 
-/** Why a request was refused at apply. Nothing was changed. */
+/** Why a request was rejected when it was applied. Nothing was changed. */
 export interface WriteFailure {
   readonly kind: 'failed'
   readonly code: 'KEY_NOT_FOUND' | 'LEASE_NOT_FOUND' | 'COMPACTED' | 'FUTURE_REVISION'
 }
 
 /**
- * What a request did. The response's header has the revision only; the member fills in the rest.
+ * The outcome of a request. The response header has only the revision; the member adds the rest.
  */
 export type WriteOutcome<Response> =
   | Readonly<{ kind: 'done'; response: Response; result: TransactionResult }>
@@ -41,7 +41,7 @@ type Read = (query: RangeQuery) => RangeOutcome
 
 const failed = (code: WriteFailure['code']): WriteFailure => ({ kind: 'failed', code })
 const NO_IDS = { clusterId: clusterId(0n), memberId: memberId(0n), raftTerm: term(0) } as const
-/** Written out: this runs for every put, and a spread costs a microsecond. */
+/** No object spread, which would cost a microsecond on every put. */
 const headerAt = (at: number): ResponseHeader => ({
   clusterId: NO_IDS.clusterId,
   memberId: NO_IDS.memberId,
@@ -49,15 +49,13 @@ const headerAt = (at: number): ResponseHeader => ({
   raftTerm: NO_IDS.raftTerm,
 })
 
-/**
- * Applies a put: refused when its lease, or the key that it takes value or lease from, is missing.
- */
+/** Applies a put. Fails if its lease is missing, or the key whose value or lease it keeps. */
 export function applyPut(
   store: MvccStore,
   request: PutRequest,
   leaseExists: LeaseExists,
 ): WriteOutcome<PutResponse> {
-  // The lease counts first here, and the key in transactions, as on etcd.
+  // As in etcd, a plain put checks the lease first, and a transaction checks the key first.
   const code = checkLease(request, leaseExists) ?? checkKey((query) => store.range(query), request)
   if (code === 'KEY_NOT_FOUND') store.counts.ranges++
   if (code !== undefined) return failed(code)
@@ -93,7 +91,7 @@ export function applyTxn(
   const plan = planTxn(request, read)
   const code = checkPuts(plan, read, leaseExists) ?? checkRanges(plan, store)
   const isReadOnly = code === undefined && isReadOnlyTxn(request)
-  // What is read before a write is a stretch of its own, as on etcd.
+  // As in etcd, the reads before a write count as a separate store transaction.
   if (!isReadOnly) store.counts.add({ ranges, puts: 0, deletes: 0, putBytes: 0 })
   if (code !== undefined) return failed(code)
   const transaction = store.begin()
@@ -119,24 +117,21 @@ export function isReadOnlyTxn(request: TxnRequest): boolean {
   return request.success.every(isRange) && request.failure.every(isRange)
 }
 
-/**
- * Whether it is read-only and every range of it may be read without asking the leader; true when
- * empty.
- */
+/** Whether both branches have only serializable ranges; true for an empty transaction. */
 export function isSerializableTxn(request: TxnRequest): boolean {
   const isSerializable = ({ requestRange }: RequestOp): boolean =>
     requestRange?.serializable === true
   return request.success.every(isSerializable) && request.failure.every(isSerializable)
 }
 
-/** A transaction whose comparisons have been decided. */
+/** A transaction whose comparisons have been evaluated. */
 interface Plan {
   readonly succeeded: boolean
   readonly steps: readonly Step[]
 }
 type Step = Readonly<{ operation: RequestOp; nested: Plan | undefined }>
 
-/** Decides the comparisons of the transaction and of the nested ones in the branches that run. */
+/** Evaluates the comparisons of a transaction, and of the nested ones in the branches that run. */
 function planTxn(request: TxnRequest, read: Read): Plan {
   const succeeded = request.compare.every((compare) => holds(compare, read))
   const branch = succeeded ? request.success : request.failure
@@ -234,8 +229,7 @@ function put(transaction: WriteTransaction, request: PutRequest): PutResponse {
     previous = outcome.kind === 'range' ? outcome.kvs[0] : undefined
   }
   if (request.ignoreValue || request.ignoreLease) {
-    // A nested deletion may have taken the key away since it was checked; etcd ends its process
-    // here.
+    // A nested deletion may have removed the key since it was checked. etcd's process exits here.
     const old = previous === undefined ? KeyValue.create() : KeyValue.decode(previous)
     if (request.ignoreValue) value = old.value
     if (request.ignoreLease) lease = old.lease

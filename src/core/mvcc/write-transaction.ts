@@ -9,18 +9,17 @@ import { deleteEvent, type StoreEvent, type StoreEvents } from './store-event.js
 import type { StoreState } from './store-state.js'
 import { encodeKeyValue, encodeTombstone, tombstoneBytes } from './stored-key-value.js'
 
-/** What a finished transaction leaves behind. */
+/** The result of a finished transaction. */
 export interface TransactionResult {
   /** The store's revision now: one above the begin revision when there were changes. */
   readonly revision: Revision
-  /** One event a change, in order; empty when nothing changed. */
+  /** One event per change, in order. */
   readonly events: StoreEvents
 }
 
 /**
- * Changes that share one main revision. They are visible to `range` of the same transaction at
- * once, and to all readers once `end` was called. There is no way back: what can be refused is
- * refused before.
+ * Changes that share one main revision. They are visible to this transaction's `range` immediately,
+ * and to all readers after `end`. There is no rollback, so requests must be validated first.
  */
 export class WriteTransaction {
   readonly #state: StoreState
@@ -28,10 +27,10 @@ export class WriteTransaction {
   /** Revision of the store when the transaction began. */
   readonly beginRevision: number
   readonly #events: StoreEvent[] = []
-  /** Takes the place of `#events` once many keys were deleted at once. */
+  /** Replaces `#events` after a bulk deletion. */
   #list: ChangeList | undefined
   #isOpen = true
-  /** For the store's counts. */
+  /** Counters for `StoreCounts`. */
   #ranges = 0
   #puts = 0
   #deletes = 0
@@ -43,12 +42,12 @@ export class WriteTransaction {
     this.beginRevision = state.currentRevision
   }
 
-  /** Changes so far. */
+  /** Number of changes so far. */
   get changeCount(): number {
     return this.#list?.length ?? this.#events.length
   }
 
-  /** The revision that a response of this transaction names now. */
+  /** The revision for a response header at this point in the transaction. */
   get revision(): Revision {
     return revision(this.changeCount === 0 ? this.beginRevision : this.beginRevision + 1)
   }
@@ -83,11 +82,11 @@ export class WriteTransaction {
     rows.appendRow(main, sub, false, kv)
     const isCreate = version === 1
     this.#add({ type: 'PUT', key: name, modRevision, sub, isCreate, kv })
-    this.#hang(name, lease, isCreate)
+    this.#attachLease(name, lease, isCreate)
     return modRevision
   }
 
-  /** Deletes the keys of a range (see RangeQuery for `end`); returns how many lived. */
+  /** Deletes a range (see RangeQuery for `end`). Returns the number of deleted keys. */
   deleteRange(key: string, end: string): number {
     invariant(this.#isOpen, 'a transaction that ended writes nothing')
     this.#deletes++
@@ -115,7 +114,7 @@ export class WriteTransaction {
     return slots.length
   }
 
-  /** The same as a `#delete` for each living key. */
+  /** Equivalent to calling `#delete` for each live key. */
   #deleteMany(tombstones: ManyTombstones, start: string, end: string | undefined): void {
     const { attachments, index } = this.#state
     const main = this.beginRevision + 1
@@ -128,7 +127,7 @@ export class WriteTransaction {
       const lease = attachments.leaseOf(key)
       if (lease !== NO_LEASE) attachments.detach(lease, key)
     }
-    // A compaction would delete rows that are not written yet.
+    // Block compaction, which would otherwise delete rows that are not written yet.
     const pin = this.#state.pin(this.beginRevision)
     const run = { main, sub, keys }
     tombstones.append(run, () => this.#state.unpin(pin))
@@ -177,8 +176,8 @@ export class WriteTransaction {
     else this.#list.add(event)
   }
 
-  /** A put hangs the key on its lease and on no other. */
-  #hang(key: string, lease: LeaseId, isCreate: boolean): void {
+  /** Attaches the key to `lease`, and detaches it from its previous lease. */
+  #attachLease(key: string, lease: LeaseId, isCreate: boolean): void {
     const { attachments } = this.#state
     const old = isCreate ? NO_LEASE : attachments.leaseOf(key)
     if (old === lease) return

@@ -1,4 +1,4 @@
-/** What a candidate or pre-candidate does. */
+/** Handles a message as a candidate or pre-candidate. */
 import { idToHex, NO_MEMBER } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
 import { describeRole } from './describe.js'
@@ -29,7 +29,7 @@ export function stepCandidate(raft: Raft, message: RaftMessage): ProposeResult {
       acceptSnapshot(raft, message)
       return 'ok'
     case voteType:
-      takeVote(raft, message)
+      handleVoteResponse(raft, message)
       return 'ok'
     case 'MsgTimeoutNow':
       logger.debug(
@@ -43,7 +43,7 @@ export function stepCandidate(raft: Raft, message: RaftMessage): ProposeResult {
   }
 }
 
-function takeVote(raft: Raft, message: RaftMessage): void {
+function handleVoteResponse(raft: Raft, message: RaftMessage): void {
   const result = countVote(raft, message)
   switch (result) {
     case 'won':
@@ -55,7 +55,7 @@ function takeVote(raft: Raft, message: RaftMessage): void {
       broadcastAppend(raft)
       return
     case 'lost':
-      // A granted pre-vote carries a later term than ours: ours stays.
+      // Keep our own term, because a MsgPreVoteResp may carry a future one.
       raft.becomeFollower(raft.term, NO_MEMBER)
       return
     case 'pending':

@@ -5,30 +5,32 @@ import { type RaftLogger, silentLogger } from './logger.js'
 import { isLocalThread } from './message.js'
 import type { RaftStorage } from './storage.js'
 
-/** How a leader proves that it still leads before it answers a read. */
+/** How a leader confirms its leadership before it serves a read. */
 export type ReadOnlyOption = 'safe' | 'lease-based'
 
-/** How one core behaves. Ticks are calls of `tick()`; the caller decides how long one is. */
+/**
+ * Configuration of one Raft node. A tick is a call of `tick()`; the caller chooses its duration.
+ */
 export interface RaftConfig {
   /** This member. Not 0, not a local storage thread. */
   readonly id: MemberId
   /**
-   * Ticks without word from a leader after which a follower may campaign; the timeout in force is
-   * drawn from [electionTicks, 2 x electionTicks - 1]. More than heartbeatTicks, 10 x is good:
-   * lower finds a dead leader sooner, but takes a slow network for one.
+   * Ticks without a message from the leader after which a follower may campaign. The actual timeout
+   * is randomized in [electionTicks, 2 x electionTicks - 1]. Must exceed heartbeatTicks; 10 times
+   * is a good ratio. A lower value detects a dead leader sooner, but mistakes a slow network for
+   * one.
    */
   readonly electionTicks: number
   /** Ticks between heartbeats of a leader, at least 1. */
   readonly heartbeatTicks: number
-  /** The durable log, hard state and configuration from before the start. */
+  /** The durable log, hard state and configuration at startup. */
   readonly storage: RaftStorage
   /**
-   * Whole number in [0, bound), uniformly drawn: the only randomness, so that runs can be repeated.
+   * A uniform random integer in [0, bound). It is the only randomness, so runs are reproducible.
    */
   readonly randomBelow: (bound: number) => number
   /**
-   * Last index that the state machine has applied; entries above it are handed out again. Default
-   * 0.
+   * Last index that the state machine has applied. Later entries are delivered again. Default 0.
    */
   readonly applied?: LogIndex
   /**
@@ -37,39 +39,42 @@ export interface RaftConfig {
    */
   readonly asyncStorageWrites?: boolean
   /**
-   * Encoded bytes of entries in one MsgApp; a single entry may be larger. Default 1 MiB. Smaller
-   * recovers more smoothly, larger catches up with fewer messages.
+   * Maximum encoded size of the entries in one MsgApp; a single entry may be larger. Default 1 MiB.
+   * A smaller value recovers more smoothly, a larger one catches up with fewer messages.
    */
   readonly maxSizePerMessageBytes?: number
   /**
-   * Encoded bytes of committed entries handed out but not yet applied. Default
-   * maxSizePerMessageBytes. At least one entry always goes.
+   * Maximum encoded size of committed entries that were delivered but not yet applied. At least one
+   * entry is always delivered. Default maxSizePerMessageBytes.
    */
   readonly maxCommittedSizePerReadyBytes?: number
   /**
-   * Payload bytes that a leader holds uncommitted; beyond it proposals are dropped. Default no
-   * limit: then the caller must bound what it proposes.
+   * Maximum size of a leader's uncommitted payloads; further proposals are dropped. Default: no
+   * limit, in which case the caller must bound its proposals.
    */
   readonly maxUncommittedEntriesBytes?: number
   /**
-   * MsgApp under way to one follower, at least 1. Default 512. Should fit the transport's own
+   * Maximum MsgApp in flight to one follower, at least 1. Default 512. Should fit the transport's
    * queue.
    */
   readonly maxInflightMessages?: number
-  /** Payload bytes under way to one follower, at least maxSizePerMessageBytes. Default no limit. */
+  /**
+   * Maximum payload bytes in flight to one follower, at least maxSizePerMessageBytes. Default: no
+   * limit.
+   */
   readonly maxInflightBytes?: number
   /**
-   * A leader that has not heard from a quorum for electionTicks steps down, and votes wait for its
-   * lease.
+   * A leader that has not heard from a quorum for electionTicks steps down, and members ignore vote
+   * requests until its lease expires.
    */
   readonly checkQuorum?: boolean
   /**
-   * How many quorum checks in a row a leader passes without a quorum because a voter was added that
-   * has not shown up yet, if no quorum is possible without the leader. Default 0.
+   * Number of consecutive quorum checks that a leader may pass without a newly added voter that has
+   * not responded yet, provided that no quorum is possible without the leader. Default 0.
    */
   readonly joiningChecksMax?: number
   /**
-   * Asks for votes before raising the term, so that a member coming back does not depose a leader.
+   * Asks for votes before raising the term, so that a rejoining member does not depose the leader.
    */
   readonly preVote?: boolean
   /**
@@ -77,25 +82,24 @@ export interface RaftConfig {
    */
   readonly readOnlyOption?: ReadOnlyOption
   /**
-   * A follower that asks for a read counts as one who confirmed the leader, so that three voters
-   * need no heartbeats for it. Default false.
+   * A follower's ReadIndex request counts as its confirmation of the leader, so that three voters
+   * need no heartbeat round for it. Default false.
    */
   readonly askerConfirmsRead?: boolean
   /**
-   * A follower answers an append that has nothing but a newer commit index. Default true, as in
-   * etcd; the answer says what the one before said.
+   * Whether a follower responds to an append that only advances the commit index. Default true, as
+   * in etcd, although the response repeats the previous one.
    */
   readonly answersCommitOnly?: boolean
-  /** Default: lines are dropped. */
+  /** Default: a logger that discards everything. */
   readonly logger?: RaftLogger
   /** Followers drop proposals instead of forwarding them to the leader. Default false. */
   readonly disableProposalForwarding?: boolean
   /**
-   * Takes configuration changes into the log unchecked; they are then checked when applied. Default
-   * false.
+   * Appends configuration changes without validation; they are checked when applied. Default false.
    */
   readonly disableConfChangeValidation?: boolean
-  /** A leader that is removed or demoted becomes a follower when it applies that. Default false. */
+  /** A leader steps down when it applies its own removal or demotion. Default false. */
   readonly stepDownOnRemoval?: boolean
 }
 
@@ -105,7 +109,7 @@ export type CheckedConfig = Required<RaftConfig>
 const MAX_SIZE_PER_MESSAGE_BYTES = 1024 * 1024
 const MAX_INFLIGHT_MESSAGES = 512
 
-/** Fills in defaults; a value out of its bounds is a programmer error. */
+/** Fills in defaults. A value out of bounds is a programming error and throws. */
 export function checkConfig(config: RaftConfig): CheckedConfig {
   const maxSizePerMessageBytes = config.maxSizePerMessageBytes ?? MAX_SIZE_PER_MESSAGE_BYTES
   const checked: CheckedConfig = {

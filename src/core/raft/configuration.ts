@@ -1,4 +1,4 @@
-/** Puts configurations in force: at the start, from a snapshot, and as changes are applied. */
+/** Activates configurations: at startup, from a snapshot, and when changes are applied. */
 
 import { NO_MEMBER } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
@@ -11,16 +11,14 @@ import type { Raft } from './raft.js'
 import { broadcastAppend, maybeCommit, maybeSendAppend } from './replication.js'
 import { sortedIds } from './tracker/progress-tracker.js'
 
-/**
- * Makes a committed change. One that cannot follow the present configuration is a programmer error.
- */
+/** Applies a committed change. One that is invalid for the current configuration is a bug. */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
-  const result = changed(raft, change)
+  const result = computeChange(raft, change)
   invariant(typeof result !== 'string', 'a committed conf change must apply', () => String(result))
   return switchTo(raft, result)
 }
 
-function changed(raft: Raft, change: ConfChangeV2): ChangeResult {
+function computeChange(raft: Raft, change: ConfChangeV2): ChangeResult {
   const changer = new ConfChanger(raft.tracker, raft.log.lastIndex())
   const path = pathOf(change)
   switch (path) {
@@ -37,7 +35,7 @@ function changed(raft: Raft, change: ConfChangeV2): ChangeResult {
   }
 }
 
-/** Puts the configuration that `state` describes in force, with fresh progress. */
+/** Activates the configuration that `state` describes, with fresh progress. */
 export function restoreConfiguration(raft: Raft, state: ConfState): void {
   const result = restoreMembership(raft.tracker, raft.log.lastIndex(), state)
   invariant(typeof result !== 'string', 'unable to restore config', () => {
@@ -68,16 +66,16 @@ function switchTo(raft: Raft, membership: Membership): ConfState {
   if (raft.role !== 'leader') return state
   const own = tracker.progress.get(raft.id)
   if (own === undefined || own.isLearner) {
-    // Without stepDownOnRemoval it goes on leading until somebody else campaigns, so that a change
-    // which removes it still gets through (Raft §6); it does not count itself any more.
+    // Without stepDownOnRemoval it keeps leading until another member campaigns, so that the change
+    // that removes it still propagates (Raft §6). It no longer counts itself in the quorum.
     if (raft.config.stepDownOnRemoval) raft.becomeFollower(raft.term, NO_MEMBER)
     return state
   }
   if (maybeCommit(raft)) {
-    // Fewer voters may be needed now: then more is committed, and everybody hears of it.
+    // The quorum may be smaller now. If that commits more entries, notify all followers.
     broadcastAppend(raft)
   } else {
-    // Who was just added need not wait for the next heartbeat.
+    // Probe new members now instead of at the next heartbeat.
     for (const member of tracker.members) {
       if (member.id !== raft.id) maybeSendAppend(raft, member, false)
     }

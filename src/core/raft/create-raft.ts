@@ -3,7 +3,7 @@ import type { CheckedConfig } from './config.js'
 import { restoreConfiguration } from './configuration.js'
 import { Raft } from './raft.js'
 
-/** A follower in the state that storage remembers. */
+/** Creates a follower from the state in storage. */
 export function createRaft(config: CheckedConfig): Raft {
   const raft = new Raft(config)
   const { hardState, confState } = config.storage.initialState()

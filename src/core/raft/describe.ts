@@ -1,4 +1,4 @@
-/** Text forms, equal to etcd's: log lines, status output and transcripts are made of them. */
+/** String formats for log lines, status output and test transcripts, identical to etcd's. */
 import type { MemberId } from '../../base/ids.js'
 import { idToHex, NO_MEMBER } from '../../base/ids.js'
 import type { ConfState, Entry, HardState, Snapshot } from '../../wire/raftpb.js'
@@ -31,7 +31,7 @@ export const describeRole = (role: RaftRole): string => ROLE_NAMES[role]
 /** `(1 2 3)`. */
 export const describeIds = (ids: Iterable<MemberId>): string => `(${sortedIds(ids).join(' ')})`
 
-/** `voters=(1 2)&&(1) learners=(3) learners_next=(4) autoleave`, without what is empty. */
+/** `voters=(1 2)&&(1) learners=(3) learners_next=(4) autoleave`, omitting empty parts. */
 export function describeConfig(config: TrackerConfig): string {
   const parts = [`voters=${describeIds(config.incoming)}`]
   if (config.outgoing.size > 0) parts[0] += `&&${describeIds(config.outgoing)}`

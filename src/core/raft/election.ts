@@ -7,15 +7,15 @@ import { NO_BYTES } from './message.js'
 import type { VoteResult } from './quorum/majority.js'
 import type { Raft } from './raft.js'
 
-/** 'transfer': asked for by the leader, so voters ignore its lease. */
+/** A 'transfer' is requested by the leader, so voters ignore its lease. */
 export type CampaignKind = 'pre-election' | 'election' | 'transfer'
 
-/** The context of a MsgVote that the present leader asked for: "CampaignTransfer". */
+/** The context of a MsgVote in a leadership transfer. */
 const CAMPAIGN_TRANSFER = Uint8Array.from('CampaignTransfer', (letter) => letter.charCodeAt(0))
 
 /**
- * Starts an election unless this member leads, may not lead, or has unapplied configuration
- * changes.
+ * Starts an election, unless this member is the leader, is not promotable, or has unapplied
+ * configuration changes.
  */
 export function startElection(raft: Raft, kind: CampaignKind): void {
   const { logger, name } = raft
@@ -39,11 +39,11 @@ export function startElection(raft: Raft, kind: CampaignKind): void {
   campaign(raft, kind)
 }
 
-/** Reads page by page: what is committed but not applied may be long. */
+/** Scans in pages, because there may be many committed but unapplied entries. */
 function hasUnappliedConfChanges(raft: Raft): boolean {
   const { log } = raft
   const end = nextIndex(log.committed)
-  // Applied entries are reported by the batch, and the log may be cut in the middle of one.
+  // Applied entries are reported in batches, and the log may be compacted in the middle of one.
   let low = maxIndex(nextIndex(log.applied), log.firstIndex())
   while (low < end) {
     const page = log.slice(low, end, log.applyingBytesMax)
@@ -56,20 +56,19 @@ function hasUnappliedConfChanges(raft: Raft): boolean {
   return false
 }
 
-/** Becomes a candidate of the kind and asks everybody for a vote, itself included. */
+/** Becomes a candidate or pre-candidate and requests votes from all voters, including itself. */
 export function campaign(raft: Raft, kind: CampaignKind): void {
   const isPreVote = kind === 'pre-election'
   if (isPreVote) raft.becomePreCandidate()
   else raft.becomeCandidate()
-  // A pre-vote asks about the term that the campaign would be in; ours stays as it is until it
-  // succeeds.
+  // A pre-vote is for the next term. Our own term does not change until the pre-vote succeeds.
   const term = isPreVote ? nextTerm(raft.term) : raft.term
   const type = isPreVote ? 'MsgPreVote' : 'MsgVote'
   const { index, term: logTerm } = raft.lastPosition()
   const context = kind === 'transfer' ? CAMPAIGN_TRANSFER : NO_BYTES
   for (const to of raft.tracker.voterIds()) {
     if (to === raft.id) {
-      // Its own vote counts once it is durable, like everybody's.
+      // Like any other vote, its own vote counts only once it is durable.
       raft.send({ type: isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', to, term })
       continue
     }
@@ -82,7 +81,7 @@ export function campaign(raft: Raft, kind: CampaignKind): void {
   }
 }
 
-/** Counts the vote in `message` and says what the votes so far decide. */
+/** Records the vote in `message` and returns the result of the election so far. */
 export function countVote(raft: Raft, message: RaftMessage): VoteResult {
   const { type, from, reject } = message
   const kind = reject ? `${type} rejection` : type
@@ -96,8 +95,8 @@ export function countVote(raft: Raft, message: RaftMessage): VoteResult {
 }
 
 /**
- * Whether a request must be ignored because this member heard from a leader less than a timeout
- * ago.
+ * Whether a vote request must be ignored because the leader's lease has not expired: this member
+ * heard from the leader less than an election timeout ago.
  */
 export function isRefusedByLease(raft: Raft, request: RaftMessage): boolean {
   const { electionTicks, checkQuorum } = raft.config
@@ -116,9 +115,7 @@ function isCampaignTransfer(context: Uint8Array): boolean {
   return context.every((byte, at) => byte === CAMPAIGN_TRANSFER[at])
 }
 
-/**
- * Answers MsgVote and MsgPreVote of the present term, or of a later one in the case of a pre-vote.
- */
+/** Responds to a MsgVote or MsgPreVote of the current term, or to a MsgPreVote of a later one. */
 export function answerVote(raft: Raft, request: RaftMessage): void {
   const { from, term, logTerm, index } = request
   const isPreVote = request.type === 'MsgPreVote'
@@ -127,10 +124,11 @@ export function answerVote(raft: Raft, request: RaftMessage): void {
     raft.vote === from ||
     (raft.vote === NO_MEMBER && raft.lead === NO_MEMBER) ||
     (isPreVote && term > raft.term)
-  // A learner votes too: it may have been promoted without knowing it yet, and its vote be needed.
+  // A learner votes too: it may have been promoted without knowing it, and its vote may be needed.
   if (canVote && raft.log.isUpToDate({ term: logTerm, index })) {
     raft.logger.info(() => describeVote(raft, 'cast', request))
-    // The request's term, not ours: the pre-candidate compares it with the term that it asked for.
+    // Respond with the request's term, not ours: a pre-candidate compares it with the term it asked
+    // for.
     raft.send({ type, to: from, term })
     if (isPreVote) return
     raft.electionElapsed = 0
@@ -140,7 +138,7 @@ export function answerVote(raft: Raft, request: RaftMessage): void {
   refuseVote(raft, request)
 }
 
-/** Refuses at this member's own term. */
+/** Rejects a vote request with this member's own term. */
 export function refuseVote(raft: Raft, request: RaftMessage): void {
   raft.logger.info(() => describeVote(raft, 'rejected', request))
   const type = request.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp'

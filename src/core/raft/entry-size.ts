@@ -6,7 +6,7 @@ const TWO_TO_THE_35TH = 2 ** 35
 const TWO_TO_THE_42ND = 2 ** 42
 const TWO_TO_THE_49TH = 2 ** 49
 
-/** Bytes of a protobuf varint; `value` is a whole number in [0, 2^53 - 1]. */
+/** Size of a protobuf varint; `value` is an integer in [0, 2^53 - 1]. */
 export function varintSize(value: number): number {
   if (value < 0x80) return 1
   if (value < 0x4000) return 2
@@ -17,14 +17,11 @@ export function varintSize(value: number): number {
   return value < TWO_TO_THE_49TH ? 7 : 8
 }
 
-/**
- * Encoded bytes of an entry: what limits of messages and of applying count. Equal to its codec's
- * output.
- */
+/** Exact encoded size of an entry, as counted by the message and apply limits. */
 export function entrySize(entry: Entry): number {
   const { data, index, term } = entry
   const dataBytes = data.length
-  // Most numbers are small: they take a byte for each seven bits, and no call.
+  // Inlined fast path for small numbers: one byte per seven bits.
   const size =
     4 +
     (term < 0x80 ? 1 : varintSize(term)) +
@@ -33,26 +30,21 @@ export function entrySize(entry: Entry): number {
   return size + 1 + Math.ceil((32 - Math.clz32(dataBytes)) / 7) + dataBytes
 }
 
-/** Encoded bytes of all entries, without what a message adds around each. */
+/** Total encoded size of the entries, without their framing in a message. */
 export function entriesSize(entries: readonly Entry[]): number {
   let size = 0
   for (let i = 0; i < entries.length; i++) size += entrySize(entries[i] as Entry)
   return size
 }
 
-/**
- * Payload bytes of all entries: what the uncommitted and the in-flight limits count. 0 for a no-op.
- */
+/** Total payload size, as counted by the uncommitted and in-flight limits. 0 for a no-op entry. */
 export function payloadsSize(entries: readonly Entry[]): number {
   let size = 0
   for (let i = 0; i < entries.length; i++) size += (entries[i] as Entry).data.length
   return size
 }
 
-/**
- * How many entries of `entries` from `from` (inclusive) to `to` (exclusive) fit into `bytesMax`,
- * but at least one. Places are 0-based.
- */
+/** Number of entries in the array range [from, to) that fit into `bytesMax`, but at least one. */
 export function countWithin(
   entries: readonly Entry[],
   range: Readonly<{ from: number; to: number; bytesMax: number }>,

@@ -1,4 +1,4 @@
-/** What a follower does, and what any member does that hears from the leader of its term. */
+/** Handles a message as a follower. */
 import { idToHex, NO_MEMBER } from '../../base/ids.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import { restoreConfiguration } from './configuration.js'
@@ -39,14 +39,14 @@ export function stepFollower(raft: Raft, message: RaftMessage): ProposeResult {
           `${name} [term ${raft.term}] received MsgTimeoutNow from ${idToHex(message.from)} ` +
           'and starts an election to get leadership.',
       )
-      // No pre-vote: the leader itself asked for this election, so it disturbs no working leader.
+      // Skip the pre-vote: the leader requested this election, so it disrupts no working leader.
       startElection(raft, 'transfer')
       return 'ok'
     case 'MsgReadIndex':
       forwardRead(raft, message)
       return 'ok'
     case 'MsgReadIndexResp':
-      takeReadState(raft, message)
+      handleReadIndexResponse(raft, message)
       return 'ok'
     default:
       return 'ok'
@@ -82,7 +82,7 @@ function forwardRead(raft: Raft, message: RaftMessage): void {
   raft.send({ type: 'MsgReadIndex', from, to: raft.lead, entries: message.entries })
 }
 
-function takeReadState(raft: Raft, message: RaftMessage): void {
+function handleReadIndexResponse(raft: Raft, message: RaftMessage): void {
   const [entry] = message.entries
   if (entry === undefined || message.entries.length !== 1) {
     raft.logger.error(
@@ -107,20 +107,20 @@ function forgetLeader(raft: Raft): void {
   raft.lead = NO_MEMBER
 }
 
-/** MsgApp of the leader of this term: append, and say how far the logs agree. */
+/** Handles a MsgApp from the current leader, and responds with how far the logs match. */
 export function acceptAppend(raft: Raft, message: RaftMessage): void {
   const { log } = raft
   const { from, index, logTerm, entries, commit } = message
   if (index < log.committed) {
-    // What is committed here is in the leader's log too: skip the comparison.
+    // Committed entries are in the leader's log too, so they need no comparison.
     raft.send({ type: 'MsgAppResp', to: from, index: log.committed })
     return
   }
   const committedBefore = log.committed
   const last = log.maybeAppend({ previous: { term: logTerm, index }, entries }, commit)
   if (last !== undefined) {
-    // To the leader this is a lost answer. If it needs one, it sends the append again behind its
-    // next heartbeat, and then the commit index is no news.
+    // To the leader, a skipped response looks like a lost one. If it needs one, it repeats the
+    // append after its next heartbeat, and that append no longer advances the commit index.
     const isCommitOnly = entries.length === 0 && log.committed > committedBefore
     if (isCommitOnly && !raft.config.answersCommitOnly) return
     raft.send({ type: 'MsgAppResp', to: from, index: last })
@@ -131,8 +131,9 @@ export function acceptAppend(raft: Raft, message: RaftMessage): void {
       `${raft.name} [logterm: ${log.termOrZero(index)}, index: ${index}] rejected MsgApp ` +
       `[logterm: ${logTerm}, index: ${index}] from ${idToHex(from)}`,
   )
-  // The hint skips all of our entries whose term is above `logTerm`: the leader has none of those
-  // at or below `index`. So a long stretch of foreign entries costs one round, not one per entry.
+  // The hint skips all of our entries with a term above `logTerm`, because the leader has none of
+  // those at or below `index`. A long run of conflicting entries then costs one round trip, not one
+  // per entry.
   const hint = log.findConflictByTerm(minIndex(index, log.lastIndex()), logTerm)
   raft.send({
     type: 'MsgAppResp',
@@ -149,7 +150,7 @@ export function acceptHeartbeat(raft: Raft, message: RaftMessage): void {
   raft.send({ type: 'MsgHeartbeatResp', to: message.from, context: message.context })
 }
 
-/** MsgSnap of the leader of this term: start anew from it, unless this log has it all. */
+/** Handles a MsgSnap from the current leader: restores it, unless the log already covers it. */
 export function acceptSnapshot(raft: Raft, message: RaftMessage): void {
   const { snapshot } = message
   const isRestored = snapshot !== undefined && !isEmptySnapshot(snapshot) && restore(raft, snapshot)

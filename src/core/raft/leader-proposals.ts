@@ -8,7 +8,7 @@ import type { Raft } from './raft.js'
 import { DROPPED, type ProposeResult } from './raft-outcome.js'
 import { broadcastAppend } from './replication.js'
 
-/** Appends proposed entries to the leader's log and sends them on, or drops them all. */
+/** Appends proposed entries to the leader's log and replicates them, or drops them all. */
 export function proposeAsLeader(raft: Raft, proposed: readonly Entry[]): ProposeResult {
   invariant(proposed.length > 0, 'stepped empty MsgProp')
   if (!raft.tracker.progress.has(raft.id)) return DROPPED['not-a-member']
@@ -27,14 +27,14 @@ export function proposeAsLeader(raft: Raft, proposed: readonly Entry[]): Propose
   return 'ok'
 }
 
-/** Puts an empty entry in the place of each configuration change that cannot be made now. */
+/** Replaces each configuration change that is not allowed now with an empty entry. */
 function checkedConfChanges(raft: Raft, proposed: readonly Entry[]): readonly Entry[] {
   let checked: Entry[] | undefined
   for (let i = 0; i < proposed.length; i++) {
     const entry = proposed[i] as Entry
     if (entry.type === 'EntryNormal') continue
-    const obstacle = obstacleTo(raft, entry)
-    if (obstacle === undefined) {
+    const rejection = rejectionOf(raft, entry)
+    if (rejection === undefined) {
       raft.pendingConfIndex = addIndex(nextIndex(raft.log.lastIndex()), i)
       continue
     }
@@ -44,29 +44,29 @@ function checkedConfChanges(raft: Raft, proposed: readonly Entry[]): readonly En
   return checked ?? proposed
 }
 
-/** Why a configuration change may not enter the log; `undefined` when it may. */
-function obstacleTo(raft: Raft, entry: Entry): string | undefined {
+/** Why a configuration change may not be appended; undefined if it may. */
+function rejectionOf(raft: Raft, entry: Entry): string | undefined {
   const change = decodeConfChange(entry)
   if (change === undefined) return undefined
   const applied = raft.log.applied
   const isJoint = raft.tracker.config.outgoing.size > 0
   const isLeaving = asConfChangeV2(change).changes.length === 0
-  let obstacle: string | undefined
+  let rejection: string | undefined
   if (raft.pendingConfIndex > applied) {
-    obstacle =
+    rejection =
       `possible unapplied conf change at index ${raft.pendingConfIndex} ` +
       `(applied to ${applied})`
   } else if (isJoint && !isLeaving) {
-    obstacle = 'must transition out of joint config first'
+    rejection = 'must transition out of joint config first'
   } else if (!isJoint && isLeaving) {
-    obstacle = 'not in joint state; refusing empty conf change'
+    rejection = 'not in joint state; refusing empty conf change'
   }
-  if (obstacle === undefined || raft.config.disableConfChangeValidation) return undefined
-  const reason = obstacle
+  if (rejection === undefined || raft.config.disableConfChangeValidation) return undefined
+  const reason = rejection
   raft.logger.info(
     () =>
       `${raft.name} ignoring conf change ${describeConfChange(change)} at config ` +
       `${describeConfig(raft.tracker.config)}: ${reason}`,
   )
-  return obstacle
+  return rejection
 }

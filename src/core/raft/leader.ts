@@ -1,4 +1,4 @@
-/** What a leader does. */
+/** Handles a message as the leader. */
 import { idToHex, type MemberId, NO_MEMBER, ZERO_INDEX } from '../../base/ids.js'
 import { describeProgress } from './describe.js'
 import { proposeAsLeader } from './leader-proposals.js'
@@ -42,13 +42,13 @@ export function stepLeader(raft: Raft, message: RaftMessage): ProposeResult {
       else onAppendAccepted(raft, progress, message)
       return 'ok'
     case 'MsgHeartbeatResp':
-      onHeartbeatAnswered(raft, progress, message)
+      onHeartbeatResponse(raft, progress, message)
       return 'ok'
     case 'MsgSnapStatus':
       onSnapshotReported(raft, progress, message)
       return 'ok'
     case 'MsgUnreachable':
-      // What was sent optimistically is probably lost: find out anew where the follower is.
+      // Optimistically sent entries were probably lost, so probe the follower again.
       if (progress.state === 'replicate') progress.becomeProbe()
       raft.logger.debug(
         () =>
@@ -76,10 +76,10 @@ function checkQuorum(raft: Raft): void {
 }
 
 /**
- * The follower's log does not have what the message referred to. Its hint says where it ends or,
- * when its term is given, that it has nothing of a later term below: the leader then skips all of
- * its own entries of later terms (Raft §5.3, end), so that each round passes at least one whole
- * term.
+ * The follower's log lacks the entry that the append referred to. The hint is the end of its log
+ * or, if it has a term, says that the follower has no later term below that index. The leader then
+ * skips all of its own entries with later terms (end of Raft §5.3), so that each round trip skips
+ * at least one whole term.
  */
 function onAppendRejected(raft: Raft, progress: Progress, message: RaftMessage): void {
   const { rejectHint, logTerm, index } = message
@@ -102,20 +102,20 @@ function onAppendRejected(raft: Raft, progress: Progress, message: RaftMessage):
 /** The follower has everything up to the message's index. */
 function onAppendAccepted(raft: Raft, progress: Progress, message: RaftMessage): void {
   const { index } = message
-  const isNews = progress.maybeUpdate(index)
-  // Not news, yet worth something: it shows a probed follower to be where it was thought to be.
+  const isAdvanced = progress.maybeUpdate(index)
+  // A response that does not advance `match` can still confirm the position of a probe.
   const endsProbe = progress.match === index && progress.state === 'probe'
-  if (!isNews && !endsProbe) return
+  if (!isAdvanced && !endsProbe) return
   const isOther = progress.id !== raft.id
   advanceState(raft, progress, message)
   if (maybeCommit(raft)) {
     releasePostponedReads(raft)
     broadcastAppend(raft)
   } else if (isOther && progress.canBumpCommit(raft.log.committed)) {
-    // It may not know yet what is committed; the next heartbeat would tell, but later.
+    // Send the commit index now instead of with the next heartbeat.
     sendAppend(raft, progress)
   }
-  // Room may have become free in the window for several messages of limited size.
+  // The in-flight window may now have capacity for several size-limited messages.
   if (isOther) while (maybeSendAppend(raft, progress, false));
   if (progress.id === raft.leadTransferee && progress.match === raft.log.lastIndex()) {
     raft.logger.info(
@@ -131,7 +131,7 @@ function advanceState(raft: Raft, progress: Progress, message: RaftMessage): voi
       progress.becomeReplicate()
       return
     case 'snapshot':
-      // Whichever snapshot brought it here: what counts is that the log connects to it again.
+      // It does not matter which snapshot the follower has, only that our log continues from it.
       if (progress.match + 1 < raft.log.firstIndex()) return
       raft.logger.debug(
         () =>
@@ -147,10 +147,10 @@ function advanceState(raft: Raft, progress: Progress, message: RaftMessage): voi
   }
 }
 
-function onHeartbeatAnswered(raft: Raft, progress: Progress, message: RaftMessage): void {
+function onHeartbeatResponse(raft: Raft, progress: Progress, message: RaftMessage): void {
   progress.recentActive = true
   progress.isAppendPaused = false
-  // With a full window this is an empty append: it gets replication going again when all was lost.
+  // With a full window this sends an empty append, which restarts replication if all were lost.
   if (progress.match < raft.log.lastIndex() || progress.state === 'probe') {
     sendAppend(raft, progress)
   }
@@ -167,7 +167,7 @@ function onSnapshotReported(raft: Raft, progress: Progress, message: RaftMessage
       `${raft.name} snapshot ${verdict}, resumed sending replication messages to ` +
       `${idToHex(progress.id)} [${describeProgress(progress)}]`,
   )
-  // After success its append reply comes next; after failure a heartbeat interval should pass.
+  // After a success, wait for its MsgAppResp. After a failure, wait for a heartbeat interval.
   progress.isAppendPaused = true
 }
 
@@ -201,7 +201,7 @@ function transferLeadership(raft: Raft, progress: Progress): void {
     return
   }
   logger.info(() => `${name} [term ${raft.term}] starts to transfer leadership to ${toName}`)
-  // It has one election timeout for this.
+  // The transfer must finish within one election timeout.
   raft.electionElapsed = 0
   raft.leadTransferee = to
   if (progress.match !== raft.log.lastIndex()) {

@@ -1,6 +1,6 @@
 import type { LogIndex, Term } from '../../base/ids.js'
 
-/** Names one entry: no two entries of a Raft group share both (Log Matching, Raft §5.3). */
+/** Identifies an entry: no two entries share both term and index (Log Matching, Raft §5.3). */
 export interface LogPosition {
   readonly term: Term
   readonly index: LogIndex

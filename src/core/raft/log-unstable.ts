@@ -8,23 +8,21 @@ import type { RaftLogger } from './logger.js'
 import { NO_ENTRIES } from './message.js'
 
 /**
- * The part of the log that storage does not have for certain: entries from `offset` on, and perhaps
- * a snapshot that comes before them. What is below `offsetInProgress` has been handed out for
- * writing. Invariant: offset <= offsetInProgress <= last + 1. The fields are written here alone.
+ * The part of the log that may not be in stable storage yet: the entries from `offset` on, and
+ * possibly a snapshot that precedes them. Entries below `offsetInProgress` are being written.
+ * Invariant: offset <= offsetInProgress <= last + 1. The fields are read-only outside this class.
  */
 export class UnstableLog {
   readonly #logger: RaftLogger
-  /**
-   * The entries start at place #start; what is before it is stable and awaits the next clean-up.
-   */
+  /** The unstable entries start at #start. Earlier elements are stable and await removal. */
   #entries: Entry[] = []
   #start = 0
-  /** Index of the first unstable entry, present or to come. */
+  /** Index of the first unstable entry, which may not exist yet. */
   offset: LogIndex
   offsetInProgress: LogIndex
-  /** Index of the last entry of the whole log: without entries here, the one before `offset`. */
+  /** Index of the last entry of the whole log; `offset - 1` if there are no unstable entries. */
   last: LogIndex
-  /** The snapshot that is not installed for certain. */
+  /** An incoming snapshot whose installation has not been confirmed. */
   snapshot: Snapshot | undefined
   #isSnapshotInProgress = false
 
@@ -39,7 +37,7 @@ export class UnstableLog {
     return this.last + 1 - this.offset
   }
 
-  /** Term at `index`, when it is here. */
+  /** The term at `index`, if the unstable log has it. */
   maybeTerm(index: LogIndex): Term | undefined {
     if (index < this.offset) {
       const metadata = this.snapshot?.metadata
@@ -48,26 +46,24 @@ export class UnstableLog {
     return this.#entries[this.#start + (index - this.offset)]?.term
   }
 
-  /** A copy of the entries not yet handed out. */
+  /** A copy of the entries that are not being written yet. */
   nextEntries(): readonly Entry[] {
     if (this.offsetInProgress > this.last) return NO_ENTRIES
     return this.#entries.slice(this.#start + (this.offsetInProgress - this.offset))
   }
 
-  /** The snapshot if it has not been handed out. */
+  /** The snapshot, if it is not being written yet. */
   nextSnapshot(): Snapshot | undefined {
     return this.#isSnapshotInProgress ? undefined : this.snapshot
   }
 
-  /** Everything here has been handed out. */
+  /** Marks all entries and the snapshot as being written. */
   acceptInProgress(): void {
     this.offsetInProgress = nextIndex(this.last)
     if (this.snapshot !== undefined) this.#isSnapshotInProgress = true
   }
 
-  /**
-   * Storage has everything up to `position`; ignored when that entry is not the one here any more.
-   */
+  /** Marks entries up to `position` as stable. Ignored if that entry has since been replaced. */
   stableTo(position: LogPosition): void {
     const { index, term } = position
     const ourTerm = this.maybeTerm(index)
@@ -90,8 +86,7 @@ export class UnstableLog {
     this.#start += index + 1 - this.offset
     this.offset = nextIndex(index)
     this.offsetInProgress = maxIndex(this.offsetInProgress, this.offset)
-    // Copying when half is garbage costs O(1) per entry over time and keeps at most twice the
-    // memory.
+    // Copying when half is garbage costs amortized O(1) per entry and at most doubles the memory.
     if (this.#start * 2 >= this.#entries.length) {
       this.#entries = this.#entries.slice(this.#start)
       this.#start = 0
@@ -103,7 +98,7 @@ export class UnstableLog {
     if (this.snapshot?.metadata.index === index) this.snapshot = undefined
   }
 
-  /** The log is to start anew behind `snapshot`. */
+  /** Resets the log to start after `snapshot`. */
   restore(snapshot: Snapshot): void {
     this.last = snapshot.metadata.index
     this.offset = nextIndex(this.last)
@@ -114,7 +109,7 @@ export class UnstableLog {
     this.#isSnapshotInProgress = false
   }
 
-  /** Puts consecutive entries in their place; what was there and behind is dropped. */
+  /** Appends consecutive entries, after dropping any existing ones from their first index on. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const first = entries[0]
     const last = entries.at(-1)

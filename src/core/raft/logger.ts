@@ -1,6 +1,6 @@
 /**
- * Where the core's log lines go. The texts are etcd's own, because operators and tools know them.
- * A line comes as a closure, so that nothing is formatted for a level that is off.
+ * Receives Raft's log lines. The messages are etcd's, because operators and tools know them. Each
+ * is passed as a closure, so that nothing is formatted for a disabled level.
  */
 export interface RaftLogger {
   debug(text: () => string): void

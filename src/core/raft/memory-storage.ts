@@ -26,7 +26,7 @@ const EMPTY_CONF_STATE: ConfState = {
   autoLeave: false,
 }
 
-/** Stands in the place of a compacted entry, so that its data can be freed before its chunk is. */
+/** Placeholder for a compacted entry, so that its data can be freed before its chunk is. */
 const COMPACTED_ENTRY: Entry = {
   type: 'EntryNormal',
   term: ZERO_TERM,
@@ -35,10 +35,9 @@ const COMPACTED_ENTRY: Entry = {
 }
 
 /**
- * The log in memory, in chunks: appending and reading cost O(entries asked for), compacting
- * O(entries dropped), whatever the length. What is durable is the caller's business: entries are
- * put here when they are. The unused front of the first chunk starts after a compaction; the last
- * chunk grows.
+ * The Raft log in memory, in chunks. Appending, reading and compacting cost O(entries affected),
+ * whatever the log's length. The caller is responsible for durability, and adds entries once they
+ * are durable. Compaction leaves an unused prefix in the first chunk; the last chunk grows.
  */
 export class MemoryStorage implements RaftStorage {
   #hardState: HardState = { term: ZERO_TERM, vote: NO_MEMBER, commit: ZERO_INDEX }
@@ -50,7 +49,7 @@ export class MemoryStorage implements RaftStorage {
   #compactedIndex: LogIndex = ZERO_INDEX
   #compactedTerm: Term = ZERO_TERM
   #chunks: Entry[][] = []
-  /** Place of the first entry within the first chunk. */
+  /** Position of the first entry in the first chunk. */
   #start = 0
   #count = 0
   #payloadBytes = 0
@@ -59,12 +58,12 @@ export class MemoryStorage implements RaftStorage {
     return { hardState: this.#hardState, confState: this.#snapshot.metadata.confState }
   }
 
-  /** Bytes of the payloads that are here. */
+  /** Total payload size of the stored entries. */
   get payloadBytes(): number {
     return this.#payloadBytes
   }
 
-  /** The last entry to let go of, so that the payloads behind it take at most `bytesMax`. */
+  /** The index up to which to compact so that the remaining payloads take at most `bytesMax`. */
   cutFor(bytesMax: number): LogIndex {
     let bytes = this.#payloadBytes
     let index = this.#compactedIndex
@@ -102,12 +101,12 @@ export class MemoryStorage implements RaftStorage {
     if (low <= this.#compactedIndex) return 'compacted'
     if (this.#count === 0 || high > this.lastIndex() + 1) return 'unavailable'
     if (low >= high) return NO_ENTRIES
-    let place = this.#start + (low - this.#compactedIndex - 1)
-    if (high - low === 1) return [this.#inPlace(place)]
+    let position = this.#start + (low - this.#compactedIndex - 1)
+    if (high - low === 1) return [this.#atPosition(position)]
     const found: Entry[] = []
     let size = 0
-    for (let left = high - low; left > 0; left--, place++) {
-      const entry = this.#inPlace(place)
+    for (let left = high - low; left > 0; left--, position++) {
+      const entry = this.#atPosition(position)
       size += entrySize(entry)
       if (size > bytesMax && found.length > 0) break
       found.push(entry)
@@ -120,8 +119,7 @@ export class MemoryStorage implements RaftStorage {
   }
 
   /**
-   * Adds consecutive entries; they replace what is at their indexes and behind. Compacted ones are
-   * skipped.
+   * Appends consecutive entries, replacing any from their first index on. Skips compacted indexes.
    */
   append(entries: readonly Entry[]): void {
     const [first] = entries
@@ -140,8 +138,8 @@ export class MemoryStorage implements RaftStorage {
   }
 
   /**
-   * Drops entries up to and including `index`; 'compacted' when that has happened already. The
-   * caller must have applied them. An index beyond the log is a programmer error.
+   * Drops entries up to and including `index`, which must be applied. Returns 'compacted' if they
+   * are already gone. An index beyond the log is a programming error.
    */
   compact(index: LogIndex): 'ok' | Compacted {
     if (index <= this.#compactedIndex) return 'compacted'
@@ -158,18 +156,20 @@ export class MemoryStorage implements RaftStorage {
     const dropped = index - this.#compactedIndex
     const end = this.#start + dropped
     const wholeChunks = Math.floor(end / CHUNK_ENTRIES)
-    const letGo = wholeChunks === 0 ? this.#start : 0
+    const clearFrom = wholeChunks === 0 ? this.#start : 0
     this.#chunks.splice(0, wholeChunks)
     this.#start = end - wholeChunks * CHUNK_ENTRIES
-    // What stays of the first chunk may be large payloads: let go of them now.
-    this.#chunks[0]?.fill(COMPACTED_ENTRY, letGo, this.#start)
+    // Release the compacted entries of the first chunk now, because their payloads may be large.
+    this.#chunks[0]?.fill(COMPACTED_ENTRY, clearFrom, this.#start)
     this.#count -= dropped
     this.#compactedIndex = index
     this.#compactedTerm = term
     return 'ok'
   }
 
-  /** Starts anew behind `snapshot`; 'out-of-date' when a newer one is here. */
+  /**
+   * Resets the log to start after `snapshot`. Returns 'out-of-date' unless the snapshot is newer.
+   */
   applySnapshot(snapshot: Snapshot): 'ok' | 'out-of-date' {
     const { index, term } = snapshot.metadata
     if (this.#snapshot.metadata.index >= index) return 'out-of-date'
@@ -184,9 +184,9 @@ export class MemoryStorage implements RaftStorage {
   }
 
   /**
-   * Remembers the state at `index`, to be sent to members that are behind the log; the log stays
-   * (see compact). Without `confState` the last snapshot's goes on. 'out-of-date' when a newer one
-   * is here.
+   * Stores the snapshot at `index`, to be sent to members that need compacted entries. It does not
+   * compact the log. `confState` defaults to that of the previous snapshot. Returns 'out-of-date'
+   * unless the snapshot is newer.
    */
   createSnapshot(
     options: Readonly<{ index: LogIndex; data: Uint8Array; confState?: ConfState }>,
@@ -205,12 +205,12 @@ export class MemoryStorage implements RaftStorage {
   }
 
   #at(index: LogIndex): Entry {
-    return this.#inPlace(this.#start + (index - this.#compactedIndex - 1))
+    return this.#atPosition(this.#start + (index - this.#compactedIndex - 1))
   }
 
-  #inPlace(place: number): Entry {
-    const chunk = this.#chunks[Math.floor(place / CHUNK_ENTRIES)]
-    const entry = chunk?.[place % CHUNK_ENTRIES]
+  #atPosition(position: number): Entry {
+    const chunk = this.#chunks[Math.floor(position / CHUNK_ENTRIES)]
+    const entry = chunk?.[position % CHUNK_ENTRIES]
     invariant(entry !== undefined, 'an entry within the bounds must be there')
     return entry
   }
@@ -218,7 +218,7 @@ export class MemoryStorage implements RaftStorage {
   #truncate(count: number): void {
     if (count === this.#count) return
     for (let at = count; at < this.#count; at++) {
-      this.#payloadBytes -= this.#inPlace(this.#start + at).data.length
+      this.#payloadBytes -= this.#atPosition(this.#start + at).data.length
     }
     const end = this.#start + count
     const wholeChunks = Math.floor(end / CHUNK_ENTRIES)

@@ -15,7 +15,7 @@ export const LOCAL_APPEND_THREAD: MemberId = memberId(0xffff_ffff_ffff_ffffn)
 export const LOCAL_APPLY_THREAD: MemberId = memberId(0xffff_ffff_ffff_fffen)
 
 /**
- * A message of the core: what crosses the wire, plus `responses`, which never does.
+ * A Raft message: the wire message plus `responses`, which is never sent.
  *
  * MsgStorageAppend carries the hard state in `term`, `vote` and `commit` (all zero: unchanged), the
  * `entries` to append and the `snapshot` to install. MsgStorageApply carries the `entries` to
@@ -38,7 +38,7 @@ export type MessageType = Message['type']
 export const NO_BYTES: Uint8Array = new Uint8Array(0)
 export const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
-/** What may be set when making a message; everything else is zero. */
+/** The fields for `createMessage`. Omitted ones are zero. */
 export interface MessageFields {
   readonly type: MessageType
   readonly to?: MemberId
@@ -56,9 +56,7 @@ export interface MessageFields {
   readonly responses?: readonly RaftMessage[] | undefined
 }
 
-/**
- * Makes a whole message: fields left out are zero or empty. `from` and `term` override the fields'.
- */
+/** Creates a complete message. The parameters `from` and `term` override those in `fields`. */
 export function createMessage(
   fields: MessageFields,
   from: MemberId = fields.from ?? NO_MEMBER,
@@ -89,9 +87,7 @@ export function hardStateOf(message: RaftMessage): HardState | undefined {
   return { term, vote, commit }
 }
 
-/**
- * Whether a snapshot is absent or says nothing: etcd <= 3.5 sends an empty one with every message.
- */
+/** Whether a snapshot is absent or empty. etcd <= 3.5 sends an empty one with every message. */
 export function isEmptySnapshot(snapshot: Snapshot | undefined): boolean {
   return snapshot === undefined || snapshot.metadata.index === 0
 }
@@ -101,7 +97,9 @@ export function isLocalThread(id: MemberId): boolean {
   return id === LOCAL_APPEND_THREAD || id === LOCAL_APPLY_THREAD
 }
 
-/** Messages that only this member may give itself; from the network they are refused. */
+/**
+ * Messages that are valid only within a member. They are rejected if they come from the network.
+ */
 export const LOCAL_MESSAGES: ReadonlySet<MessageType> = new Set([
   'MsgHup',
   'MsgBeat',
@@ -114,7 +112,7 @@ export const LOCAL_MESSAGES: ReadonlySet<MessageType> = new Set([
   'MsgStorageApplyResp',
 ] as const)
 
-/** Messages that answer another member's; from an unknown member they are refused. */
+/** Responses to another member's message. They are rejected if they come from an unknown member. */
 export const RESPONSE_MESSAGES: ReadonlySet<MessageType> = new Set([
   'MsgAppResp',
   'MsgVoteResp',

@@ -23,20 +23,20 @@ export interface LogSlice {
 }
 
 /**
- * The log: what storage has, then what it does not have yet. Invariants:
- * applied <= applying <= committed <= lastIndex. None of them ever decreases.
+ * The Raft log: the stable entries in storage, followed by the unstable ones. Invariants: applied
+ * <= applying <= committed <= lastIndex. None of the first three ever decreases.
  */
 export class RaftLog {
   readonly #storage: RaftStorage
   readonly #logger: RaftLogger
-  /** What storage does not have for certain. */
+  /** Entries and snapshot that may not be in stable storage yet. */
   readonly unstable: UnstableLog
   readonly #applyingBytesMax: number
-  /** Highest index known to be on a quorum. Written here alone, as the next one is. */
+  /** Highest index known to be on a quorum. Like `applied`, read-only outside this class. */
   committed: LogIndex
   /** Highest index that the state machine has acknowledged. */
   applied: LogIndex
-  /** Highest index that was handed out for applying. */
+  /** Highest index that was delivered to the state machine. */
   applying: LogIndex
   /** Encoded bytes of the entries in (applied, applying]. */
   #applyingBytes = 0
@@ -82,7 +82,7 @@ export class RaftLog {
     return term
   }
 
-  /** Term at `index`; of firstIndex() - 1 too, as appends refer to it. */
+  /** The term at `index`. Also available for firstIndex() - 1, because appends refer to it. */
   term(index: LogIndex): Term | Compacted | Unavailable {
     const { last, offset, snapshot } = this.unstable
     if (index > last) return 'unavailable'
@@ -90,7 +90,7 @@ export class RaftLog {
     return this.unstable.maybeTerm(index) ?? 'compacted'
   }
 
-  /** The same, 0 when the index is out of bounds: for messages and log lines. */
+  /** Like `term`, but 0 if the index is out of bounds. For messages and log lines. */
   termOrZero(index: LogIndex): Term {
     const term = this.term(index)
     return typeof term === 'number' ? term : ZERO_TERM
@@ -100,16 +100,15 @@ export class RaftLog {
     return this.term(position.index) === position.term
   }
 
-  /** Raft §5.4.1: whether a log that ends at `theirs` is at least as complete as this one. */
+  /** Raft §5.4.1: whether a log that ends at `theirs` is at least as up to date as this one. */
   isUpToDate(theirs: LogPosition): boolean {
     const ourTerm = this.lastTerm()
     return theirs.term > ourTerm || (theirs.term === ourTerm && theirs.index >= this.unstable.last)
   }
 
   /**
-   * Appends what a leader sent and commits up to `committed`, as far as the leader's log is known
-   * to be here. Returns the last index of the slice, or `undefined` when the entry before it does
-   * not match.
+   * Appends the leader's entries and commits up to `committed`, but not past those entries. Returns
+   * the last index of the slice, or undefined if the entry before it does not match.
    */
   maybeAppend(slice: LogSlice, committed: LogIndex): LogIndex | undefined {
     if (!this.matches(slice.previous)) return undefined
@@ -129,7 +128,9 @@ export class RaftLog {
     return last
   }
 
-  /** Appends consecutive entries above the commit index; they replace what is there and behind. */
+  /**
+   * Appends consecutive entries above the commit index, replacing any from their first index on.
+   */
   append(entries: readonly Entry[]): LogIndex {
     const first = entries[0]
     if (first === undefined) return this.unstable.last
@@ -142,9 +143,7 @@ export class RaftLog {
     return this.unstable.last
   }
 
-  /**
-   * Index of the first entry that is not here like this: it conflicts, or is new. 0 = all are here.
-   */
+  /** Index of the first entry that conflicts with this log or is new; 0 if all are present. */
   #findConflict(entries: readonly Entry[]): LogIndex {
     for (const { index, term } of entries) {
       const ourTerm = this.term(index)
@@ -162,9 +161,8 @@ export class RaftLog {
   }
 
   /**
-   * The highest position at or below `index` whose term is at most `term`: the last place where a
-   * log that has `term` at or below `index` could agree with this one. Its term is 0 when it is not
-   * known.
+   * The highest position at or below `index` whose term is at most `term`. That is the last
+   * position at which a log with `term` at `index` could match this one. Its term is 0 if unknown.
    */
   findConflictByTerm(index: LogIndex, term: Term): LogPosition {
     for (let at = index; at > 0; at = previousIndex(at)) {
@@ -180,8 +178,8 @@ export class RaftLog {
   }
 
   /**
-   * Committed entries not handed out yet, as far as the limit on unapplied ones allows.
-   * `allowUnstable`: also those that storage may not have.
+   * The committed entries not yet delivered, up to the limit on unapplied bytes. With
+   * `allowUnstable`, this includes entries that are not in stable storage yet.
    */
   nextCommittedEntries(allowUnstable: boolean): readonly Entry[] {
     // A snapshot replaces the state: nothing is applied until it is installed.
@@ -233,7 +231,7 @@ export class RaftLog {
     return true
   }
 
-  /** The state machine has applied up to `index`; `bytes` of entries are no longer under way. */
+  /** The state machine has applied up to `index`; `bytes` of entries are no longer in flight. */
   appliedTo(index: LogIndex, bytes: number): void {
     invariant(
       index >= this.applied && index <= this.committed,
@@ -248,7 +246,7 @@ export class RaftLog {
     this.#isApplyingPaused = this.#applyingBytes >= this.#applyingBytesMax
   }
 
-  /** Entries up to `index`, `bytes` in all, have been handed out for applying. */
+  /** Entries up to `index`, of total size `bytes`, were delivered to the state machine. */
   acceptApplying(index: LogIndex, bytes: number, allowUnstable: boolean): void {
     invariant(
       index <= this.committed,
@@ -259,7 +257,7 @@ export class RaftLog {
     )
     this.applying = index
     this.#applyingBytes += bytes
-    // Pause when the limit is reached, or when the next entry alone would have gone over it.
+    // Pause if the limit is reached, or if the next entry would have exceeded it.
     this.#isApplyingPaused =
       this.#applyingBytes >= this.#applyingBytesMax || index < this.#appliableIndex(allowUnstable)
   }
@@ -272,7 +270,7 @@ export class RaftLog {
     this.unstable.stableSnapshotTo(index)
   }
 
-  /** Starts the log anew behind a snapshot. */
+  /** Resets the log to start after a snapshot. */
   restore(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata
     this.#logger.info(
@@ -310,7 +308,7 @@ export class RaftLog {
     const size = bytesMax === Number.POSITIVE_INFINITY ? 0 : entriesSize(stable)
     if (size >= bytesMax) return stable
     const unstable = this.unstable.slice(unstableOffset, high, bytesMax - size)
-    // "At least one" is satisfied already: a lone entry that is too large stays out.
+    // The result already has one entry, so omit a single unstable entry that is too large.
     if (unstable.length === 1 && size + entriesSize(unstable) > bytesMax) return stable
     return stable.concat(unstable)
   }

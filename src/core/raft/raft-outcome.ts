@@ -1,6 +1,6 @@
 import { exhaustive } from '../../base/invariant.js'
 
-/** Why a proposal went nowhere. The proposer may try again, here or elsewhere. */
+/** Why a proposal was dropped. The proposer may retry, on this or another member. */
 export type DropReason =
   | 'no-leader'
   | 'forwarding-disabled'
@@ -9,9 +9,7 @@ export type DropReason =
   | 'uncommitted-size-limit'
 
 export type Dropped = Readonly<{ kind: 'dropped'; reason: DropReason }>
-/**
- * The message was not looked at: only this member may say such a thing, or its sender is unknown.
- */
+/** The message was ignored: it is a local-only message, or its sender is unknown. */
 export type Refused = Readonly<{ kind: 'refused'; reason: 'local-message' | 'peer-not-found' }>
 
 export type ProposeResult = 'ok' | Dropped
@@ -19,7 +17,7 @@ export type StepResult = 'ok' | Dropped | Refused
 
 const dropped = (reason: DropReason): Dropped => Object.freeze({ kind: 'dropped', reason })
 
-/** One object per reason: a refusal costs no allocation however often it happens. */
+/** One shared object per reason, so that dropping a proposal allocates nothing. */
 export const DROPPED: Readonly<Record<DropReason, Dropped>> = {
   'no-leader': dropped('no-leader'),
   'forwarding-disabled': dropped('forwarding-disabled'),
@@ -30,7 +28,7 @@ export const DROPPED: Readonly<Record<DropReason, Dropped>> = {
 export const LOCAL_MESSAGE: Refused = Object.freeze({ kind: 'refused', reason: 'local-message' })
 export const PEER_NOT_FOUND: Refused = Object.freeze({ kind: 'refused', reason: 'peer-not-found' })
 
-/** etcd's text for what is not 'ok'. */
+/** etcd's error message for a result other than 'ok'. */
 export function outcomeText(outcome: Dropped | Refused): string {
   switch (outcome.kind) {
     case 'dropped':

@@ -4,7 +4,7 @@ import type { Raft } from './raft.js'
 import type { SoftState } from './ready.js'
 import type { Progress, ProgressState } from './tracker/progress.js'
 
-/** What a member knows of itself, at the cost of a few fields. */
+/** The part of a member's status that is cheap to get. */
 export interface BasicStatus {
   readonly id: MemberId
   readonly hardState: HardState
@@ -15,7 +15,7 @@ export interface BasicStatus {
   readonly leadTransferee: MemberId
 }
 
-/** How far a member has come, as its leader sees it. */
+/** A member's replication progress, as its leader sees it. */
 export interface ProgressStatus {
   readonly state: ProgressState
   /** Highest index known to be in the member's log. */
@@ -26,14 +26,14 @@ export interface ProgressStatus {
   readonly isPaused: boolean
   /** Heard from since the last quorum check. */
   readonly recentActive: boolean
-  /** Index of the snapshot under way; 0 = none. */
+  /** Index of the snapshot in flight; 0 = none. */
   readonly pendingSnapshot: LogIndex
-  /** MsgApp under way. */
+  /** Number of MsgApp in flight. */
   readonly inflightCount: number
   readonly inflightIsFull: boolean
 }
 
-/** The whole picture; costs a copy of the configuration, and on a leader of all progress. */
+/** The full status. Costs a copy of the configuration and, on a leader, of all progress. */
 export interface Status extends BasicStatus {
   readonly config: ConfState
   /** By ascending member id; empty unless this member leads. */

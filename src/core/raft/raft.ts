@@ -23,11 +23,12 @@ import type { RaftRole, ReadState, SoftState } from './ready.js'
 import { ProgressTracker } from './tracker/progress-tracker.js'
 
 /**
- * The state of one member and its changes of role. What happens in each role is in leader.ts,
- * candidate.ts and follower.ts; only they change the fields (RawNode is the public interface).
+ * The Raft state of one member, and its role transitions. The behaviour of each role is in
+ * leader.ts, candidate.ts and follower.ts. Only this directory changes the fields; RawNode is the
+ * public interface.
  *
- * follower -> pre-candidate -> candidate -> leader; each becomes a follower again when a message
- * has a higher term or comes from a leader; without preVote a follower becomes a candidate at once.
+ * follower -> pre-candidate -> candidate -> leader. Each becomes a follower again on a message with
+ * a higher term or from a leader. Without preVote a follower becomes a candidate directly.
  */
 export class Raft {
   readonly id: MemberId
@@ -44,22 +45,19 @@ export class Raft {
   role: RaftRole = 'follower'
   /** The leader of this term; 0 = not known. */
   lead: MemberId = NO_MEMBER
-  /** The member that a leader is handing over to; 0 = none. */
+  /** The target of a leadership transfer; 0 = none. */
   leadTransferee: MemberId = NO_MEMBER
   /**
-   * A leader takes no configuration change while one up to this index may be unapplied (thesis
+   * A leader accepts no configuration change while one up to this index may be unapplied (thesis
    * 4.1).
    */
   pendingConfIndex: LogIndex = ZERO_INDEX
-  /**
-   * Payload bytes that a leader has appended and not seen applied. An estimate, never too low for
-   * long.
-   */
+  /** Estimated payload bytes that a leader has appended but not applied. Never too low for long. */
   uncommittedBytes = 0
 
-  /** May leave at once. */
+  /** Messages that may be sent immediately. */
   messages: RaftMessage[] = []
-  /** Votes and append replies: may leave only when what they promise is durable. */
+  /** Vote and append responses, which may be sent only once the state they promise is durable. */
   messagesAfterAppend: RaftMessage[] = []
   readStates: ReadState[] = []
   readOnly = new ReadOnlyQueue()
@@ -93,7 +91,7 @@ export class Raft {
     return { term: this.term, vote: this.vote, commit: this.log.committed }
   }
 
-  /** Takes over what was persisted; its commit index must lie within the log. */
+  /** Loads the persisted hard state. Its commit index must lie within the log. */
   loadHardState(state: HardState): void {
     const last = this.log.lastIndex()
     invariant(
@@ -108,9 +106,8 @@ export class Raft {
   }
 
   /**
-   * Queues a message. Votes carry the term they are about, given by the caller; all others get this
-   * member's, except proposals and read requests: those are forwarded as if the receiver had made
-   * them.
+   * Queues a message. For votes the caller supplies the term. Other messages get this member's
+   * term, except proposals and ReadIndex requests, which are forwarded as if local to the receiver.
    */
   send(fields: MessageFields): void {
     const { type } = fields
@@ -165,8 +162,8 @@ export class Raft {
     invariant(own !== undefined, 'a leader is a member')
     own.becomeReplicate()
     own.recentActive = true
-    // There may be a change among the entries that are not committed yet; scanning them would tell,
-    // but waiting until all of them are applied is as safe.
+    // The uncommitted entries may include a configuration change. Waiting until all of them are
+    // applied is as safe as scanning them.
     this.pendingConfIndex = this.log.lastIndex()
     const isAccepted = this.appendAsLeader([EMPTY_ENTRY])
     invariant(isAccepted, 'empty entry was dropped')
@@ -174,15 +171,15 @@ export class Raft {
   }
 
   /**
-   * Gives entries their term and index and appends them. Returns false, with nothing done, when
-   * that would go over the limit on uncommitted payload. A single proposal may, when nothing else
-   * is uncommitted.
+   * Assigns term and index to entries and appends them. Does nothing and returns false if that
+   * would exceed the limit on uncommitted payload. A proposal may exceed it if nothing else is
+   * uncommitted.
    */
   appendAsLeader(proposed: readonly Entry[]): boolean {
     const bytes = payloadsSize(proposed)
     const isOver = this.uncommittedBytes + bytes > this.config.maxUncommittedEntriesBytes
-    // Empty entries always pass: those of new leaders and of leaving a joint configuration must not
-    // starve.
+    // Empty entries always pass, so that a new leader's entry or leaving a joint configuration
+    // cannot starve.
     if (this.uncommittedBytes > 0 && bytes > 0 && isOver) {
       this.logger.warning(
         () =>
@@ -200,15 +197,14 @@ export class Raft {
       entries[i] = { type, term, index: addIndex(first, i), data }
     }
     const last = this.log.append(entries)
-    // The leader's own acknowledgement, once durable like all others: it may come after a
-    // quorum's.
+    // The leader acknowledges its own entries once they are durable, possibly after a quorum has.
     this.send({ type: 'MsgAppResp', to: this.id, index: last })
     return true
   }
 
   /** Entries of `bytes` payload were applied. */
   reduceUncommitted(bytes: number): void {
-    // Entries of former leaders were never counted, so this can go below what is left.
+    // Entries of earlier leaders were never counted, so `bytes` can exceed the current value.
     this.uncommittedBytes = Math.max(0, this.uncommittedBytes - bytes)
   }
 

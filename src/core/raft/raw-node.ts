@@ -1,6 +1,6 @@
 /**
- * The consensus core as its caller sees it: put events in (tick, step, propose, ...), take a Ready
- * out. Everything is synchronous; nothing here does I/O, keeps time or draws randomness of its own.
+ * The public interface of Raft: feed in events (tick, step, propose, ...) and take out a Ready.
+ * Everything is synchronous, with no I/O, clock or randomness of its own.
  */
 import type { LogIndex, MemberId, Term } from '../../base/ids.js'
 import { NO_MEMBER, ZERO_TERM } from '../../base/ids.js'
@@ -43,13 +43,13 @@ export type { RaftStorage } from './storage.js'
 
 const NO_READ_STATES: readonly ReadState[] = Object.freeze([])
 
-/** One member of a Raft group. Configuration errors are programmer errors and throw. */
+/** One member of a Raft group. An invalid configuration is a programming error and throws. */
 export class RawNode {
   readonly #raft: Raft
   readonly #isAsync: boolean
   #previousSoftState: SoftState
   #previousHardState: HardState
-  /** Plain mode: messages to this member itself, for when the Ready is persisted and applied. */
+  /** Synchronous mode: self-addressed messages, stepped once the Ready is persisted and applied. */
   #stepsOnAdvance: RaftMessage[] = []
 
   constructor(config: RaftConfig) {
@@ -61,8 +61,8 @@ export class RawNode {
   }
 
   /**
-   * One tick of time has passed: may start an election, send heartbeats or check the quorum.
-   * Returns false when it did none of these.
+   * Advances the logical clock by one tick, which may start an election, send heartbeats or check
+   * the quorum. Returns false if it did none of these.
    */
   tick(): boolean {
     return tick(this.#raft)
@@ -86,23 +86,22 @@ export class RawNode {
   }
 
   /**
-   * Proposes a change of the configuration. The leader turns a change that cannot follow the
-   * present one into an empty entry, so 'ok' does not mean that it will apply. Call
-   * `applyConfChange` when it commits.
+   * Proposes a configuration change. The leader replaces a change that is invalid now with an empty
+   * entry, so 'ok' does not mean that it will apply. Call `applyConfChange` when it commits.
    */
   proposeConfChange(change: ConfChange | ConfChangeV2): ProposeResult {
     return this.#proposeEntries([encodeConfChange(change)])
   }
 
   /**
-   * Applies a committed change and returns the configuration from then on. Must be called for every
-   * committed one; to refuse it, give a change whose nodeId is 0 (or a V2 with such changes).
+   * Applies a committed change and returns the new configuration. Must be called for every
+   * committed change. To reject one, pass a change whose nodeId is 0 (or a V2 with such changes).
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     return applyConfChange(this.#raft, asConfChangeV2(change))
   }
 
-  /** Takes a message from the network or from a local storage thread. */
+  /** Handles a message from the network or from a local storage thread. */
   step(message: RaftMessage): StepResult {
     const { from, type } = message
     if (from !== LOCAL_APPEND_THREAD && from !== LOCAL_APPLY_THREAD) {
@@ -115,8 +114,8 @@ export class RawNode {
   }
 
   /**
-   * Takes out the messages that wait for nothing. Heartbeats and their answers are only such: they
-   * leave without a Ready where there is no other work.
+   * Removes and returns the messages that need not wait for storage, such as heartbeats and their
+   * responses. They can be sent without a Ready if there is no other work.
    */
   takeMessages(): readonly RaftMessage[] {
     const { messages } = this.#raft
@@ -124,7 +123,10 @@ export class RawNode {
     return messages
   }
 
-  /** Whether `ready` has something to say, or more than messages that may leave at once. */
+  /**
+   * Whether `ready` would return any work, optionally ignoring messages that `takeMessages`
+   * returns.
+   */
   hasReady(what: 'anything' | 'more than messages' = 'anything'): boolean {
     const raft = this.#raft
     const { log } = raft
@@ -147,8 +149,9 @@ export class RawNode {
   }
 
   /**
-   * Takes out what is to be done. Plain mode: call `advance` before the next one. Asynchronous
-   * mode: may be called again at once; storage work arrives in the order it must be done.
+   * Returns the pending work. In synchronous mode, call `advance` before the next call. In
+   * asynchronous mode it may be called again immediately; storage work is returned in the order it
+   * must be done.
    */
   ready(): Ready {
     const raft = this.#raft
@@ -163,7 +166,7 @@ export class RawNode {
     const hardState = isNew ? raft.hardState() : undefined
     const { lead: leadBefore, role: roleBefore } = this.#previousSoftState
     const { unstable } = log
-    // Most often there is one of these at most: heartbeats and their answers come with none.
+    // Usually at most one of these is present, and for heartbeats none, so check before calling.
     const entries = unstable.offsetInProgress > unstable.last ? NO_ENTRIES : unstable.nextEntries()
     const committedEntries =
       log.applying < log.committed ? log.nextCommittedEntries(!this.#isAsync) : NO_ENTRIES
@@ -182,7 +185,7 @@ export class RawNode {
     return ready
   }
 
-  /** Plain mode only: everything in the last Ready is persisted, sent and applied. */
+  /** Synchronous mode only: reports that the last Ready is persisted, sent and applied. */
   advance(): void {
     invariant(!this.#isAsync, 'Advance must not be called when using AsyncStorageWrites')
     const steps = this.#stepsOnAdvance
@@ -191,9 +194,9 @@ export class RawNode {
   }
 
   /**
-   * Asks at which index a read that starts now is linearizable. The answer comes as a ReadState
-   * with the same context, or never (no leader, message lost): ask again after a while. Contexts
-   * must be unique.
+   * Requests the index at which a read that starts now is linearizable. The response is a ReadState
+   * with the same context. It may never arrive (no leader, message lost), so retry after a timeout.
+   * Contexts must be unique.
    */
   readIndex(context: Uint8Array): void {
     const entry: Entry = {
@@ -242,29 +245,28 @@ export class RawNode {
     }
   }
 
-  /**
-   * How sending the snapshot to `id` ended. Without a report a leader never probes that member
-   * again.
-   */
+  /** Reports the outcome of sending a snapshot. Without it, the leader never probes `id` again. */
   reportSnapshot(id: MemberId, outcome: 'finish' | 'failure'): void {
     const reject = outcome === 'failure'
     this.#stepLocal(createMessage({ type: 'MsgSnapStatus', from: id, reject }))
   }
 
-  /** Tries to hand leadership to `to`; given up after electionTicks. Followers pass the wish on. */
+  /**
+   * Tries to transfer leadership to `to`, for up to electionTicks. Followers forward the request.
+   */
   transferLeader(to: MemberId): void {
     this.#stepLocal(createMessage({ type: 'MsgTransferLeader', from: to }))
   }
 
   /**
-   * A follower forgets its leader, so that it may vote for another at once. Not with lease-based
+   * Makes a follower forget its leader, so that it can vote immediately. Not with lease-based
    * reads.
    */
   forgetLeader(): void {
     this.#stepLocal(createMessage({ type: 'MsgForgetLeader' }))
   }
 
-  /** Fixes the election timeout in force until the next change of role or term draws another. */
+  /** Overrides the randomized election timeout until the next change of role or term. */
   setRandomizedElectionTimeoutTicks(ticks: number): void {
     this.#raft.randomizedElectionTimeoutTicks = ticks
   }
@@ -318,10 +320,10 @@ export class RawNode {
   }
 
   /**
-   * The message that reports to the core that its writes are durable. It names the last entry of
-   * the whole log rather than of this Ready, and goes out as long as any entry is unstable: an
-   * append of an older term may still be under way and would otherwise be acknowledged after a
-   * newer one replaced its entries (the ABA problem). With the present term in it, an
+   * The message that tells Raft that its writes are durable. It names the last entry of the whole
+   * log rather than of this Ready, and is sent as long as any entry is unstable. An append from an
+   * older term may still be in flight, and would otherwise be acknowledged after a newer one
+   * replaced its entries (the ABA problem). Because the message has the current term, an
    * acknowledgement from an earlier term is ignored, and the next one covers its entries.
    */
   #appendAcknowledgement(snapshot: Ready['snapshot']): RaftMessage | undefined {

@@ -2,8 +2,8 @@ import type { LogIndex, MemberId } from '../../base/ids.js'
 import { NO_BYTES, type RaftMessage } from './message.js'
 
 /**
- * Reads waiting for a confirmation round, or for the first commit of a term. More are dropped:
- * readers ask again.
+ * Maximum number of reads waiting for a confirmation round, or for the first commit of a term.
+ * Further ones are dropped, and their callers retry.
  */
 export const PENDING_READS_MAX = 65_536
 const ROUND_BYTES = 6
@@ -13,23 +13,24 @@ export interface PendingRead {
   readonly request: RaftMessage
   /** The leader's commit index when the read arrived. */
   readonly index: LogIndex
-  /** Who has confirmed: always true, the form that vote results are computed from. */
+  /** The members that have confirmed. Values are always true; a Map is what vote counting takes. */
   readonly acks: Map<MemberId, boolean>
 }
 
 /**
- * The reads of a leader in one term, oldest first. One confirmation answers all before it too.
+ * The pending reads of a leader in one term, oldest first. Confirming one confirms all earlier
+ * ones.
  *
- * Each read begins a round, and heartbeats carry the round's number. They must not carry the
- * reader's context: that comes again when a question is repeated, and a late answer to the first
- * heartbeat would then confirm reads that began after it was sent.
+ * Each read starts a round, and heartbeats carry the round number. They must not carry the reader's
+ * context: a retried request reuses it, and a late response to the first heartbeat would then
+ * confirm reads that began after that heartbeat was sent.
  */
 export class ReadOnlyQueue {
   /** By round; a Map keeps the order of arrival. */
   readonly #pending = new Map<number, PendingRead>()
   #lastRound = 0
 
-  /** Takes a read in, which `leader` confirms itself. One too many changes nothing. */
+  /** Adds a read, already confirmed by `leader`. Does nothing if the queue is full. */
   add(request: RaftMessage, index: LogIndex, leader: MemberId): void {
     if (this.#pending.size >= PENDING_READS_MAX) return
     const acks = new Map<MemberId, boolean>().set(leader, true)
@@ -37,14 +38,14 @@ export class ReadOnlyQueue {
   }
 
   /**
-   * Notes that `id` answered the heartbeat with `context`. Returns all members that did; undefined
-   * when no read waits for that round.
+   * Records that `id` responded to the heartbeat with `context`. Returns all members that did;
+   * undefined if no read is waiting for that round.
    */
   acknowledge(id: MemberId, context: Uint8Array): ReadonlyMap<MemberId, boolean> | undefined {
     return this.#pending.get(roundOf(context))?.acks.set(id, true)
   }
 
-  /** Takes out the read of the round that `context` names, and all that came before it. */
+  /** Removes and returns the read of the round in `context`, and all earlier ones. */
   takeUpTo(context: Uint8Array): readonly PendingRead[] {
     const last = roundOf(context)
     if (!this.#pending.has(last)) return []
@@ -57,7 +58,7 @@ export class ReadOnlyQueue {
     return taken
   }
 
-  /** What heartbeats carry to have all waiting reads confirmed; empty when none waits. */
+  /** The heartbeat context that confirms all pending reads; empty if there are none. */
   lastPendingContext(): Uint8Array {
     if (this.#pending.size === 0) return NO_BYTES
     const context = new Uint8Array(ROUND_BYTES)

@@ -4,14 +4,14 @@ import type { RaftMessage } from './message.js'
 
 export type RaftRole = 'follower' | 'candidate' | 'pre-candidate' | 'leader'
 
-/** Volatile state worth telling others about; never persisted. */
+/** Volatile state that the caller may observe. Never persisted. */
 export interface SoftState {
   /** The leader as this member sees it; 0 = unknown. */
   readonly lead: MemberId
   readonly role: RaftRole
 }
 
-/** The answer to `readIndex`: the read may be served once the applied index is at least `index`. */
+/** The response to `readIndex`. The read may be served once the applied index reaches `index`. */
 export interface ReadState {
   readonly index: LogIndex
   /** The context given to `readIndex`. */
@@ -19,11 +19,10 @@ export interface ReadState {
 }
 
 /**
- * What the core wants done. Plain mode: persist hardState, entries and snapshot (synced when
- * `mustSync`), only then send `messages`, apply `snapshot` and `committedEntries`, then call
+ * Work for the caller. Synchronous mode: persist hardState, entries and snapshot (synced if
+ * `mustSync`), only then send `messages`, apply `snapshot` and `committedEntries`, and call
  * `advance`. Asynchronous mode: the same work is in `messages`, addressed to LOCAL_APPEND_THREAD
- * and LOCAL_APPLY_THREAD; the other messages may be sent at once, and `ready` may be called again
- * at once.
+ * and LOCAL_APPLY_THREAD. The other messages may be sent, and `ready` called again, immediately.
  */
 export interface Ready {
   /** Present when it changed. */
@@ -31,13 +30,13 @@ export interface Ready {
   /** Present when it changed. */
   readonly hardState: HardState | undefined
   readonly readStates: readonly ReadState[]
-  /** To append to the log, consecutive; they replace what is at their indexes and behind. */
+  /** Consecutive entries to append. They replace any existing ones from their first index on. */
   readonly entries: readonly Entry[]
   /** To install before the entries. */
   readonly snapshot: Snapshot | undefined
   /** To apply, consecutive; at most maxCommittedSizePerReadyBytes, but at least one. */
   readonly committedEntries: readonly Entry[]
   readonly messages: readonly RaftMessage[]
-  /** Whether hardState and entries must be durable, not only written, before messages leave. */
+  /** Whether hardState and entries must be durable, not only written, before messages are sent. */
   readonly mustSync: boolean
 }

@@ -1,4 +1,4 @@
-/** What a leader sends to keep its followers up to date. */
+/** The messages with which a leader replicates its log. */
 import type { LogIndex } from '../../base/ids.js'
 import { idToHex, type MemberId, previousIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -9,14 +9,15 @@ import { NO_BYTES, NO_ENTRIES } from './message.js'
 import type { Raft } from './raft.js'
 import type { Progress } from './tracker/progress.js'
 
-/** Sends entries and the commit index; the latter also where there are no entries to send. */
+/** Sends entries and the commit index, even if there are no entries to send. */
 export function sendAppend(raft: Raft, to: Progress): void {
   maybeSendAppend(raft, to, true)
 }
 
 /**
- * Sends the next entries that `to` lacks, or a snapshot when those are gone. Returns whether a
- * message was sent: not when the follower is paused, and without entries only if `evenIfEmpty`.
+ * Sends the next entries that `to` lacks, or a snapshot if they are compacted. Returns whether a
+ * message was sent. Nothing is sent to a paused follower, and an empty append only if
+ * `evenIfEmpty`.
  */
 export function maybeSendAppend(raft: Raft, to: Progress, evenIfEmpty: boolean): boolean {
   if (to.isPaused()) return false
@@ -25,7 +26,7 @@ export function maybeSendAppend(raft: Raft, to: Progress, evenIfEmpty: boolean):
   const previous = previousIndex(to.next)
   const logTerm = log.term(previous)
   if (typeof logTerm !== 'number') return maybeSendSnapshot(raft, to)
-  // Over a full window only an empty message goes: its answer shows which of the others arrived.
+  // With a full window, send only an empty append. Its response shows which others arrived.
   const isThrottled = to.state === 'replicate' && to.inflights.isFull()
   const entries = isThrottled
     ? NO_ENTRIES
@@ -79,11 +80,11 @@ export function broadcastAppend(raft: Raft): void {
   }
 }
 
-/** Sends a heartbeat to all other members; `context` names the read that they are to confirm. */
+/** Sends a heartbeat to all other members. `context` identifies the reads to confirm. */
 export function broadcastHeartbeat(raft: Raft, context: Uint8Array = NO_BYTES): void {
   for (const to of raft.tracker.members) {
     if (to.id === raft.id) continue
-    // Not above what the follower has: it may not have the entries yet, or others in their place.
+    // Cap it at `match`: beyond that, the follower may lack entries or have conflicting ones.
     const commit = minIndex(to.match, raft.log.committed)
     raft.send({ type: 'MsgHeartbeat', to: to.id, commit, context })
     to.sentCommit = commit
@@ -96,7 +97,7 @@ export function maybeCommit(raft: Raft): boolean {
   return raft.log.maybeCommit({ term: raft.term, index })
 }
 
-/** Asks `to` to campaign at once: it has all that its leader has. */
+/** Tells `to`, whose log is up to date, to campaign immediately. */
 export function sendTimeoutNow(raft: Raft, to: MemberId): void {
   raft.send({ type: 'MsgTimeoutNow', to })
 }

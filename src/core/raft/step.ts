@@ -12,12 +12,14 @@ import { NO_BYTES, type RaftMessage } from './message.js'
 import type { Raft } from './raft.js'
 import { outcomeText, type ProposeResult } from './raft-outcome.js'
 
-/** Takes one message in. Same state and same message: same outcome. */
+/** Handles one message, deterministically. */
 export function step(raft: Raft, message: RaftMessage): ProposeResult {
   if (message.term !== 0 && message.term !== raft.term) {
     const isNewer = message.term > raft.term
-    const goesOn = isNewer ? meetHigherTerm(raft, message) : meetLowerTerm(raft, message)
-    if (!goesOn) return 'ok'
+    const shouldContinue = isNewer
+      ? handleHigherTerm(raft, message)
+      : handleLowerTerm(raft, message)
+    if (!shouldContinue) return 'ok'
   }
   switch (message.type) {
     case 'MsgHup':
@@ -52,15 +54,12 @@ export function step(raft: Raft, message: RaftMessage): ProposeResult {
   }
 }
 
-/**
- * Adopts the term, unless the message only asks about it. Returns whether to go on with the
- * message.
- */
-function meetHigherTerm(raft: Raft, message: RaftMessage): boolean {
+/** Adopts the higher term, except for pre-votes. Returns whether to process the message further. */
+function handleHigherTerm(raft: Raft, message: RaftMessage): boolean {
   const { type, from, term, reject } = message
   const isRequest = type === 'MsgVote' || type === 'MsgPreVote'
   if (isRequest && isRefusedByLease(raft, message)) return false
-  // A pre-vote, and the grant of one, are about a term that no member is in yet.
+  // A pre-vote request and its grant carry a future term that no member is in yet.
   if (type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !reject)) return true
   raft.logger.info(
     () =>
@@ -72,20 +71,21 @@ function meetHigherTerm(raft: Raft, message: RaftMessage): boolean {
   return true
 }
 
-/** The message is out of date: what is left to do about it. Never goes on with it. */
-function meetLowerTerm(raft: Raft, message: RaftMessage): false {
+/** Handles a stale message, which is never processed further. */
+function handleLowerTerm(raft: Raft, message: RaftMessage): false {
   const { type, from } = message
   const { checkQuorum, preVote } = raft.config
   if ((checkQuorum || preVote) && (type === 'MsgHeartbeat' || type === 'MsgApp')) {
-    // This member may be stuck at a higher term, its votes ignored because of the leader's lease.
-    // The answer brings the leader the higher term: it steps down, and all can vote again.
+    // This member may be stuck at a higher term, with its vote requests ignored because of the
+    // leader's lease. The response carries the higher term, so the leader steps down and a new
+    // election can take place.
     raft.send({ type: 'MsgAppResp', to: from })
   } else if (type === 'MsgPreVote') {
-    // Without an answer two members with pre-vote on and off could wait for each other for ever.
+    // Without a response, two members with pre-vote on and off could deadlock.
     refuseVote(raft, message)
   } else if (type === 'MsgStorageAppendResp') {
     if (message.index !== 0) {
-      // Those entries may have been replaced since: a later acknowledgement says so or not.
+      // These entries may have been replaced since. A later acknowledgement will settle that.
       raft.logger.info(
         () =>
           `${raft.name} [term: ${raft.term}] ignored entry appends from a ${type} message ` +
@@ -115,12 +115,12 @@ function onEntriesApplied(raft: Raft, message: RaftMessage): void {
   const last = entries.at(-1)
   if (last === undefined) return
   appliedTo(raft, last.index, entriesSize(entries))
-  // A follower counts none.
+  // Always 0 on a follower.
   if (raft.uncommittedBytes > 0) raft.reduceUncommitted(payloadsSize(entries))
 }
 
 /**
- * Notes what is applied, and leaves a joint configuration that was to be left as soon as it is
+ * Records the applied index, and proposes leaving an auto-leave joint configuration once it is
  * applied.
  */
 function appliedTo(raft: Raft, index: LogIndex, bytes: number): void {
@@ -138,7 +138,7 @@ function appliedTo(raft: Raft, index: LogIndex, bytes: number): void {
     )
     return
   }
-  // A transfer of leadership is under way: the next applied entry, or the next leader, tries again.
+  // A leadership transfer is in progress. The next applied entry, or the next leader, retries.
   raft.logger.debug(
     () =>
       `not initiating automatic transition out of joint configuration ` +
@@ -146,7 +146,7 @@ function appliedTo(raft: Raft, index: LogIndex, bytes: number): void {
   )
 }
 
-/** An empty change is the order to leave. */
+/** An empty change means: leave the joint configuration. */
 const LEAVE_JOINT: Entry = {
   type: 'EntryConfChangeV2',
   term: ZERO_TERM,

@@ -1,25 +1,25 @@
 import type { LogIndex, Term } from '../../base/ids.js'
 import type { ConfState, Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 
-/** The log below this index was dropped after a snapshot. */
+/** The requested index was compacted after a snapshot. */
 export type Compacted = 'compacted'
-/** The log does not reach that far. */
+/** The requested index is beyond the end of the log. */
 export type Unavailable = 'unavailable'
-/** A snapshot is being made; ask again later. */
+/** A snapshot is being created; retry later. */
 export type SnapshotUnavailable = 'snapshot-temporarily-unavailable'
 
 /**
- * What the core reads back: the durable part of its log. Pure and synchronous; failures that are
- * part of normal life are values. What the core has handed out for writing must be readable here
- * before it is acknowledged (MsgStorageAppendResp or `advance`).
+ * Raft's read access to the durable part of its log. Pure and synchronous; expected failures are
+ * return values. Entries that Raft asked to be written must be readable here before they are
+ * acknowledged (MsgStorageAppendResp or `advance`).
  */
 export interface RaftStorage {
-  /** What was persisted before the start; an empty hard state on a fresh member. */
+  /** The state persisted before startup. A new member has an empty hard state. */
   initialState(): Readonly<{ hardState: HardState; confState: ConfState }>
   /**
-   * Entries `low` (inclusive) to `high` (exclusive), cut so that their encoded sizes add up to at
-   * most `bytesMax`, but at least one. 'compacted' when `low` is gone, 'unavailable' when `high` is
-   * too far. The result belongs to the caller; the entries do not change.
+   * Entries `low` (inclusive) to `high` (exclusive), limited to an encoded size of `bytesMax`, but
+   * at least one. Returns 'compacted' if `low` is gone, and 'unavailable' if `high` is beyond the
+   * log. The caller owns the array; the entries are immutable.
    */
   entries(
     low: LogIndex,
@@ -32,6 +32,6 @@ export interface RaftStorage {
   firstIndex(): LogIndex
   /** Index of the last entry; that of the snapshot when there is none. */
   lastIndex(): LogIndex
-  /** The newest snapshot, to send to a member that is behind `firstIndex()`. */
+  /** The newest snapshot, for a member that needs entries before `firstIndex()`. */
   snapshot(): Snapshot | SnapshotUnavailable
 }

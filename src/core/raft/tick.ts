@@ -3,7 +3,7 @@ import type { Raft } from './raft.js'
 import { broadcastHeartbeat } from './replication.js'
 import { step } from './step.js'
 
-/** One tick of time has passed. Returns whether anything but a count came of it. */
+/** Advances the logical clock by one tick. Returns false if only a counter changed. */
 export function tick(raft: Raft): boolean {
   if (raft.role === 'leader') {
     tickHeartbeat(raft)
@@ -24,10 +24,10 @@ function tickHeartbeat(raft: Raft): void {
   if (raft.electionElapsed >= electionTicks) {
     raft.electionElapsed = 0
     if (checkQuorum) step(raft, createMessage({ type: 'MsgCheckQuorum', from: raft.id }))
-    // A transfer that has not come about by now will not: lead on.
+    // Abort a leadership transfer that has not finished within an election timeout.
     raft.abortLeaderTransfer()
   }
-  // The check may have ended its leadership.
+  // The quorum check may have made it step down.
   if (raft.role !== 'leader' || raft.heartbeatElapsed < heartbeatTicks) return
   raft.heartbeatElapsed = 0
   broadcastHeartbeat(raft, raft.readOnly.lastPendingContext())

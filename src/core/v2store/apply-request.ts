@@ -1,6 +1,4 @@
-/**
- * A committed v2 log entry → the change of the store, by etcd's rules.
- */
+/** Applies committed v2 entries to the v2 store, by etcd's rules. */
 import type { MemberId } from '../../base/ids.js'
 import { CLUSTER_VERSION_PATH, parseMemberAttributesPath } from '../../base/v2-paths.js'
 import type { V2Operation } from '../../wire/v2-request.js'
@@ -9,9 +7,7 @@ import type { V2Event } from './event.js'
 import type { UpdateOptions, V2Result } from './operations.js'
 import type { V2Store } from './store.js'
 
-/**
- * What an entry asks for when it is not about users' keys: membership changes the tree for these.
- */
+/** A request about the cluster rather than user keys. The membership changes the tree for these. */
 export type ClusterRequest =
   | {
       readonly kind: 'member-attributes'
@@ -25,14 +21,14 @@ export type V2ApplyResult =
   | V2Result
   | ClusterRequest
   | { readonly kind: 'synced'; readonly expired: readonly V2Event[] }
-  /** `etcdserver: unknown method`, answered as error 300. */
+  /** `etcdserver: unknown method`, reported as error 300. */
   | { readonly kind: 'unknown-method' }
-  /** The store failed as etcd's does, without an error of its own: the cause of error 300. */
+  /** A failure for which etcd's store has no API error. `reason` is the cause of error 300. */
   | { readonly kind: 'failed'; readonly reason: string }
 
 /**
- * What a PUT without conditions says about the cluster; `undefined` for a request about keys. The
- * caller applies it to the membership. It has no result: the sender waits for the entry only.
+ * The cluster request in an unconditional PUT; undefined for a request about keys. The caller
+ * applies it to the membership. It has no result: the proposer waits only for the entry.
  */
 export function clusterRequestOf(request: V2Operation): ClusterRequest | undefined {
   const isPlainPut =
@@ -74,9 +70,9 @@ function put(store: V2Store, request: V2Operation, nowMs: number): V2ApplyResult
 }
 
 /**
- * Applies one v2 request. `nowMs` (wall clock, unix milliseconds) decides the TTLs shown, nothing
- * else: ends and the time of a SYNC come with the entry. A request about the cluster changes
- * nothing here: it comes back as what it is, for membership.
+ * Applies one v2 request. `nowMs` (wall clock, Unix milliseconds) affects only the displayed TTLs:
+ * expiry times and the time of a SYNC are in the entry. A cluster request changes nothing here, and
+ * is returned for the membership to apply.
  */
 export function applyV2Request(store: V2Store, request: V2Operation, nowMs: number): V2ApplyResult {
   const cluster = clusterRequestOf(request)

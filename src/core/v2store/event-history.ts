@@ -1,16 +1,16 @@
-/** The last events of the whole tree, in a ring that snapshots carry. */
+/** The most recent events of the whole tree, in a ring buffer that is part of snapshots. */
 import { Quoter } from '../../base/go-json.js'
 import { createV2Error, V2_CODES, type V2Error } from '../../base/v2-errors.js'
 import { encodeV2Event, type V2Event, writeFileEvent } from './event.js'
 import { isLongValue, type WriteText } from './text-bytes.js'
 
-/** How many events are kept. The oldest makes room: a watcher that asks for it gets error 401. */
+/** Number of events kept. A watcher that asks for an evicted event gets error 401. */
 export const EVENT_HISTORY_MAX = 1000
 
 /**
- * The JSON of an event up to this length is kept for the next snapshot; longer ones are made again.
+ * An event's JSON is cached for the next snapshot up to this length. Longer JSON is encoded again.
  */
-const KEPT_CHARACTERS_MAX = 1024
+const CACHED_CHARACTERS_MAX = 1024
 
 export type ScanResult =
   | { readonly kind: 'event'; readonly event: V2Event }
@@ -28,8 +28,8 @@ export interface HistoryState {
 }
 
 /**
- * Whether `event` is of interest to who watches `key`. The ring is scanned without the rule of
- * hidden paths.
+ * Whether `event` matches a watch on `key`. The rule for hidden paths does not apply to the
+ * history.
  */
 function matches(event: V2Event, key: string, isRecursive: boolean): boolean {
   if (event.refresh) return false
@@ -37,7 +37,7 @@ function matches(event: V2Event, key: string, isRecursive: boolean): boolean {
   if (isRecursive && event.node.key.startsWith(key === '/' ? '/' : `${key}/`)) return true
   const isRemoval = event.action === 'delete' || event.action === 'expire'
   const removed = isRemoval && event.prevNode?.dir === true ? event.prevNode.key : undefined
-  // etcd compares the texts, not the elements: removing /foo also notifies a watcher of /foobar.
+  // etcd compares strings, not path elements: removing /foo also notifies a watcher of /foobar.
   return removed !== undefined && key.startsWith(removed)
 }
 
@@ -46,16 +46,16 @@ const hasLongValue = ({ node, prevNode }: V2Event): boolean =>
 
 export class EventHistory {
   #events: (V2Event | undefined)[] = new Array(EVENT_HISTORY_MAX).fill(undefined)
-  /** JSON of events that a snapshot had before, by their place in the ring. */
+  /** Cached JSON of events from an earlier snapshot, by position in the ring. */
   #encoded: (string | undefined)[] = []
   #size = 0
   #front = 0
   #back = 0
-  /** Index of the oldest event; `undefined` = ask that event. */
+  /** Index of the oldest event; undefined = read it from that event. */
   #knownStart: number | undefined = 0
   #lastIndex = 0
 
-  /** Appends `event`; the oldest leaves a full ring. */
+  /** Appends `event`. A full ring evicts its oldest event. */
   add(event: V2Event): void {
     const capacity = this.#events.length
     this.#events[this.#back] = event
@@ -64,7 +64,7 @@ export class EventHistory {
     if (this.#size === capacity) this.#front = (this.#front + 1) % capacity
     else this.#size++
     this.#lastIndex = event.node.modifiedIndex
-    // Found when it is asked for: the oldest event is in no cache, so reading it here is slow.
+    // Computed on demand: the oldest event is not in the CPU cache, so reading it here is slow.
     this.#knownStart = undefined
   }
 
@@ -74,8 +74,8 @@ export class EventHistory {
   }
 
   /**
-   * The first event at `index` or later that who watches `key` wants. Error 401 when `index` is
-   * gone.
+   * The first event at or after `index` that matches a watch on `key`. Error 401 if `index` was
+   * evicted.
    */
   scan(options: {
     readonly key: string
@@ -114,7 +114,7 @@ export class EventHistory {
     }
   }
 
-  /** Takes over a state, whose ring may have another capacity than ours. */
+  /** Restores a state, whose ring may have a different capacity than ours. */
   restore(state: HistoryState): void {
     this.#events = [...state.events]
     this.#encoded = []
@@ -140,10 +140,10 @@ export class EventHistory {
   }
 
   #encode(event: V2Event, at: number): string {
-    const kept = this.#encoded[at]
-    if (kept !== undefined) return kept
+    const cached = this.#encoded[at]
+    if (cached !== undefined) return cached
     const encoded = encodeV2Event(event, '', new Quoter('kept'))
-    if (encoded.length <= KEPT_CHARACTERS_MAX) this.#encoded[at] = encoded
+    if (encoded.length <= CACHED_CHARACTERS_MAX) this.#encoded[at] = encoded
     return encoded
   }
 }

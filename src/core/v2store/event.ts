@@ -1,12 +1,12 @@
 /**
- * What an operation on the v2 tree results in. The same event is the answer to the client, an item
- * of the history, and what watchers get.
+ * The result of an operation on the v2 tree. The same event is the response to the client, an item
+ * of the history, and the notification for watchers.
  */
 import { isPlainText, Quoter } from '../../base/go-json.js'
 import { formatRfc3339Nano } from '../../base/rfc3339.js'
 import { type WriteText, writeQuoted } from './text-bytes.js'
 
-/** What happened, in etcd's words. */
+/** The action, with etcd's names. */
 export type V2Action =
   | 'get'
   | 'create'
@@ -20,21 +20,21 @@ export type V2Action =
 /** A node as seen from outside. */
 export interface V2NodeView {
   readonly key: string
-  /** Present for files, the empty one too; absent for directories and for what was just deleted. */
+  /** Present for files, even if empty; absent for directories and deleted nodes. */
   readonly value?: string | undefined
-  /** Whether the value needs no more than quotes in JSON, where that is known (isPlainText). */
+  /** Whether the value needs no escaping in JSON, if known (`isPlainText`). */
   readonly isPlain?: boolean | undefined
   readonly dir: boolean
   /** Unix nanoseconds; absent = permanent. */
   readonly expirationNs?: bigint | undefined
-  /** Seconds that were left when the view was made, rounded up; 0 or less once it is over. */
+  /** Seconds left when the view was created, rounded up; 0 or less once expired. */
   readonly ttlSeconds: number
   readonly nodes?: readonly V2NodeView[] | undefined
   readonly modifiedIndex: number
   readonly createdIndex: number
 }
 
-/** One event. `etcdIndex` is the store's index to answer with; it is not part of the JSON. */
+/** One event. `etcdIndex` is the store index for the response; it is not part of the JSON. */
 export interface V2Event {
   readonly action: V2Action
   readonly node: V2NodeView
@@ -44,25 +44,25 @@ export interface V2Event {
   readonly refresh: boolean
 }
 
-/** Whether the event made a node where there was none (HTTP 201). */
+/** Whether the event created a new node (HTTP 201). */
 export const isCreation = (event: V2Event): boolean =>
   event.action === 'create' || (event.action === 'set' && event.prevNode === undefined)
 
-/** `key` without the namespace in front of it, as clients see it. */
-function shownKey(key: string, prefix: string): string {
+/** `key` without its namespace prefix, as clients see it. */
+function stripPrefix(key: string, prefix: string): string {
   return prefix !== '' && key.startsWith(prefix) ? key.slice(prefix.length) : key
 }
 
 /** How nodes are written. */
 interface Style {
-  /** What is cut off keys. */
+  /** The prefix to strip from keys. */
   readonly prefix: string
   readonly quoter: Quoter
 }
 
-/** A node's JSON up to where its `nodes` would come: an open brace and the members before them. */
-function encodeHead(node: V2NodeView, { prefix, quoter }: Style): string {
-  const key = shownKey(node.key, prefix)
+/** The start of a node's JSON: the opening brace and the properties before `nodes`. */
+function encodeStart(node: V2NodeView, { prefix, quoter }: Style): string {
+  const key = stripPrefix(node.key, prefix)
   let out = key === '' ? '{' : `{"key":${quoter.quote(key)}`
   if (node.value !== undefined) out += `${commaAfter(out)}"value":${quoter.quote(node.value)}`
   if (node.dir) out += `${commaAfter(out)}"dir":true`
@@ -73,8 +73,8 @@ function encodeHead(node: V2NodeView, { prefix, quoter }: Style): string {
   return out
 }
 
-/** The members behind the `nodes`, each with the comma before it, and the closing brace. */
-function encodeTail({ modifiedIndex, createdIndex }: V2NodeView): string {
+/** The properties after `nodes`, each with a leading comma, and the closing brace. */
+function encodeEnd({ modifiedIndex, createdIndex }: V2NodeView): string {
   const created = createdIndex === 0 ? '}' : `,"createdIndex":${createdIndex}}`
   return modifiedIndex === 0 ? created : `,"modifiedIndex":${modifiedIndex}${created}`
 }
@@ -82,14 +82,14 @@ function encodeTail({ modifiedIndex, createdIndex }: V2NodeView): string {
 const commaAfter = (out: string): string => (out.length === 1 ? '' : ',')
 
 /**
- * A file without an end, whose key and value are as plain as nearly all; `undefined` = any other
- * node. The same as below in fewer pieces.
+ * Fast path for the common case: a file without a TTL whose key and value need no escaping. Returns
+ * undefined for any other node.
  */
 function encodePlainFile(node: V2NodeView, prefix: string): string | undefined {
   const { value, modifiedIndex, createdIndex } = node
   if (value === undefined || node.dir || node.expirationNs !== undefined) return undefined
   if (node.ttlSeconds !== 0 || modifiedIndex === 0 || createdIndex === 0) return undefined
-  const key = shownKey(node.key, prefix)
+  const key = stripPrefix(node.key, prefix)
   if (key === '' || !isPlainText(key) || !(node.isPlain ?? isPlainText(value))) return undefined
   return `{"key":"${key}","value":"${value}","modifiedIndex":${modifiedIndex},"createdIndex":${createdIndex}}`
 }
@@ -98,18 +98,21 @@ function encodePlainFile(node: V2NodeView, prefix: string): string | undefined {
 function encodeLeaf(node: V2NodeView, style: Style): string {
   const plain = encodePlainFile(node, style.prefix)
   if (plain !== undefined) return plain
-  const head = encodeHead(node, style)
-  const tail = encodeTail(node)
-  return head.length === 1 && tail.length > 1 ? head + tail.slice(1) : head + tail
+  const start = encodeStart(node, style)
+  const end = encodeEnd(node)
+  return start.length === 1 && end.length > 1 ? start + end.slice(1) : start + end
 }
 
-/** Encodes without recursion: how deep a tree is, its users decide. */
+/** Iterative, because users control the depth of the tree. */
 function encodeNode(root: V2NodeView, style: Style): string {
   if (root.nodes === undefined || root.nodes.length === 0) return encodeLeaf(root, style)
   return encodeNext([root], style, Number.POSITIVE_INFINITY)
 }
 
-/** Takes text and nodes off the end of `rest` until their JSON has so many characters. */
+/**
+ * Pops strings and nodes from the stack `rest` until their JSON has at least `lengthMin`
+ * characters.
+ */
 function encodeNext(rest: (string | V2NodeView)[], style: Style, lengthMin: number): string {
   let out = ''
   while (out.length < lengthMin) {
@@ -124,9 +127,9 @@ function encodeNext(rest: (string | V2NodeView)[], style: Style, lengthMin: numb
       out += encodeLeaf(next, style)
       continue
     }
-    const head = encodeHead(next, style)
-    out += `${head}${commaAfter(head)}"nodes":[`
-    rest.push(`]${encodeTail(next)}`)
+    const start = encodeStart(next, style)
+    out += `${start}${commaAfter(start)}"nodes":[`
+    rest.push(`]${encodeEnd(next)}`)
     for (let at = nodes.length - 1; at >= 0; at--) {
       const child = nodes[at]
       if (child !== undefined) rest.push(child)
@@ -137,8 +140,8 @@ function encodeNext(rest: (string | V2NodeView)[], style: Style, lengthMin: numb
 }
 
 /**
- * The JSON of an event as etcd writes it, in snapshots and (with `keyPrefix` `/1` cut off every
- * key) to clients. No newline at the end. `quoter` knows afterwards whether it is ASCII. Cost:
+ * The JSON of an event as etcd writes it, for snapshots and, with `keyPrefix` `/1` stripped from
+ * every key, for clients. No trailing newline. Afterwards `quoter` knows whether it is ASCII. Cost:
  * linear in the nodes.
  */
 export function encodeV2Event(event: V2Event, keyPrefix = '', quoter = new Quoter()): string {
@@ -150,7 +153,7 @@ export function encodeV2Event(event: V2Event, keyPrefix = '', quoter = new Quote
   return `{"action":"${event.action}","node":${node}${prev}${refresh}`
 }
 
-/** Writes the JSON that snapshots have of an event of files, with each value by itself. */
+/** Writes the snapshot JSON of a file event, with each value as a separate chunk. */
 export function writeFileEvent(event: V2Event, write: WriteText): void {
   const style = { prefix: '', quoter: new Quoter('kept') }
   const writeNode = (node: V2NodeView): void => {
@@ -172,7 +175,7 @@ export function writeFileEvent(event: V2Event, write: WriteText): void {
   write(event.refresh ? ',"refresh":true}' : '}')
 }
 
-/** The JSON of `encodeV2Event` in pieces, for events with many nodes. */
+/** Produces the JSON of `encodeV2Event` in chunks, for events with many nodes. */
 export class V2EventPieces {
   readonly #style: Style
   readonly #rest: (string | V2NodeView)[]
@@ -192,7 +195,7 @@ export class V2EventPieces {
     return this.#style.quoter.isAscii
   }
 
-  /** At least so many characters, or the rest. */
+  /** The next chunk: at least `lengthMin` characters, or all that remain. */
   next(lengthMin: number): string {
     return encodeNext(this.#rest, this.#style, lengthMin)
   }

@@ -1,22 +1,22 @@
-/** Reads JSON whose bulk is long strings, without all of its text in one string. */
+/** Parses JSON that consists mostly of long strings, without holding all of it in one string. */
 import { crc32c } from '../../base/crc32c.js'
 
 /** Shorter JSON is decoded as a whole. */
 const LARGE_BYTES_MIN = 1024 ** 2
-/** A value of so many bytes is read by itself. */
+/** Values longer than this are decoded separately. */
 const LONG_BYTES_MIN = 128
-/** Equal values of so many bytes become one string: events repeat the values of the tree. */
+/** Equal values longer than this share one string, because events repeat the tree's values. */
 const SHARED_BYTES_MIN = 1024
 
 const QUOTE = 0x22
 const COLON = 0x3a
 const BACKSLASH = 0x5c
 const SPACE = 0x20
-/** What a stand-in begins with, and the only way to write that in JSON. */
+/** The first character of a placeholder, and its only possible JSON encoding. */
 const MARK = '\u0000'
 const MARK_JSON = '\\u0000'
 
-/** Where the string that opens at `open` has its closing quote; -1 = nowhere. */
+/** Offset of the closing quote of the string that starts at `open`; -1 if there is none. */
 function closeOf(bytes: Uint8Array, open: number): number {
   for (let at = bytes.indexOf(QUOTE, open + 1); at !== -1; at = bytes.indexOf(QUOTE, at + 1)) {
     let backslashes = 0
@@ -26,18 +26,18 @@ function closeOf(bytes: Uint8Array, open: number): number {
   return -1
 }
 
-/** Whether the string that closes at `close` is the name of a member. */
+/** Whether the string that ends at `close` is a property name. */
 function isName(bytes: Uint8Array, close: number): boolean {
   let at = close + 1
   while ((bytes[at] ?? COLON) <= SPACE) at++
   return bytes[at] === COLON
 }
 
-const looksLikeStandIn = (bytes: Uint8Array, open: number): boolean =>
+const looksLikePlaceholder = (bytes: Uint8Array, open: number): boolean =>
   bytes[open + 1] === BACKSLASH &&
   [...MARK_JSON].every((letter, at) => bytes[open + 1 + at] === letter.charCodeAt(0))
 
-/** The JSON with a short stand-in for each long value, and these values by its number. */
+/** The JSON with a numbered placeholder for each long value, and those values. */
 function withoutLongValues(bytes: Uint8Array): { outline: string; values: readonly string[] } {
   const decoder = new TextDecoder()
   const values: string[] = []
@@ -47,8 +47,8 @@ function withoutLongValues(bytes: Uint8Array): { outline: string; values: readon
   for (let open = bytes.indexOf(QUOTE); open !== -1; ) {
     const close = closeOf(bytes, open)
     if (close === -1) break
-    const isTaken = close - open > LONG_BYTES_MIN || looksLikeStandIn(bytes, open)
-    if (isTaken && !isName(bytes, close)) {
+    const isExtracted = close - open > LONG_BYTES_MIN || looksLikePlaceholder(bytes, open)
+    if (isExtracted && !isName(bytes, close)) {
       let value: string = JSON.parse(decoder.decode(bytes.subarray(open, close + 1)))
       if (close - open > SHARED_BYTES_MIN) {
         const checksum = crc32c(bytes, open, close)
@@ -66,8 +66,8 @@ function withoutLongValues(bytes: Uint8Array): { outline: string; values: readon
   return { outline: outline.join(''), values }
 }
 
-/** Without recursion: users decide how deep a tree is. */
-function putBack(parsed: unknown, values: readonly string[]): unknown {
+/** Replaces the placeholders. Iterative, because users control the depth of the tree. */
+function restoreValues(parsed: unknown, values: readonly string[]): unknown {
   const top = { parsed }
   const rest: object[] = [top]
   for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
@@ -84,12 +84,12 @@ function putBack(parsed: unknown, values: readonly string[]): unknown {
 }
 
 /**
- * What `JSON.parse` makes of these bytes of UTF-8; throws SyntaxError as it does. Long values are
- * in the heap once, not in the text and again in the result. Cost: linear.
+ * Like `JSON.parse` on these UTF-8 bytes, including its SyntaxError. Long values are on the heap
+ * only once, instead of in both the input string and the result. Cost: linear.
  */
 export function parseLargeJson(bytes: Uint8Array, largeBytesMin = LARGE_BYTES_MIN): unknown {
   if (bytes.length < largeBytesMin) return JSON.parse(new TextDecoder().decode(bytes))
   const { outline, values } = withoutLongValues(bytes)
   const parsed: unknown = JSON.parse(outline)
-  return values.length === 0 ? parsed : putBack(parsed, values)
+  return values.length === 0 ? parsed : restoreValues(parsed, values)
 }

@@ -1,6 +1,6 @@
 /** Paths of the v2 tree: absolute, cleaned as Go's path.Clean does. */
 
-/** Whether `path` is already clean, decided without splitting it: nearly all are. */
+/** Fast check, without splitting, for the common case that `path` is already clean. */
 function isClean(path: string): boolean {
   if (!path.startsWith('/')) return false
   if (path.length === 1) return true
@@ -27,8 +27,8 @@ export const childPath = (parent: string, name: string): string =>
   parent === '/' ? `/${name}` : `${parent}/${name}`
 
 /**
- * Whether what lies between a watched path and the path of an event has an element that begins with
- * `_`. A deleted directory may be above the watched path: then nothing is hidden.
+ * Whether a path element between the watched path and the event's path starts with `_`. A deleted
+ * directory may be above the watched path, in which case nothing is hidden.
  */
 export const isHiddenBelow = (watchedPath: string, eventPath: string): boolean =>
   `/${eventPath.slice(watchedPath.length)}`.includes('/_')

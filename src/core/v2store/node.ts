@@ -4,10 +4,7 @@ import { invariant } from '../../base/invariant.js'
 import type { V2NodeView } from './event.js'
 import { nameOf } from './node-path.js'
 
-/**
- * When a node ends. `text` is how another daemon wrote it, kept so that it is written back the
- * same.
- */
+/** When a node expires. `text` is another server's formatting, kept to write it back unchanged. */
 export interface Expiry {
   /** Unix nanoseconds. */
   readonly ns: bigint
@@ -21,19 +18,19 @@ export const millisToNanos = (ms: number): bigint => BigInt(Math.round(ms * 1000
 
 export class TreeNode {
   readonly path: string
-  /** Changes only when a file takes the place of this one. */
+  /** Changes only when the file is replaced. */
   createdIndex: number
   modifiedIndex: number
   #value: string
-  /** What isPlainText says of the value; looked at once, when somebody is shown the node. */
+  /** Cached `isPlainText(value)`, computed when the node is first viewed. */
   #isPlain: boolean | undefined
   /** `undefined` = permanent. */
   expiry: Expiry | undefined
   /** Children by name; `undefined` = this is a file. */
   readonly children: Map<string, TreeNode> | undefined
   parent: TreeNode | undefined
-  /** Place in the TTL heap; -1 = not in it. The heap's own. */
-  heapPlace = -1
+  /** Index in the TTL heap; -1 = not in it. Only the heap writes this. */
+  heapIndex = -1
 
   constructor(options: {
     readonly path: string
@@ -60,9 +57,9 @@ export class TreeNode {
     this.#isPlain = undefined
   }
 
-  /** Makes this file one that was created now, in the same place. Its end is the tree's to set. */
+  /** Reuses this node for a newly created file at the same path. The tree sets its expiry. */
   begin(index: number, value: string): void {
-    invariant(this.children === undefined, 'only a file takes the place of a file')
+    invariant(this.children === undefined, 'only a file is replaced by a file')
     this.createdIndex = index
     this.modifiedIndex = index
     this.value = value
@@ -78,7 +75,7 @@ export class TreeNode {
   }
 
   /**
-   * Whole seconds until the node ends, rounded up; 0 for a permanent one; negative after the end.
+   * Seconds until the node expires, rounded up; 0 if it is permanent; negative after its expiry.
    */
   ttlSeconds(nowMs: number): number {
     if (this.expiry === undefined) return 0
@@ -107,8 +104,8 @@ export class TreeNode {
   }
 
   /**
-   * The node with its children that are not hidden, or with all below them when recursive. Cost:
-   * the nodes shown, and their sorting. Without recursion: how deep a tree is, its users decide.
+   * The node with its non-hidden children, or all descendants if recursive. Cost: the listed nodes,
+   * and sorting them. Iterative, because users control the depth of the tree.
    */
   list(options: {
     readonly nowMs: number
@@ -163,7 +160,7 @@ export class TreeNode {
     })
   }
 
-  /** Puts `child` under `name`, in place of what was there. */
+  /** Adds `child` under `name`, replacing any existing child. */
   adopt(name: string, child: TreeNode): void {
     invariant(this.children !== undefined, 'only a directory has children')
     this.children.set(name, child)

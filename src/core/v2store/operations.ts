@@ -1,4 +1,4 @@
-/** What the operations of the v2 store take and give. Types only. */
+/** Options and results of the v2 store's operations. Types only. */
 import type { V2Error } from '../../base/v2-errors.js'
 import type { V2Event } from './event.js'
 
@@ -10,7 +10,7 @@ export type RecoverResult =
   | { readonly kind: 'recovered' }
   | { readonly kind: 'unreadable'; readonly reason: string }
 
-/** Where, and when it is now. */
+/** A path and the current time. */
 export interface Timed {
   /** Absolute, cleaned here. */
   readonly path: string
@@ -18,7 +18,7 @@ export interface Timed {
   readonly nowMs: number
 }
 
-/** When the node ends. */
+/** When the node expires. */
 export interface Expiring {
   /** Unix nanoseconds; absent or 0n = permanent. */
   readonly expirationNs?: bigint | undefined
@@ -26,11 +26,11 @@ export interface Expiring {
   readonly refresh?: boolean | undefined
 }
 
-/** What must be there; both may be asked for at once. */
+/** Preconditions. Both may be given at once. */
 export interface Compared {
-  /** The value that must be there; empty = any. */
+  /** The required value; empty = any. */
   readonly prevValue: string
-  /** The modified index that must be there; 0 = any. */
+  /** The required modified index; 0 = any. */
   readonly prevIndex: number
 }
 

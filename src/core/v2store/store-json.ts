@@ -25,7 +25,7 @@ export type ParseResult =
 /** Go's zero time: a permanent node. */
 const PERMANENT = '0001-01-01T00:00:00Z'
 const PERMANENT_NS = -62_135_596_800_000_000_000n
-/** Slots that a snapshot's ring may have: etcd's has 1000. */
+/** Maximum capacity of the event ring in a snapshot. etcd's is 1000. */
 const HISTORY_CAPACITY_MAX = 1 << 20
 
 function encodeExpiry(expiry: Expiry | undefined): string {
@@ -33,7 +33,7 @@ function encodeExpiry(expiry: Expiry | undefined): string {
   return expiry.text ?? formatRfc3339Nano(expiry.ns)
 }
 
-function writeHead(node: TreeNode, write: WriteText): void {
+function writeNodeStart(node: TreeNode, write: WriteText): void {
   const indexes = `"CreatedIndex":${node.createdIndex},"ModifiedIndex":${node.modifiedIndex}`
   const time = `"ExpireTime":"${encodeExpiry(node.expiry)}"`
   write(`{"Path":${quoteExact(node.path)},${indexes},${time},"Value":`)
@@ -42,8 +42,8 @@ function writeHead(node: TreeNode, write: WriteText): void {
 }
 
 /**
- * Children are sorted by name, as Go sorts a map. Without recursion: users decide how deep a tree
- * is.
+ * Children are sorted by name, as Go sorts a map. Iterative, because users control the tree's
+ * depth.
  */
 function writeTree(root: TreeNode, write: WriteText): void {
   const rest: (string | TreeNode)[] = [root]
@@ -52,7 +52,7 @@ function writeTree(root: TreeNode, write: WriteText): void {
       write(next)
       continue
     }
-    writeHead(next, write)
+    writeNodeStart(next, write)
     if (next.children === undefined) {
       write('null}')
       continue
@@ -68,12 +68,12 @@ function writeTree(root: TreeNode, write: WriteText): void {
 }
 
 /**
- * The whole JSON; `makeRoom` gets its length first where it is large. Cost: all nodes and the
- * history, twice where they are many, and no memory but that of the result.
+ * Encodes the whole store. For a large result, `beforeAllocate` is first called with its size.
+ * Cost: all nodes and the history, twice if they are many, and no memory beyond the result.
  */
 export function encodeStore(
   { root, history, index, statistics, version }: StoreContents,
-  makeRoom?: (bytes: number) => void,
+  beforeAllocate?: (bytes: number) => void,
 ): Uint8Array {
   return bytesOfText((write) => {
     write('{"Root":')
@@ -81,7 +81,7 @@ export function encodeStore(
     write(',"WatcherHub":{"EventHistory":')
     history.write(write)
     write(`},"CurrentIndex":${index},"Stats":${statistics.encode()},"CurrentVersion":${version}}`)
-  }, makeRoom)
+  }, beforeAllocate)
 }
 
 class Unreadable extends Error {}
@@ -106,7 +106,7 @@ function asCount(value: unknown, what: string): number {
 
 function asText(value: unknown, what: string): string {
   if (value === undefined || value === null) return ''
-  if (typeof value !== 'string') throw new Unreadable(`${what} is not a text`)
+  if (typeof value !== 'string') throw new Unreadable(`${what} is not a string`)
   return value
 }
 
@@ -210,7 +210,7 @@ function parseHistory(value: unknown): EventHistory {
     asCount(queue.Back, 'Back'),
   ]
   const isRing = capacity > 0 && capacity <= HISTORY_CAPACITY_MAX && listed.length === capacity
-  const isInside = [size, front, back].every((place) => place >= 0 && place <= capacity)
+  const isInside = [size, front, back].every((position) => position >= 0 && position <= capacity)
   if (!isRing || !isInside || front === capacity || back === capacity) {
     throw new Unreadable('the event history is not a ring')
   }
@@ -232,7 +232,7 @@ function parseStatistics(value: unknown): Statistics {
   return statistics
 }
 
-/** Reads the JSON of a snapshot; keys it does not know are left out. Cost: linear. */
+/** Parses the JSON of a snapshot, ignoring unknown keys. Cost: linear. */
 export function parseStore(state: Uint8Array): ParseResult {
   try {
     const json = asObject(parseLargeJson(state), 'the store')

@@ -1,6 +1,5 @@
 /**
- * What the store has counted since the cluster began (snapshots carry it), in the order of etcd's
- * JSON.
+ * The store's counters since the cluster was created, in etcd's JSON order. Snapshots include them.
  */
 
 export const STATISTICS = [

@@ -1,7 +1,7 @@
 /**
- * The v2 store: the tree, its index, its history, its watchers and its counters, as etcd has them.
- * A state machine: the same operations give the same state on every member. Time comes in with each
- * operation (`nowMs`, wall clock in unix milliseconds) and touches only the TTLs shown.
+ * The v2 store: tree, index, history, watchers and counters, as in etcd. It is a state machine: the
+ * same operations produce the same state on every member. Each operation gets the time (`nowMs`,
+ * wall clock in Unix milliseconds), which affects only the displayed TTLs.
  */
 import { invariant } from '../../base/invariant.js'
 import { createV2Error, V2_CODES, type V2Error, type V2ErrorCode } from '../../base/v2-errors.js'
@@ -27,23 +27,23 @@ import { type Statistic, Statistics } from './store-statistics.js'
 import { Tree } from './tree.js'
 import { type V2Watcher, WatcherHub, type WatchResult } from './watcher-hub.js'
 
-/** The version of the tree's format that snapshots name. */
+/** The format version of the tree, as stored in snapshots. */
 export const STORE_VERSION = 2
 /**
- * An end before 2000-01-01 given to a new node means "none": clients that lost the time send such.
+ * For a new node, an expiry before 2000-01-01 means none: clients that lost the time send those.
  */
 export const EXPIRATION_MIN_NS = 946_684_800_000_000_000n
 
 const toExpiry = (ns: bigint | undefined): Expiry | undefined =>
   ns === undefined || ns === 0n ? undefined : { ns }
 
-/** The end of a new node. */
-function toKeptExpiry(ns: bigint | undefined): Expiry | undefined {
+/** The expiry of a new node. */
+function toNewNodeExpiry(ns: bigint | undefined): Expiry | undefined {
   const expiry = toExpiry(ns)
   return expiry !== undefined && expiry.ns < EXPIRATION_MIN_NS ? undefined : expiry
 }
 
-/** Why a comparison failed, in etcd's words; `undefined` = it holds. */
+/** etcd's message for a failed comparison; undefined if it holds. */
 function mismatch(node: TreeNode, { prevValue, prevIndex }: Compared): string | undefined {
   const parts: string[] = []
   if (prevValue !== '' && node.value !== prevValue) parts.push(`[${prevValue} != ${node.value}]`)
@@ -63,21 +63,21 @@ export class V2Store {
   readonly #namespaces: readonly string[]
   readonly #readOnly: ReadonlySet<string>
 
-  /** An empty store with its top directories, which like the root cannot be changed themselves. */
+  /** Creates an empty store with its top-level directories, which are read-only like the root. */
   constructor(namespaces: readonly string[] = [CLUSTER_NAMESPACE, KEYS_NAMESPACE]) {
     this.#namespaces = namespaces
     this.#readOnly = new Set(['/', ...namespaces])
     this.#tree = Tree.create(namespaces)
   }
 
-  /** How many changes there have been: every write and every expired node is one. */
+  /** The number of changes so far. Every write and every expired node counts as one. */
   get index(): number {
     return this.#index
   }
 
   /**
-   * How often users and roles may have changed since this object was made; 0 = there are none. Who
-   * keeps what is known of them compares this, which costs the hot path nothing.
+   * How often users and roles may have changed since this object was created; 0 = there are none.
+   * Caches of auth data compare this counter, which is cheap enough for the hot path.
    */
   get authChanges(): number {
     return this.#authChanges
@@ -88,12 +88,12 @@ export class V2Store {
     return this.#version
   }
 
-  /** Whether any node has an end: only then a SYNC is worth proposing. */
+  /** Whether any node has a TTL. Only then is a SYNC worth proposing. */
   get hasTtlKeys(): boolean {
     return this.#tree.heap.size > 0
   }
 
-  /** A node, its children and, when recursive, all below. Errors: 100, 104. */
+  /** Gets a node with its children, or all descendants if recursive. Errors: 100, 104. */
   get(options: GetOptions): V2Result {
     const found = this.#tree.find(cleanPath(options.path), this.#index)
     if (found.kind === 'error') return this.#count('gets', found)
@@ -116,7 +116,7 @@ export class V2Store {
     if (prev !== undefined && !prev.isDirectory && !options.isDirectory) {
       return this.#count('sets', this.#replace(prev, options))
     }
-    const made = this.#make({
+    const created = this.#createNode({
       action: 'set',
       path,
       nowMs: options.nowMs,
@@ -127,14 +127,14 @@ export class V2Store {
       refresh,
       canReplace: true,
     })
-    return this.#count('sets', made.kind === 'error' ? made : this.#tell(made.event))
+    return this.#count('sets', created.kind === 'error' ? created : this.#publish(created.event))
   }
 
-  /** Creates a file or directory where nothing is. Errors: 104, 105, 107. */
+  /** Creates a file or directory that does not exist yet. Errors: 104, 105, 107. */
   create(options: CreateOptions): V2Result {
     const name = String(this.#index + 1).padStart(20, '0')
     const path = cleanPath(options.isUnique ? `${options.path}/${name}` : options.path)
-    const made = this.#make({
+    const created = this.#createNode({
       action: 'create',
       path,
       nowMs: options.nowMs,
@@ -145,14 +145,13 @@ export class V2Store {
       refresh: false,
       canReplace: false,
     })
-    return this.#count('create', made.kind === 'error' ? made : this.#tell(made.event))
+    return this.#count('create', created.kind === 'error' ? created : this.#publish(created.event))
   }
 
-  /** Gives a file a value and an end, a directory an end. Errors: 100, 102, 104, 107. */
+  /** Updates a file's value and expiry, or a directory's expiry. Errors: 100, 102, 104, 107. */
   update(options: UpdateOptions): V2Result {
     const path = cleanPath(options.path)
-    // Where etcd forgets to note the failure, its counter says success; snapshots carry the
-    // counter.
+    // etcd counts some failures as successes. So do we, because snapshots include the counters.
     if (this.#readOnly.has(path)) return this.#countAsSuccess('update', this.#readOnlyError())
     const found = this.#tree.find(path, this.#index)
     if (found.kind === 'error') return this.#count('update', found)
@@ -162,15 +161,15 @@ export class V2Store {
     return this.#count('update', this.#rewrite('update', found.node, options))
   }
 
-  /** The value of a file, and nothing counted; `undefined` = there is none. */
+  /** The value of a file, if it exists, without updating the statistics. */
   peek(path: string): string | undefined {
     const found = this.#tree.find(path, this.#index)
     return found.kind === 'node' && !found.node.isDirectory ? found.node.value : undefined
   }
 
   /**
-   * What etcd since 3.5 says to the update of a directory, which changes nothing but a counter;
-   * `undefined` = there is no directory that could be updated.
+   * The failure of a directory update in etcd 3.5 and later, which changes only a counter.
+   * Undefined if there is no updatable directory at `path`.
    */
   failDirectoryUpdate(path: string): string | undefined {
     const clean = cleanPath(path)
@@ -181,7 +180,7 @@ export class V2Store {
     return `nodePath ${clean} : Not a file ()`
   }
 
-  /** Update of a file if value and index are as given. Errors: 100, 101, 102, 104, 107. */
+  /** Updates a file if its value and index match. Errors: 100, 101, 102, 104, 107. */
   compareAndSwap(options: CompareAndSwapOptions): V2Result {
     const path = cleanPath(options.path)
     if (this.#readOnly.has(path)) {
@@ -200,7 +199,8 @@ export class V2Store {
   }
 
   /**
-   * Removes a file, an empty directory or, when recursive, all. Errors: 100, 102, 104, 107, 108.
+   * Removes a file, an empty directory or, if recursive, a subtree. Errors: 100, 102, 104, 107,
+   * 108.
    */
   delete(options: DeleteOptions): V2Result {
     const path = cleanPath(options.path)
@@ -210,13 +210,13 @@ export class V2Store {
     const { node } = found
     if (node.children !== undefined && !options.isRecursive) {
       const code = options.isDirectory ? V2_CODES.directoryNotEmpty : V2_CODES.notAFile
-      const isRefused = !options.isDirectory || node.children.size > 0
-      if (isRefused) return this.#count('delete', this.#error(code, node.path))
+      const isRejected = !options.isDirectory || node.children.size > 0
+      if (isRejected) return this.#count('delete', this.#error(code, node.path))
     }
-    return this.#count('delete', this.#takeAway('delete', node, options.nowMs))
+    return this.#count('delete', this.#removeNode('delete', node, options.nowMs))
   }
 
-  /** Removes a file if value and index are as given. Errors: 100, 101, 102, 104. */
+  /** Removes a file if its value and index match. Errors: 100, 101, 102, 104. */
   compareAndDelete(options: CompareAndDeleteOptions): V2Result {
     const path = cleanPath(options.path)
     const found = this.#tree.find(path, this.#index)
@@ -229,24 +229,24 @@ export class V2Store {
       const error = this.#error(V2_CODES.compareFailed, cause)
       return this.#countAsSuccess('compareAndDelete', error)
     }
-    const taken = this.#takeAway('compareAndDelete', found.node, options.nowMs)
-    return this.#count('compareAndDelete', taken)
+    const removed = this.#removeNode('compareAndDelete', found.node, options.nowMs)
+    return this.#count('compareAndDelete', removed)
   }
 
-  /** Removes every node whose end is at `cutoffNs` or before, soonest first, one index each. */
+  /** Removes every node that expires at or before `cutoffNs`, earliest first, one index each. */
   deleteExpiredKeys(cutoffNs: bigint, nowMs: number): readonly V2Event[] {
     const events: V2Event[] = []
     for (let node = this.#tree.heap.soonest; node !== undefined; node = this.#tree.heap.soonest) {
-      invariant(node.expiry !== undefined, 'a node in the heap has an end')
+      invariant(node.expiry !== undefined, 'a node in the heap has an expiry')
       if (node.expiry.ns > cutoffNs) break
       this.#tree.heap.maybeRemove(node)
       this.#statistics.increment('expireCount')
-      events.push(this.#takeAway('expire', node, nowMs).event)
+      events.push(this.#removeNode('expire', node, nowMs).event)
     }
     return events
   }
 
-  /** Waits for changes of `path`, or gives the first one that the history has. Error 401. */
+  /** Watches `path`, or returns the first matching event from the history. Error 401. */
   watch(options: V2WatchOptions): WatchResult {
     const { isRecursive, isStream, onReadable } = options
     const key = cleanPath(options.path)
@@ -255,35 +255,35 @@ export class V2Store {
   }
 
   /**
-   * Goes on with a watcher of the store that this one took the place of, from `nextIndex` on. Error
-   * 401 when what happened meanwhile is no longer kept.
+   * Continues a watcher of the store that this one replaced, from `nextIndex` on. Error 401 if the
+   * history no longer has the events in between.
    */
   adopt(watcher: V2Watcher, nextIndex: number): V2Error | undefined {
     return this.#hub.adopt(watcher, nextIndex, this.#index)
   }
 
   /**
-   * Whether there is nothing but the cluster's own data, which the backend has too: what etcd 3.6
-   * asks of a directory that it takes over. Names that are hidden do not count, as with etcd.
+   * Whether the store holds only cluster data, which the backend has too. etcd 3.6 requires this of
+   * an existing data directory. As in etcd, hidden names do not count.
    */
   get holdsOnlyClusterData(): boolean {
     for (const top of this.#tree.root.children?.values() ?? []) {
       if (top.path === CLUSTER_NAMESPACE) continue
       for (const child of top.children?.values() ?? []) {
-        // The directories of users and roles stay when the last of them is gone.
-        const isLeft = top.path === AUTH_NAMESPACE && (child.children?.size ?? 0) === 0
-        if (!child.isHidden && !isLeft) return false
+        // The user and role directories remain after their last entry is deleted.
+        const isLeftover = top.path === AUTH_NAMESPACE && (child.children?.size ?? 0) === 0
+        if (!child.isHidden && !isLeftover) return false
       }
     }
     return true
   }
 
-  /** How many watchers wait. */
+  /** Number of registered watchers. */
   get watcherCount(): number {
     return this.#hub.count
   }
 
-  /** The body of /v2/stats/store. Also notes the number of watchers, as etcd does only here. */
+  /** The body of /v2/stats/store. Also updates the watcher count, which etcd does only here. */
   statisticsJson(): string {
     this.#statistics.set('watchers', this.#hub.count)
     return this.#statistics.encode()
@@ -302,10 +302,10 @@ export class V2Store {
   }
 
   /**
-   * The JSON that snapshots carry, made from the store itself: nothing can change it meanwhile.
-   * Where it is large, `makeRoom` gets its length before the memory is taken.
+   * The snapshot JSON, encoded synchronously from the store itself. For a large result,
+   * `beforeAllocate` is first called with its size.
    */
-  saveNoCopy(makeRoom?: (bytes: number) => void): Uint8Array {
+  saveNoCopy(beforeAllocate?: (bytes: number) => void): Uint8Array {
     const contents = {
       root: this.#tree.root,
       history: this.#hub.history,
@@ -313,11 +313,11 @@ export class V2Store {
       statistics: this.#statistics,
       version: this.#version,
     }
-    return encodeStore(contents, makeRoom)
+    return encodeStore(contents, beforeAllocate)
   }
 
   /**
-   * Takes over what `saveNoCopy` or an etcd wrote. Watchers stay. When unreadable nothing changes.
+   * Restores what `saveNoCopy` or etcd wrote. Watchers are kept. Unreadable input changes nothing.
    */
   recover(state: Uint8Array): RecoverResult {
     const parsed = parseStore(state)
@@ -345,7 +345,7 @@ export class V2Store {
     return this.#error(V2_CODES.rootIsReadOnly, '/')
   }
 
-  /** Counts `result` where it belongs and passes it on. */
+  /** Counts `result` as a success or failure, and returns it. */
   #count(operation: CountedOperation, result: V2Result): V2Result {
     const [success, failure] = COUNTERS[operation]
     this.#statistics.increment(result.kind === 'event' ? success : failure)
@@ -357,8 +357,8 @@ export class V2Store {
     return result
   }
 
-  /** Puts a new node at `path` and moves the index on. Does not notify watchers. */
-  #make(options: NewNode): V2Result {
+  /** Creates a node at `path` and increments the index. Does not notify watchers. */
+  #createNode(options: NewNode): V2Result {
     const { action, path, nowMs, isDirectory, value, prevNode, refresh } = options
     if (this.#readOnly.has(path)) return this.#readOnlyError()
     const parent = this.#tree.makeParent(path, this.#index)
@@ -377,7 +377,7 @@ export class V2Store {
       createdIndex: this.#index + 1,
       value: isDirectory ? '' : value,
       isDirectory,
-      expiry: toKeptExpiry(options.expirationNs),
+      expiry: toNewNodeExpiry(options.expirationNs),
     })
     this.#tree.add(parent.node, node)
     this.#index++
@@ -390,19 +390,19 @@ export class V2Store {
   }
 
   /**
-   * Puts a new file in the place of `file`: the same as making one there, but that the tree need
-   * not be walked again.
+   * Replaces `file` with a new file. Equivalent to creating one there, without walking the tree
+   * again.
    */
   #replace(file: TreeNode, options: SetOptions): V2Result {
     const { nowMs } = options
     const refresh = options.refresh === true
-    // etcd shows the path of the request here, which is the node's but for how it was written.
+    // etcd shows the request's path here, which may be spelled differently from the node's.
     const prevNode = file.view(nowMs, options.path)
     this.#index++
     this.#noteChange(file.path)
     file.begin(this.#index, refresh ? file.value : options.value)
-    this.#tree.setExpiry(file, toKeptExpiry(options.expirationNs))
-    return this.#tell({
+    this.#tree.setExpiry(file, toNewNodeExpiry(options.expirationNs))
+    return this.#publish({
       action: 'set',
       node: file.view(nowMs),
       prevNode,
@@ -411,7 +411,7 @@ export class V2Store {
     })
   }
 
-  /** Gives a node another value and end. A directory keeps its modified index, as etcd's does. */
+  /** Changes a node's value and expiry. As in etcd, a directory keeps its modified index. */
   #rewrite(action: V2Action, node: TreeNode, options: UpdateOptions): V2Result {
     const prevNode = node.view(options.nowMs)
     this.#index++
@@ -423,11 +423,11 @@ export class V2Store {
     this.#tree.setExpiry(node, toExpiry(options.expirationNs))
     const view: V2NodeView = { ...node.view(options.nowMs), modifiedIndex: this.#index }
     const refresh = options.refresh === true
-    return this.#tell({ action, node: view, prevNode, etcdIndex: this.#index, refresh })
+    return this.#publish({ action, node: view, prevNode, etcdIndex: this.#index, refresh })
   }
 
-  /** Removes a node with all below it and notifies the watchers of each. */
-  #takeAway(
+  /** Removes a node and its descendants, and notifies the watchers of each. */
+  #removeNode(
     action: 'delete' | 'compareAndDelete' | 'expire',
     node: TreeNode,
     nowMs: number,
@@ -447,20 +447,20 @@ export class V2Store {
       etcdIndex: this.#index,
       refresh: false,
     }
-    // A stream that watches the node itself hears of it here and again below, as with etcd.
+    // As in etcd, a stream that watches the node itself is notified both here and below.
     this.#tree.remove(node, (path) => this.#hub.notifyAt(event, path, true))
     this.#hub.notify(event)
     return { kind: 'event', event }
   }
 
-  #tell(event: V2Event): V2Result {
+  #publish(event: V2Event): V2Result {
     if (event.refresh) this.#hub.history.add(event)
     else this.#hub.notify(event)
     return { kind: 'event', event }
   }
 }
 
-/** What `#make` puts into the tree, and how its event looks. `path` is clean. */
+/** The node for `#createNode` to insert, and the fields of its event. `path` is clean. */
 interface NewNode {
   readonly action: V2Action
   readonly path: string

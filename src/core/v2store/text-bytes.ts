@@ -1,22 +1,22 @@
-/** UTF-8 of a text that is never in memory as one string. */
+/** Encodes text as UTF-8 without ever holding it in memory as one string. */
 import { isPlainText, quoteExact } from '../../base/go-json.js'
 import { invariant } from '../../base/invariant.js'
 
-/** Takes the next piece of a text. No piece ends within a pair of surrogates. */
-export type WriteText = (piece: string) => void
+/** Receives the next chunk of text. No chunk ends inside a surrogate pair. */
+export type WriteText = (chunk: string) => void
 
-/** Pieces are joined up to about so many characters before they are encoded. */
+/** Chunks are concatenated up to about this many characters before they are encoded. */
 const RUN_LENGTH = 16 * 1024
-/** A text of up to so many bytes is written once, and copied. */
+/** Text up to this size is written only once, and then copied. */
 const SMALL_BYTES_MAX = 256 * 1024
 
 const utf8 = new TextEncoder()
 
-/** Whether a value is worth writing by itself: joined to other text it would be copied. */
+/** Whether a value should be a chunk of its own, because concatenation would copy it. */
 export const isLongValue = (value: string | undefined): boolean =>
   value !== undefined && value.length >= RUN_LENGTH
 
-/** Writes what `quoteExact` gives. */
+/** Writes the result of `quoteExact`. */
 export function writeQuoted(value: string, write: WriteText): void {
   if (!isLongValue(value) || !isPlainText(value)) {
     write(quoteExact(value))
@@ -27,15 +27,17 @@ export function writeQuoted(value: string, write: WriteText): void {
   write('"')
 }
 
-/** Calls `onRun` with runs of several pieces. A long piece is a run, and is not copied. */
+/**
+ * Calls `onRun` with runs of concatenated chunks. A long chunk is its own run, and is not copied.
+ */
 function inRuns(writeAll: (write: WriteText) => void, onRun: (run: string) => void): void {
   let run = ''
-  writeAll((piece) => {
-    if (piece.length >= RUN_LENGTH) {
+  writeAll((chunk) => {
+    if (chunk.length >= RUN_LENGTH) {
       onRun(run)
       run = ''
     }
-    run += piece
+    run += chunk
     if (run.length < RUN_LENGTH) return
     onRun(run)
     run = ''
@@ -44,13 +46,13 @@ function inRuns(writeAll: (write: WriteText) => void, onRun: (run: string) => vo
 }
 
 /**
- * The bytes of what `writeAll` writes, in one array of just their length. A large text is written
- * twice, first to be measured, and must be the same both times: an array that grows would need up
- * to three times the memory. `makeRoom` gets its length before the array is made.
+ * The bytes of everything that `writeAll` writes, in one exactly sized array. Large text is written
+ * twice, first to measure it, and must be the same both times: a growing array would need up to
+ * three times the memory. `beforeAllocate` is called with its size before the array is allocated.
  */
 export function bytesOfText(
   writeAll: (write: WriteText) => void,
-  makeRoom?: (bytes: number) => void,
+  beforeAllocate?: (bytes: number) => void,
 ): Uint8Array {
   const scratch = new Uint8Array(SMALL_BYTES_MAX)
   let length = 0
@@ -64,7 +66,7 @@ export function bytesOfText(
     }
   })
   if (isSmall) return scratch.slice(0, length)
-  makeRoom?.(length)
+  beforeAllocate?.(length)
   const bytes = new Uint8Array(length)
   let position = 0
   inRuns(writeAll, (run) => {

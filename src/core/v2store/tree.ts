@@ -1,4 +1,4 @@
-/** The tree itself: finding, making and removing nodes, and the heap of those that end. */
+/** The v2 tree: finding, creating and removing nodes, and the heap of nodes with a TTL. */
 import { invariant } from '../../base/invariant.js'
 import { createV2Error, V2_CODES, type V2Error } from '../../base/v2-errors.js'
 import { type Expiry, TreeNode } from './node.js'
@@ -15,7 +15,7 @@ export class Tree {
   readonly root: TreeNode
   readonly heap = new TtlHeap()
 
-  /** Takes over the nodes under `root`. Cost: all nodes. */
+  /** Takes ownership of the nodes under `root`. Cost: all nodes. */
   constructor(root: TreeNode) {
     this.root = root
     const rest = [root]
@@ -61,8 +61,8 @@ export class Tree {
   }
 
   /**
-   * The directory that holds a clean path, made with all above it at `index + 1`. Error 104: a
-   * file.
+   * The parent directory of a clean path. Missing directories are created at `index + 1`. Error 104
+   * if one is a file.
    */
   makeParent(path: string, index: number): Found {
     let node = this.root
@@ -88,13 +88,13 @@ export class Tree {
     return { kind: 'node', node }
   }
 
-  /** Puts a new node into `parent`, in place of what had its name. */
+  /** Adds a new node to `parent`, replacing any child of the same name. */
   add(parent: TreeNode, node: TreeNode): void {
     parent.adopt(nameOf(node.path), node)
     if (node.expiry !== undefined) this.heap.push(node)
   }
 
-  /** Gives `node` another end; `undefined` makes it permanent. */
+  /** Sets the expiry of `node`; `undefined` makes it permanent. */
   setExpiry(node: TreeNode, expiry: Expiry | undefined): void {
     this.heap.maybeRemove(node)
     node.expiry = expiry
@@ -111,11 +111,11 @@ export class Tree {
     for (let at = 0; at < order.length; at++) {
       for (const child of order[at]?.children?.values() ?? []) order.push(child)
     }
-    for (const gone of order.reverse()) {
-      gone.parent?.children?.delete(nameOf(gone.path))
-      gone.parent = undefined
-      onRemoved?.(gone.path)
-      this.heap.maybeRemove(gone)
+    for (const removed of order.reverse()) {
+      removed.parent?.children?.delete(nameOf(removed.path))
+      removed.parent = undefined
+      onRemoved?.(removed.path)
+      this.heap.maybeRemove(removed)
     }
   }
 }

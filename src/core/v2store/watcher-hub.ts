@@ -1,11 +1,13 @@
-/** Who waits for changes, and the history that late watchers are served from. */
+/** The v2 watchers, and the event history that serves watches starting in the past. */
 import { invariant } from '../../base/invariant.js'
 import type { V2Error } from '../../base/v2-errors.js'
 import type { V2Event } from './event.js'
 import { EventHistory } from './event-history.js'
 import { isHiddenBelow } from './node-path.js'
 
-/** Events that may wait in one watcher. One more removes the watcher: it has missed something. */
+/**
+ * Maximum queued events per watcher. One more removes the watcher, because it has missed an event.
+ */
 export const WATCHER_QUEUE_MAX = 100
 
 export interface WatchOptions {
@@ -18,18 +20,19 @@ export interface WatchOptions {
   /** Events at this index or later. */
   readonly sinceIndex: number
   /**
-   * Called when an event was queued or the watcher ended of itself. Not called for what is there
-   * when `watch` returns: take once then. It runs inside an apply, so it must not change the store.
+   * Called when an event was queued or the watcher ended by itself. Not called for events that are
+   * already queued when `watch` returns, so call `take` once then. It runs during an apply and must
+   * not change the store.
    */
   readonly onReadable: () => void
 }
 
 /**
- * One watcher. Events wait here until they are taken.
+ * One watcher, with a queue of events.
  *
- * States: `watching` → `ended`. It ends after its first event unless it streams, when its queue
- * overflows, when it is removed, and at once when the history already had its event. A quirk of
- * etcd: a stream that the history served stays open and hears nothing more.
+ * States: `watching` → `ended`. It ends after its first event unless it is a stream, when its queue
+ * overflows, when it is removed, and immediately if the history already had its event. A quirk of
+ * etcd: a stream served from the history stays open but gets no further events.
  */
 export class V2Watcher {
   /** The store's index when the watcher was made. */
@@ -41,11 +44,13 @@ export class V2Watcher {
   readonly key: string
   readonly #onReadable: () => void
   readonly #queue: V2Event[] = []
-  /** The hub that knows the watcher. */
+  /** The hub that the watcher is registered with. */
   #hub: WatcherHub | undefined
   #isEnded = false
 
-  /** `first` is the event that the history already had; then the hub does not know the watcher. */
+  /**
+   * `first` is an event from the history. In that case the watcher is not registered with a hub.
+   */
   constructor(
     options: WatchOptions,
     startIndex: number,
@@ -75,20 +80,20 @@ export class V2Watcher {
     return this.#isEnded
   }
 
-  /** Stops watching. Doing it twice does nothing. */
+  /** Stops watching. Idempotent. */
   remove(): void {
     this.#isEnded = true
     this.#hub?.leave(this)
     this.#hub = undefined
   }
 
-  /** Leaves the hub that knew it for `hub`, which has put it among its own. */
+  /** Moves from the current hub to `hub`, which has already registered it. */
   moveTo(hub: WatcherHub): void {
     this.#hub?.leave(this)
     this.#hub = hub
   }
 
-  /** Queues an event, for the hub. A full queue drops it and ends the watcher. */
+  /** Queues an event; called by the hub. A full queue drops the event and ends the watcher. */
   offer(event: V2Event): void {
     invariant(!this.#isEnded, 'an ended watcher is offered nothing')
     if (this.#queue.length < WATCHER_QUEUE_MAX) this.#queue.push(event)
@@ -107,9 +112,7 @@ export class WatcherHub {
   readonly #watchers = new Map<string, Set<V2Watcher>>()
   #count = 0
 
-  /**
-   * How many watchers wait. Their number is bounded by who opens them: one for each open request.
-   */
+  /** Number of registered watchers. The callers bound it: there is one per open request. */
   get count(): number {
     return this.#count
   }
@@ -130,9 +133,9 @@ export class WatcherHub {
   }
 
   /**
-   * Takes over a watcher from the hub of a store that this one replaces. It gets the events that
-   * the history has from `nextIndex` on, and then waits here. Earlier events stay in its queue.
-   * Error 401 when the history begins later: then it missed events, and is removed.
+   * Adopts a watcher from the hub of the store that this one replaces. It gets the events in the
+   * history from `nextIndex` on, and then waits here. Earlier events stay in its queue. If the
+   * history starts later, the watcher has missed events: it is removed with error 401.
    */
   adopt(watcher: V2Watcher, nextIndex: number, storeIndex: number): V2Error | undefined {
     const { key, isRecursive } = watcher
@@ -160,12 +163,12 @@ export class WatcherHub {
     this.#count++
   }
 
-  /** Forgets a watcher, for the watcher itself. */
+  /** Unregisters a watcher; called by the watcher itself. */
   leave(watcher: V2Watcher): void {
     const watchers = this.#watchers.get(watcher.key)
-    invariant(watchers?.delete(watcher) === true, 'a watcher leaves the place it was put')
+    invariant(watchers?.delete(watcher) === true, 'a leaving watcher is registered')
     this.#count--
-    invariant(this.#count >= 0, 'watchers are counted out once')
+    invariant(this.#count >= 0, 'a watcher leaves once')
     if (watchers.size === 0) this.#watchers.delete(watcher.key)
   }
 
@@ -182,7 +185,8 @@ export class WatcherHub {
   }
 
   /**
-   * Notifies the watchers of `path`. `isRemoved`: the node there went away with the event's node.
+   * Notifies the watchers of `path`. `isRemoved`: the node at `path` was removed with the event's
+   * node.
    */
   notifyAt(event: V2Event, path: string, isRemoved: boolean): void {
     const watchers = this.#watchers.get(path)

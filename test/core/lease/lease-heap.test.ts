@@ -5,14 +5,14 @@ import { LeaseHeap, NOT_IN_HEAP } from '../../../src/core/lease/lease-heap.js'
 
 interface Item {
   dueMs: number
-  place: number
+  heapIndex: number
 }
 
 const access = {
   dueMs: (item: Item) => item.dueMs,
-  place: (item: Item) => item.place,
-  setPlace: (item: Item, place: number) => {
-    item.place = place
+  heapIndex: (item: Item) => item.heapIndex,
+  setHeapIndex: (item: Item, heapIndex: number) => {
+    item.heapIndex = heapIndex
   },
 }
 
@@ -25,7 +25,7 @@ test('the soonest item is always in front, whatever was put, moved and removed b
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300, size: 'max' }), (steps) => {
       const heap = new LeaseHeap<Item>(access)
-      const items = Array.from({ length: 61 }, () => ({ dueMs: 0, place: NOT_IN_HEAP }))
+      const items = Array.from({ length: 61 }, () => ({ dueMs: 0, heapIndex: NOT_IN_HEAP }))
       const present = new Set<Item>()
       for (const { at, dueMs, isPut } of steps) {
         const item = items[at] as Item
@@ -41,7 +41,7 @@ test('the soonest item is always in front, whatever was put, moved and removed b
         expect(heap.soonest?.dueMs ?? Number.POSITIVE_INFINITY).toBe(least)
       }
       heap.clear()
-      expect(items.every((item) => item.place === NOT_IN_HEAP)).toBe(true)
+      expect(items.every((item) => item.heapIndex === NOT_IN_HEAP)).toBe(true)
     }),
     { numRuns: 50 },
   )

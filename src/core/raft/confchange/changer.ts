@@ -25,19 +25,16 @@ interface Draft {
 }
 
 /**
- * Works out configurations (Raft §6, thesis 4.3). Never touches what it is given: results are
- * copies, to be put in force by the caller. Removing who is absent and adding who is present are no
- * errors.
+ * Computes new configurations (Raft §6, thesis 4.3). It never modifies its input: results are
+ * copies that the caller activates. Removing an absent member or adding a present one is not an
+ * error.
  */
 export class ConfChanger {
   readonly #tracker: ProgressTracker
   readonly #lastIndex: LogIndex
   readonly #membership: Membership
 
-  /**
-   * `lastIndex`: where probing of new members starts. `membership`: what to change, else the
-   * tracker's.
-   */
+  /** Probing of new members starts at `lastIndex`. `membership` defaults to the tracker's. */
   constructor(tracker: ProgressTracker, lastIndex: LogIndex, membership: Membership = tracker) {
     this.#tracker = tracker
     this.#lastIndex = lastIndex
@@ -56,7 +53,7 @@ export class ConfChanger {
     return finish(draft)
   }
 
-  /** The present voters become the outgoing half; the changes make the incoming one. */
+  /** Enters a joint configuration: the current voters are outgoing, the changed ones incoming. */
   enterJoint(autoLeave: boolean, changes: readonly ConfChangeSingle[]): ChangeResult {
     const draft = this.#draft()
     if (isJoint(draft)) return 'config is already joint'
@@ -68,9 +65,7 @@ export class ConfChanger {
     return finish(draft)
   }
 
-  /**
-   * The incoming half alone is in force; who was demoted becomes a learner, who left is forgotten.
-   */
+  /** Leaves a joint configuration. Demoted voters become learners, and removed ones are dropped. */
   leaveJoint(): ChangeResult {
     const draft = this.#draft()
     if (!isJoint(draft)) return "can't leave a non-joint config"
@@ -104,7 +99,7 @@ export class ConfChanger {
 
   #apply(draft: Draft, changes: readonly ConfChangeSingle[]): string | undefined {
     for (const { type, nodeId } of changes) {
-      // etcd puts 0 into a change that it decided not to make when applying it.
+      // etcd sets the id to 0 in a change that it rejects when applying it.
       if (nodeId === NO_MEMBER) continue
       switch (type) {
         case 'ConfChangeAddNode':
@@ -136,7 +131,7 @@ export class ConfChanger {
     draft.incoming.add(id)
   }
 
-  /** A voter of the outgoing half can only become a learner later: a member is never both. */
+  /** An outgoing voter becomes a learner only after the joint phase, because no member is both. */
   #makeLearner(draft: Draft, id: MemberId): void {
     const progress = draft.progress.get(id)
     if (progress === undefined) {
@@ -183,7 +178,7 @@ function finish(draft: Draft): ChangeResult {
   return brokenRule(membership) ?? membership
 }
 
-/** The rule that a membership breaks, in etcd's words; `undefined` when it is sound. */
+/** etcd's message for the invariant that a membership violates; undefined if it is valid. */
 export function brokenRule({ config, progress }: Membership): string | undefined {
   const { incoming, outgoing, learners, learnersNext } = config
   for (const id of [...incoming, ...outgoing, ...learners, ...learnersNext]) {

@@ -7,7 +7,7 @@ import {
   type Entry,
 } from '../../../wire/raftpb.js'
 
-/** Whether a change uses the joint protocol, and if so how that is left. */
+/** Whether a change uses joint consensus, and if so how the joint configuration is left. */
 export type ChangePath = 'simple' | 'joint-auto-leave' | 'joint-explicit-leave' | 'leave-joint'
 
 /** The general form of a change. */
@@ -20,7 +20,7 @@ export function asConfChangeV2(change: ConfChange | ConfChangeV2): ConfChangeV2 
   }
 }
 
-/** The entry that proposes a change; term and index are the leader's to give. */
+/** The entry that proposes a change. The leader assigns term and index. */
 export function encodeConfChange(change: ConfChange | ConfChangeV2): Entry {
   const isV2 = 'changes' in change
   return {
@@ -32,8 +32,7 @@ export function encodeConfChange(change: ConfChange | ConfChangeV2): Entry {
 }
 
 /**
- * Reads the change in an entry; `undefined` for a normal one. Throws WireError on bytes that are
- * none.
+ * Decodes the change in an entry; undefined for a normal entry. Throws WireError on invalid bytes.
  */
 export function decodeConfChange(entry: Entry): ConfChange | ConfChangeV2 | undefined {
   switch (entry.type) {
@@ -49,12 +48,12 @@ export function decodeConfChange(entry: Entry): ConfChange | ConfChangeV2 | unde
   }
 }
 
-/** Whether the change says nothing but "leave the joint configuration". */
+/** Whether the change only requests leaving the joint configuration. */
 export function wantsToLeaveJoint(change: ConfChangeV2): boolean {
   return change.changes.length === 0 && change.transition === 'ConfChangeTransitionAuto'
 }
 
-/** How a change is to be carried out. A single change without a wish goes the simple way. */
+/** How to carry out a change. A single change with the automatic transition is a simple one. */
 export function pathOf(change: ConfChangeV2): ChangePath {
   if (wantsToLeaveJoint(change)) return 'leave-joint'
   switch (change.transition) {

@@ -4,9 +4,8 @@ import { EMPTY_CONFIG, type ProgressTracker } from '../tracker/progress-tracker.
 import { type ChangeResult, ConfChanger, type Membership } from './changer.js'
 
 /**
- * The membership that `confState` describes, with fresh progress: reached by the changes that would
- * have led to it from nothing, so that a state which no changes can reach is found out (text
- * instead of result).
+ * The membership that `confState` describes, with fresh progress. It is built by replaying changes
+ * on an empty configuration, so an unreachable state is detected and returns an error message.
  */
 export function restoreMembership(
   tracker: ProgressTracker,
@@ -26,8 +25,7 @@ export function restoreMembership(
 }
 
 /**
- * `outgoing` makes the outgoing half from nothing; `incoming` then turns that into the incoming
- * one.
+ * `outgoing` builds the outgoing voters from scratch; `incoming` turns them into the incoming ones.
  */
 function changesTowards(
   state: ConfState,

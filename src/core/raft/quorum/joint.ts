@@ -3,8 +3,7 @@ import { minIndex } from '../log-position.js'
 import { majorityCommittedIndex, majorityVoteResult, type VoteResult } from './majority.js'
 
 /**
- * Two majorities that must both agree (Raft §6); with no outgoing voters it is the incoming one
- * alone.
+ * Two majorities that must both agree (Raft §6). Without outgoing voters, only `incoming` counts.
  */
 export interface JointVoters {
   readonly incoming: ReadonlySet<MemberId>

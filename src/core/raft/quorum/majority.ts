@@ -3,16 +3,12 @@ import { ZERO_INDEX } from '../../../base/ids.js'
 
 export type VoteResult = 'pending' | 'lost' | 'won'
 
-/**
- * The index that nothing holds back: what an empty majority commits. Keeps joint configurations
- * uniform.
- */
+/** The commit index of an empty set of voters, so that it never limits a joint configuration. */
 export const UNBOUNDED_INDEX = Number.POSITIVE_INFINITY as LogIndex
 
 /**
- * The highest of the first `count` indexes that a majority of them has reached. Sorts that part of
- * `indexes` in place: for the sizes of real groups insertion beats anything that allocates.
- * O(count^2).
+ * The highest index that a majority of the first `count` indexes has reached. Sorts them in place
+ * with insertion sort, which for real cluster sizes beats anything that allocates. O(count^2).
  */
 export function majorityIndex(indexes: LogIndex[], count: number): LogIndex {
   if (count === 0) return UNBOUNDED_INDEX
@@ -29,7 +25,7 @@ export function majorityIndex(indexes: LogIndex[], count: number): LogIndex {
   return indexes[count - quorum] as LogIndex
 }
 
-/** The commit index of `voters`; who has acknowledged nothing counts as 0. */
+/** The commit index of `voters`. A voter that has acknowledged nothing counts as 0. */
 export function majorityCommittedIndex(
   voters: ReadonlySet<MemberId>,
   acknowledged: (voter: MemberId) => LogIndex | undefined,
@@ -40,8 +36,8 @@ export function majorityCommittedIndex(
 }
 
 /**
- * What the votes cast so far decide among `voters`. No voters: won, as in a joint configuration's
- * empty half.
+ * The result of the votes so far. An empty set of voters wins, so that it never blocks a joint
+ * vote.
  */
 export function majorityVoteResult(
   voters: ReadonlySet<MemberId>,

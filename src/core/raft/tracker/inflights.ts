@@ -4,8 +4,8 @@ import { invariant } from '../../../base/invariant.js'
 const INITIAL_CAPACITY = 8
 
 /**
- * The MsgApp under way to one follower, oldest first, bounded by count and by payload bytes. A ring
- * that grows by doubling up to the count, because most followers never use the whole window.
+ * The MsgApp in flight to one follower, oldest first, bounded by count and by payload bytes. The
+ * ring buffer grows on demand by doubling, because most followers never use the whole window.
  */
 export class Inflights {
   readonly countMax: number
@@ -22,17 +22,17 @@ export class Inflights {
     this.bytesMax = limits.bytesMax
   }
 
-  /** Messages under way. */
+  /** Number of messages in flight. */
   get count(): number {
     return this.#count
   }
 
-  /** Whether no more may be sent. The last message may have gone over the byte limit. */
+  /** Whether no more may be sent. The last message may have exceeded the byte limit. */
   isFull(): boolean {
     return this.#count >= this.countMax || this.#bytes >= this.bytesMax
   }
 
-  /** Notes a message whose last entry is at `index`; indexes must not decrease. */
+  /** Records a message whose last entry is at `index`. Indexes must not decrease. */
   add(index: LogIndex, bytes: number): void {
     invariant(!this.isFull(), 'cannot add into a Full inflights')
     if (this.#count === this.#indexes.length) this.#grow()
@@ -43,7 +43,10 @@ export class Inflights {
     this.#bytes += bytes
   }
 
-  /** Forgets the messages whose last entry is at or below `index`: the follower has them. */
+  /**
+   * Frees the messages whose last entry is at or below `index`, which the follower has
+   * acknowledged.
+   */
   freeUpTo(index: LogIndex): void {
     while (this.#count > 0 && (this.#indexes[this.#start] as LogIndex) <= index) {
       this.#bytes -= this.#sizes[this.#start] as number
@@ -51,10 +54,10 @@ export class Inflights {
       this.#start += 1
       if (this.#start === this.#indexes.length) this.#start = 0
     }
-    invariant(this.#bytes >= 0, 'bytes under way must not be negative')
+    invariant(this.#bytes >= 0, 'bytes in flight must not be negative')
   }
 
-  /** Forgets all of them; keeps the memory. */
+  /** Frees all messages, but keeps the buffer. */
   reset(): void {
     this.#start = 0
     this.#count = 0

@@ -6,43 +6,43 @@ import { majorityIndex, type VoteResult } from '../quorum/majority.js'
 import { Inflights } from './inflights.js'
 import { Progress } from './progress.js'
 
-/** Who belongs to the group. Invariants are checked by the changer (confchange/changer.ts). */
+/** The members of the Raft group. `ConfChanger` checks the invariants. */
 export interface TrackerConfig extends JointVoters {
   /** Leave the joint configuration as soon as entering it is applied. False unless joint. */
   readonly autoLeave: boolean
-  /** Receive the log, do not count. Disjoint from both sets of voters. */
+  /** Receive the log but are not part of any quorum. Disjoint from both sets of voters. */
   readonly learners: ReadonlySet<MemberId>
   /** Voters of the outgoing half that become learners when the joint configuration is left. */
   readonly learnersNext: ReadonlySet<MemberId>
 }
 
-const NOBODY: ReadonlySet<MemberId> = new Set()
+const NO_MEMBERS: ReadonlySet<MemberId> = new Set()
 
 export const EMPTY_CONFIG: TrackerConfig = {
-  incoming: NOBODY,
-  outgoing: NOBODY,
+  incoming: NO_MEMBERS,
+  outgoing: NO_MEMBERS,
   autoLeave: false,
-  learners: NOBODY,
-  learnersNext: NOBODY,
+  learners: NO_MEMBERS,
+  learnersNext: NO_MEMBERS,
 }
 
-/** How much may be under way to one follower. */
+/** Limits on the messages in flight to one follower. */
 export type WindowLimits = Readonly<{ countMax: number; bytesMax: number }>
 
 export const compareIds = (a: bigint, b: bigint): number => (a < b ? -1 : a > b ? 1 : 0)
 export const sortedIds = (ids: Iterable<MemberId>): MemberId[] => [...ids].sort(compareIds)
 
-/** The configuration, the progress of every member in it, and the votes of the present election. */
+/** The configuration, the progress of every member in it, and the votes of the current election. */
 export class ProgressTracker {
   readonly window: WindowLimits
   readonly #joiningChecksMax: number
-  /** These three are written by `replace` alone. */
+  /** Only `replace` writes these three fields. */
   config: TrackerConfig = EMPTY_CONFIG
   progress: ReadonlyMap<MemberId, Progress> = new Map()
   /** All members, learners included, by ascending id. */
   members: readonly Progress[] = []
   #votes = new Map<MemberId, boolean>()
-  /** Derived from the two above on each change, so that the hot paths neither sort nor look up. */
+  /** Recomputed on each configuration change, so that the hot paths need no sorting or lookups. */
   #incoming: readonly Progress[] = []
   #outgoing: readonly Progress[] = []
   #scratch: LogIndex[] = []
@@ -53,7 +53,7 @@ export class ProgressTracker {
     this.#joiningChecksMax = joiningChecksMax
   }
 
-  /** Takes over a checked configuration with the progress of exactly its members. */
+  /** Activates a validated configuration, with the progress of exactly its members. */
   replace(config: TrackerConfig, progress: ReadonlyMap<MemberId, Progress>): void {
     this.config = config
     this.progress = progress
@@ -64,10 +64,7 @@ export class ProgressTracker {
     this.#scratch = new Array(scratchCount).fill(ZERO_INDEX)
   }
 
-  /**
-   * Progress of a member that joins: optimistic about its log, and active until the next quorum
-   * check.
-   */
+  /** Progress of a new member: optimistic about its log, and active until the next quorum check. */
   createProgress(id: MemberId, lastIndex: LogIndex, isLearner: boolean): Progress {
     const next = (lastIndex > 1 ? lastIndex : 1) as LogIndex
     const progress = new Progress({ id, next, isLearner, inflights: new Inflights(this.window) })
@@ -80,7 +77,7 @@ export class ProgressTracker {
     return this.config.incoming.has(id) || this.config.outgoing.has(id)
   }
 
-  /** Whether one voter decides alone. */
+  /** Whether there is exactly one voter. */
   isSingleton(): boolean {
     return this.config.incoming.size === 1 && this.config.outgoing.size === 0
   }
@@ -124,8 +121,8 @@ export class ProgressTracker {
   }
 
   /**
-   * Whether only members that have just been added are missing for a quorum, and there can be none
-   * without `leader`: then no other member can be elected meanwhile.
+   * Whether a quorum lacks only newly added members, and no quorum is possible without `leader`. In
+   * that case no other member can be elected meanwhile.
    */
   isQuorumJoining(leader: MemberId): boolean {
     const present = new Map<MemberId, boolean>()
@@ -145,7 +142,7 @@ export class ProgressTracker {
     this.#votes = new Map()
   }
 
-  /** The first vote of a member counts. */
+  /** Only the first vote of each member counts. */
   recordVote(id: MemberId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted)
   }

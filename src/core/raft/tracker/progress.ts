@@ -11,13 +11,17 @@ import { maxIndex, minIndex } from '../log-position.js'
 import { Inflights } from './inflights.js'
 
 /**
- * probe: where the follower's log ends is not known; one MsgApp per heartbeat interval finds out.
- * replicate: it is known; entries are streamed optimistically, `next` runs ahead of `match`.
- * snapshot: the log it needs is gone; a snapshot is under way and nothing else is sent.
+ * - probe: the end of the follower's log is unknown. One MsgApp per heartbeat interval searches for
+ *   it.
+ * - replicate: entries are streamed optimistically, and `next` runs ahead of `match`.
+ * - snapshot: the entries it needs are compacted. A snapshot is in flight and no MsgApp is sent.
  *
- * probe -> replicate on an accepted append; replicate -> probe on a rejection or a lost connection;
- * probe | replicate -> snapshot when its entries are compacted; snapshot -> probe when the snapshot
- * failed or arrived, snapshot -> replicate when an append reply shows that the log connects again.
+ * Transitions:
+ * - probe -> replicate on an accepted append
+ * - replicate -> probe on a rejection or a lost connection
+ * - probe or replicate -> snapshot when the entries it needs are compacted
+ * - snapshot -> probe when the snapshot failed or arrived
+ * - snapshot -> replicate when a MsgAppResp shows that the leader's log continues the follower's
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
@@ -26,23 +30,21 @@ export class Progress {
   readonly id: MemberId
   /** Highest index known to be in the member's log. */
   match: LogIndex = ZERO_INDEX
-  /**
-   * Index of the next entry to send; those in (match, next) are under way, if in state replicate.
-   */
+  /** Index of the next entry to send. In state replicate, those in (match, next) are in flight. */
   next: LogIndex
-  /** Highest commit index sent; sending another below `next` teaches the follower nothing. */
+  /** Highest commit index sent to the follower; see `canBumpCommit`. */
   sentCommit: LogIndex = ZERO_INDEX
   state: ProgressState = 'probe'
-  /** In state snapshot: index of the snapshot under way. */
+  /** In state snapshot: index of the snapshot in flight. */
   pendingSnapshot: LogIndex = ZERO_INDEX
   /** Heard from since the last quorum check. */
   recentActive = false
   /**
-   * Quorum checks that the leader may still pass without a member which it added and which has
-   * taken nothing yet; 0 = it must be there.
+   * Quorum checks that the leader may still pass without this newly added member, as long as it has
+   * accepted no entry; 0 = it must be active.
    */
   joiningChecks = 0
-  /** The one probe is out, or the window is full: wait for a reply or a heartbeat's. */
+  /** A probe is in flight or the window is full: wait for an append or heartbeat response. */
   isAppendPaused = false
   isLearner: boolean
   inflights: Inflights
@@ -61,9 +63,7 @@ export class Progress {
     this.inflights = options.inflights
   }
 
-  /**
-   * A copy that shares the window: what a configuration change edits without touching the original.
-   */
+  /** A copy that shares the in-flight window, for a configuration change to modify. */
   clone(): Progress {
     const copy = new Progress(this)
     copy.match = this.match
@@ -76,7 +76,7 @@ export class Progress {
     return copy
   }
 
-  /** Forgets everything at the start of a term; only being a learner stays. */
+  /** Resets everything except `isLearner` at the start of a term. */
   restart(positions: Readonly<{ match: LogIndex; next: LogIndex }>): void {
     this.match = positions.match
     this.next = positions.next
@@ -88,7 +88,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // A snapshot that arrived lets the probe start behind it, though `match` does not know of it
+    // After a delivered snapshot the probe starts past it, although `match` does not reflect it
     // yet.
     const pending = this.state === 'snapshot' ? this.pendingSnapshot : ZERO_INDEX
     this.#enter('probe')
@@ -115,7 +115,7 @@ export class Progress {
     this.inflights.reset()
   }
 
-  /** The quorum was checked: the member has to show up anew until the next time. */
+  /** After a quorum check, the member must show activity again before the next one. */
   onQuorumChecked(): void {
     this.recentActive = false
     this.joiningChecks = this.match > 0 ? 0 : Math.max(0, this.joiningChecks - 1)
@@ -129,7 +129,7 @@ export class Progress {
           this.next = addIndex(this.next, sent.count)
           this.inflights.add(previousIndex(this.next), sent.bytes)
         }
-        // Over a full window this message counts as a probe: the next one waits.
+        // With a full window this message counts as a probe, so the next one waits.
         this.isAppendPaused = this.inflights.isFull()
         return
       case 'probe':
@@ -144,13 +144,14 @@ export class Progress {
   }
 
   /**
-   * Whether telling `commit` could move the follower's commit index: it stops at what it was sent.
+   * Whether sending `commit` could advance the follower's commit index, which cannot pass the last
+   * entry sent to it.
    */
   canBumpCommit(commit: LogIndex): boolean {
     return commit > this.sentCommit && this.sentCommit < previousIndex(this.next)
   }
 
-  /** The follower has everything up to `index`. Returns whether that is news. */
+  /** Records that the follower has everything up to `index`. Returns whether `match` advanced. */
   maybeUpdate(index: LogIndex): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -160,15 +161,15 @@ export class Progress {
   }
 
   /**
-   * The follower rejected an append behind `rejected`; `hint` is where its log could match. Moves
-   * `next` back and returns true, or returns false for a reply that is out of date.
+   * Handles the rejection of an append after index `rejected`; `hint` is where the logs could
+   * match. Moves `next` back and returns true, or returns false for a stale response.
    */
   maybeDecreaseTo(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.state === 'replicate') {
       if (rejected <= this.match) return false
       this.next = nextIndex(this.match)
     } else {
-      // Outside replication one message is under way at a time: this must be its answer.
+      // In the other states only one message is in flight, so this must be its response.
       if (previousIndex(this.next) !== rejected) return false
       this.next = maxIndex(minIndex(rejected, nextIndex(hint)), nextIndex(this.match))
       this.isAppendPaused = false
