@@ -17,7 +17,7 @@ import {
 
 export const CallsRequest = define('capturepb.CallsRequest', {})
 
-/** One call with its answer, or one step of a call with a stream of requests. */
+/** One call with its response, or one step of a call with a request stream. */
 export const CapturedCall = define('capturepb.CapturedCall', {
   atMicros: counter(1),
   method: string(2),

@@ -3,18 +3,21 @@ import { Reader, WireError } from './reader.js'
 import { TxnRequest } from './rpc.js'
 
 /**
- * How deep a client may nest transactions: what looks at them calls itself for each level, and the
- * stack has an end. etcd's limit is `--max-txn-ops`, by default 128, of which each level takes one.
+ * Maximum nesting depth of a client's transaction. The code that processes transactions is
+ * recursive, so this protects the stack. etcd's limit is `--max-txn-ops` (default 128), of which
+ * each level uses one.
  */
 export const TXN_NESTING_MAX = 1_000
-/** Of a level: two tags and two lengths. */
+/** Minimum size of a nesting level: two tags and two lengths. */
 const LEVEL_BYTES_MIN = 4
 
 const SUCCESS_TAG = 0x12
 const FAILURE_TAG = 0x1a
 const REQUEST_TXN_TAG = 0x22
 
-/** Stands for a transaction that nests deeper; it is refused as one with too many operations. */
+/**
+ * Sentinel for a transaction that nests too deeply. It is rejected as having too many operations.
+ */
 export const TOO_DEEP_TXN: TxnRequest = TxnRequest.create()
 
 /** TxnRequest as clients send it: never deeper than TXN_NESTING_MAX. */
@@ -36,24 +39,24 @@ export const ClientTxnRequest: Codec<TxnRequest, Encodable<typeof TxnRequest>> =
 
 type Span = Readonly<{ start: number; end: number; depth: number }>
 
-/** Walks the nested transactions without calling itself. Cost: one step an operation. */
+/** Walks the nested transactions iteratively. Cost: one step per operation. */
 function isTooDeep(from: Reader, end: number): boolean {
   const reader = new Reader(from.bytesIn)
-  const waiting: Span[] = [{ start: from.position, end, depth: 1 }]
+  const pending: Span[] = [{ start: from.position, end, depth: 1 }]
   for (;;) {
-    const span = waiting.pop()
+    const span = pending.pop()
     if (span === undefined) return false
     if (span.depth > TXN_NESTING_MAX) return true
     try {
-      collectNested(reader, span, waiting)
+      collectNested(reader, span, pending)
     } catch (error) {
-      // What is no transaction fails at this place again when it is decoded, and is refused there.
+      // Invalid bytes cause the same error when the request is decoded, and are rejected then.
       if (!(error instanceof WireError)) throw error
     }
   }
 }
 
-function collectNested(reader: Reader, { start, end, depth }: Span, waiting: Span[]): void {
+function collectNested(reader: Reader, { start, end, depth }: Span, pending: Span[]): void {
   reader.position = start
   while (reader.position < end) {
     const tag = reader.tag()
@@ -69,7 +72,7 @@ function collectNested(reader: Reader, { start, end, depth }: Span, waiting: Spa
         continue
       }
       const nestedEnd = reader.length(operationEnd) + reader.position
-      waiting.push({ start: reader.position, end: nestedEnd, depth: depth + 1 })
+      pending.push({ start: reader.position, end: nestedEnd, depth: depth + 1 })
       reader.position = nestedEnd
     }
   }

@@ -34,7 +34,9 @@ export interface Field<Value> {
   readonly names?: readonly string[]
   /** The nested message's codec; a function, so that messages may contain themselves. */
   readonly message?: () => Codec<unknown, unknown>
-  /** Fields with the same name here exclude each other: the last one in the bytes counts. */
+  /**
+   * Fields with the same `oneof` name are mutually exclusive. The last one in the encoding wins.
+   */
   readonly oneof?: string
   /** Never present; carries the type. */
   readonly value?: Value
@@ -53,18 +55,18 @@ const scalar =
 
 export const bytes = scalar<Uint8Array>('bytes')
 export const string = scalar<string>('string')
-/** A string that may be any bytes: nothing of it is lost (src/base/byte-text.ts). */
+/** A string that can hold arbitrary bytes without loss (see `textFromBytes`). */
 export const text = scalar<string>('text')
 export const bool = scalar<boolean>('bool')
 export const uint32 = scalar<number>('uint32')
 export const int32 = scalar<number>('int32')
-/** uint64 that counts: a number, at most 2^53 - 1. */
+/** uint64 used as a counter: a number, at most 2^53 - 1. */
 export const counter = scalar<number>('counter')
-/** int64 that counts: a number within +-(2^53 - 1). */
+/** int64 used as a counter: a number within +-(2^53 - 1). */
 export const signedCounter = scalar<number>('signedCounter')
-/** uint64 that identifies: a bigint. */
+/** uint64 used as an id: a bigint. */
 export const id = scalar<bigint>('id')
-/** int64 that identifies: a bigint. */
+/** int64 used as an id: a bigint. */
 export const signedId = scalar<bigint>('signedId')
 
 /** An enum whose names are numbered from 0. Other numbers decode to 'UNKNOWN'. */
@@ -140,23 +142,21 @@ export type Decoded<C> = C extends Codec<infer Value, infer _Init> ? Value : nev
 export type Encodable<C> = C extends Codec<infer _Value, infer Init> ? Init : never
 
 /**
- * Lets bytes that already are an encoded message stand where such a message is to be written: what
- * is stored or shared is not decoded to be encoded again. The result can only be encoded, never
- * read from.
+ * Passes encoded bytes off as a message, so that stored or shared data is written without being
+ * decoded first. The result can only be encoded, never read.
  */
 export function preEncoded<Value extends object>(encoded: Uint8Array): Value {
   return encoded as unknown as Value
 }
 
 /**
- * The same for a whole repeated field: its messages one behind the other, each with the field's tag
- * and its length.
+ * Like `preEncoded`, for a whole repeated field: consecutive messages, each with tag and length.
  */
 export function preEncodedField<Value extends object>(encoded: Uint8Array): readonly Value[] {
   return encoded as unknown as readonly Value[]
 }
 
-/** Bytes of messages that `preEncoded` gave, without their tags and lengths. */
+/** Total size of `preEncoded` messages, without their tags and lengths. */
 export function preEncodedBytes(messages: readonly object[]): number {
   let bytes = 0
   for (const message of messages) bytes += (message as Uint8Array).length
@@ -279,9 +279,9 @@ function tagBytes(field: Field<unknown>): number[] {
 function writeValue(field: Field<unknown>, at: number, value: string): string {
   const tag = tagBytes(field)
   const stores = tag.map((byte) => `w.buffer[w.position++]=${byte};`)
-  const room = tag.length + 10
-  const tagCode = `if(w.position+${room}>w.buffer.length)w.reserve(${room});${stores.join('')}`
-  /** Nearly all numbers have 31 bits at most: they need no call. */
+  const size = tag.length + 10
+  const tagCode = `if(w.position+${size}>w.buffer.length)w.reserve(${size});${stores.join('')}`
+  /** Inline fast path for numbers of up to 31 bits, which nearly all are. */
   const small = (otherwise: string): string =>
     `{${tagCode}if(${value}>=0&&${value}<=0x7fffffff){let n=${value};
       while(n>127){w.buffer[w.position++]=(n&127)|128;n>>>=7}w.buffer[w.position++]=n}
@@ -332,7 +332,7 @@ function numberOfName(names: readonly string[], name: string): number {
   return number
 }
 
-/** For what `preEncodedField` gave. */
+/** Writes a field created by `preEncodedField`. */
 const WRITE_ENCODED_FIELD = 'if(l instanceof Uint8Array)w.raw(l);else'
 
 function compileWrite(fields: Fields): WriteMessage {
@@ -378,12 +378,12 @@ function readValue(field: Field<unknown>, at: number): string {
     case 'signedId':
       return `r.${field.scalar}()`
     default:
-      // Most numbers are small: one byte, without a call.
+      // Inline fast path for one-byte numbers.
       return `((b=r.bytesIn[r.position])<128?(r.position++,b):r.${field.scalar}())`
   }
 }
 
-/** What a field is when neither the caller nor the bytes say. */
+/** The source code for a field's default value. */
 function defaultOf(field: Field<unknown>, at: number): string {
   if (field.presence === 'repeated') return 'NO_ITEMS'
   if (field.presence === 'explicit') return 'undefined'
@@ -410,7 +410,7 @@ function compileRead(name: string, fields: Fields): ReadMessage {
   const cases = ordered.map(([, field], at) => {
     const read = readValue(field, at)
     if (field.presence !== 'repeated') {
-      return `case ${tagOf(field)}:f${at}=${read};${forgetOthers(ordered, at)}break;`
+      return `case ${tagOf(field)}:f${at}=${read};${clearOthers(ordered, at)}break;`
     }
     const push = `if(f${at}===NO_ITEMS)f${at}=[];`
     const single = `case ${tagOf(field)}:${push}f${at}.push(${read});break;`
@@ -439,8 +439,8 @@ function compileRead(name: string, fields: Fields): ReadMessage {
   ) as ReadMessage
 }
 
-/** Code that takes back the other fields of the oneof that the field at `at` belongs to. */
-function forgetOthers(ordered: readonly [string, Field<unknown>][], at: number): string {
+/** Source code that clears the other fields in the oneof of the field at `at`. */
+function clearOthers(ordered: readonly [string, Field<unknown>][], at: number): string {
   const group = ordered[at]?.[1].oneof
   if (group === undefined) return ''
   return ordered

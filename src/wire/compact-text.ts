@@ -1,15 +1,15 @@
 import type { Codec, Field } from './codec.js'
 
-/** Fields that no log may show. */
+/** Fields that must never be logged. */
 const SECRETS = new Set(['password', 'hashedPassword', 'simpleToken'])
-/** Long enough for a key or a few; a transaction of thousands is cut. */
+/** Long enough for a few keys. A transaction with thousands is truncated. */
 const TEXT_MAX = 4096
 
 /** A field's name in the schema: `rangeEnd` is `range_end`; `ID` and `memberID` stay. */
 const schemaName = (name: string): string =>
   name.replace(/[A-Z][a-z]/g, (pair, at: number) => (at === 0 ? pair : `_${pair.toLowerCase()}`))
 
-/** Quoted, with bytes that are no printable ASCII in octal. */
+/** Quotes bytes, escaping those outside printable ASCII in octal. */
 function quoted(bytes: Uint8Array): string {
   let text = ''
   for (const byte of bytes) {
@@ -55,8 +55,8 @@ function fieldsText(codec: Codec<unknown, unknown>, message: unknown): string {
 }
 
 /**
- * A message in protobuf's text format on one line, as etcd's log shows requests: sizes in place of
- * values, no passwords or tokens, and no more than some thousand characters.
+ * A message in protobuf's text format on one line, as etcd logs requests: with sizes instead of
+ * values, without passwords or tokens, and truncated to a few thousand characters.
  */
 export function compactText<Value, Init>(codec: Codec<Value, Init>, message: Value): string {
   const text = fieldsText(codec as Codec<unknown, unknown>, message)

@@ -1,6 +1,5 @@
 /**
- * mvccpb, authpb, leasepb (proto3). Facts: v3-api.md 10. The bytes of KeyValue are hashed: never
- * change them.
+ * mvccpb, authpb, leasepb (proto3). The encoding of KeyValue is hashed, so it must never change.
  */
 import type { LeaseId, Revision } from '../base/ids.js'
 import {

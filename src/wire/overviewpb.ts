@@ -18,7 +18,7 @@ import {
 export const OUTCOMES = ['ANSWERED', 'UNREACHABLE', 'NOT_OFFERED', 'NOT_SHARED'] as const
 
 export const HistoryRequest = define('overviewpb.HistoryRequest', {
-  /** 0 = the member that is asked. */
+  /** 0 = the member that receives the request. */
   memberId: id<MemberId>(1),
 })
 
@@ -40,7 +40,7 @@ export const HistoryResponse = define('overviewpb.HistoryResponse', {
 export type HistoryResponse = Decoded<typeof HistoryResponse>
 
 export const RevisionsRequest = define('overviewpb.RevisionsRequest', {
-  /** 0 = the member that is asked. */
+  /** 0 = the member that receives the request. */
   memberId: id<MemberId>(1),
 })
 
@@ -59,7 +59,7 @@ export const RevisionsResponse = define('overviewpb.RevisionsResponse', {
 
 export const SpaceRequest = define('overviewpb.SpaceRequest', {
   prefix: bytes(1),
-  /** `next` of the answer before; empty at first. */
+  /** `next` of the previous response; empty in the first request. */
   from: bytes(2),
 })
 
@@ -72,12 +72,12 @@ export type SpacePart = Decoded<typeof SpacePart>
 
 export const SpaceResponse = define('overviewpb.SpaceResponse', {
   parts: repeated(message(1, () => SpacePart)),
-  /** Empty = that was all. */
+  /** Empty in the last response. */
   next: bytes(2),
 })
 
 export const SlowRequestsRequest = define('overviewpb.SlowRequestsRequest', {
-  /** 0 = the member that is asked. */
+  /** 0 = the member that receives the request. */
   memberId: id<MemberId>(1),
 })
 
@@ -85,9 +85,9 @@ export const SlowRequest = define('overviewpb.SlowRequest', {
   type: string(1),
   key: bytes(2),
   rangeEnd: bytes(3),
-  /** The key was longer than what is shown of it. */
+  /** Whether the key was truncated. */
   cut: bool(4),
-  /** Of a transaction, its conditions included. */
+  /** Number of operations in a transaction, including its comparisons. */
   operations: uint32(5),
   tookMicros: counter(6),
   ageMs: counter(7),

@@ -1,27 +1,29 @@
 import { Writer } from './writer.js'
 
-/** Pieces share buffers of this size: see base/slab.ts. */
-const SHARED_BYTES = 256 * 1024
-/** Larger pieces get memory of their own. */
-const SHARED_PIECE_BYTES_MAX = 16 * 1024
+/** Size of a shared slab; see `copyToSlab`. */
+const SLAB_BYTES = 256 * 1024
+/** Larger items are allocated separately. */
+const SLAB_ITEM_BYTES_MAX = 16 * 1024
 
 /**
- * Writes pieces of bytes where they stay: one allocation for hundreds of them, and no copy. A
- * buffer lives as long as any of its pieces, so this is for what is kept in the order it was made.
+ * Encodes items directly into shared slabs: one allocation for hundreds of them, and no copy. A
+ * slab lives as long as any of its items, so use this for data that is freed in allocation order.
  */
 export class PieceWriter {
   readonly #shared = new Writer(0)
   #writer = this.#shared
   #start = 0
 
-  /** Begins a piece of about `bytesMax` at most: write it there, then call `end`. */
+  /**
+   * Begins an item of at most about `bytesMax`. Write it to the returned Writer, then call `end`.
+   */
   begin(bytesMax: number): Writer {
     const shared = this.#shared
-    if (bytesMax > SHARED_PIECE_BYTES_MAX) this.#writer = new Writer(bytesMax)
+    if (bytesMax > SLAB_ITEM_BYTES_MAX) this.#writer = new Writer(bytesMax)
     else {
       this.#writer = shared
       if (shared.position + bytesMax > shared.buffer.length) {
-        shared.buffer = new Uint8Array(SHARED_BYTES)
+        shared.buffer = new Uint8Array(SLAB_BYTES)
         shared.position = 0
       }
     }
@@ -29,7 +31,7 @@ export class PieceWriter {
     return this.#writer
   }
 
-  /** The piece. What follows is written behind it. */
+  /** Returns the finished item. */
   end(): Uint8Array {
     const { buffer, position } = this.#writer
     return new Uint8Array(buffer.buffer, this.#start, position - this.#start)

@@ -30,7 +30,7 @@ const FunctionInfo = define('perftools.profiles.Function', {
   startLine: signedCounter(5),
 })
 
-/** Texts are places in `stringTable`, whose first is empty. */
+/** Strings are indexes into `stringTable`, whose first element is empty. */
 export const Profile = define('perftools.profiles.Profile', {
   sampleType: repeated(message(1, () => ValueType)),
   sample: repeated(message(2, () => Sample)),

@@ -1,6 +1,6 @@
 /**
- * The envelope of a normal log entry, read and written without touching the operation inside: a
- * put's bytes go from the socket into the log as they came, and its own proposer applies it without
+ * Reads and writes the envelope of a normal Raft entry without touching the operation inside. A
+ * put's bytes go from the socket into the Raft log unchanged, and its proposer applies it without
  * decoding it again.
  */
 import { type RequestId, requestId } from '../base/ids.js'
@@ -36,36 +36,36 @@ type WithoutEnvelope<Request> = Request extends V3Request
 export type OperationRequest = WithoutEnvelope<V3Request>
 
 /**
- * What a normal entry asks for. `noop` is the empty entry of a new leader; `unknown` is a request
- * of a newer version, of which no operation is known here.
+ * The request in a normal entry. `noop` is the empty entry of a new leader; `unknown` is a request
+ * from a newer version with no known operation.
  */
 export type EntryRequest =
   | { readonly kind: 'noop' }
   | {
       readonly kind: 'unknown'
       readonly id: RequestId
-      /** The number of the first field that is not known here; undefined = there is none. */
+      /** The number of the first unknown field, if any. */
       readonly field: number | undefined
     }
   | { readonly kind: 'v2'; readonly id: RequestId; readonly request: V2Request }
   | V3Request
 
 const payloads = new PieceWriter()
-/** The envelope around an operation, without the caller's name. */
+/** Maximum size of the envelope, excluding the user name. */
 const ENVELOPE_BYTES_MAX = 64
-/** Bytes of UTF-8 that one UTF-16 unit takes at most. */
+/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UTF8_BYTES_MAX = 3
 const HEADER_TAG = 100 * 8 + 2
 const V2_TAG = 2 * 8 + 2
 const NO_ID = requestId(0n)
 
-/** Writes around a message that has room; it has no buffer of its own between two of them. */
-const around = new Writer(0)
-const NO_BYTES = around.buffer
+/** Writes into the spare space around a message. It holds no buffer between uses. */
+const inPlace = new Writer(0)
+const NO_BYTES = inPlace.buffer
 
 /**
- * An entry's payload around an operation that is already encoded. Large ones become part of it
- * where they are, when they have room around them.
+ * Wraps an encoded operation in an entry payload. A large operation with spare space around it is
+ * wrapped in place.
  */
 export function sealEncoded(
   operation: Operation,
@@ -76,8 +76,8 @@ export function sealEncoded(
   const nameBytes = (header.username?.length ?? 0) * UTF8_BYTES_MAX
   const before = field < 100
   if (encoded.length >= ROOMY_BYTES_MIN && before && nameBytes + ENVELOPE_BYTES_MAX <= BACK_BYTES) {
-    const room = takeRoom(encoded)
-    if (room !== undefined) return sealAround(room, field, encoded.length, header)
+    const padded = takeRoom(encoded)
+    if (padded !== undefined) return sealInPlace(padded, field, encoded.length, header)
   }
   const writer = payloads.begin(encoded.length + nameBytes + ENVELOPE_BYTES_MAX)
   if (!before) sealHeader(header, writer)
@@ -94,30 +94,32 @@ function varintSize(value: number): number {
   return bytes
 }
 
-/** The same without a copy: `room` has `length` bytes of the operation behind its free front. */
-function sealAround(
-  room: Uint8Array,
+/**
+ * Wraps in place: `padded` holds the operation's `length` bytes after FRONT_BYTES of spare space.
+ */
+function sealInPlace(
+  padded: Uint8Array,
   field: number,
   length: number,
   header: RequestHeader,
 ): Uint8Array {
   const tag = field * 8 + 2
   const start = FRONT_BYTES - varintSize(tag) - varintSize(length)
-  around.buffer = room
-  around.position = start
-  around.uint32(tag)
-  around.uint32(length)
-  around.position = FRONT_BYTES + length
-  sealHeader(header, around)
-  invariant(around.buffer === room, 'the header fits behind the operation')
-  const payload = room.subarray(start, around.position)
-  around.buffer = NO_BYTES
+  inPlace.buffer = padded
+  inPlace.position = start
+  inPlace.uint32(tag)
+  inPlace.uint32(length)
+  inPlace.position = FRONT_BYTES + length
+  sealHeader(header, inPlace)
+  invariant(inPlace.buffer === padded, 'the header fits after the operation')
+  const payload = padded.subarray(start, inPlace.position)
+  inPlace.buffer = NO_BYTES
   return payload
 }
 
 /**
- * What `data`, in which `sealEncoded` put the bytes of a put, decodes to. `put` is what the
- * `encoded` bytes were decoded to: its key and value become those within `data`, which stay.
+ * The request that `data`, a put wrapped by `sealEncoded`, would decode to. `put` is the decoded
+ * form of `encoded`. Its key and value are replaced with views of `data`, which stay valid.
  */
 export function sealedPut(
   data: Uint8Array,
@@ -128,7 +130,7 @@ export function sealedPut(
   let start = 2
   for (let rest = encoded.length >>> 7; rest > 0; rest >>>= 7) start++
   const { key, value } = put
-  // `subarray` looks for a class of the bytes' own first, which takes twice as long.
+  // `subarray` looks up the species constructor first, and takes twice as long.
   const { buffer, byteOffset } = data
   const shift = byteOffset + start - encoded.byteOffset
   const request = {
@@ -143,7 +145,7 @@ export function sealedPut(
   return { kind: 'v3', id: header.ID, header, operation: 'put', request }
 }
 
-/** The same around an operation still to be encoded. */
+/** Like `sealEncoded`, for an operation that is not encoded yet. */
 export function seal<Init>(
   operation: Operation,
   codec: Codec<unknown, Init>,
@@ -161,8 +163,8 @@ function sealHeader(header: RequestHeader, writer: Writer): void {
 }
 
 /**
- * The request id in an entry's payload, without decoding the operation; 0n when there is none or
- * when the payload has to be looked at as a whole (v2 requests).
+ * The request id in an entry's payload, without decoding the operation. 0n if there is none, or if
+ * the whole payload would have to be decoded (v2 requests).
  */
 export function peekRequestId(data: Uint8Array): RequestId {
   const reader = new Reader(data)
@@ -188,7 +190,7 @@ export function peekRequestId(data: Uint8Array): RequestId {
   return NO_ID
 }
 
-/** An encoded operation with its request, the inverse of what goes into `sealEncoded`. */
+/** Decodes an operation as it is passed to `sealEncoded`. */
 export function openOperation(operation: Operation, encoded: Uint8Array): OperationRequest {
   const codec = InternalRaftRequest.fields[operation]?.message?.()
   invariant(codec !== undefined, 'each operation is a message')
@@ -225,7 +227,7 @@ const V2_METHODS = ['PUT', 'GET', 'POST', 'QGET', 'SYNC', 'DELETE'].map((name) =
   new TextEncoder().encode(name),
 )
 
-/** Where the method of a v2 Request begins that is written id first; -1 = it does not begin so. */
+/** Offset of the method in a v2 Request that starts with its id; -1 for any other entry. */
 function methodStart(data: Uint8Array): number {
   if (data[0] !== ID_TAG) return -1
   let at = 1
@@ -248,8 +250,7 @@ export function isPlainV2(data: Uint8Array): boolean {
 }
 
 /**
- * The request id of an entry that begins as a v2 Request does; `undefined` for all others, at once
- * for those of v3.
+ * The request id of an entry that starts like a v2 Request; otherwise undefined, quickly for v3.
  */
 export function peekV2RequestId(data: Uint8Array): RequestId | undefined {
   if (methodStart(data) === -1) return undefined
@@ -262,8 +263,8 @@ const KEY_CHANGE_TAGS: readonly (number | undefined)[] = (
 ).map((name) => (InternalRaftRequest.fields[name]?.number ?? 0) * 8 + 2)
 
 /**
- * Whether an entry begins as etcd and we write a put, a deletion or a transaction: with the
- * operation, or with the id and then that. Nothing is decoded.
+ * Whether an entry starts as etcd and we encode a put, deletion or transaction: with the operation,
+ * optionally after the id. Nothing is decoded.
  */
 export function isKeyChange(data: Uint8Array): boolean {
   if (data[0] !== ID_TAG) return KEY_CHANGE_TAGS.includes(data[0])

@@ -1,7 +1,4 @@
-/**
- * raftpb (proto2; gogo's non-nullable fields are always written). Facts: v3-api.md 10,
- * peer-protocol.md 5.
- */
+/** raftpb (proto2; gogo's non-nullable fields are always written). */
 import type { LogIndex, MemberId, Term } from '../base/ids.js'
 import {
   always,

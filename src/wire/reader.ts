@@ -6,7 +6,7 @@ export class WireError extends Error {
   override readonly name = 'WireError'
 }
 
-/** A byte order mark is text like any other: Go keeps it. */
+/** A byte order mark is preserved, as in Go. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const EMPTY = new Uint8Array(0)
 /** The low and the high half of the integer that was read last. */
@@ -14,10 +14,10 @@ const words = new Uint32Array(2) as Uint32Array & { 0: number; 1: number }
 const wide = new BigUint64Array(words.buffer)
 
 /**
- * A cursor over protobuf bytes. Byte fields come out as views of the input: a caller that keeps one
- * longer than the input may live copies it. Strict where etcd's own decoder is: a known field of
- * the wrong wire type, an end-group without start and wire types 6 and 7 are errors. A log entry on
- * which these errors occur is one of the v2 API; without them it is one of v3.
+ * A cursor over protobuf bytes. Bytes fields are returned as views of the input, so a caller that
+ * keeps one beyond the input's lifetime must copy it. As strict as etcd's decoder: a known field
+ * with the wrong wire type, an unmatched end-group, and wire types 6 and 7 are errors. These errors
+ * are what distinguishes a v2 Raft entry from a v3 one.
  */
 export class Reader {
   bytesIn: Uint8Array
@@ -41,7 +41,7 @@ export class Reader {
     return words[0]
   }
 
-  /** Unsigned varint of which the low 32 bits count (enums, uint32). */
+  /** The low 32 bits of an unsigned varint (enums, uint32). */
   uint32(): number {
     const bytes = this.bytesIn
     const first = bytes[this.position]
@@ -53,7 +53,7 @@ export class Reader {
     return words[0]
   }
 
-  /** The length of what follows; what follows must end at `end` or before. */
+  /** Reads a length prefix. The data that follows must not extend past `end`. */
   length(end: number): number {
     const first = this.bytesIn[this.position]
     if (first !== undefined && first < 0x80 && first < end - this.position) {
@@ -118,7 +118,7 @@ export class Reader {
     if (length === 0) return EMPTY
     const { bytesIn, position } = this
     this.position = position + length
-    // `subarray` looks for a class of the bytes' own first, which takes twice as long.
+    // `subarray` looks up the species constructor first, and takes twice as long.
     return new Uint8Array(bytesIn.buffer, bytesIn.byteOffset + position, length)
   }
 
@@ -130,7 +130,7 @@ export class Reader {
     return utf8.decode(this.bytesIn.subarray(start, this.position))
   }
 
-  /** A string that may be any bytes, as Go's are (src/base/byte-text.ts). */
+  /** A string that can hold arbitrary bytes, as Go's can (see `textFromBytes`). */
   text(end: number): string {
     return textFromBytes(this.bytes(end))
   }

@@ -1,4 +1,4 @@
-/** etcdserverpb: the requests and responses of the v3 services (proto3). Facts: v3-api.md 10. */
+/** etcdserverpb: the requests and responses of the v3 services (proto3). */
 import type { ClusterId, LeaseId, LogIndex, MemberId, Revision, Term } from '../base/ids.js'
 import {
   bool,

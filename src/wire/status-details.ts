@@ -11,7 +11,7 @@ const RetryInfo = define('google.rpc.RetryInfo', { retryDelay: message(1, () => 
 
 const RETRY_INFO = 'google.rpc.RetryInfo'
 
-/** When a server wants to be asked again, ms; undefined = it does not say, or not readably. */
+/** The retry delay that a server requests, in ms; undefined if it is absent or invalid. */
 export function retryDelayMs(encodedStatus: Uint8Array): number | undefined {
   try {
     const { details } = Status.decode(encodedStatus)

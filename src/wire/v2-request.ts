@@ -1,7 +1,4 @@
-/**
- * etcdserverpb.Request: a v2 operation as log entry (proto2, gogo non-nullable). Facts: v3-api.md
- * 10.
- */
+/** etcdserverpb.Request: a v2 operation as a Raft entry (proto2, gogo non-nullable). */
 import type { RequestId } from '../base/ids.js'
 import {
   always,
@@ -27,7 +24,7 @@ export const V2Request = define('etcdserverpb.Request', {
   PrevValue: always(text(6)),
   PrevIndex: always(counter(7)),
   PrevExist: optional(bool(8)),
-  /** Unix nanoseconds, 0n = none. A bigint, because today's exceed 2^53. */
+  /** Unix nanoseconds, 0n = none. A bigint, because current times exceed 2^53. */
   Expiration: always(signedId(9)),
   Wait: always(bool(10)),
   Since: always(counter(11)),
@@ -41,12 +38,12 @@ export const V2Request = define('etcdserverpb.Request', {
 })
 export type V2Request = Decoded<typeof V2Request>
 
-/** What is asked for, without the id that it gets when it is proposed. */
+/** A request without the id that it gets when it is proposed. */
 export type V2Operation = Omit<V2Request, 'ID'>
 
 const writer = new Writer(4096)
 
-/** Fields 5 to 16 of an operation that has none of them: each is there, as zero. */
+/** The encoding of fields 5 to 16 when all are zero. They are always written. */
 const ZERO_FIELDS = Uint8Array.of(
   ...[0x28, 0, 0x32, 0, 0x38, 0, 0x48, 0, 0x50, 0, 0x58, 0],
   ...[0x60, 0, 0x68, 0, 0x70, 0, 0x78, 0, 0x80, 1, 0],
@@ -72,8 +69,8 @@ function isPlain(operation: V2Operation): boolean {
 }
 
 /**
- * The log entry of an operation, byte for byte as `V2Request.encode` makes it. Written out for the
- * hot path: one request copied to add its id, and encoded by the table, costs four times as much.
+ * Encodes an operation exactly as `V2Request.encode` would. Hand-written for the hot path: copying
+ * the request to add its id and using the table codec costs four times as much.
  */
 export function encodeV2Operation(operation: V2Operation, requestId: RequestId): Uint8Array {
   writer.reset()

@@ -8,17 +8,17 @@ const utf8 = new TextEncoder()
 
 /** Strings of at least this length are worth a call into the platform's encoder. */
 const INTO_LENGTH_MIN = 64
-/** Longer ones get bytes of their own, rather than room for three times their length here. */
+/** Longer strings are encoded separately, to avoid reserving three times their length here. */
 const INTO_LENGTH_MAX = 64 * 1024
-/** Bytes of UTF-8 that one UTF-16 unit takes at most. */
+/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UTF8_BYTES_MAX = 3
 
-/** Larger buffers are given back after use instead of being kept for the next message. */
+/** Larger buffers are released after use instead of being kept for the next message. */
 const KEPT_BYTES_MAX = 1 << 20
 
 /**
- * A growing output buffer. Messages are appended one behind the other; `take` hands the bytes out
- * and starts a new buffer, `view` lends them until the next call.
+ * A growing output buffer to which messages are appended. `take` returns a copy of the bytes and
+ * resets the writer; `view` returns them without a copy, valid until the next call.
  */
 export class Writer {
   buffer: Uint8Array
@@ -29,8 +29,8 @@ export class Writer {
   }
 
   /**
-   * Makes room for `bytes` more; afterwards they may be written straight into `buffer`. Where each
-   * field needs some, the caller looks first whether there is enough.
+   * Ensures capacity for `bytes` more, which may then be written directly into `buffer`. Callers
+   * that reserve for every field check the capacity first, to avoid the call.
    */
   reserve(bytes: number): void {
     const needed = this.position + bytes
@@ -40,13 +40,13 @@ export class Writer {
     this.buffer = grown
   }
 
-  /** Begins anew; a larger buffer than `keptBytesMax` is given back. */
+  /** Empties the writer, and releases a buffer larger than `keptBytesMax`. */
   reset(keptBytesMax = KEPT_BYTES_MAX): void {
     this.position = 0
     if (this.buffer.length > keptBytesMax) this.buffer = new Uint8Array(1024)
   }
 
-  /** Keeps the bytes so far, and frees the room behind them. */
+  /** Frees the unused capacity. */
   shrink(): void {
     this.buffer = this.buffer.slice(0, this.position)
   }
@@ -78,7 +78,7 @@ export class Writer {
     this.buffer[this.position++] = rest
   }
 
-  /** A whole number within +-(2^53 - 1), negative ones in ten bytes as protobuf's int64. */
+  /** An integer within +-(2^53 - 1). A negative one takes ten bytes, as protobuf's int64. */
   counter(value: number): void {
     if (value >= 0 && value <= 0xffffffff) {
       this.uint32(value)
@@ -114,7 +114,7 @@ export class Writer {
     this.buffer[this.position++] = value ? 1 : 0
   }
 
-  /** Written out: this runs for each key and value. */
+  /** Inlined by hand, because this runs for every key and value. */
   bytes(value: Uint8Array): void {
     const { length } = value
     if (this.position + length + 5 > this.buffer.length) this.reserve(length + 5)
@@ -134,7 +134,7 @@ export class Writer {
     this.position += value.length
   }
 
-  /** Text, and with it any bytes that `textFromBytes` made a string of. */
+  /** Writes a string, including any raw bytes that `textFromBytes` escaped in it. */
   string(value: string): void {
     const length = value.length
     if (length >= INTO_LENGTH_MIN) {
@@ -158,8 +158,8 @@ export class Writer {
   }
 
   /**
-   * Encodes in place: bytes of its own for the text would cost several times the encoding. The
-   * length in front is first taken for that of ASCII, which it nearly always is.
+   * Encodes in place, because a temporary array would cost several times the encoding. The length
+   * prefix first assumes ASCII, which is nearly always right.
    */
   #longString(value: string): void {
     if (value.length > INTO_LENGTH_MAX) {
@@ -184,7 +184,7 @@ export class Writer {
     return this.position++
   }
 
-  /** Ends the nested message that `open` began: puts its length in front of it. */
+  /** Ends the nested message that `open` began, and writes its length prefix. */
   close(start: number): void {
     const length = this.position - start - 1
     if (length <= 0x7f) {
