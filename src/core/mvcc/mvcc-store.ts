@@ -18,7 +18,7 @@ import {
   readKeysPage,
   readRange,
 } from './range-query.js'
-import { type ReadIndex, readRow } from './read-index.js'
+import { type PreloadedIndex, readRow } from './read-index.js'
 import type { IndexedRows, IndexParts, RestoreTarget } from './restore-target.js'
 import { readMain } from './row-key.js'
 import type { Row, RowStore } from './rows.js'
@@ -135,7 +135,7 @@ export class MvccStore implements RestoreTarget {
   }
 
   /** Adopts an index that was built from all rows, instead of restoring the rows. */
-  restoreIndex(read: ReadIndex): void {
+  restoreIndex(read: PreloadedIndex): void {
     this.#state.replaceIndex(read)
     this.#restoredLeases = read.leases
   }

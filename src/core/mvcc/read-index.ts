@@ -39,7 +39,7 @@ export function readRow(into: IndexUnderWay, leases: Map<string, LeaseId>, row: 
 }
 
 /** A key index that is built before the MVCC store exists. The store then adopts it. */
-export class ReadIndex implements IndexUnderWay {
+export class PreloadedIndex implements IndexUnderWay {
   readonly index: KeyIndex
   readonly leases = new Map<string, LeaseId>()
   currentRevision = 1

@@ -1,4 +1,4 @@
-import type { ReadIndex } from './read-index.js'
+import type { PreloadedIndex } from './read-index.js'
 import type { Row } from './rows.js'
 
 /** Totals over the rows of a persisted index, accumulated as its parts are read. */
@@ -21,7 +21,7 @@ export interface RestoreTarget {
   /** Restores one row. Rows arrive in revision order. Returns false if the parts already had it. */
   restoreRow(row: Row): boolean
   /** Adopts an index that was built elsewhere, instead of parts and rows. */
-  restoreIndex(read: ReadIndex): void
+  restoreIndex(read: PreloadedIndex): void
   /**
    * Restores a part of a persisted index and adds its rows to `rows`. Returns false if the part is
    * invalid. Parts arrive in order, before any row. They cover all rows up to main revision

@@ -165,7 +165,7 @@ export class BatchWriter {
   }
 
   /** Adds bulk tombstones of total size `bytes`, in chunks. See `BulkTombstones` for `done`. */
-  putMany(run: TombstoneRun, bytes: number, done: () => void): void {
+  putTombstones(run: TombstoneRun, bytes: number, done: () => void): void {
     const isFirst = this.#tombstones.isEmpty
     this.#tombstones.add(run, done)
     this.#rowBytes += bytes

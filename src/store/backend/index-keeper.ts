@@ -88,7 +88,7 @@ export class IndexKeeper {
     this.#target = target
     const index = read?.take()
     if (read !== undefined && index !== undefined) {
-      totals.takeOver(read.totals)
+      totals.copyFrom(read.totals)
       target.restoreIndex(index)
       defer(() => done(undefined))
       return

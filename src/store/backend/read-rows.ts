@@ -1,4 +1,4 @@
-import { ReadIndex } from '../../core/mvcc/read-index.js'
+import { PreloadedIndex } from '../../core/mvcc/read-index.js'
 import type { HashSeed } from '../../core/mvcc/slot-table.js'
 import type { EngineEntry } from '../../ports/key-value-engine.js'
 import { rowOfEntry } from './row-cursor.js'
@@ -10,10 +10,10 @@ import { RowTotals } from './row-totals.js'
  */
 export class ReadRows {
   readonly totals = new RowTotals()
-  #index: ReadIndex | undefined
+  #index: PreloadedIndex | undefined
 
   constructor(seed: HashSeed) {
-    this.#index = new ReadIndex(seed)
+    this.#index = new PreloadedIndex(seed)
   }
 
   /** Adds an entry of bucket `key`. Entries must arrive in order. */
@@ -29,7 +29,7 @@ export class ReadRows {
   }
 
   /** Returns the index only once: it is large, and must not outlive its store. */
-  take(): ReadIndex | undefined {
+  take(): PreloadedIndex | undefined {
     const index = this.#index
     this.#index = undefined
     return index

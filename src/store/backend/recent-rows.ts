@@ -78,7 +78,7 @@ export class RecentRows {
     if (older === undefined || newer === undefined) return
     if (older.bytes + newer.bytes > SEGMENT_BYTES_MIN) return
     this.#bytes -= older.bytes + newer.bytes
-    older.takeOver(newer)
+    older.appendAll(newer)
     this.#bytes += older.bytes
     this.#segments.splice(at, 1)
   }

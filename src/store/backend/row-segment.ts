@@ -68,7 +68,7 @@ export class RowSegment {
   }
 
   /** Appends the rows of the next segment, which is left unchanged for its open cursors. */
-  takeOver(next: RowSegment): void {
+  appendAll(next: RowSegment): void {
     for (let at = 0; at < next.count; at++) {
       const row = next.rowAt(at)
       if (row !== undefined) this.append(row.main, row.sub, row.isTombstone, row.value)

@@ -33,7 +33,7 @@ export class RowTotals {
   }
 
   /** Copies the totals of rows that were counted individually elsewhere. */
-  takeOver(counted: RowTotals): void {
+  copyFrom(counted: RowTotals): void {
     this.#restore(counted)
     this.addedCount = counted.addedCount
   }

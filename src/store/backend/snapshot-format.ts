@@ -6,7 +6,7 @@ import { WireError } from '../../wire/reader.js'
  */
 export const SNAPSHOT_MAGIC = new Uint8Array([0x65, 0x74, 0x63, 0x64, 0x6c, 0x76, 0x6c, 0x01])
 /** Each record starts with the key length (u32) and the value length (u32). */
-export const RECORD_HEAD_BYTES = 8
+export const RECORD_HEADER_BYTES = 8
 /** As a key length, marks the end. It is followed by the CRC-32C (u32) of all preceding bytes. */
 export const END_MARK = 0xffff_ffff
 /** Longer records are treated as corruption. */

@@ -12,7 +12,7 @@ import {
   END_MARK,
   getWord,
   RECORD_BYTES_MAX,
-  RECORD_HEAD_BYTES,
+  RECORD_HEADER_BYTES,
   SNAPSHOT_MAGIC,
 } from './snapshot-format.js'
 
@@ -146,21 +146,21 @@ export class SnapshotLoader {
       this.#hasHeader = true
       at = SNAPSHOT_MAGIC.length
     }
-    while (bytes.length - at >= RECORD_HEAD_BYTES) {
+    while (bytes.length - at >= RECORD_HEADER_BYTES) {
       if (this.#isComplete) throw damaged('bytes after the end')
       const keyBytes = getWord(bytes, at)
       if (keyBytes === END_MARK) {
         const crc = crc32c(bytes, 0, at + 4, this.#crc)
         if (getWord(bytes, at + 4) !== crc) throw damaged('checksum mismatch')
         this.#isComplete = true
-        at += RECORD_HEAD_BYTES
+        at += RECORD_HEADER_BYTES
         this.#crc = 0
         return this.#endsAt(bytes, at)
       }
       const size = keyBytes + getWord(bytes, at + 4)
       if (size > RECORD_BYTES_MAX || keyBytes === 0) throw damaged('bad record length')
-      if (bytes.length - at < RECORD_HEAD_BYTES + size) break
-      const start = at + RECORD_HEAD_BYTES
+      if (bytes.length - at < RECORD_HEADER_BYTES + size) break
+      const start = at + RECORD_HEADER_BYTES
       if (bucketOfByte(bytes[start] as number) === undefined) throw damaged('unknown bucket')
       put(bytes.subarray(start, start + keyBytes), bytes.subarray(start + keyBytes, start + size))
       at = start + size

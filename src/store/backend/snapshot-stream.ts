@@ -4,7 +4,7 @@ import type { LogIndex } from '../../base/ids.js'
 import type { EngineEntry, EngineIterator, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
 import { WHOLE_RANGE } from './buckets.js'
-import { END_MARK, putWord, RECORD_HEAD_BYTES, SNAPSHOT_MAGIC } from './snapshot-format.js'
+import { END_MARK, putWord, RECORD_HEADER_BYTES, SNAPSHOT_MAGIC } from './snapshot-format.js'
 
 /** Entries per chunk: some tens of kilobytes with values of typical size. */
 const ENTRIES_PER_CHUNK = 200
@@ -67,15 +67,15 @@ class EngineSnapshotBody implements SnapshotBody {
 
 function encodeRecords(entries: readonly EngineEntry[]): Uint8Array {
   let bytes = 0
-  for (const { key, value } of entries) bytes += RECORD_HEAD_BYTES + key.length + value.length
+  for (const { key, value } of entries) bytes += RECORD_HEADER_BYTES + key.length + value.length
   const chunk = new Uint8Array(bytes)
   let at = 0
   for (const { key, value } of entries) {
     putWord(chunk, at, key.length)
     putWord(chunk, at + 4, value.length)
-    chunk.set(key, at + RECORD_HEAD_BYTES)
-    chunk.set(value, at + RECORD_HEAD_BYTES + key.length)
-    at += RECORD_HEAD_BYTES + key.length + value.length
+    chunk.set(key, at + RECORD_HEADER_BYTES)
+    chunk.set(value, at + RECORD_HEADER_BYTES + key.length)
+    at += RECORD_HEADER_BYTES + key.length + value.length
   }
   return chunk
 }

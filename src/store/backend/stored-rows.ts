@@ -51,7 +51,7 @@ export class StoredRows implements RowStore {
     },
     append: (run, done) => {
       this.#recent.appendTombstones(run)
-      this.#writer.putMany(run, this.#totals.addTombstones(run), done)
+      this.#writer.putTombstones(run, this.#totals.addTombstones(run), done)
     },
   }
   readonly #rowKey = new Uint8Array(ROW_KEY_BYTES + 1)

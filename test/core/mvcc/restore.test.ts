@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { leaseId, revision } from '../../../src/base/ids.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
-import { ReadIndex } from '../../../src/core/mvcc/read-index.js'
+import { PreloadedIndex } from '../../../src/core/mvcc/read-index.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import {
   bytes,
@@ -72,7 +72,7 @@ test('an index that was read beforehand serves like the rows', async () => {
   const fixture = await openFixture()
   change(fixture.store, '1')
   change(fixture.store, '2')
-  const read = new ReadIndex({ low: 1, high: 2 })
+  const read = new PreloadedIndex({ low: 1, high: 2 })
   for (const row of await rowsOf(fixture)) read.add(row)
   read.end()
   const attachments = new PlainAttachments()

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest'
 import { HandGroup } from './hand-group.js'
 import { bytes, ONE, THREE, TWO } from './one-core.js'
 
-const led = (answersCommitOnly: boolean): HandGroup =>
-  HandGroup.led({ voters: [ONE, TWO, THREE], options: { answersCommitOnly } })
+const led = (responds: boolean): HandGroup =>
+  HandGroup.led({ voters: [ONE, TWO, THREE], options: { answersCommitOnly: responds } })
 
 test.each([
   [true, 4],
   [false, 2],
-])('with answersCommitOnly %s a write takes %i answers', (answersCommitOnly, count) => {
-  const group = led(answersCommitOnly)
+])('with commit-only responses %s a write takes %i answers', (responds, count) => {
+  const group = led(responds)
   group.core(ONE).propose([bytes('a')])
   expect(group.settle().filter(({ type }) => type === 'MsgAppResp')).toHaveLength(count)
   expect([ONE, TWO, THREE].map((id) => group.core(id).committed)).toEqual([3, 3, 3])

@@ -2,6 +2,7 @@
 // Method: cores whose messages are carried by hand.
 import { describe, expect, test } from 'vitest'
 import { type MemberId, memberId } from '../../../src/base/ids.js'
+import type { RaftConfig } from '../../../src/core/raft/raw-node.js'
 import { HandGroup } from './hand-group.js'
 import { bytes, ONE, THREE, TWO } from './one-core.js'
 
@@ -37,7 +38,7 @@ describe('a question that is asked again', () => {
 })
 
 describe('a follower that asks counts as a confirmation', () => {
-  const options = { askerConfirmsRead: true }
+  const options: Partial<RaftConfig> = { askerConfirmsRead: true }
   const typesAfterQuestion = (group: HandGroup, asker: MemberId) => {
     group.core(asker).readIndex(bytes('read'))
     group.deliver(group.take(asker))
