@@ -1,13 +1,18 @@
 import { parseVersion } from '../core/membership/cluster-version.js'
 import type { OtherServer } from '../core/membership/downgrade.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { MemberOptions } from './member-options.js'
+
+export interface AskOthersOptions extends Pick<MemberOptions, 'id' | 'leaderCalls' | 'network'> {
+  readonly current: Pick<CurrentState, 'state'>
+}
 
 /** Asks all other members for the versions that they run. */
 export function askOthers(
-  { id: self, leaderCalls, network, state }: MemberAssembly,
+  { id: self, leaderCalls, network, current }: AskOthersOptions,
   done: (others: readonly OtherServer[]) => void,
 ): void {
-  const others = state.membership.members().filter(({ id }) => id !== self)
+  const others = current.state.membership.members().filter(({ id }) => id !== self)
   leaderCalls.versions(others, (texts) =>
     done(
       others.map(({ id }, at) => ({

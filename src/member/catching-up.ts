@@ -1,5 +1,5 @@
 import { idToHex, type LogIndex, type MemberId, ZERO_INDEX } from '../base/ids.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { MemberOptions } from './member-options.js'
 
 /** Entries are no longer retained for a follower that has not responded for this long, ms. */
 const SILENCE_MS_MAX = 30_000
@@ -17,6 +17,8 @@ interface Receiver {
   silentSinceMs: number | undefined
 }
 
+export type CatchingUpOptions = Pick<MemberOptions, 'clock' | 'log' | 'node' | 'storage'>
+
 /**
  * Followers that were sent a snapshot and still need the entries after it. If the leader truncated
  * those, the follower would need another snapshot, and under steady load another one after that.
@@ -24,12 +26,12 @@ interface Receiver {
  * memory.
  */
 export class CatchingUp {
-  readonly #member: MemberAssembly
+  readonly #options: CatchingUpOptions
   readonly #receivers = new Map<MemberId, Receiver>()
   #polledMs = Number.NEGATIVE_INFINITY
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: CatchingUpOptions) {
+    this.#options = options
   }
 
   /** A snapshot that ends with this entry is being sent to the follower. */
@@ -43,7 +45,7 @@ export class CatchingUp {
    */
   cutFor(wanted: LogIndex, required: LogIndex = ZERO_INDEX): LogIndex {
     if (this.#receivers.size === 0) return wanted
-    const { clock, storage } = this.#member
+    const { clock, storage } = this.#options
     const nowMs = clock.monotonicMs()
     if (required > 0 || nowMs - this.#polledMs >= POLL_MS) this.#poll(wanted, nowMs)
     const isFull = storage.payloadBytes > RETAINED_BYTES_MAX
@@ -59,7 +61,7 @@ export class CatchingUp {
   /** Drops the followers that have caught up, were removed, or do not respond. */
   #poll(wanted: LogIndex, nowMs: number): void {
     this.#polledMs = nowMs
-    const { progress } = this.#member.node.status()
+    const { progress } = this.#options.node.status()
     for (const [id, receiver] of this.#receivers) {
       const follower = progress.get(id)
       if (follower === undefined || follower.match >= wanted) {
@@ -76,7 +78,7 @@ export class CatchingUp {
 
   #abandon(id: MemberId, index: LogIndex): void {
     this.#receivers.delete(id)
-    this.#member.log.warn(
+    this.#options.log.warn(
       'the Raft log reached its memory limit before a follower caught up, so the follower needs ' +
         'another snapshot; if this repeats, reduce the write load, or give this member more ' +
         'memory and raise --snapshot-catchup-entries',

@@ -4,27 +4,39 @@ import type { OtherServer } from '../core/membership/downgrade.js'
 import { ClusterVersionSetRequest } from '../wire/raft-request.js'
 import { V2Request } from '../wire/v2-request.js'
 import { askOthers } from './ask-others.js'
+import type { CurrentState } from './current-state.js'
 import { decideVersion } from './decide-version.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { Intake } from './intake.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
+import type { RunState } from './run-state.js'
 
 /** Between two looks at the cluster's version by the leader, ms. */
 const VERSION_PASS_MS = 4000
 /** Between two looks of the leader at v2 keys whose time is over, ms. */
 const V2_SYNC_MS = 500
 
+export interface ClusterSupervisorOptions
+  extends Pick<MemberOptions, 'clock' | 'id' | 'leaderCalls' | 'log' | 'network'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly intake: Pick<Intake, 'propose' | 'proposeV2'>
+}
+
 /**
  * What the leader looks after besides leases: the cluster's version, and v2 keys whose time is
  * over.
  */
 export class ClusterSupervisor {
-  readonly #member: MemberAssembly
+  readonly #options: ClusterSupervisorOptions
   /** From asking the others for their versions until what follows from it is applied. */
   #isDeciding = false
   #nextVersionPassMs = 0
   #nextV2SyncMs = 0
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: ClusterSupervisorOptions) {
+    this.#options = options
   }
 
   /** Decides on the cluster's version without a wait for the next pass. */
@@ -33,8 +45,8 @@ export class ClusterSupervisor {
     this.tick()
   }
 
-  tick(nowMs = this.#member.clock.monotonicMs()): void {
-    if (!this.#member.leadership.isLeader || this.#member.isStopped) return
+  tick(nowMs = this.#options.clock.monotonicMs()): void {
+    if (!this.#options.leadership.isLeader || this.#options.runState.isStopped) return
     if (nowMs >= this.#nextVersionPassMs) this.#superviseVersion(nowMs)
     if (nowMs >= this.#nextV2SyncMs) this.#superviseV2Expiry(nowMs)
   }
@@ -43,7 +55,7 @@ export class ClusterSupervisor {
     if (this.#isDeciding) return
     this.#nextVersionPassMs = nowMs + VERSION_PASS_MS
     this.#isDeciding = true
-    askOthers(this.#member, (others) => {
+    askOthers(this.#options, (others) => {
       this.#proposeVersion(others, () => {
         this.#isDeciding = false
       })
@@ -51,7 +63,9 @@ export class ClusterSupervisor {
   }
 
   #proposeVersion(others: readonly OtherServer[], done: () => void): void {
-    const { intake, isStopped, leadership, log, state } = this.#member
+    const { intake, leadership, log } = this.#options
+    const { state } = this.#options.current
+    const { isStopped } = this.#options.runState
     const before = state.membership.version
     const isLeading = leadership.isLeader && !isStopped
     const version = isLeading ? decideVersion(state.membership, others) : undefined
@@ -79,7 +93,8 @@ export class ClusterSupervisor {
 
   /** Keys whose time is over go on all members together, by an entry that names the time. */
   #superviseV2Expiry(nowMs: number): void {
-    const { clock, intake, state } = this.#member
+    const { clock, intake } = this.#options
+    const { state } = this.#options.current
     if (!state.v2.hasTtlKeys) return
     this.#nextV2SyncMs = nowMs + V2_SYNC_MS
     const Time = BigInt(Math.floor(clock.wallMs())) * 1_000_000n

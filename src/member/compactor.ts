@@ -1,29 +1,40 @@
 import { buggify } from '../base/buggify.js'
 import type { Revision } from '../base/ids.js'
 import type { MvccStore } from '../core/mvcc/mvcc-store.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { MemberEvents } from './member-events.js'
+import type { MemberOptions } from './member-options.js'
+import type { SnapshotExchange } from './snapshot-exchange.js'
 
 interface Waiter {
   readonly revision: number
   readonly done: () => void
 }
 
+export interface CompactorOptions
+  extends Pick<MemberOptions, 'clock' | 'observer' | 'scheduler' | 'settings'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly events: Pick<MemberEvents, 'compacted'>
+  readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
+}
+
 /** Carries compactions out in slices between other work, and reports their end. */
 export class Compactor {
-  readonly #member: MemberAssembly
+  readonly #options: CompactorOptions
   #waiters: Waiter[] = []
   /** When the compaction under way freed its first rows, ms. */
   #startedMs: number | undefined
   #isScheduled = false
   #isStopped = false
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: CompactorOptions) {
+    this.#options = options
   }
 
   /** A compaction was applied, or one was cut off by a restart: its rows are freed from now on. */
   poke(): void {
-    const { scheduler, settings, state } = this.#member
+    const { scheduler, settings } = this.#options
+    const { state } = this.#options.current
     if (this.#isScheduled || this.#isStopped || !state.store.isCompacting) return
     this.#isScheduled = true
     scheduler.later(settings.compactionSleepMs, () => {
@@ -34,7 +45,7 @@ export class Compactor {
 
   /** Runs `done` once everything below the revision is freed (`physical`). */
   whenFinished(revision: Revision, done: () => void): void {
-    if (this.#member.state.store.finishedCompactRevision >= revision) done()
+    if (this.#options.current.state.store.finishedCompactRevision >= revision) done()
     else this.#waiters.push({ revision, done })
   }
 
@@ -45,7 +56,8 @@ export class Compactor {
 
   #slice(): void {
     if (this.#isStopped) return
-    const { exchange, settings, state } = this.#member
+    const { exchange, settings } = this.#options
+    const { state } = this.#options.current
     const rowsMax = buggify('member/compact-one-row') ? 1 : settings.compactionBatchLimit
     // Nothing is freed in a store that a received snapshot is about to replace.
     if (state.store.isCompacting && !exchange.isReplacing) this.#compactSome(state.store, rowsMax)
@@ -57,7 +69,7 @@ export class Compactor {
   }
 
   #compactSome(store: MvccStore, rowsMax: number): void {
-    const { clock, observer } = this.#member
+    const { clock, observer } = this.#options
     const { finishedCompactRevision, freedRowCount } = store
     const startedMs = clock.monotonicMs()
     if (store.compactSome(rowsMax) === 'waiting') return
@@ -71,7 +83,8 @@ export class Compactor {
 
   /** The last row below the revision is freed; the time is from the first slice, with pauses. */
   #onFinished(store: MvccStore, tookMs: number): void {
-    const { events, observer, state } = this.#member
+    const { events, observer } = this.#options
+    const { state } = this.#options.current
     const revision = store.finishedCompactRevision
     observer?.compactionFinished(tookMs)
     const hash = store.compactionHashes().find((known) => known.revision === revision)?.hash

@@ -9,7 +9,11 @@ import {
   type SilenceReport,
 } from '../core/membership/dead-members.js'
 import { HEALTH_INTERVAL_MS } from '../core/membership/reconfiguration.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
+import type { MembershipDone } from './membership-changes.js'
+import type { RunState } from './run-state.js'
 
 /** Between two looks at who is connected, ms. */
 const LOOK_MS = 1000
@@ -25,7 +29,12 @@ interface Seen {
 }
 
 /** What a member says that keeps no notes: who is connected now. */
-export function connectedReport({ id: self, network, state }: MemberAssembly): SilenceReport {
+export function connectedReport({
+  id: self,
+  network,
+  current,
+}: Pick<DeadMembersOptions, 'current' | 'id' | 'network'>): SilenceReport {
+  const { state } = current
   const voterCount = state.membership.votingMembers().length
   const silences = new Map<MemberId, Silence>()
   for (const { id } of state.membership.members()) {
@@ -35,13 +44,22 @@ export function connectedReport({ id: self, network, state }: MemberAssembly): S
   return { silences, isJoinWaiting: false }
 }
 
+export interface DeadMembersOptions
+  extends Pick<MemberOptions, 'clock' | 'id' | 'leaderCalls' | 'log' | 'network'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  /** Proposes the removal of a member, unless `isBack` returns true at that moment. */
+  readonly removeUnless: (isBack: () => boolean, id: MemberId, done: MembershipDone) => void
+}
+
 /**
  * Notes on each member when the others were last heard. The leader removes one that no one has
  * heard for `replaceDeadAfterMs`, once another has taken its place
  * (`--replace-dead-members-after`). Made only when that is set.
  */
 export class DeadMembers {
-  readonly #member: MemberAssembly
+  readonly #options: DeadMembersOptions
   readonly #deadAfterMs: number
   readonly #seen = new Map<MemberId, Seen>()
   #nextLookMs = 0
@@ -56,18 +74,18 @@ export class DeadMembers {
   /** Those that are dead now, as this member knows. */
   deadCount = 0
 
-  constructor(member: MemberAssembly, deadAfterMs: number) {
-    this.#member = member
+  constructor(options: DeadMembersOptions, deadAfterMs: number) {
+    this.#options = options
     this.#deadAfterMs = deadAfterMs
   }
 
   /** A member that wants to join found no place: the cluster has all learners that it may have. */
   joinTurnedAway(): void {
-    this.#turnedAwayMs = this.#member.clock.monotonicMs()
+    this.#turnedAwayMs = this.#options.clock.monotonicMs()
   }
 
   report(): SilenceReport {
-    const nowMs = this.#member.clock.monotonicMs()
+    const nowMs = this.#options.clock.monotonicMs()
     this.#look(nowMs)
     const silences = new Map<MemberId, Silence>()
     for (const [id, { heardMs, wasHeard, voterCount }] of this.#seen)
@@ -79,7 +97,8 @@ export class DeadMembers {
     if (nowMs < this.#nextLookMs) return
     this.#nextLookMs = nowMs + LOOK_MS
     this.#look(nowMs)
-    const { isStopped, leadership } = this.#member
+    const { leadership } = this.#options
+    const { isStopped } = this.#options.runState
     if (!leadership.isLeader || isStopped || this.#isDeciding || nowMs < this.#nextAskMs) return
     // One that this member never reached may have been silent for long: another one knows.
     const isAnySuspect = [...this.#seen.values()].some(({ heardMs, wasHeard }) =>
@@ -95,7 +114,8 @@ export class DeadMembers {
   }
 
   #look(nowMs: number): void {
-    const { id: self, network, state } = this.#member
+    const { id: self, network } = this.#options
+    const { state } = this.#options.current
     const { membership } = state
     const now = membership.votingMembers().length
     let deadCount = 0
@@ -118,7 +138,8 @@ export class DeadMembers {
 
   /** `done` gets the reports, or undefined when a member that is connected did not answer. */
   #askOthers(done: (reports: readonly SilenceReport[] | undefined) => void): void {
-    const { id: self, leaderCalls, network, state } = this.#member
+    const { id: self, leaderCalls, network } = this.#options
+    const { state } = this.#options.current
     const others = state.membership
       .members()
       .filter(({ id }) => id !== self && network.activeSinceMs(id) !== undefined)
@@ -134,7 +155,9 @@ export class DeadMembers {
   }
 
   #decide(reports: readonly SilenceReport[] | undefined): void {
-    const { clock, isStopped, id: self, leadership, network, state } = this.#member
+    const { clock, id: self, leadership, network } = this.#options
+    const { state } = this.#options.current
+    const { isStopped } = this.#options.runState
     if (reports === undefined || isStopped || !leadership.isLeader) {
       this.#isDeciding = false
       return
@@ -156,7 +179,7 @@ export class DeadMembers {
   #explain(next: Exclude<Replacement, { kind: 'remove' }>): void {
     const said = next.kind === 'none' ? '' : `${next.member.id} ${next.why}`
     if (said !== '' && said !== this.#said && next.kind === 'stay') {
-      this.#member.log.warn('a dead member stays in the cluster', {
+      this.#options.log.warn('a dead member stays in the cluster', {
         ...fieldsOf(next.member),
         reason: next.why,
         advice: 'start another member with --join, or this one again',
@@ -166,11 +189,11 @@ export class DeadMembers {
   }
 
   #remove(member: ClusterMember, silentMs: number): void {
-    const { log, members, network } = this.#member
+    const { log, network, removeUnless } = this.#options
     const fields = { ...fieldsOf(member), 'silent-for': goDuration(Math.floor(silentMs)) }
     log.warn('removing a dead member: another one has taken its place', fields)
     const isBack = (): boolean => network.activeSinceMs(member.id) !== undefined
-    members.removeUnless(isBack, member.id, (outcome) => {
+    removeUnless(isBack, member.id, (outcome) => {
       this.#isDeciding = false
       if (outcome.kind === 'changed') this.removedCount++
       else

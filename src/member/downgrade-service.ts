@@ -11,23 +11,36 @@ import { isDowngraded, type OtherServer, refusalToDowngrade } from '../core/memb
 import type { CallerPlace } from '../ports/rpc.js'
 import { DowngradeInfoSetRequest } from '../wire/raft-request.js'
 import { askOthers } from './ask-others.js'
-import type { ProposalDone } from './intake.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { Intake, ProposalDone } from './intake.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
+import type { Reads } from './reads.js'
+import type { RunState } from './run-state.js'
 
 /** Between two looks whether a downgrade is complete, ms (`--downgrade-check-time`). */
 const DOWNGRADE_CHECK_MS = 5000
 
 type Done = (failure: ErrorCode | undefined) => void
 
+export interface DowngradeServiceOptions
+  extends Pick<MemberOptions, 'clock' | 'id' | 'leaderCalls' | 'log' | 'network' | 'settings'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly intake: Pick<Intake, 'propose'>
+  readonly reads: Pick<Reads, 'linearize'>
+}
+
 /** Starts and ends downgrades of the cluster. Where its version then goes: decide-version.ts. */
 export class DowngradeService {
-  readonly #member: MemberAssembly
+  readonly #options: DowngradeServiceOptions
   /** When `tick` has something to look at, monotonic ms. */
   nextCheckMs = 0
   #isChecking = false
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: DowngradeServiceOptions) {
+    this.#options = options
   }
 
   /** Whether the cluster can be taken to this version now. */
@@ -37,12 +50,12 @@ export class DowngradeService {
       done('WRONG_DOWNGRADE_VERSION_FORMAT')
       return
     }
-    const { network, reads } = this.#member
+    const { network, reads } = this.#options
     reads.linearize((failure) => {
-      const { membership } = this.#member.state
+      const { membership } = this.#options.current.state
       const others = membership
         .members()
-        .filter(({ id }) => id !== this.#member.id)
+        .filter(({ id }) => id !== this.#options.id)
         .map(({ id }) => ({ version: undefined, isOfThisProgram: network.isOfThisProgram(id) }))
       done(failure ?? refusalToDowngrade(membership, version, others))
     })
@@ -51,7 +64,7 @@ export class DowngradeService {
   enable(target: string, done: Done, place?: CallerPlace): void {
     const end: Done = (failure) => {
       if (failure !== undefined) {
-        this.#member.log.warn('reject downgrade request', { target, reason: failure })
+        this.#options.log.warn('reject downgrade request', { target, reason: failure })
       }
       done(failure)
     }
@@ -63,9 +76,10 @@ export class DowngradeService {
   }
 
   cancel(done: Done, place?: CallerPlace): void {
-    this.#member.reads.linearize((failure) => {
+    this.#options.reads.linearize((failure) => {
       if (failure !== undefined) done(failure)
-      else if (!this.#member.state.membership.downgrade.isEnabled) done('NO_INFLIGHT_DOWNGRADE')
+      else if (!this.#options.current.state.membership.downgrade.isEnabled)
+        done('NO_INFLIGHT_DOWNGRADE')
       else this.#propose({ enabled: false, ver: '' }, done, place)
     })
   }
@@ -80,28 +94,29 @@ export class DowngradeService {
       const encoded = DowngradeInfoSetRequest.encode(info)
       const ended: ProposalDone = (outcome) =>
         done(outcome.kind === 'failed' ? outcome.code : undefined)
-      this.#member.intake.propose('downgradeInfoSet', encoded, ended, NOBODY, place)
+      this.#options.intake.propose('downgradeInfoSet', encoded, ended, NOBODY, place)
     }
-    if (takesV3Entries(this.#member.state.membership.version)) {
+    if (takesV3Entries(this.#options.current.state.membership.version)) {
       propose()
       return
     }
-    askOthers(this.#member, (others) => {
+    askOthers(this.#options, (others) => {
       if (others.every(knowsDowngrades)) propose()
       else done('DOWNGRADE_UNKNOWN_TO_MEMBER')
     })
   }
 
   /** The leader ends a downgrade that has come to its end. */
-  tick(nowMs = this.#member.clock.monotonicMs()): void {
-    const { isStopped, leadership, log, settings } = this.#member
+  tick(nowMs = this.#options.clock.monotonicMs()): void {
+    const { leadership, log, settings } = this.#options
+    const { isStopped } = this.#options.runState
     const checkMs = settings.downgradeCheckMs ?? DOWNGRADE_CHECK_MS
     if (checkMs === 0 || this.#isChecking || nowMs < this.nextCheckMs) return
     this.nextCheckMs = nowMs + checkMs
-    const { membership } = this.#member.state
+    const { membership } = this.#options.current.state
     if (!membership.downgrade.isEnabled || !leadership.isLeader || isStopped) return
     this.#isChecking = true
-    askOthers(this.#member, (others) => {
+    askOthers(this.#options, (others) => {
       this.#isChecking = false
       if (!isDowngraded(membership, others) || !others.every(knowsDowngrades)) return
       const version = membership.downgrade.targetVersion

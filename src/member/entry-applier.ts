@@ -15,29 +15,24 @@ import type { PeerNetwork } from '../ports/peer-network.js'
 import { isKeyChange, openEntry, type V3Request } from '../wire/raft-envelope.js'
 import { ConfChange, ConfChangeV2, type ConfState, type Entry } from '../wire/raftpb.js'
 import type { V2Operation } from '../wire/v2-request.js'
+import type { AuthEvents } from './auth-events.js'
 import { encodeConfState } from './conf-state-row.js'
+import type { CurrentState } from './current-state.js'
 import type { DeadMembers } from './dead-member-removal.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { MemberOptions } from './member-options.js'
 import type { PeerInbox } from './peer-inbox.js'
+import type { PlainPasswords } from './plain-passwords.js'
+import type { Proposals } from './proposals.js'
 import type { Reactions } from './reactions.js'
 import { changesNothing, unknownEntryText } from './unknown-entries.js'
 import type { WorkTimes } from './work-times.js'
 
-/** What entries are applied to: a member, or what stands for one where a log is replayed alone. */
-export interface ApplyingMember
-  extends Pick<
-    MemberAssembly,
-    | 'id'
-    | 'clusterId'
-    | 'clock'
-    | 'log'
-    | 'tracer'
-    | 'state'
-    | 'confState'
-    | 'proposals'
-    | 'plainPasswords'
-    | 'authEvents'
-  > {
+export interface EntryApplierOptions
+  extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'tracer'> {
+  readonly current: Pick<CurrentState, 'setConfState' | 'state'>
+  readonly proposals: Pick<Proposals, 'ofPayload' | 'settle'>
+  readonly plainPasswords: Pick<PlainPasswords, 'hashed' | 'isReady'>
+  readonly authEvents: Pick<AuthEvents, 'applied'>
   readonly node: Pick<RawNode, 'applyConfChange'>
   readonly network: Pick<PeerNetwork, 'addPeer' | 'updatePeer' | 'removePeer'>
   readonly times: Pick<WorkTimes, 'applied' | 'appliedV2'>
@@ -52,10 +47,10 @@ export interface ApplyingMember
  * raft's configuration always follow.
  */
 export class EntryApplier {
-  readonly #member: ApplyingMember
+  readonly #options: EntryApplierOptions
 
-  constructor(member: ApplyingMember) {
-    this.#member = member
+  constructor(options: EntryApplierOptions) {
+    this.#options = options
   }
 
   /**
@@ -63,12 +58,13 @@ export class EntryApplier {
    * may be looked at again.
    */
   isReady(entry: Entry, resume: () => void): boolean {
-    const { plainPasswords, state } = this.#member
+    const { plainPasswords } = this.#options
+    const { state } = this.#options.current
     return entry.index <= state.backend.consistentIndex || plainPasswords.isReady(entry, resume)
   }
 
   apply(entry: Entry): void {
-    const isNew = entry.index > this.#member.state.backend.consistentIndex
+    const isNew = entry.index > this.#options.current.state.backend.consistentIndex
     switch (entry.type) {
       case 'EntryNormal':
         this.#applyNormal(entry, isNew)
@@ -86,7 +82,7 @@ export class EntryApplier {
       case 'EntryConfChangeV2':
         this.#reach(entry, isNew)
         this.#setConfState(
-          this.#member.node.applyConfChange(ConfChangeV2.decode(entry.data)),
+          this.#options.node.applyConfChange(ConfChangeV2.decode(entry.data)),
           isNew,
         )
         return
@@ -103,19 +99,19 @@ export class EntryApplier {
    * a later version would take it for applied.
    */
   #reach(entry: Entry, isNew: boolean): void {
-    if (isNew) this.#member.state.backend.setConsistentIndex(entry.index, entry.term)
+    if (isNew) this.#options.current.state.backend.setConsistentIndex(entry.index, entry.term)
   }
 
   /** Passing over what others apply would let the members differ in silence. */
   #endAt(entry: Entry, kind: string): void {
-    this.#member.reactions.onFatal(unknownEntryText(entry.index, kind))
+    this.#options.reactions.onFatal(unknownEntryText(entry.index, kind))
   }
 
   #applyNormal(entry: Entry, isNew: boolean): void {
     // The store has it from before the restart.
     if (!isNew && isKeyChange(entry.data)) return
     // What this member proposed it need not decode again.
-    const own = this.#member.proposals.ofPayload(entry.data)
+    const own = this.#options.proposals.ofPayload(entry.data)
     if (own?.v2 !== undefined) {
       this.#reach(entry, isNew)
       this.#applyV2(own.id, own.v2, isNew)
@@ -129,7 +125,7 @@ export class EntryApplier {
     this.#reach(entry, isNew)
     switch (opened.kind) {
       case 'noop':
-        this.#member.reactions.onNewTerm(entry)
+        this.#options.reactions.onNewTerm(entry)
         return
       case 'unknown':
         return
@@ -146,7 +142,8 @@ export class EntryApplier {
 
   #followV3(opened: V3Request, entry: Entry, isNew: boolean): void {
     const isVersion = opened.operation === 'clusterVersionSet'
-    const { plainPasswords, state } = this.#member
+    const { plainPasswords } = this.#options
+    const { state } = this.#options.current
     const before = isVersion ? state.membership.version : undefined
     if (isNew) this.#applyV3(plainPasswords.hashed(opened, entry.index))
     else state.machine.replay(opened)
@@ -154,7 +151,8 @@ export class EntryApplier {
   }
 
   #applyV3(opened: V3Request): void {
-    const { authEvents, clock, proposals, reactions, state, times, tracer } = this.#member
+    const { authEvents, clock, proposals, reactions, times, tracer } = this.#options
+    const { state } = this.#options.current
     const startedMs = clock.monotonicMs()
     tracer?.applying(opened.id)
     const applied = state.machine.apply(opened, startedMs)
@@ -168,7 +166,8 @@ export class EntryApplier {
   }
 
   #applyV2(id: RequestId, operation: V2Operation, isNew: boolean): void {
-    const { clock, log, proposals, state, times } = this.#member
+    const { clock, log, proposals, times } = this.#options
+    const { state } = this.#options.current
     const { v2, membership, membershipRows, store } = state
     const sinks = { tree: v2, rows: isNew ? membershipRows : undefined }
     const startedMs = clock.monotonicMs()
@@ -199,7 +198,8 @@ export class EntryApplier {
   }
 
   #onClusterVersion(before: Version | undefined, isNew: boolean): void {
-    const { log, reactions, state } = this.#member
+    const { log, reactions } = this.#options
+    const { state } = this.#options.current
     const { version: cluster } = state.membership
     if (cluster === undefined) return
     const text = shortVersion(cluster)
@@ -220,7 +220,8 @@ export class EntryApplier {
   }
 
   #applyConfChange(change: ConfChange, isNew: boolean): void {
-    const { log, node, proposals, state } = this.#member
+    const { log, node, proposals } = this.#options
+    const { state } = this.#options.current
     const { membership, membershipRows, store, v2 } = state
     const id = requestId(change.id)
     const verdict = membership.validate(change, { isReplayed: !isNew })
@@ -232,7 +233,7 @@ export class EntryApplier {
         log.error('Validation on configuration change failed', { error: error.text })
       }
       const code = error?.code ?? 'INTERNAL'
-      if (isNew && code === 'TOO_MANY_LEARNERS') this.#member.deadMembers?.joinTurnedAway()
+      if (isNew && code === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.joinTurnedAway()
       proposals.settle(id, { kind: 'failed', code })
       return
     }
@@ -250,7 +251,7 @@ export class EntryApplier {
 
   /** Lets the network follow a change of membership. */
   #follow(member: ClusterMember, kind: 'add' | 'promote' | 'remove' | 'update'): void {
-    const { id: self, inbox, log, network } = this.#member
+    const { id: self, inbox, log, network } = this.#options
     const fields = this.#idFields()
     const { id, isLearner, peerUrls: urls } = member
     const isSelf = id === self
@@ -292,12 +293,13 @@ export class EntryApplier {
   }
 
   #setConfState(confState: ConfState, isNew: boolean): void {
-    this.#member.confState = confState
-    if (isNew) this.#member.state.backend.rows.putMeta('confState', encodeConfState(confState))
+    this.#options.current.setConfState(confState)
+    if (isNew)
+      this.#options.current.state.backend.rows.putMeta('confState', encodeConfState(confState))
   }
 
   #idFields(): Readonly<Record<string, string>> {
-    const { clusterId, id } = this.#member
+    const { clusterId, id } = this.#options
     return { 'cluster-id': clusterId.toString(16), 'local-member-id': id.toString(16) }
   }
 }

@@ -4,7 +4,8 @@ import type { Log } from '../ports/log.js'
 import type { Passwords } from '../ports/passwords.js'
 import type { ConfState, Entry } from '../wire/raftpb.js'
 import { AuthEvents } from './auth-events.js'
-import { type ApplyingMember, EntryApplier } from './entry-applier.js'
+import { CurrentState } from './current-state.js'
+import { EntryApplier } from './entry-applier.js'
 import { PlainPasswords } from './plain-passwords.js'
 import { Proposals } from './proposals.js'
 import type { ReplicatedState } from './replicated-state.js'
@@ -39,14 +40,13 @@ export class EntryReplay {
       warn: (message, fields) => log.warn(message, fields),
       error: (message, fields) => log.error(message, fields),
     }
-    const member: ApplyingMember = {
+    this.#applier = new EntryApplier({
       id: NO_MEMBER,
       clusterId: NO_CLUSTER,
       clock,
       log: quiet,
       tracer: undefined,
-      state,
-      confState,
+      current: new CurrentState(state, confState),
       proposals: new Proposals(),
       plainPasswords: new PlainPasswords({ passwords, scheduler, log: quiet }),
       authEvents: new AuthEvents(quiet, undefined),
@@ -62,8 +62,7 @@ export class EntryReplay {
           this.#problem = message
         },
       },
-    }
-    this.#applier = new EntryApplier(member)
+    })
   }
 
   /**

@@ -1,8 +1,10 @@
 import { mark } from '../base/buggify.js'
 import { NO_MEMBER } from '../base/ids.js'
 import type { Message } from '../wire/raftpb.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
 import { requestTimeoutMs } from './member-settings.js'
+import type { RaftLoop } from './raft-loop.js'
 
 /** Bytes of payload that wait; one more message that goes beyond is dropped. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024
@@ -17,6 +19,13 @@ interface Waiting {
   readonly deadlineMs: number
 }
 
+export interface ForwardedProposalsOptions extends Pick<MemberOptions, 'clock' | 'settings'> {
+  readonly leadership: Pick<Leadership, 'leaderId'>
+  readonly loop: Pick<RaftLoop, 'noteInput'>
+  /** Passes a message to Raft; returns false if Raft dropped its proposals. */
+  readonly step: (message: Message) => boolean
+}
+
 /**
  * Proposals of other members that raft does not take: they were sent to a leader that hands over,
  * or leads no more. Raft would drop them, and their clients wait until the request times out. Here
@@ -25,14 +34,14 @@ interface Waiting {
  * Each goes to raft until it is taken once, and is forgotten then. So none is made twice.
  */
 export class ForwardedProposals {
-  readonly #member: MemberAssembly
+  readonly #options: ForwardedProposalsOptions
   readonly #bytesMax: number
   #waiting: Waiting[] = []
   #bytes = 0
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
-    const { logBytesMax = Number.POSITIVE_INFINITY } = member.settings
+  constructor(options: ForwardedProposalsOptions) {
+    this.#options = options
+    const { logBytesMax = Number.POSITIVE_INFINITY } = options.settings
     this.#bytesMax = Math.min(WAITING_BYTES_MAX, logBytesMax * WAITING_SHARE)
   }
 
@@ -47,11 +56,11 @@ export class ForwardedProposals {
     for (const { data } of message.entries) bytes += data.length
     if (this.#bytes + bytes > this.#bytesMax) return false
     mark('member/forwarded-waits')
-    const { clock, settings } = this.#member
+    const { clock, settings } = this.#options
     const deadlineMs = clock.monotonicMs() + requestTimeoutMs(settings)
     this.#waiting.push({ message, bytes, deadlineMs })
     this.#bytes += bytes
-    this.#member.hasInput = true
+    this.#options.loop.noteInput()
     return true
   }
 
@@ -59,17 +68,17 @@ export class ForwardedProposals {
   submit(): void {
     if (this.#waiting.length === 0) return
     this.#submitSome()
-    if (this.#waiting.length > 0) this.#member.hasInput = true
+    if (this.#waiting.length > 0) this.#options.loop.noteInput()
   }
 
   #submitSome(): void {
-    const { inbox, leadership } = this.#member
+    const { leadership, step } = this.#options
     if (leadership.leaderId === NO_MEMBER) return
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
       const count = this.#joinedCount()
       const joined = this.#waiting.slice(0, count)
       const entries = joined.flatMap(({ message }) => message.entries)
-      if (!inbox.step({ ...first.message, entries })) return
+      if (!step({ ...first.message, entries })) return
       this.#forget(count)
     }
   }

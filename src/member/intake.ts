@@ -8,22 +8,28 @@ import type { CallerPlace } from '../ports/rpc.js'
 import { type Operation, sealEncoded, sealedPut } from '../wire/raft-envelope.js'
 import type { PutRequest } from '../wire/rpc.js'
 import { encodeV2Operation, type V2Operation } from '../wire/v2-request.js'
+import type { CurrentState } from './current-state.js'
+import type { Floods } from './floods.js'
 import { LeaderDoubts } from './leader-doubts.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
 import {
   APPLY_LAG_ENTRIES_MAX,
   PROPOSALS_MAX,
   requestTimeoutMs,
   URGENT_SHARE,
 } from './member-settings.js'
+import type { MembershipDone, ProposedChange } from './membership-changes.js'
 import { MembershipChanges } from './membership-changes.js'
-import type { MembershipDone, ProposedChange } from './membership-service.js'
+import type { Proposals } from './proposals.js'
 import {
   CANCELLED,
   type Proposal,
   type ProposalOutcome,
   SMALL_PROPOSAL_BYTES_MAX,
 } from './proposals.js'
+import type { RaftLoop } from './raft-loop.js'
+import type { RunState } from './run-state.js'
 import { clientOf, WaitingProposals } from './waiting-proposals.js'
 import { WriteFences } from './write-fences.js'
 
@@ -51,6 +57,19 @@ type ProposalOptions = Pick<
 
 export type ProposalDone = (outcome: ProposalOutcome) => void
 
+export interface IntakeOptions
+  extends Pick<
+    MemberOptions,
+    'clock' | 'id' | 'isShortOfMemory' | 'network' | 'node' | 'requestIds' | 'settings' | 'tracer'
+  > {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
+  readonly leadership: Pick<Leadership, 'electedMs' | 'isLeader' | 'leaderId'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
+  readonly proposals: Proposals
+  readonly floods: Pick<Floods, 'add' | 'dropCancelled' | 'heldBytes' | 'onSmallWrite'>
+}
+
 /**
  * Takes proposals in: each becomes one log entry. What comes in one turn is given to raft together;
  * what raft does not take now (no leader, a leader that hands over), what a leader that may be gone
@@ -58,7 +77,7 @@ export type ProposalDone = (outcome: ProposalOutcome) => void
  * over. A proposal whose caller has left is never given to raft.
  */
 export class Intake {
-  readonly #member: MemberAssembly
+  readonly #options: IntakeOptions
   readonly #timeoutMs: number
   readonly #waiting: WaitingProposals
   /** Proposals that ended without being known to be applied. */
@@ -73,13 +92,14 @@ export class Intake {
   /** Something may wait that this member decided as the leader. */
   #hasDecisions = false
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
-    this.#timeoutMs = requestTimeoutMs(member.settings)
-    this.#waiting = new WaitingProposals(member.settings.logBytesMax)
-    this.#doubts = new LeaderDoubts(member)
-    this.#changes = new MembershipChanges(member)
-    this.#fences = new WriteFences(member)
+  constructor(options: IntakeOptions) {
+    this.#options = options
+    const { clock, current, id, leadership, loop, network, node, proposals, settings } = options
+    this.#timeoutMs = requestTimeoutMs(settings)
+    this.#waiting = new WaitingProposals(settings.logBytesMax)
+    this.#doubts = new LeaderDoubts({ id, network, settings, current, leadership })
+    this.#changes = new MembershipChanges({ node, settings, leadership, loop, proposals })
+    this.#fences = new WriteFences({ clock, node, settings, proposals })
   }
 
   /**
@@ -126,16 +146,16 @@ export class Intake {
   ): void {
     const { done, place, client, put, isOfLeadership = false } = options
     const isAdding = ADDING.has(operation)
-    const isTooMuch = isAdding && this.#member.isShortOfMemory?.(encoded.length) === true
+    const isTooMuch = isAdding && this.#options.isShortOfMemory?.(encoded.length) === true
     const refusal = isTooMuch ? 'TOO_MANY_REQUESTS' : this.#refusal(operation)
     if (refusal !== undefined) {
       done({ kind: 'failed', code: refusal })
       return
     }
-    const id = this.#member.requestIds.next()
+    const id = this.#options.requestIds.next()
     const header = { ID: id, username, authRevision }
     const data = sealEncoded(operation, encoded, header)
-    if (data.length > this.#member.settings.requestBytesMax) {
+    if (data.length > this.#options.settings.requestBytesMax) {
       done({ kind: 'failed', code: 'REQUEST_TOO_LARGE' })
       return
     }
@@ -152,7 +172,7 @@ export class Intake {
     options: ProposalOptions,
     place: CallerPlace,
   ): void {
-    const { floods } = this.#member
+    const { floods } = this.#options
     const { done } = options
     if (!this.#waiting.hasRoomFor(data.length, floods.heldBytes)) {
       done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
@@ -165,8 +185,9 @@ export class Intake {
 
   /** Why nothing is taken now, or not this operation of v3; undefined = go on. */
   #refusal(operation?: Operation): ErrorCode | undefined {
-    const { isEnding, isStopped, loop, node, proposals, settings } = this.#member
-    if (isStopped || isEnding) return 'STOPPED'
+    const { loop, node, proposals, settings } = this.#options
+    const { isDraining, isStopped } = this.#options.runState
+    if (isStopped || isDraining) return 'STOPPED'
     const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests === true
     const share = isUrgent ? URGENT_SHARE : 1
     const isLagging = node.committed > loop.appliedIndex + share * APPLY_LAG_ENTRIES_MAX
@@ -178,7 +199,7 @@ export class Intake {
 
   /** Another leads: what the one before lost must not keep new proposals waiting. */
   onLeaderChange(nowMs: number): void {
-    this.#formerBytes = this.#member.proposals.bytes - this.#waiting.bytes
+    this.#formerBytes = this.#options.proposals.bytes - this.#waiting.bytes
     this.#formerUntilMs = nowMs + this.#timeoutMs
   }
 
@@ -187,19 +208,19 @@ export class Intake {
     this.#hasDecisions = false
     const outdated = this.#waiting.drop(({ isOfLeadership }) => isOfLeadership !== true)
     for (const { id } of outdated)
-      this.#member.proposals.settle(id, { kind: 'failed', code: 'NOT_LEADER' })
+      this.#options.proposals.settle(id, { kind: 'failed', code: 'NOT_LEADER' })
   }
 
   /** One request of the v2 API; its id is set here. */
   proposeV2(operation: V2Operation, done: ProposalDone, client?: WaitingCaller): void {
     const isAdding = ADDING_V2.has(operation.Method) && operation.Path.startsWith(KEYS_NAMESPACE)
-    const isTooMuch = isAdding && this.#member.isShortOfMemory?.(operation.Val.length) === true
+    const isTooMuch = isAdding && this.#options.isShortOfMemory?.(operation.Val.length) === true
     const refusal = isTooMuch ? 'TOO_MANY_REQUESTS' : this.#refusal()
     if (refusal !== undefined) {
       done({ kind: 'failed', code: refusal })
       return
     }
-    const id = this.#member.requestIds.next()
+    const id = this.#options.requestIds.next()
     const known = isWellFormed(operation) ? operation : undefined
     this.#enqueue(id, encodeV2Operation(operation, id), {
       done,
@@ -211,7 +232,7 @@ export class Intake {
 
   /** One change of membership. */
   proposeChange(change: ProposedChange, done: MembershipDone): void {
-    const { clock, loop, proposals, requestIds } = this.#member
+    const { clock, loop, proposals, requestIds } = this.#options
     const refusal = this.#changes.isFull ? 'TOO_MANY_REQUESTS' : this.#refusal()
     if (refusal !== undefined) {
       done({ kind: 'failed', code: refusal })
@@ -230,7 +251,7 @@ export class Intake {
 
   /** Whether something waits that raft could take once more of what is under way is applied. */
   get isHoldingBack(): boolean {
-    return this.#waiting.count > 0 && this.#member.leadership.leaderId !== NO_MEMBER
+    return this.#waiting.count > 0 && this.#options.leadership.leaderId !== NO_MEMBER
   }
 
   /** Gives raft what waits, as far as what is under way leaves room. */
@@ -238,12 +259,12 @@ export class Intake {
     if (this.#waiting.count === 0) return
     this.#liftFences()
     this.#submitSome()
-    if (this.#waiting.count > 0) this.#member.hasInput = true
+    if (this.#waiting.count > 0) this.#options.loop.noteInput()
     else this.#hasDecisions = false
   }
 
   #submitSome(): void {
-    const { leadership, node, proposals } = this.#member
+    const { leadership, node, proposals } = this.#options
     const formerBytes = this.#formerBytes
     if (leadership.leaderId === NO_MEMBER) return
     if (this.#doubts.isAny) {
@@ -272,7 +293,7 @@ export class Intake {
 
   /** Releases everything that a proposal was counted for, unless it has already ended. */
   #cancel({ id }: Proposal): void {
-    const { proposals } = this.#member
+    const { proposals } = this.#options
     if (proposals.get(id) === undefined) return
     this.failedCount++
     proposals.settle(id, CANCELLED)
@@ -293,7 +314,7 @@ export class Intake {
   expire(nowMs: number): void {
     this.#doubts.tick(nowMs)
     if (nowMs >= this.#formerUntilMs) this.#formerBytes = 0
-    const { floods, proposals } = this.#member
+    const { floods, proposals } = this.#options
     if (proposals.count > 0)
       proposals.expire(nowMs, ({ startedMs }) => this.#timeoutCode(startedMs))
     if (this.#changes.areOpen) this.#changes.submit(nowMs)
@@ -310,7 +331,7 @@ export class Intake {
       options.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
     }
-    const { floods, loop, proposals, tracer } = this.#member
+    const { floods, loop, proposals, tracer } = this.#options
     const followed =
       tracer === undefined ? options : { ...options, done: tracer.proposed(id, options.done) }
     const proposal = this.#proposal(id, data, followed)
@@ -319,12 +340,12 @@ export class Intake {
     proposals.add(proposal)
     this.#waiting.add(proposal, this.#fencedConnection(proposal))
     if (options.isOfLeadership === true) this.#hasDecisions = true
-    this.#member.hasInput = true
+    loop.noteInput()
     loop.poke()
   }
 
   #proposal(id: RequestId, data: Uint8Array, options: ProposalOptions): Proposal {
-    const startedMs = this.#member.clock.monotonicMs()
+    const startedMs = this.#options.clock.monotonicMs()
     this.#doubts.onTime(startedMs)
     const { done, operation, v2, v3, isOfLeadership = false, place, client, username } = options
     const deadlineMs = startedMs + this.#timeoutMs
@@ -347,7 +368,7 @@ export class Intake {
   /** etcd's guess at why nothing came in time. */
   #timeoutCode(startedMs: number): ErrorCode {
     this.failedCount++
-    const { leadership, network, settings } = this.#member
+    const { leadership, network, settings } = this.#options
     const { electedMs, leaderId } = leadership
     const lostMs = electedMs - 2 * settings.electionTimeoutMs
     if (startedMs > lostMs && startedMs < electedMs) return 'TIMEOUT_LEADER_FAILURE'
@@ -360,7 +381,8 @@ export class Intake {
   }
 
   #isConnectedToQuorumSince(startedMs: number): boolean {
-    const { id: self, network, state } = this.#member
+    const { id: self, network } = this.#options
+    const { state } = this.#options.current
     const voters = state.membership.votingMembers()
     const connected = voters.filter(({ id }) => {
       const since = id === self ? 0 : network.activeSinceMs(id)

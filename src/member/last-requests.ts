@@ -1,8 +1,22 @@
 import { NO_MEMBER } from '../base/ids.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
+import type { PeerInbox } from './peer-inbox.js'
+import type { Proposals } from './proposals.js'
+import type { Reads } from './reads.js'
+import type { RunState } from './run-state.js'
 
 /** Between two looks whether all is answered, ms. */
 const LOOK_MS = 5
+
+export interface LastRequestsOptions
+  extends Pick<MemberOptions, 'clock' | 'scheduler' | 'settings'> {
+  readonly runState: Pick<RunState, 'isDraining' | 'isStopped' | 'setDraining'>
+  readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
+  readonly proposals: Pick<Proposals, 'count'>
+  readonly reads: Pick<Reads, 'waitingCount'>
+  readonly inbox: Pick<PeerInbox, 'waitingCount'>
+}
 
 /**
  * What a member still does when it is about to end. Without it writes are lost, or their clients
@@ -15,27 +29,27 @@ const LOOK_MS = 5
  *   one, also with what others sent it.
  */
 export class LastRequests {
-  readonly #member: MemberAssembly
+  readonly #options: LastRequestsOptions
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: LastRequestsOptions) {
+    this.#options = options
   }
 
   /** `hasLed`: it was the leader when it began to stop. `done` comes in any case. */
   finish(hasLed: boolean, done: () => void): void {
-    const member = this.#member
-    const { clock, inbox, leadership, proposals, reads, scheduler, settings } = member
+    const { clock, inbox, leadership, proposals, reads, runState, scheduler, settings } =
+      this.#options
     const startedMs = clock.monotonicMs()
     const isPassingOn = hasLed && !leadership.isLeader
     const openUntilMs = startedMs + (isPassingOn ? settings.tickMs : 0)
     const untilMs = openUntilMs + settings.electionTimeoutMs
     const look = (): void => {
       const nowMs = clock.monotonicMs()
-      member.isEnding = nowMs >= openUntilMs
+      runState.setDraining(nowMs >= openUntilMs)
       const isWaiting = [proposals.count, reads.waitingCount, inbox.waitingCount].some(Boolean)
       const isInVain = leadership.leaderId === NO_MEMBER && !hasLed
       const canEnd = isInVain || !isWaiting || nowMs >= untilMs
-      if (member.isStopped || (member.isEnding && canEnd)) done()
+      if (runState.isStopped || (runState.isDraining && canEnd)) done()
       else scheduler.later(LOOK_MS, look)
     }
     look()

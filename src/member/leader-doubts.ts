@@ -1,5 +1,7 @@
 import { NO_MEMBER } from '../base/ids.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
 
 /**
  * After a pause the connection to the leader must have stood for this part of an election timeout.
@@ -10,6 +12,11 @@ const STEADY_SHARE = 0.5
 const UNSTEADY_TIMEOUTS = 3
 /** A leader that is heard but seems unreachable is in doubt for so many election timeouts. */
 const UNREACHABLE_TIMEOUTS = 2
+
+export interface LeaderDoubtsOptions extends Pick<MemberOptions, 'id' | 'network' | 'settings'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly leadership: Pick<Leadership, 'leaderId'>
+}
 
 /**
  * Whether the leader that raft knows may be gone. A proposal that is sent to it then is lost, and
@@ -22,7 +29,7 @@ const UNREACHABLE_TIMEOUTS = 2
  *   member may even believe that it leads.
  */
 export class LeaderDoubts {
-  readonly #member: MemberAssembly
+  readonly #options: LeaderDoubtsOptions
   #nowMs = Number.NEGATIVE_INFINITY
   /** A process that looks at the clock only now has stood still, monotonic ms. */
   #pauseAtMs = Number.POSITIVE_INFINITY
@@ -31,8 +38,8 @@ export class LeaderDoubts {
   /** Since when the leader has been unreachable, monotonic ms. */
   #unreachableSinceMs: number | undefined
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: LeaderDoubtsOptions) {
+    this.#options = options
   }
 
   /** The present time. The first call after a pause detects the pause. */
@@ -45,7 +52,7 @@ export class LeaderDoubts {
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (nowMs >= this.#pauseAtMs) this.#resumedMs = nowMs
-    this.#pauseAtMs = nowMs + this.#member.settings.electionTimeoutMs
+    this.#pauseAtMs = nowMs + this.#options.settings.electionTimeoutMs
   }
 
   get isAny(): boolean {
@@ -53,18 +60,18 @@ export class LeaderDoubts {
   }
 
   #isPauseRecent(): boolean {
-    const { id, leadership, network, settings, state } = this.#member
+    const { current, id, leadership, network, settings } = this.#options
     const { electionTimeoutMs } = settings
     if (this.#nowMs >= this.#resumedMs + UNSTEADY_TIMEOUTS * electionTimeoutMs) return false
     const { leaderId } = leadership
     const sinceMs = leaderId === id ? this.#resumedMs : network.activeSinceMs(leaderId)
     const steadyMs = Math.max(sinceMs ?? this.#nowMs, this.#resumedMs)
     if (this.#nowMs >= steadyMs + electionTimeoutMs * STEADY_SHARE) return false
-    return state.membership.votingMembers().length > 1
+    return current.state.membership.votingMembers().length > 1
   }
 
   #isLeaderUnreachable(): boolean {
-    const { id, leadership, network, settings } = this.#member
+    const { id, leadership, network, settings } = this.#options
     const { leaderId } = leadership
     const isReachable =
       leaderId === NO_MEMBER || leaderId === id || network.activeSinceMs(leaderId) !== undefined

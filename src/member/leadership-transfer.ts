@@ -2,22 +2,34 @@ import { mark } from '../base/buggify.js'
 import { errors } from '../base/errors.js'
 import { goDuration } from '../base/go-duration.js'
 import { idToHex, type MemberId, NO_MEMBER } from '../base/ids.js'
-import type { LeadershipDone } from './leadership.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { Leadership, LeadershipDone } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
+import type { RaftLoop } from './raft-loop.js'
+import type { RunState } from './run-state.js'
+
+export interface LeadershipTransferOptions
+  extends Pick<MemberOptions, 'clock' | 'id' | 'log' | 'network' | 'node'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId' | 'waitFor'>
+  readonly loop: Pick<RaftLoop, 'poke'>
+}
 
 /** Hands leadership to another voter: when an operator asks for it, and when the leader stops. */
 export class LeadershipTransfer {
-  readonly #member: MemberAssembly
+  readonly #options: LeadershipTransferOptions
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: LeadershipTransferOptions) {
+    this.#options = options
   }
 
   /**
    * `done` comes once `target` leads, or with why it does not: in time, or when `isInVain` says so.
    */
   start(target: MemberId, withinMs: number, done: LeadershipDone, isInVain?: () => boolean): void {
-    const { id, node, leadership, clock, log, loop, state } = this.#member
+    const { id, node, leadership, clock, log, loop } = this.#options
+    const { state } = this.#options.current
     if (!leadership.isLeader) {
       done('NOT_LEADER')
       return
@@ -59,7 +71,8 @@ export class LeadershipTransfer {
    * ends itself, or does not answer, is followed by the next. `done` comes in any case.
    */
   beforeStop(withinMs: number, done: () => void): void {
-    const { id, leadership, log, state } = this.#member
+    const { id, leadership, log } = this.#options
+    const { state } = this.#options.current
     const own = { 'local-member-id': idToHex(id) }
     const fields = { ...own, 'current-leader-member-id': idToHex(leadership.leaderId) }
     if (!leadership.isLeader) {
@@ -82,7 +95,7 @@ export class LeadershipTransfer {
 
   /** Tries one voter after the other, each for half of the time at most. */
   #handOver(withinMs: number, done: LeadershipDone): void {
-    const { clock, leadership, network } = this.#member
+    const { clock, leadership, network } = this.#options
     const untilMs = clock.monotonicMs() + withinMs
     const tried: MemberId[] = []
     const isOtherLeading = (): boolean => !leadership.isLeader && leadership.leaderId !== NO_MEMBER
@@ -92,7 +105,7 @@ export class LeadershipTransfer {
         return
       }
       const leftMs = untilMs - clock.monotonicMs()
-      const mayTry = leadership.isLeader && leftMs > 0 && !this.#member.isStopped
+      const mayTry = leadership.isLeader && leftMs > 0 && !this.#options.runState.isStopped
       const target = mayTry ? this.#bestTarget(tried) : undefined
       if (target === undefined) {
         done(failure)
@@ -109,7 +122,8 @@ export class LeadershipTransfer {
 
   /** The voter that has been connected longest; undefined = no other one is connected. */
   #bestTarget(tried: readonly MemberId[]): MemberId | undefined {
-    const { id: ownId, network, state } = this.#member
+    const { id: ownId, network } = this.#options
+    const { state } = this.#options.current
     let best: { id: MemberId; sinceMs: number } | undefined
     for (const { id } of state.membership.votingMembers()) {
       if (id === ownId || tried.includes(id)) continue

@@ -11,9 +11,14 @@ import {
   EXPIRY_PASS_MS,
 } from '../core/lease/limits.js'
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../wire/rpc.js'
-import type { ProposalDone } from './intake.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { Intake, ProposalDone } from './intake.js'
+import type { Leadership } from './leadership.js'
+import type { LeaseForwarder } from './lease-forwarder.js'
+import type { MemberOptions } from './member-options.js'
 import type { LeaseAnswer } from './member-parts.js'
+import type { RaftLoop } from './raft-loop.js'
+import type { Reads } from './reads.js'
 
 /**
  * A member that was not ticked for so many intervals may have been succeeded without knowing it.
@@ -35,9 +40,18 @@ type Renewed = (
   outcome: LeaseAnswer | { readonly kind: 'failed'; readonly code: ErrorCode },
 ) => void
 
+export interface LeaseKeeperOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex'>
+  readonly intake: Pick<Intake, 'proposeAsLeader'>
+  readonly reads: Pick<Reads, 'linearize'>
+  readonly forwarder: Pick<LeaseForwarder, 'keepAlive'>
+}
+
 /** The leader's work on leases, pass by pass: revoking what ended, checkpoints, and renewals. */
 export class LeaseKeeper {
-  readonly #member: MemberAssembly
+  readonly #options: LeaseKeeperOptions
   /**
    * Keep-alives of leases that ended and whose revoke is under way, those that wait longest in
    * front.
@@ -58,12 +72,13 @@ export class LeaseKeeper {
   /** How often this member ceased to lead. */
   #demotions = 0
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: LeaseKeeperOptions) {
+    this.#options = options
   }
 
-  tick(nowMs = this.#member.clock.monotonicMs()): void {
-    const { leadership, settings, state } = this.#member
+  tick(nowMs = this.#options.clock.monotonicMs()): void {
+    const { leadership, settings } = this.#options
+    const { state } = this.#options.current
     const { lessor } = state
     // After a pause timers run before sockets are read: the tick must not make it forgotten.
     const isLate = nowMs - this.#tickedMs > STALLED_TICKS * settings.tickMs
@@ -83,7 +98,7 @@ export class LeaseKeeper {
   /** Begins to revoke what has ended, up to a limit. */
   #pass(nowMs: number): void {
     const max = buggify('member/revoke-one') ? 1 : EXPIRED_PER_PASS_MAX
-    const ended = this.#member.state.lessor.expired(nowMs, max)
+    const ended = this.#options.current.state.lessor.expired(nowMs, max)
     this.#hasMore = ended.length === max
     this.#revoke(ended)
   }
@@ -96,7 +111,7 @@ export class LeaseKeeper {
     this.#underWay--
     if (kind === 'failed' || !this.#hasMore || this.#underWay > UNDER_WAY_LOW) return
     mark('member/revokes-follow')
-    this.#pass(this.#member.clock.monotonicMs())
+    this.#pass(this.#options.clock.monotonicMs())
   }
 
   /** As whom a leader changes leases by itself: the first user, while authentication is on. */
@@ -105,7 +120,8 @@ export class LeaseKeeper {
     encoded: Uint8Array,
     done: ProposalDone = () => undefined,
   ): void {
-    const { intake, state } = this.#member
+    const { intake } = this.#options
+    const { state } = this.#options.current
     const { isEnabled, revision: authRevision } = state.auth
     const caller: Caller = isEnabled ? { username: ROOT_USER, authRevision } : NOBODY
     intake.proposeAsLeader(operation, encoded, done, caller)
@@ -116,7 +132,8 @@ export class LeaseKeeper {
    * applied the first entry of its term, or it stood still and may have a successor.
    */
   get isUnconfirmed(): boolean {
-    const { clock, leadership, settings, state } = this.#member
+    const { clock, leadership, settings } = this.#options
+    const { state } = this.#options.current
     if (!leadership.isLeader) return false
     if (!state.lessor.isPrimary || this.#confirmedMs < this.#resumedMs) return true
     return clock.monotonicMs() - this.#tickedMs > STALLED_TICKS * settings.tickMs
@@ -127,7 +144,7 @@ export class LeaseKeeper {
    * `done` gets undefined = it leads, NOT_LEADER = it does not, or why that is not known.
    */
   confirmLeadership(done: (failure: ErrorCode | undefined) => void): void {
-    const { clock, leadership, reads } = this.#member
+    const { clock, leadership, reads } = this.#options
     const askedMs = clock.monotonicMs()
     reads.linearize((failure) => {
       const outcome = leadership.isLeader ? failure : 'NOT_LEADER'
@@ -146,7 +163,12 @@ export class LeaseKeeper {
     const demotions = this.#demotions
     this.confirmLeadership((failure) => {
       const isSameLeadership = demotions === this.#demotions
-      if (failure !== undefined || !isSameLeadership || !this.#member.state.lessor.isPrimary) return
+      if (
+        failure !== undefined ||
+        !isSameLeadership ||
+        !this.#options.current.state.lessor.isPrimary
+      )
+        return
       mark('member/leader-confirmed')
       for (const ID of ended) {
         this.expiredCount++
@@ -164,21 +186,21 @@ export class LeaseKeeper {
     }
     this.confirmLeadership((failure) => {
       if (failure === undefined) this.#renew(id, done)
-      else if (failure === 'NOT_LEADER') this.#member.leaseQuestions.forwardKeepAlive(id, done)
+      else if (failure === 'NOT_LEADER') this.#options.forwarder.keepAlive(id, done)
       else done({ kind: 'failed', code: failure })
     })
   }
 
   #renew(id: LeaseId, done: Renewed): void {
     passFailpoint('beforeCheckpointInLeaseRenew', () => {
-      if (this.#member.settings.isRenewalPatient === true) this.#renewWhenApplied(id, done)
+      if (this.#options.settings.isRenewalPatient === true) this.#renewWhenApplied(id, done)
       else this.#renewNow(id, done, false)
     })
   }
 
   /** What is committed now is applied first. */
   #renewWhenApplied(id: LeaseId, done: Renewed): void {
-    const { loop, node, reads } = this.#member
+    const { loop, node, reads } = this.#options
     const renew = (failure: ErrorCode | undefined): void => {
       if (failure === undefined) this.#renewNow(id, done, true)
       else done({ kind: 'failed', code: failure })
@@ -189,7 +211,8 @@ export class LeaseKeeper {
 
   /** Unless it `hasWaited`, a lease that is not found may have been granted and not applied yet. */
   #renewNow(id: LeaseId, done: Renewed, hasWaited: boolean): void {
-    const { clock, leaseQuestions, state } = this.#member
+    const { clock, forwarder } = this.#options
+    const { state } = this.#options.current
     const { lessor } = state
     const outcome = lessor.renew(id, clock.monotonicMs())
     switch (outcome) {
@@ -209,7 +232,7 @@ export class LeaseKeeper {
         else this.#renewWhenApplied(id, done)
         return
       case 'not-primary':
-        leaseQuestions.forwardKeepAlive(id, done)
+        forwarder.keepAlive(id, done)
         return
       default:
         exhaustive(outcome)
@@ -223,7 +246,7 @@ export class LeaseKeeper {
   #uncheckpoint(id: LeaseId, done: Renewed): void {
     const checkpoints = [{ ID: id, remaining_TTL: 0 }]
     this.#propose('leaseCheckpoint', LeaseCheckpointRequest.encode({ checkpoints }), (outcome) => {
-      const ttlSeconds = this.#member.state.lessor.ttlOf(id)
+      const ttlSeconds = this.#options.current.state.lessor.ttlOf(id)
       if (outcome.kind === 'failed') {
         const code = outcome.code === 'NOT_LEADER' ? 'NOT_PRIMARY_LESSOR' : outcome.code
         done({ kind: 'failed', code })
@@ -252,7 +275,7 @@ export class LeaseKeeper {
   #await(id: LeaseId, done: Renewed): void {
     const known = this.#awaiting.get(id)
     if (known === undefined) {
-      const deadlineMs = this.#member.clock.monotonicMs() + AWAIT_REVOKE_MS
+      const deadlineMs = this.#options.clock.monotonicMs() + AWAIT_REVOKE_MS
       this.#awaiting.set(id, { deadlineMs, dones: [done] })
     } else if (known.dones.length < AWAITING_PER_LEASE_MAX) known.dones.push(done)
     else done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })

@@ -1,23 +1,36 @@
 import type { ErrorCode } from '../base/errors.js'
 import type { LeaseId } from '../base/ids.js'
-import type { MemberAssembly } from './member-assembly.js'
-import type { LeaseAnswer, TimeToLiveAnswer } from './member-parts.js'
+import type { CurrentState } from './current-state.js'
+import type { Leadership } from './leadership.js'
+import type { LeaseForwarder } from './lease-forwarder.js'
+import type { LeaseKeeper } from './lease-keeper.js'
+import type { MemberOptions } from './member-options.js'
+import type { TimeToLiveAnswer } from './member-parts.js'
+import type { RaftLoop } from './raft-loop.js'
 
 export type TimeToLiveDone = (
   outcome: TimeToLiveAnswer | { readonly kind: 'failed'; readonly code: ErrorCode },
 ) => void
 
+export interface LeaseQuestionsOptions extends Pick<MemberOptions, 'clock' | 'node'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex'>
+  readonly leases: Pick<LeaseKeeper, 'confirmLeadership' | 'isUnconfirmed'>
+  readonly forwarder: Pick<LeaseForwarder, 'timeToLive'>
+}
+
 /** Only the leader knows how long leases live: it is asked when this member does not lead. */
 export class LeaseQuestions {
-  readonly #member: MemberAssembly
+  readonly #options: LeaseQuestionsOptions
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: LeaseQuestionsOptions) {
+    this.#options = options
   }
 
   /** A leader applies what is committed first: another member may have reported it as done. */
   timeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
-    const { leadership, leases, loop, node } = this.#member
+    const { leadership, leases, loop, node } = this.#options
     const mustWait =
       leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
     if (!mustWait) {
@@ -31,12 +44,11 @@ export class LeaseQuestions {
   }
 
   #timeToLiveNow(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
-    const { clock, leaderCalls, state } = this.#member
+    const { clock, forwarder } = this.#options
+    const { state } = this.#options.current
     const { lessor } = state
     if (!lessor.isPrimary) {
-      const urls = this.#leaderUrls()
-      if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
-      else leaderCalls.timeToLive(urls, { id, keys: withKeys }, done)
+      forwarder.timeToLive(id, withKeys, done)
       return
     }
     const live = lessor.timeToLive(id, clock.monotonicMs())
@@ -46,17 +58,5 @@ export class LeaseQuestions {
     }
     const keys = withKeys ? lessor.keysOf(id) : []
     done({ kind: 'found', ttlSeconds: live.remaining, grantedTtlSeconds: live.grantedTtl, keys })
-  }
-
-  forwardKeepAlive(id: LeaseId, done: (answer: LeaseAnswer) => void): void {
-    const urls = this.#leaderUrls()
-    if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
-    else this.#member.leaderCalls.keepAlive(urls, id, done)
-  }
-
-  /** Where the leader is; undefined = there is none. */
-  #leaderUrls(): readonly string[] | undefined {
-    const { leadership, state } = this.#member
-    return state.membership.member(leadership.leaderId)?.peerUrls
   }
 }

@@ -1,6 +1,7 @@
 import { AuthEvents } from './auth-events.js'
 import { ClusterSupervisor } from './cluster-supervisor.js'
 import { Compactor } from './compactor.js'
+import { CurrentState } from './current-state.js'
 import { DeadMembers } from './dead-member-removal.js'
 import { DowngradeService } from './downgrade-service.js'
 import { EntryApplier } from './entry-applier.js'
@@ -10,12 +11,14 @@ import { LastRequests } from './last-requests.js'
 import { LateHeartbeats } from './late-heartbeats.js'
 import { Leadership } from './leadership.js'
 import { LeadershipTransfer } from './leadership-transfer.js'
+import { LeaseForwarder } from './lease-forwarder.js'
 import { LeaseKeeper } from './lease-keeper.js'
 import { LeaseQuestions } from './lease-questions.js'
 import { LogWriter } from './log-writer.js'
 import { MemberEvents } from './member-events.js'
 import { MemberLife } from './member-life.js'
 import type { MemberOptions } from './member-options.js'
+import type { OnFatal } from './member-parts.js'
 import { MembershipService } from './membership-service.js'
 import { PeerInbox } from './peer-inbox.js'
 import { PlainPasswords } from './plain-passwords.js'
@@ -24,70 +27,395 @@ import { NoSpaceAlarm } from './quota.js'
 import { RaftLoop } from './raft-loop.js'
 import { Reactions } from './reactions.js'
 import { Reads } from './reads.js'
+import { RunState } from './run-state.js'
 import { SnapshotExchange } from './snapshot-exchange.js'
 import { SnapshotKeeper } from './snapshot-keeper.js'
 import { StoreUpkeep } from './store-upkeep.js'
-import type { Tenants } from './tenants/tenants.js'
+import { TenantRegistry } from './tenants/tenant-registry.js'
 import { WorkTimes } from './work-times.js'
 
-/** An object that has all options as its own fields. */
-const WithOptions = class {
-  constructor(options: MemberOptions) {
-    Object.assign(this, options)
-  }
-} as new (
-  options: MemberOptions,
-) => MemberOptions
+/** The parts that `Member` delegates to. */
+export interface MemberParts {
+  readonly current: CurrentState
+  readonly runState: RunState
+  readonly times: WorkTimes
+  readonly proposals: Proposals
+  readonly leadership: Leadership
+  readonly lateHeartbeats: LateHeartbeats
+  readonly loop: RaftLoop
+  readonly inbox: PeerInbox
+  readonly snapshots: SnapshotKeeper
+  readonly exchange: SnapshotExchange
+  readonly compactor: Compactor
+  readonly upkeep: StoreUpkeep
+  readonly intake: Intake
+  readonly reads: Reads
+  readonly noSpace: NoSpaceAlarm
+  readonly tenants: TenantRegistry
+  readonly leases: LeaseKeeper
+  readonly leaseQuestions: LeaseQuestions
+  /** Undefined unless `--replace-dead-members-after` is set. */
+  readonly deadMembers: DeadMembers | undefined
+  readonly members: MembershipService
+  readonly downgrades: DowngradeService
+  readonly transfer: LeadershipTransfer
+  readonly life: MemberLife
+}
 
 /**
- * What the parts of a member share: the options, the state as it is at present, and each other.
- * Every part holds this one object and calls the others by their names here, as in
- * `this.#member.intake.propose(...)`. A part whose constructor looks at another stands below it.
+ * Constructs the parts of a member in dependency order. A part receives only parts that were
+ * constructed before it, and reaches later ones through the callbacks written here. No constructor
+ * may invoke such a callback.
  */
-export class MemberAssembly extends WithOptions {
-  /** Who may vote, as of the entry that was applied last. */
-  confState = this.storage.initialState().confState
-  /** Who is held to limits; undefined = there is no tenant. */
-  tenants: Tenants | undefined = undefined
-  /** No new proposal is taken; those under way go on. */
-  isEnding = false
-  /** Nothing is taken any more. */
-  isStopped = false
-  /** A proposal or a read waits to be given to raft: the part that has it says so. */
-  hasInput = false
+export function assembleMember(options: MemberOptions): MemberParts {
+  const { id, clusterId, settings, node, storage, snapshotIndex, unsavedHardState, hub } = options
+  const { clock, scheduler, every, log, wal, network, leaderCalls, requestIds, passwords } = options
+  const { installState, stageSnapshot, isShortOfMemory, makeRoom, endProcess, onRemoved } = options
+  const { observer, authObserver, tracer, onEntryApplied } = options
 
-  readonly events = new MemberEvents(this.log, this.id, this.settings)
-  readonly authEvents = new AuthEvents(this.log, this.authObserver)
-  readonly times = new WorkTimes(this)
-  readonly proposals = new Proposals((proposal, outcome, nowMs) =>
-    this.times.ended(proposal, outcome, nowMs),
+  // Shared state, logging and metrics.
+  const runState = new RunState()
+  const current = new CurrentState(options.state, storage.initialState().confState)
+  const leadership = new Leadership(node.basicStatus().softState)
+  const events = new MemberEvents(log, id, settings)
+  const authEvents = new AuthEvents(log, authObserver)
+  const lateHeartbeats = new LateHeartbeats({ tickMs: settings.tickMs, log })
+  const times = new WorkTimes({ clock, observer, settings, events })
+  const proposals = new Proposals((proposal, outcome, nowMs) =>
+    times.ended(proposal, outcome, nowMs),
   )
-  readonly leadership = new Leadership(this.node.basicStatus().softState)
-  readonly lateHeartbeats = new LateHeartbeats({ tickMs: this.settings.tickMs, log: this.log })
-  readonly plainPasswords = new PlainPasswords(this)
-  readonly logWriter = new LogWriter(this)
-  readonly loop = new RaftLoop(this)
-  readonly inbox = new PeerInbox(this)
-  readonly floods = new Floods(this)
-  readonly intake = new Intake(this)
-  readonly reads = new Reads(this)
-  readonly applier = new EntryApplier(this)
-  readonly reactions = new Reactions(this)
-  readonly transfer = new LeadershipTransfer(this)
-  readonly lastRequests = new LastRequests(this)
-  readonly members = new MembershipService(this)
-  readonly downgrades = new DowngradeService(this)
-  /** Undefined = dead members are not replaced. */
-  readonly deadMembers = this.settings.replaceDeadAfterMs
-    ? new DeadMembers(this, this.settings.replaceDeadAfterMs)
+  const onFatal: OnFatal = (message, cause) => reactions.onFatal(message, cause)
+
+  // Raft.
+  const logWriter = new LogWriter({ tracer, wal, current, leadership, onFatal })
+  const loop: RaftLoop = new RaftLoop({
+    clock,
+    id,
+    network,
+    node,
+    onEntryApplied,
+    scheduler,
+    snapshotIndex,
+    storage,
+    unsavedHardState,
+    leadership,
+    lateHeartbeats,
+    logWriter,
+    submitInput: () => {
+      inbox.submit()
+      intake.submit()
+      reads.submit()
+    },
+    onSoftState: (soft) => reactions.onSoftState(soft),
+    onReadIndex: (context, index) => reads.onAnswer(context, index),
+    sendSnapshot: (message) => exchange.send(message),
+    installSnapshot: (snapshot, write, done) => exchange.install(snapshot, write, done),
+    backendKeepsUp: (resume) => upkeep.keepsUp(resume),
+    canApply: (entry, resume) => applier.isReady(entry, resume),
+    apply: (entry) => applier.apply(entry),
+    onApplied: (index) => reactions.onApplied(index),
+  })
+  const inbox = new PeerInbox({
+    clock,
+    log,
+    node,
+    onRemoved,
+    settings,
+    stageSnapshot,
+    wal,
+    current,
+    runState,
+    leadership,
+    loop,
+  })
+
+  // Snapshots and the backend.
+  const snapshots = new SnapshotKeeper({
+    clock,
+    log,
+    makeRoom,
+    node,
+    scheduler,
+    settings,
+    snapshotIndex,
+    storage,
+    wal,
+    current,
+    runState,
+    loop,
+    onFatal,
+  })
+  const exchange = new SnapshotExchange({
+    installState,
+    log,
+    network,
+    node,
+    wal,
+    current,
+    runState,
+    times,
+    logWriter,
+    loop,
+    inbox,
+    snapshots,
+    onFatal,
+    onReplaced: (state, snapshot) => reactions.onReplaced(state, snapshot),
+  })
+  const compactor = new Compactor({
+    clock,
+    observer,
+    scheduler,
+    settings,
+    current,
+    events,
+    exchange,
+  })
+  const upkeep = new StoreUpkeep({
+    clock,
+    every,
+    observer,
+    settings,
+    current,
+    runState,
+    events,
+    loop,
+    exchange,
+  })
+
+  // Writes and reads.
+  const floods = new Floods({ clock, scheduler, log })
+  const intake = new Intake({
+    clock,
+    id,
+    isShortOfMemory,
+    network,
+    node,
+    requestIds,
+    settings,
+    tracer,
+    current,
+    runState,
+    leadership,
+    loop,
+    proposals,
+    floods,
+  })
+  const reads = new Reads({
+    clock,
+    log,
+    node,
+    requestIds,
+    settings,
+    tracer,
+    runState,
+    leadership,
+    loop,
+    exchange,
+  })
+  const noSpace = new NoSpaceAlarm({ id, intake })
+  const tenants = new TenantRegistry({ clock, scheduler, hub, current, intake })
+
+  // Leases.
+  const forwarder = new LeaseForwarder({ leaderCalls, current, leadership })
+  const leases = new LeaseKeeper({
+    clock,
+    node,
+    settings,
+    current,
+    leadership,
+    loop,
+    intake,
+    reads,
+    forwarder,
+  })
+  const leaseQuestions = new LeaseQuestions({
+    clock,
+    node,
+    current,
+    leadership,
+    loop,
+    leases,
+    forwarder,
+  })
+
+  // Membership, leadership and the cluster version.
+  const deadMembers = settings.replaceDeadAfterMs
+    ? new DeadMembers(
+        {
+          clock,
+          id,
+          leaderCalls,
+          log,
+          network,
+          current,
+          runState,
+          leadership,
+          removeUnless: (isBack, dead, done) => members.removeUnless(isBack, dead, done),
+        },
+        settings.replaceDeadAfterMs,
+      )
     : undefined
-  readonly supervisor = new ClusterSupervisor(this)
-  readonly leaseQuestions = new LeaseQuestions(this)
-  readonly leases = new LeaseKeeper(this)
-  readonly compactor = new Compactor(this)
-  readonly snapshots = new SnapshotKeeper(this)
-  readonly exchange = new SnapshotExchange(this)
-  readonly upkeep = new StoreUpkeep(this)
-  readonly noSpace = new NoSpaceAlarm(this)
-  readonly life = new MemberLife(this)
+  const members = new MembershipService({
+    clock,
+    id,
+    leaderCalls,
+    log,
+    network,
+    node,
+    scheduler,
+    settings,
+    current,
+    leadership,
+    loop,
+    intake,
+    leases,
+    deadMembers,
+  })
+  const downgrades = new DowngradeService({
+    clock,
+    id,
+    leaderCalls,
+    log,
+    network,
+    settings,
+    current,
+    runState,
+    leadership,
+    intake,
+    reads,
+  })
+  const supervisor = new ClusterSupervisor({
+    clock,
+    id,
+    leaderCalls,
+    log,
+    network,
+    current,
+    runState,
+    leadership,
+    intake,
+  })
+  const transfer = new LeadershipTransfer({
+    clock,
+    id,
+    log,
+    network,
+    node,
+    current,
+    runState,
+    leadership,
+    loop,
+  })
+
+  // Applying entries.
+  const reactions = new Reactions({
+    clock,
+    endProcess,
+    hub,
+    id,
+    network,
+    node,
+    settings,
+    current,
+    runState,
+    events,
+    authEvents,
+    leadership,
+    lateHeartbeats,
+    loop,
+    snapshots,
+    compactor,
+    upkeep,
+    intake,
+    reads,
+    noSpace,
+    tenants,
+    leases,
+    supervisor,
+  })
+  const plainPasswords = new PlainPasswords({ log, passwords, scheduler })
+  const applier = new EntryApplier({
+    clock,
+    clusterId,
+    id,
+    log,
+    network,
+    node,
+    tracer,
+    current,
+    proposals,
+    plainPasswords,
+    authEvents,
+    times,
+    inbox,
+    deadMembers,
+    reactions,
+  })
+
+  // Startup and shutdown.
+  const lastRequests = new LastRequests({
+    clock,
+    scheduler,
+    settings,
+    runState,
+    leadership,
+    proposals,
+    reads,
+    inbox,
+  })
+  const life = new MemberLife({
+    clock,
+    id,
+    log,
+    network,
+    node,
+    scheduler,
+    settings,
+    current,
+    runState,
+    leadership,
+    proposals,
+    logWriter,
+    loop,
+    inbox,
+    exchange,
+    compactor,
+    upkeep,
+    floods,
+    intake,
+    reads,
+    tenants,
+    leases,
+    deadMembers,
+    downgrades,
+    supervisor,
+    transfer,
+    lastRequests,
+  })
+
+  return {
+    current,
+    runState,
+    times,
+    proposals,
+    leadership,
+    lateHeartbeats,
+    loop,
+    inbox,
+    snapshots,
+    exchange,
+    compactor,
+    upkeep,
+    intake,
+    reads,
+    noSpace,
+    tenants,
+    leases,
+    leaseQuestions,
+    deadMembers,
+    members,
+    downgrades,
+    transfer,
+    life,
+  }
 }

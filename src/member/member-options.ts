@@ -26,8 +26,8 @@ export interface MemberOptions {
   readonly unsavedHardState?: HardState | undefined
   /** Index of the snapshot that the state was restored from. */
   readonly snapshotIndex: LogIndex
-  /** Another object after a snapshot was taken over. */
-  state: ReplicatedState
+  /** The state at startup; `CurrentState` tracks its replacements. */
+  readonly state: ReplicatedState
   readonly hub: WatchHub
   readonly log: Log
   readonly wal: MemberLog

@@ -9,6 +9,9 @@ import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 /** Ends an operation: undefined when it succeeded. */
 export type Done = (failure: Error | undefined) => void
 
+/** Reports a failure after which the member must not acknowledge anything more. */
+export type OnFatal = (message: string, cause?: unknown) => void
+
 /** The write-ahead log as the member uses it. Completions come in order. */
 export interface MemberLog {
   /** Bytes that wait for the disk. */

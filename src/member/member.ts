@@ -32,7 +32,7 @@ import type { DowngradeService } from './downgrade-service.js'
 import type { ProposalDone } from './intake.js'
 import type { LeadershipDone } from './leadership.js'
 import type { TimeToLiveDone } from './lease-questions.js'
-import { MemberAssembly } from './member-assembly.js'
+import { assembleMember, type MemberParts } from './member-assembly.js'
 import type { MemberLife } from './member-life.js'
 import type { LongWork } from './member-observer.js'
 import type { MemberOptions } from './member-options.js'
@@ -45,6 +45,11 @@ import type { ReplicatedState } from './replicated-state.js'
 import type { RangeAnswer } from './response-text.js'
 import type { TenantFigures } from './tenants/tenants.js'
 import type { WatchHub } from './watch/watch-hub.js'
+
+type Ports = Pick<
+  MemberOptions,
+  'clock' | 'leaderCalls' | 'network' | 'node' | 'requestIds' | 'storage' | 'wal'
+>
 
 /** Figures for metrics, since the start. */
 export interface MemberCounts {
@@ -65,8 +70,8 @@ export interface MemberCounts {
 /**
  * One member of the cluster: proposals and reads go in, committed entries are applied in order, and
  * what they changed goes to watchers and to those who wait. One thread, synchronous; the world is
- * behind ports. What is here is what the rest of the program asks of it; `MemberAssembly` has its
- * parts.
+ * behind ports. What is here is what the rest of the program asks of it; `assembleMember` builds
+ * its parts.
  */
 export class Member {
   readonly id: MemberId
@@ -81,14 +86,17 @@ export class Member {
   readonly downgrades: DowngradeService
   /** What the network has for this member. */
   readonly inbox: PeerEvents
-  readonly #parts: MemberAssembly
+  readonly #parts: MemberParts
+  readonly #ports: Ports
 
   constructor(options: MemberOptions) {
     this.id = options.id
     this.clusterId = options.clusterId
     this.settings = options.settings
     this.hub = options.hub
-    this.#parts = new MemberAssembly(options)
+    const { clock, leaderCalls, network, node, requestIds, storage, wal } = options
+    this.#ports = { clock, leaderCalls, network, node, requestIds, storage, wal }
+    this.#parts = assembleMember(options)
     this.life = this.#parts.life
     this.members = this.#parts.members
     this.downgrades = this.#parts.downgrades
@@ -98,28 +106,28 @@ export class Member {
   // What it is.
 
   get backend(): Backend {
-    return this.#parts.state.backend
+    return this.#parts.current.state.backend
   }
 
   get store(): MvccStore {
-    return this.#parts.state.store
+    return this.#parts.current.state.store
   }
 
   get state(): ReplicatedState {
-    return this.#parts.state
+    return this.#parts.current.state
   }
 
   get membership(): Membership {
-    return this.#parts.state.membership
+    return this.#parts.current.state.membership
   }
 
   get alarms(): Alarms {
-    return this.#parts.state.alarms
+    return this.#parts.current.state.alarms
   }
 
   /** Users and roles of the v3 API; another object after the member took over a snapshot. */
   get auth(): V3AuthState {
-    return this.#parts.state.auth
+    return this.#parts.current.state.auth
   }
 
   get currentRevision(): Revision {
@@ -127,7 +135,7 @@ export class Member {
   }
 
   get term(): Term {
-    return this.#parts.node.term
+    return this.#ports.node.term
   }
 
   /** The leader as this member sees it; 0n = none. */
@@ -150,12 +158,12 @@ export class Member {
 
   /** Whether no member is known to run etcd: then the log may ask for what etcd lacks. */
   get isAmongItsOwn(): boolean {
-    return this.membership.members().every(({ id }) => !this.#parts.network.isOfEtcd(id))
+    return this.membership.members().every(({ id }) => !this.#ports.network.isOfEtcd(id))
   }
 
   /** Whether requests can be served at all: not while a received snapshot is being installed. */
   get isServing(): boolean {
-    return !this.#parts.isStopped && !this.isInstallingSnapshot
+    return !this.#parts.runState.isStopped && !this.isInstallingSnapshot
   }
 
   /** Whether a snapshot of another member is taking the place of the state. */
@@ -173,15 +181,15 @@ export class Member {
 
   /** The whole picture; not for hot paths. */
   get raftStatus(): Status {
-    return this.#parts.node.status()
+    return this.#ports.node.status()
   }
 
   get committedIndex(): LogIndex {
-    return this.#parts.node.committed
+    return this.#ports.node.committed
   }
 
   get lastIndex(): LogIndex {
-    return this.#parts.storage.lastIndex()
+    return this.#ports.storage.lastIndex()
   }
 
   get pendingProposalCount(): number {
@@ -190,7 +198,9 @@ export class Member {
 
   /** Whom this member has not heard lately, for the leader that asks. */
   silenceReport(): SilenceReport {
-    return this.#parts.deadMembers?.report() ?? connectedReport(this.#parts)
+    const { current, deadMembers } = this.#parts
+    const { network } = this.#ports
+    return deadMembers?.report() ?? connectedReport({ id: this.id, network, current })
   }
 
   /** Made anew at each look. */
@@ -211,7 +221,7 @@ export class Member {
 
   /** What the tenants may have, and what they have. */
   get tenants(): readonly TenantFigures[] {
-    return this.#parts.tenants?.figures ?? []
+    return this.#parts.tenants.active?.figures ?? []
   }
 
   /** The header of a response; without a revision for the services that name none. */
@@ -249,7 +259,8 @@ export class Member {
     place?: CallerPlace,
     put?: PutRequest,
   ): void {
-    const { intake, tenants } = this.#parts
+    const { intake } = this.#parts
+    const tenants = this.#parts.tenants.active
     if (tenants === undefined) intake.propose(operation, encoded, done, caller, place, put)
     else tenants.propose(operation, encoded, done, caller, place, put)
   }
@@ -273,7 +284,8 @@ export class Member {
 
   /** Asks all other members for the versions that they run. */
   askOthers(done: (others: readonly OtherServer[]) => void): void {
-    askOthers(this.#parts, done)
+    const { leaderCalls, network } = this.#ports
+    askOthers({ id: this.id, leaderCalls, network, current: this.#parts.current }, done)
   }
 
   /** Runs `done` once the state here is at least as new as now anywhere in the cluster. */
@@ -283,7 +295,7 @@ export class Member {
 
   /** Milliseconds of a clock that never goes back. */
   nowMs(): number {
-    return this.#parts.clock.monotonicMs()
+    return this.#ports.clock.monotonicMs()
   }
 
   /**
@@ -312,7 +324,7 @@ export class Member {
   // Leases.
 
   newLeaseId(): LeaseId {
-    return leaseId(this.#parts.requestIds.next() & 0x7fff_ffff_ffff_ffffn)
+    return leaseId(this.#ports.requestIds.next() & 0x7fff_ffff_ffff_ffffn)
   }
 
   renewLease(
@@ -354,7 +366,7 @@ export class Member {
   /** Frees memory that only makes reads, and members that fell behind, quicker. */
   forgetCached(): void {
     this.backend.forgetCached()
-    this.#parts.wal.forgetBuffers?.()
+    this.#ports.wal.forgetBuffers?.()
     this.#parts.snapshots.forgetLarge(this.appliedIndex)
   }
 

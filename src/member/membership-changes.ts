@@ -1,16 +1,36 @@
 import { mark } from '../base/buggify.js'
 import { isCallerGone, type WaitingCaller } from '../base/caller-gone.js'
 import type { ErrorCode } from '../base/errors.js'
+import type { MemberId } from '../base/ids.js'
 import { NO_MEMBER, type RequestId } from '../base/ids.js'
 import type { ConfChange } from '../wire/raftpb.js'
-import type { MemberAssembly } from './member-assembly.js'
-import type { ProposedChange } from './membership-service.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
+import type { Proposals } from './proposals.js'
 import { CANCELLED } from './proposals.js'
+import type { RaftLoop } from './raft-loop.js'
 
 /** Changes under way at once; more are refused. The log takes one after the other. */
 export const CHANGES_MAX = 100
 /** So many election timeouts a change waits for a leader. */
 const LEADERLESS_TIMEOUTS = 3
+
+/** What a change of membership came to. */
+export type MembershipOutcome =
+  | { readonly kind: 'changed' }
+  | { readonly kind: 'failed'; readonly code: ErrorCode }
+export type MembershipDone = (outcome: MembershipOutcome) => void
+
+/** A change to be put through the log; `context` is the JSON that goes with it. */
+export interface ProposedChange {
+  readonly type: ConfChange['type']
+  readonly nodeId: MemberId
+  readonly context: string
+  /** Why it must not be proposed as things are then. Default: it always may. */
+  readonly refusal?: () => ErrorCode | undefined
+  /** Once this client has left, the change is neither proposed nor repeated. */
+  readonly client?: WaitingCaller | undefined
+}
 
 interface Change {
   readonly confChange: ConfChange
@@ -21,6 +41,12 @@ interface Change {
   proposedMs: number | undefined
 }
 
+export interface MembershipChangesOptions extends Pick<MemberOptions, 'node' | 'settings'> {
+  readonly leadership: Pick<Leadership, 'leaderId'>
+  readonly loop: Pick<RaftLoop, 'poke'>
+  readonly proposals: Pick<Proposals, 'get' | 'settle'>
+}
+
 /**
  * Changes of membership on their way into the log. Raft loses one when its leader ends, drops it
  * while leadership is handed over, and replaces it by an empty entry while another one is not
@@ -29,13 +55,13 @@ interface Change {
  * update is proposed once only, since it would undo a later one.
  */
 export class MembershipChanges {
-  readonly #member: MemberAssembly
+  readonly #options: MembershipChangesOptions
   readonly #open = new Map<RequestId, Change>()
   /** Whether `submit` has something to look at. Written here alone. */
   areOpen = false
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: MembershipChangesOptions) {
+    this.#options = options
   }
 
   get isFull(): boolean {
@@ -54,9 +80,9 @@ export class MembershipChanges {
   /** Proposes what is due. Called when something may have changed, and each heartbeat interval. */
   submit(nowMs: number): void {
     for (const [id, change] of this.#open) {
-      if (this.#member.proposals.get(id) === undefined) this.#open.delete(id)
+      if (this.#options.proposals.get(id) === undefined) this.#open.delete(id)
       else if (isCallerGone(change.client)) this.#cancel(id, change)
-      else if (this.#member.leadership.leaderId === NO_MEMBER)
+      else if (this.#options.leadership.leaderId === NO_MEMBER)
         this.#endWithoutLeader(id, change, nowMs)
       else if (this.#isDue(change, nowMs)) this.#propose(id, change, nowMs)
     }
@@ -66,19 +92,19 @@ export class MembershipChanges {
   /** A change that Raft has taken may still be applied, so it waits for its outcome. */
   #cancel(id: RequestId, { proposedMs }: Change): void {
     this.#open.delete(id)
-    if (proposedMs === undefined) this.#member.proposals.settle(id, CANCELLED)
+    if (proposedMs === undefined) this.#options.proposals.settle(id, CANCELLED)
   }
 
   #endWithoutLeader(id: RequestId, { startedMs, proposedMs }: Change, nowMs: number): void {
-    const untilMs = startedMs + LEADERLESS_TIMEOUTS * this.#member.settings.electionTimeoutMs
+    const untilMs = startedMs + LEADERLESS_TIMEOUTS * this.#options.settings.electionTimeoutMs
     if (proposedMs !== undefined || nowMs < untilMs) return
-    this.#member.proposals.settle(id, { kind: 'failed', code: 'NO_LEADER' })
+    this.#options.proposals.settle(id, { kind: 'failed', code: 'NO_LEADER' })
   }
 
   #isDue({ confChange, proposedMs }: Change, nowMs: number): boolean {
     if (proposedMs === undefined) return true
     const isRepeatable = confChange.type !== 'ConfChangeUpdateNode'
-    return isRepeatable && nowMs >= proposedMs + this.#member.settings.electionTimeoutMs
+    return isRepeatable && nowMs >= proposedMs + this.#options.settings.electionTimeoutMs
   }
 
   #propose(id: RequestId, change: Change, nowMs: number): void {
@@ -87,12 +113,12 @@ export class MembershipChanges {
     if (refusal !== undefined) {
       // What was proposed before may still be applied: its outcome is not known.
       if (proposedMs === undefined)
-        this.#member.proposals.settle(id, { kind: 'failed', code: refusal })
+        this.#options.proposals.settle(id, { kind: 'failed', code: refusal })
       return
     }
-    if (this.#member.node.proposeConfChange(confChange) !== 'ok') return
+    if (this.#options.node.proposeConfChange(confChange) !== 'ok') return
     if (proposedMs !== undefined) mark('member/change-again')
     change.proposedMs = nowMs
-    this.#member.loop.poke()
+    this.#options.loop.poke()
   }
 }

@@ -18,24 +18,16 @@ import {
 } from '../core/membership/reconfiguration.js'
 import type { LogFields } from '../ports/log.js'
 import type { ConfChange } from '../wire/raftpb.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { DeadMembers } from './dead-member-removal.js'
+import type { Intake } from './intake.js'
+import type { Leadership } from './leadership.js'
+import type { LeaseKeeper } from './lease-keeper.js'
+import type { MemberOptions } from './member-options.js'
+import type { MembershipDone, ProposedChange } from './membership-changes.js'
+import type { RaftLoop } from './raft-loop.js'
 
-/** What a change of membership came to. */
-export type MembershipOutcome =
-  | { readonly kind: 'changed' }
-  | { readonly kind: 'failed'; readonly code: ErrorCode }
-export type MembershipDone = (outcome: MembershipOutcome) => void
-
-/** A change to be put through the log; `context` is the JSON that goes with it. */
-export interface ProposedChange {
-  readonly type: ConfChange['type']
-  readonly nodeId: MemberId
-  readonly context: string
-  /** Why it must not be proposed as things are then. Default: it always may. */
-  readonly refusal?: () => ErrorCode | undefined
-  /** Once this client has left, the change is neither proposed nor repeated. */
-  readonly client?: WaitingCaller | undefined
-}
+export type { MembershipDone, MembershipOutcome } from './membership-changes.js'
 
 const TOO_FEW_HEALTHY = 'not enough healthy members'
 const NOT_CONNECTED_TO_MAJORITY =
@@ -51,22 +43,35 @@ const goText = ({ id, peerUrls, isLearner, name, clientUrls }: ClusterMember): s
   `{ID:${idToHex(id)} RaftAttributes:{PeerURLs:[${peerUrls.join(' ')}] IsLearner:${isLearner}}` +
   ` Attributes:{Name:${name} ClientURLs:[${clientUrls.join(' ')}]}}`
 
+export interface MembershipServiceOptions
+  extends Pick<
+    MemberOptions,
+    'clock' | 'id' | 'leaderCalls' | 'log' | 'network' | 'node' | 'scheduler' | 'settings'
+  > {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex'>
+  readonly intake: Pick<Intake, 'proposeChange'>
+  readonly leases: Pick<LeaseKeeper, 'confirmLeadership' | 'isUnconfirmed'>
+  readonly deadMembers: Pick<DeadMembers, 'joinTurnedAway'> | undefined
+}
+
 /**
  * Changes of membership as clients ask for them: checked here, decided again when they are applied.
  */
 export class MembershipService {
-  readonly #member: MemberAssembly
+  readonly #options: MembershipServiceOptions
   /** Promotions that this member decided as the leader: successes, and why others failed. */
   readonly promotions = { successes: 0, failures: new Map<ErrorCode, number>() }
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: MembershipServiceOptions) {
+    this.#options = options
   }
 
   /** A member to be added, with the id that it gets if it is added now. */
   newMember(peerUrls: readonly string[], isLearner: boolean): ClusterMember {
     const urls = [...peerUrls].sort()
-    const unixSeconds = Math.floor(this.#member.clock.wallMs() / 1000)
+    const unixSeconds = Math.floor(this.#options.clock.wallMs() / 1000)
     const id = computeMemberId({ peerUrls: urls, token: '', unixSeconds })
     return { id, peerUrls: urls, isLearner, name: '', clientUrls: [] }
   }
@@ -74,19 +79,20 @@ export class MembershipService {
   /** Why `add` would fail as things are now. Nothing is proposed, and nothing logged. */
   refusalToAdd(member: ClusterMember): ErrorCode | undefined {
     const context = new TextEncoder().encode(encodeAddContext(member))
-    const verdict = this.#member.state.membership.validate({
+    const verdict = this.#options.current.state.membership.validate({
       id: 0n,
       type: additionOf(member),
       nodeId: member.id,
       context,
     })
     const error = verdict.kind === 'refused' ? membershipErrors[verdict.error].code : undefined
-    if (error === 'TOO_MANY_LEARNERS') this.#member.deadMembers?.joinTurnedAway()
+    if (error === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.joinTurnedAway()
     return error ?? this.#strictRefusal(member)
   }
 
   #strictRefusal(member: ClusterMember): ErrorCode | undefined {
-    const { deadMembers, settings, state } = this.#member
+    const { deadMembers, settings } = this.#options
+    const { state } = this.#options.current
     if (!settings.strictReconfigCheck) return undefined
     // The successor of a dead member has to come in first; as a learner it costs no vote.
     const check = member.isLearner && deadMembers !== undefined ? checkAddSuccessor : checkAdd
@@ -110,12 +116,12 @@ export class MembershipService {
   }
 
   #refusalToRemove(id: MemberId): ErrorCode | undefined {
-    const membership = this.#member.state.membership
+    const membership = this.#options.current.state.membership
     // Raft cannot apply that: each member would end at the entry, and again at every start.
     const voters = membership.votingMemberIds()
     if (voters.length === 1 && voters[0] === id) return 'NOT_ENOUGH_STARTED_MEMBERS'
     const isChecked =
-      this.#member.settings.strictReconfigCheck && membership.member(id) !== undefined
+      this.#options.settings.strictReconfigCheck && membership.member(id) !== undefined
     return isChecked ? checkRemove(membership.members(), id, this.#connections()) : undefined
   }
 
@@ -157,7 +163,7 @@ export class MembershipService {
     done: MembershipDone,
     client?: WaitingCaller,
   ): void {
-    const isLearner = this.#member.state.membership.member(id)?.isLearner ?? false
+    const isLearner = this.#options.current.state.membership.member(id)?.isLearner ?? false
     const context = encodeMember({ id, peerUrls, isLearner, name: '', clientUrls: [] })
     this.#propose({ type: 'ConfChangeUpdateNode', nodeId: id, context, client }, done)
   }
@@ -167,7 +173,7 @@ export class MembershipService {
    * leader applies what is committed first: another member may have reported the learner as added.
    */
   promote(id: MemberId, done: MembershipDone, token?: string, client?: WaitingCaller): void {
-    const { leadership, leases, loop, node, scheduler } = this.#member
+    const { leadership, leases, loop, node, scheduler } = this.#options
     const mustWait =
       leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
     if (!mustWait) {
@@ -190,7 +196,8 @@ export class MembershipService {
     token: string | undefined,
     client: WaitingCaller | undefined,
   ): void {
-    const { leaderCalls, leadership, state } = this.#member
+    const { leaderCalls, leadership } = this.#options
+    const { state } = this.#options.current
     if (!leadership.isLeader) {
       const urls = state.membership.member(leadership.leaderId)?.peerUrls
       if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
@@ -224,22 +231,22 @@ export class MembershipService {
    * knows that this member is in step.
    */
   promoteSelf(done: MembershipDone): void {
-    const { id } = this.#member
+    const { id } = this.#options
     const context = encodePromoteContext(id)
     this.#propose({ type: 'ConfChangeAddNode', nodeId: id, context }, done)
   }
 
   #promotionRefusal(member: ClusterMember): ErrorCode | undefined {
     if (!member.isLearner) return 'MEMBER_NOT_LEARNER'
-    const { progress } = this.#member.node.status()
+    const { progress } = this.#options.node.status()
     const learnerMatch = progress.get(member.id)?.match
-    const leaderMatch = progress.get(this.#member.id)?.match
+    const leaderMatch = progress.get(this.#options.id)?.match
     // Deposed in this very turn, raft knows of no progress and would pass the change on.
     if (learnerMatch === undefined || leaderMatch === undefined) return 'LEARNER_NOT_READY'
-    const members = this.#member.state.membership.members()
+    const members = this.#options.current.state.membership.members()
     const refusal = checkPromote(members, { learnerMatch, leaderMatch })
     if (refusal === 'LEARNER_NOT_READY') return refusal
-    if (refusal === undefined || !this.#member.settings.strictReconfigCheck) return undefined
+    if (refusal === undefined || !this.#options.settings.strictReconfigCheck) return undefined
     // The name of the field is etcd's.
     this.#refused('promote', TOO_FEW_HEALTHY, refusal, {
       'requested-member-remove-id': idToHex(member.id),
@@ -248,7 +255,7 @@ export class MembershipService {
   }
 
   #propose(change: ProposedChange, done: MembershipDone): void {
-    const { id, intake, log } = this.#member
+    const { id, intake, log } = this.#options
     intake.proposeChange(change, (outcome) => {
       if (outcome.kind === 'changed') {
         log.info('applied a configuration change through raft', {
@@ -267,7 +274,7 @@ export class MembershipService {
     code: ErrorCode,
     fields: LogFields,
   ): void {
-    const { id, log } = this.#member
+    const { id, log } = this.#options
     log.warn(`rejecting member ${what} request; ${why}`, {
       'local-member-id': idToHex(id),
       ...fields,
@@ -277,9 +284,9 @@ export class MembershipService {
 
   #connections(): Connections {
     return {
-      localId: this.#member.id,
-      nowMs: this.#member.clock.monotonicMs(),
-      activeSinceMs: (id) => this.#member.network.activeSinceMs(id),
+      localId: this.#options.id,
+      nowMs: this.#options.clock.monotonicMs(),
+      activeSinceMs: (id) => this.#options.network.activeSinceMs(id),
     }
   }
 }

@@ -2,18 +2,35 @@ import type { MemberId } from '../base/ids.js'
 import type { PeerEvents } from '../ports/peer-network.js'
 import type { Message } from '../wire/raftpb.js'
 import { WireError } from '../wire/reader.js'
+import type { CurrentState } from './current-state.js'
 import { ForwardedProposals } from './forwarded-proposals.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
 import { LOG_QUEUE_BYTES_MAX } from './member-settings.js'
+import type { RaftLoop } from './raft-loop.js'
+import type { RunState } from './run-state.js'
+
+export interface PeerInboxOptions
+  extends Pick<
+    MemberOptions,
+    'clock' | 'log' | 'node' | 'onRemoved' | 'settings' | 'stageSnapshot' | 'wal'
+  > {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
+  readonly leadership: Pick<Leadership, 'leaderId'>
+  readonly loop: Pick<RaftLoop, 'follow' | 'noteInput' | 'poke'>
+}
 
 /** Takes what the network has for a member: messages of the others, and what became of its own. */
 export class PeerInbox implements PeerEvents {
-  readonly #member: MemberAssembly
+  readonly #options: PeerInboxOptions
   readonly #forwarded: ForwardedProposals
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
-    this.#forwarded = new ForwardedProposals(member)
+  constructor(options: PeerInboxOptions) {
+    this.#options = options
+    const { clock, leadership, loop, settings } = options
+    const step = (message: Message): boolean => this.step(message)
+    this.#forwarded = new ForwardedProposals({ clock, settings, leadership, loop, step })
   }
 
   /** Proposals of other members that wait for a leader, in messages. */
@@ -32,10 +49,11 @@ export class PeerInbox implements PeerEvents {
   }
 
   deliver(message: Message): void {
-    const { isEnding, isStopped, log, loop, wal } = this.#member
+    const { log, loop, wal } = this.#options
+    const { isDraining, isStopped } = this.#options.runState
     if (isStopped) return
     // Who is about to end takes over from no one: the leader then asks another.
-    if (message.type === 'MsgTimeoutNow' && isEnding) return
+    if (message.type === 'MsgTimeoutNow' && isDraining) return
     if (message.type === 'MsgApp' && wal.queuedBytes > LOG_QUEUE_BYTES_MAX) {
       // The disk is far behind what the leader sends. Raft sends again what is lost.
       log.warn('dropped entries of the leader: too many bytes wait for the log', {
@@ -53,7 +71,7 @@ export class PeerInbox implements PeerEvents {
 
   /** Gives raft one message; false = it holds proposals that raft does not take now. */
   step(message: Message): boolean {
-    const { node, log } = this.#member
+    const { node, log } = this.#options
     try {
       const result = node.step(message)
       return result === 'ok' || result.kind !== 'dropped'
@@ -70,35 +88,38 @@ export class PeerInbox implements PeerEvents {
   }
 
   unreachable(id: MemberId): void {
-    const { isStopped, loop, node } = this.#member
+    const { loop, node } = this.#options
+    const { isStopped } = this.#options.runState
     if (isStopped) return
     node.reportUnreachable(id)
     loop.poke()
   }
 
   snapshotSent(id: MemberId, outcome: 'finish' | 'failure'): void {
-    const { isStopped, loop, node } = this.#member
+    const { loop, node } = this.#options
+    const { isStopped } = this.#options.runState
     if (isStopped) return
     node.reportSnapshot(id, outcome)
     loop.poke()
   }
 
   removedFromCluster(): void {
-    const { isStopped, log, onRemoved } = this.#member
+    const { log, onRemoved } = this.#options
+    const { isStopped } = this.#options.runState
     if (isStopped) return
     log.warn('the member has been permanently removed from the cluster')
     onRemoved()
   }
 
   isRemoved(id: MemberId): boolean {
-    return this.#member.state.membership.isRemoved(id)
+    return this.#options.current.state.membership.isRemoved(id)
   }
 
   isMember(id: MemberId): boolean {
-    return this.#member.state.membership.member(id) !== undefined
+    return this.#options.current.state.membership.member(id) !== undefined
   }
 
   receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#member.stageSnapshot(message, body)
+    return this.#options.stageSnapshot(message, body)
   }
 }

@@ -4,18 +4,13 @@ import type { LogIndex } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { MemoryStorage } from '../core/raft/memory-storage.js'
 import { hardStateOf, LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from '../core/raft/message.js'
-import type { RaftMessage, RawNode } from '../core/raft/raw-node.js'
+import type { RaftMessage, RawNode, SoftState } from '../core/raft/raw-node.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 import { HeldLine } from './held-line.js'
-import type { MemberAssembly } from './member-assembly.js'
-
-/** What is written in one durable step. */
-export interface DurableWrite {
-  readonly hardState: HardState | undefined
-  readonly entries: readonly Entry[]
-  /** Whether it must be on disk, not only written, before `done`. */
-  readonly mustSync: boolean
-}
+import type { LateHeartbeats } from './late-heartbeats.js'
+import type { Leadership } from './leadership.js'
+import type { DurableWrite, LogWriter } from './log-writer.js'
+import type { MemberOptions } from './member-options.js'
 
 /** Applying yields to the event loop after this long. */
 const APPLY_SLICE_MS = 8
@@ -28,6 +23,39 @@ interface ApplyWork {
   next: number
 }
 
+export interface RaftLoopOptions
+  extends Pick<
+    MemberOptions,
+    | 'clock'
+    | 'id'
+    | 'network'
+    | 'node'
+    | 'onEntryApplied'
+    | 'scheduler'
+    | 'snapshotIndex'
+    | 'storage'
+    | 'unsavedHardState'
+  > {
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly lateHeartbeats: Pick<LateHeartbeats, 'observe'>
+  readonly logWriter: Pick<LogWriter, 'write'>
+  /** Passes queued proposals and reads to Raft. Called before a Ready, after `noteInput`. */
+  readonly submitInput: () => void
+  readonly onSoftState: (soft: SoftState) => void
+  /** A ReadIndex request was answered. */
+  readonly onReadIndex: (context: Uint8Array, index: LogIndex) => void
+  readonly sendSnapshot: (message: RaftMessage) => void
+  /** Persists a received snapshot, then `write`, and replaces the replicated state. */
+  readonly installSnapshot: (snapshot: Snapshot, write: DurableWrite, done: () => void) => void
+  /** Whether the backend accepts more changes. If not, `resume` is called once it does. */
+  readonly backendKeepsUp: (resume: () => void) => boolean
+  /** Whether the entry can be applied now. If not, `resume` is called once it can. */
+  readonly canApply: (entry: Entry, resume: () => void) => boolean
+  readonly apply: (entry: Entry) => void
+  /** A batch of entries was applied, up to this index. */
+  readonly onApplied: (index: LogIndex) => void
+}
+
 /**
  * Carries out what the Raft core wants, in asynchronous-storage mode: messages to peers leave at
  * once, in parallel with the write of the same Ready; what must wait for the disk is in the write's
@@ -35,11 +63,12 @@ interface ApplyWork {
  * under way becomes the next.
  */
 export class RaftLoop {
-  readonly #member: MemberAssembly
+  readonly #options: RaftLoopOptions
   readonly #node: RawNode
   readonly #storage: MemoryStorage
   readonly #applying: ApplyWork[] = []
   #isScheduled = false
+  #hasInput = false
   #isRunning = false
   #isStopped = false
   /** A commit-only hard state costs no write of its own: it rides along with the next one. */
@@ -72,19 +101,29 @@ export class RaftLoop {
   /** Payload of the entries that were applied since the start. */
   appliedBytes = 0
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
-    this.#node = member.node
-    this.#storage = member.storage
-    this.#deferredHardState = member.unsavedHardState
-    this.appliedIndex = member.snapshotIndex
+  constructor(options: RaftLoopOptions) {
+    this.#options = options
+    this.#node = options.node
+    this.#storage = options.storage
+    this.#deferredHardState = options.unsavedHardState
+    this.appliedIndex = options.snapshotIndex
+  }
+
+  /** Whether a proposal or a read is queued for Raft. */
+  get hasInput(): boolean {
+    return this.#hasInput
+  }
+
+  /** Makes the next run of the loop call `submitInput`. Does not schedule that run. */
+  noteInput(): void {
+    this.#hasInput = true
   }
 
   /** Something was put into the core: its Ready is handled at the end of this turn. */
   poke(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.#isScheduled = true
-    this.#member.scheduler.soon(this.#turn)
+    this.#options.scheduler.soon(this.#turn)
   }
 
   /**
@@ -96,12 +135,12 @@ export class RaftLoop {
     if (this.#isScheduled || this.#isStopped) return
     if (this.#node.hasReady('more than messages')) {
       this.#isScheduled = true
-      this.#member.scheduler.next(this.#turn)
+      this.#options.scheduler.next(this.#turn)
       return
     }
     const outgoing: RaftMessage[] = []
     for (const message of this.#node.takeMessages()) {
-      if (message.type === 'MsgSnap') this.#member.exchange.send(message)
+      if (message.type === 'MsgSnap') this.#options.sendSnapshot(message)
       else outgoing.push(message)
     }
     if (outgoing.length > 0) this.#send(outgoing)
@@ -113,7 +152,7 @@ export class RaftLoop {
     this.#isRunning = true
     let isReady = false
     try {
-      if (this.#member.hasInput) this.#takeInput()
+      if (this.#hasInput) this.#takeInput()
       isReady = this.#node.hasReady()
       do {
         while (isReady && !this.#isStopped) {
@@ -132,11 +171,8 @@ export class RaftLoop {
 
   /** What waits goes into the core before its Ready; what has to go on waiting says so. */
   #takeInput(): void {
-    const { inbox, intake, reads } = this.#member
-    this.#member.hasInput = false
-    inbox.submit()
-    intake.submit()
-    reads.submit()
+    this.#hasInput = false
+    this.#options.submitInput()
   }
 
   stop(): void {
@@ -151,13 +187,13 @@ export class RaftLoop {
     const hardState = this.#deferredHardState
     this.#deferredHardState = undefined
     if (hardState === undefined) return
-    this.#member.logWriter.write({ hardState, entries: [], mustSync: false }, () => undefined)
+    this.#options.logWriter.write({ hardState, entries: [], mustSync: false }, () => undefined)
   }
 
   #handleReady(): void {
-    const { exchange, leadership, reactions, reads } = this.#member
+    const { leadership, onReadIndex, onSoftState, sendSnapshot } = this.#options
     const ready = this.#node.ready()
-    if (ready.softState !== undefined) reactions.onSoftState(ready.softState)
+    if (ready.softState !== undefined) onSoftState(ready.softState)
     const outgoing: RaftMessage[] = []
     const appends: RaftMessage[] = []
     const candidacies: RaftMessage[] = []
@@ -170,14 +206,14 @@ export class RaftLoop {
           responses: message.responses ?? [],
           next: 0,
         })
-      } else if (message.type === 'MsgSnap') exchange.send(message)
+      } else if (message.type === 'MsgSnap') sendSnapshot(message)
       else outgoing.push(message)
     }
     // As in etcd a leader comes past the place of sending even when it is alone.
     if (outgoing.length > 0 || (failpoints.areArmed && leadership.isLeader)) this.#send(outgoing)
     if (candidacies.length > 0) this.#ask(candidacies, appends)
     for (const append of appends) this.#append(append)
-    for (const { context, index } of ready.readStates) reads.onAnswer(context, index)
+    for (const { context, index } of ready.readStates) onReadIndex(context, index)
     failpoint('raftBeforeAdvance')
   }
 
@@ -206,7 +242,7 @@ export class RaftLoop {
       this.#isInstallingSnapshot = true
       const write = { hardState, entries, mustSync: true }
       this.#deferredHardState = undefined
-      this.#member.exchange.install(snapshot, write, () => {
+      this.#options.installSnapshot(snapshot, write, () => {
         if (!this.#isStopped) this.#onInstalled(snapshot, write, responses)
       })
       return
@@ -255,7 +291,7 @@ export class RaftLoop {
     this.#deferredHardState = undefined
     const following = [...responses]
     this.#lastResponses = following
-    this.#member.logWriter.write(write, () => {
+    this.#options.logWriter.write(write, () => {
       if (this.#lastResponses === following) this.#lastResponses = undefined
       if (this.#isStopped) return
       this.#keep(write, following)
@@ -304,7 +340,7 @@ export class RaftLoop {
   #respond(responses: readonly RaftMessage[]): void {
     const outgoing: RaftMessage[] = []
     for (const response of responses) {
-      if (response.to === this.#member.id) this.#node.step(response)
+      if (response.to === this.#options.id) this.#node.step(response)
       else outgoing.push(response)
     }
     if (outgoing.length > 0) this.#send(outgoing)
@@ -315,14 +351,14 @@ export class RaftLoop {
       this.#sendNow(messages)
       return
     }
-    const { isLeader } = this.#member.leadership
+    const { isLeader } = this.#options.leadership
     const name = isLeader ? 'raftBeforeLeaderSend' : 'raftBeforeFollowerSend'
     this.#sending.pass(name, () => this.#sendNow(messages))
   }
 
   #sendNow(messages: readonly RaftMessage[]): void {
     if (messages.length === 0 || this.#isStopped) return
-    const { clock, lateHeartbeats, network } = this.#member
+    const { clock, lateHeartbeats, network } = this.#options
     for (let at = 0; at < messages.length; at++) {
       if (messages[at]?.type !== 'MsgHeartbeat') continue
       lateHeartbeats.observe(messages, clock.monotonicMs())
@@ -339,7 +375,7 @@ export class RaftLoop {
   /** Applies what is committed, for a bounded time; false when the event loop is to run first. */
   #applySome(): boolean {
     if (this.#isInstallingSnapshot || this.#isHeldUp) return true
-    const { applier, clock, network, onEntryApplied, reactions } = this.#member
+    const { apply, clock, network, onApplied, onEntryApplied } = this.#options
     // Work that takes a while comes next: what was sent leaves before it.
     network.flush()
     const startedMs = clock.monotonicMs()
@@ -355,7 +391,7 @@ export class RaftLoop {
         const entry = work.entries[work.next]
         invariant(entry !== undefined, 'an entry to apply exists')
         if (this.#isHeldBefore(entry)) {
-          reactions.onApplied(this.appliedIndex)
+          onApplied(this.appliedIndex)
           return true
         }
         work.next++
@@ -363,7 +399,7 @@ export class RaftLoop {
           entry.index === this.appliedIndex + 1,
           'entries are applied in order, without a gap',
         )
-        applier.apply(entry)
+        apply(entry)
         onEntryApplied?.(entry)
         this.appliedIndex = entry.index
         this.appliedBytes += entry.data.length
@@ -371,14 +407,14 @@ export class RaftLoop {
         if (work.next < work.entries.length && buggify('member/apply-one')) return this.#cutOff()
       }
       this.#applying.shift()
-      reactions.onApplied(this.appliedIndex)
+      onApplied(this.appliedIndex)
       this.#respond(work.responses)
     }
   }
 
   /** Asked between two pieces of work, each of which is about a megabyte at most. */
   #mustWait(): boolean {
-    this.#isHeldUp = !this.#member.upkeep.keepsUp(this.#resume)
+    this.#isHeldUp = !this.#options.backendKeepsUp(this.#resume)
     return this.#isHeldUp
   }
 
@@ -388,14 +424,14 @@ export class RaftLoop {
     const name = isNormal ? 'beforeApplyOneEntryNormal' : 'beforeApplyOneConfChange'
     this.#isHeldUp = !this.#hasSlept && failpointHolds(name, this.#wake)
     this.#hasSlept = false
-    this.#isHeldUp ||= !this.#member.applier.isReady(entry, this.#resume)
+    this.#isHeldUp ||= !this.#options.canApply(entry, this.#resume)
     return this.#isHeldUp
   }
 
   /** The rest is applied in a later turn. */
   #cutOff(): false {
     mark('member/apply-cut-off')
-    this.#member.reactions.onApplied(this.appliedIndex)
+    this.#options.onApplied(this.appliedIndex)
     return false
   }
 }

@@ -3,8 +3,12 @@ import type { ErrorCode } from '../base/errors.js'
 import { goDuration } from '../base/go-duration.js'
 import { type LogIndex, NO_MEMBER } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { Leadership } from './leadership.js'
+import type { MemberOptions } from './member-options.js'
 import { requestTimeoutMs } from './member-settings.js'
+import type { RaftLoop } from './raft-loop.js'
+import type { RunState } from './run-state.js'
+import type { SnapshotExchange } from './snapshot-exchange.js'
 
 /**
  * Called once the state here is at least as new as when the read began, or with why that cannot be
@@ -32,12 +36,20 @@ const READ_RETRY_MS = 500
 /** Rounds that wait to be applied; more than this and new reads wait for the oldest. */
 const ANSWERED_ROUNDS_MAX = 1024
 
+export interface ReadsOptions
+  extends Pick<MemberOptions, 'clock' | 'log' | 'node' | 'requestIds' | 'settings' | 'tracer'> {
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly leadership: Pick<Leadership, 'leaderId'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
+  readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
+}
+
 /**
  * Linearizable reads by read index (thesis 6.4). One question at a time is under way to the leader;
  * every read that arrives meanwhile shares the next one.
  */
 export class Reads {
-  readonly #member: MemberAssembly
+  readonly #options: ReadsOptions
   /** Questions to the leader that took long. */
   slowCount = 0
   /** Times at which reads ended without an answer in time. */
@@ -48,8 +60,8 @@ export class Reads {
   /** Whether `tick` has something to look at. Written here alone. */
   areWaiting = false
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: ReadsOptions) {
+    this.#options = options
   }
 
   get waitingCount(): number {
@@ -60,7 +72,8 @@ export class Reads {
 
   /** Runs `done` once the state here is at least as new as now anywhere in the cluster. */
   linearize(done: ReadDone, nowMs?: number): void {
-    const { clock, isStopped, loop, settings, tracer } = this.#member
+    const { clock, loop, settings, tracer } = this.#options
+    const { isStopped } = this.#options.runState
     if (isStopped) {
       done('STOPPED')
       return
@@ -68,17 +81,17 @@ export class Reads {
     const deadlineMs = (nowMs ?? clock.monotonicMs()) + requestTimeoutMs(settings)
     this.#queued.push({ done: tracer === undefined ? done : tracer.reading(done), deadlineMs })
     this.areWaiting = true
-    this.#member.hasInput = true
+    loop.noteInput()
     loop.poke()
   }
 
   /** Asks the leader for all queued reads together, unless a question is under way already. */
   submit(): void {
     if (this.#queued.length === 0) return
-    const { clock, leadership, node, requestIds } = this.#member
+    const { clock, leadership, node, requestIds } = this.#options
     const isFull = this.#answered.length >= ANSWERED_ROUNDS_MAX
     if (this.#asking !== undefined || leadership.leaderId === NO_MEMBER || isFull) {
-      this.#member.hasInput = true
+      this.#options.loop.noteInput()
       return
     }
     const context = requestIds.nextBytes()
@@ -95,7 +108,7 @@ export class Reads {
     round.index = index
     this.#asking = undefined
     this.#answered.push(round)
-    const { exchange, loop } = this.#member
+    const { exchange, loop } = this.#options
     // There is no state to read while it is being replaced.
     if (!exchange.isReplacing) this.onApplied(loop.appliedIndex)
   }
@@ -124,15 +137,15 @@ export class Reads {
       mark('member/read-asked-again')
       round.askedMs = nowMs
       this.slowCount++
-      this.#member.log.warn('waiting for ReadIndex response took too long, retrying', {
+      this.#options.log.warn('waiting for ReadIndex response took too long, retrying', {
         'retry-timeout': goDuration(READ_RETRY_MS),
       })
       // A leader of an older etcd takes a late confirmation of a context for one of its repetition.
       // It may then answer other reads after it was deposed (etcd issue 20418).
-      const context = this.#member.requestIds.nextBytes()
+      const context = this.#options.requestIds.nextBytes()
       round.contexts.push(context)
-      this.#member.node.readIndex(context)
-      this.#member.loop.poke()
+      this.#options.node.readIndex(context)
+      this.#options.loop.poke()
     }
     this.#queued = this.#expire(this.#queued, nowMs, 'TIMEOUT')
     if (round !== undefined) {

@@ -4,8 +4,16 @@ import type { RaftMessage } from '../core/raft/raw-node.js'
 import type { LogFields } from '../ports/log.js'
 import type { SnapshotBody } from '../ports/peer-network.js'
 import type { Snapshot } from '../wire/raftpb.js'
-import type { MemberAssembly } from './member-assembly.js'
-import type { DurableWrite } from './raft-loop.js'
+import type { CurrentState } from './current-state.js'
+import type { DurableWrite, LogWriter } from './log-writer.js'
+import type { MemberOptions } from './member-options.js'
+import type { OnFatal } from './member-parts.js'
+import type { PeerInbox } from './peer-inbox.js'
+import type { RaftLoop } from './raft-loop.js'
+import type { ReplicatedState } from './replicated-state.js'
+import type { RunState } from './run-state.js'
+import type { SnapshotKeeper } from './snapshot-keeper.js'
+import type { WorkTimes } from './work-times.js'
 
 const incoming = ({ metadata }: Snapshot): LogFields => ({
   'incoming-leader-snapshot-index': metadata.index,
@@ -25,24 +33,39 @@ function closing(body: SnapshotBody, onClosed: () => void): SnapshotBody {
   }
 }
 
+export interface SnapshotExchangeOptions
+  extends Pick<MemberOptions, 'installState' | 'log' | 'network' | 'node' | 'wal'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly times: Pick<WorkTimes, 'begin'>
+  readonly logWriter: Pick<LogWriter, 'isClosed' | 'write'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex'>
+  readonly inbox: Pick<PeerInbox, 'snapshotSent'>
+  readonly snapshots: Pick<SnapshotKeeper, 'catchingUp' | 'current' | 'savedIndex'>
+  readonly onFatal: OnFatal
+  /** A received snapshot was installed; `state` must become the current state. */
+  readonly onReplaced: (state: ReplicatedState, snapshot: Snapshot) => void
+}
+
 /**
  * Snapshots between members: the state of this one for one that is far behind, and the other way
  * round.
  */
 export class SnapshotExchange {
-  readonly #member: MemberAssembly
+  readonly #options: SnapshotExchangeOptions
   /** A received snapshot is being installed: there is no state to read meanwhile. */
   isReplacing = false
   /** Defined while the backend is being replaced: what waits for the end of that. */
   #afterReplacement: (() => void)[] | undefined
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: SnapshotExchangeOptions) {
+    this.#options = options
   }
 
   /** Metadata and membership are taken at the very entry at which the content is frozen. */
   send(message: RaftMessage): void {
-    const { inbox, log, loop, network, node, snapshots, state, times } = this.#member
+    const { inbox, log, loop, network, node, snapshots, times } = this.#options
+    const { state } = this.#options.current
     let taken: Snapshot | undefined
     // Only this program reads its own form. What is not known to be of it gets etcd's.
     const form = network.isOfThisProgram(message.to) ? 'own' : 'etcd'
@@ -64,7 +87,7 @@ export class SnapshotExchange {
       () => {
         const applied = loop.appliedIndex
         // After a restart the store may be ahead of what was applied again: raft asks once more.
-        if (this.#member.state.backend.consistentIndex > applied) return
+        if (this.#options.current.state.backend.consistentIndex > applied) return
         taken = snapshots.current(applied)
         node.reportSnapshotIndex(message.to, applied)
         snapshots.catchingUp.add(message.to, applied)
@@ -78,7 +101,7 @@ export class SnapshotExchange {
    * state.
    */
   install(snapshot: Snapshot, write: DurableWrite, done: () => void): void {
-    const { log, loop, logWriter, snapshots, wal } = this.#member
+    const { log, loop, logWriter, snapshots, wal } = this.#options
     this.isReplacing = true
     log.info('applying snapshot', {
       'current-snapshot-index': snapshots.savedIndex,
@@ -116,9 +139,9 @@ export class SnapshotExchange {
   }
 
   #replace(snapshot: Snapshot, done: () => void): void {
-    const { installState, log, reactions, snapshots } = this.#member
+    const { installState, log, onReplaced, snapshots } = this.#options
     // The snapshot is in the WAL and its content is staged: the next start installs it.
-    if (this.#member.isStopped) return
+    if (this.#options.runState.isStopped) return
     this.#afterReplacement = []
     installState(snapshot, (problem, state) => {
       if (state !== undefined) log.info('applySnapshot: opened snapshot backend')
@@ -128,14 +151,14 @@ export class SnapshotExchange {
         this.#endReplacement()
         return
       }
-      if (this.#member.isStopped) {
+      if (this.#options.runState.isStopped) {
         state.backend.close(() => this.#endReplacement())
         return
       }
       this.#endReplacement()
       this.isReplacing = false
       snapshots.savedIndex = snapshot.metadata.index
-      reactions.onReplaced(state, snapshot)
+      onReplaced(state, snapshot)
       const { index } = snapshot.metadata
       log.info('applied incoming Raft snapshot', { 'snapshot-index': index })
       log.info('applied snapshot', {
@@ -149,6 +172,6 @@ export class SnapshotExchange {
 
   /** A stop closes the log under what still waits for it. */
   #fail(message: string, cause: unknown): void {
-    if (!this.#member.logWriter.isClosed) this.#member.reactions.onFatal(message, cause)
+    if (!this.#options.logWriter.isClosed) this.#options.onFatal(message, cause)
   }
 }

@@ -3,7 +3,11 @@ import { type LogIndex, logIndex } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { Snapshot } from '../wire/raftpb.js'
 import { CatchingUp } from './catching-up.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { CurrentState } from './current-state.js'
+import type { MemberOptions } from './member-options.js'
+import type { OnFatal } from './member-parts.js'
+import type { RaftLoop } from './raft-loop.js'
+import type { RunState } from './run-state.js'
 
 const NOTHING = new Uint8Array(0)
 /** What the log in memory may take while the member rests: small entries all fit. */
@@ -15,6 +19,25 @@ const LOG_PER_SNAPSHOT = 4
 /** With little memory: so many times `logBytesMax`. Making a snapshot takes memory too. */
 const UNSAVED_SHARE = 1.5
 
+export interface SnapshotKeeperOptions
+  extends Pick<
+    MemberOptions,
+    | 'clock'
+    | 'log'
+    | 'makeRoom'
+    | 'node'
+    | 'scheduler'
+    | 'settings'
+    | 'snapshotIndex'
+    | 'storage'
+    | 'wal'
+  > {
+  readonly current: Pick<CurrentState, 'confState' | 'state'>
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly loop: Pick<RaftLoop, 'appliedBytes' | 'writeDeferred'>
+  readonly onFatal: OnFatal
+}
+
 /**
  * Decides when the log is replaced by a snapshot: on disk every `snapshotCount` entries, or sooner
  * when they are large; in memory as soon as more entries than a slow follower may need are kept.
@@ -22,7 +45,7 @@ const UNSAVED_SHARE = 1.5
  * has.
  */
 export class SnapshotKeeper {
-  readonly #member: MemberAssembly
+  readonly #options: SnapshotKeeperOptions
   /** Who needs what comes behind a snapshot. */
   readonly catchingUp: CatchingUp
   /** Where the newest snapshot on disk ends. */
@@ -34,19 +57,21 @@ export class SnapshotKeeper {
   /** The loop's `appliedBytes` beyond which the next snapshot is due. */
   #dueAtBytes: number
   /** Runs when nothing holds a saved snapshot: no write is to be refused for its memory. */
-  readonly #freeSaved = (): void => this.#member.makeRoom?.(0)
+  readonly #freeSaved = (): void => this.#options.makeRoom?.(0)
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
-    this.catchingUp = new CatchingUp(member)
-    this.savedIndex = member.snapshotIndex
+  constructor(options: SnapshotKeeperOptions) {
+    this.#options = options
+    const { clock, current, log, node, storage } = options
+    this.catchingUp = new CatchingUp({ clock, log, node, storage })
+    this.savedIndex = options.snapshotIndex
     this.#dueAtBytes = this.#bytesBehind(0)
-    if (member.state.membership.downgrade.isEnabled) this.cutThrough(member.storage.lastIndex())
+    if (current.state.membership.downgrade.isEnabled) this.cutThrough(storage.lastIndex())
   }
 
   /** The snapshot of the state as it is applied now. */
   current(applied: LogIndex): Snapshot {
-    const { confState, makeRoom, state, storage } = this.#member
+    const { makeRoom, storage } = this.#options
+    const { confState, state } = this.#options.current
     const term = storage.term(applied)
     invariant(typeof term === 'number', 'the applied entry is in the log')
     return { data: state.v2.saveNoCopy(makeRoom), metadata: { confState, index: applied, term } }
@@ -56,7 +81,7 @@ export class SnapshotKeeper {
   maybeSave(applied: LogIndex, isForced: boolean): void {
     if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#isSaveDue = true
     this.#cut(applied)
-    const { loop, settings } = this.#member
+    const { loop, settings } = this.#options
     const isDue =
       this.#isSaveDue ||
       applied - this.savedIndex > settings.snapshotCount ||
@@ -76,7 +101,8 @@ export class SnapshotKeeper {
 
   #cutAll(applied: LogIndex): void {
     this.#cutThrough = undefined
-    const { storage, confState } = this.#member
+    const { storage } = this.#options
+    const { confState } = this.#options.current
     if (applied < storage.firstIndex()) return
     storage.createSnapshot({ index: applied, data: NOTHING, confState })
     storage.compact(applied)
@@ -84,7 +110,8 @@ export class SnapshotKeeper {
 
   #cut(applied: LogIndex): void {
     if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#cutAll(applied)
-    const { storage, settings, confState } = this.#member
+    const { storage, settings } = this.#options
+    const { confState } = this.#options.current
     const { catchUpEntries: keep, logBytesMax = Number.POSITIVE_INFINITY } = settings
     const slackMax = settings.cutSlackEntries ?? 1
     const slack = buggify('member/cut-log-at-once') ? Math.min(1, slackMax) : slackMax
@@ -107,7 +134,8 @@ export class SnapshotKeeper {
    * else who asks for them gets a snapshot.
    */
   forgetLarge(applied: LogIndex): void {
-    const { confState, node, storage } = this.#member
+    const { node, storage } = this.#options
+    const { confState } = this.#options.current
     const matches = [...node.status().progress.values()].map(({ match }) => match)
     const cut = logIndex(Math.min(applied, storage.cutFor(REST_BYTES_MAX), ...matches))
     if (cut < storage.firstIndex()) return
@@ -117,13 +145,14 @@ export class SnapshotKeeper {
 
   /** How much payload may follow a snapshot of this size. */
   #bytesBehind(snapshotBytes: number): number {
-    const { logBytesMax = Number.POSITIVE_INFINITY } = this.#member.settings
+    const { logBytesMax = Number.POSITIVE_INFINITY } = this.#options.settings
     const usualBytes = Math.max(UNSAVED_BYTES_MAX, LOG_PER_SNAPSHOT * snapshotBytes)
     return Math.min(usualBytes, UNSAVED_SHARE * logBytesMax)
   }
 
   #save(applied: LogIndex): void {
-    const { log, loop, reactions, state, storage, wal } = this.#member
+    const { log, loop, onFatal, storage, wal } = this.#options
+    const { state } = this.#options.current
     const snapshot = this.current(applied)
     this.#isSaving = true
     this.#isSaveDue = false
@@ -131,11 +160,11 @@ export class SnapshotKeeper {
     log.info('triggering snapshot', {
       'local-member-applied-index': applied,
       'local-member-snapshot-index': this.savedIndex,
-      'local-member-snapshot-count': this.#member.settings.snapshotCount,
+      'local-member-snapshot-count': this.#options.settings.snapshotCount,
     })
     // A snapshot that a stop overtakes is not saved, and nothing is wrong with that.
     const fail = (failure: Error): void => {
-      if (!this.#member.isStopped) reactions.onFatal('failed to save snapshot', failure)
+      if (!this.#options.runState.isStopped) onFatal('failed to save snapshot', failure)
     }
     state.backend.flush(true, (flushFailure) => {
       if (flushFailure !== undefined) {
@@ -152,7 +181,7 @@ export class SnapshotKeeper {
         }
         // A received snapshot may have overtaken this one.
         if (applied > this.savedIndex) this.savedIndex = applied
-        if (this.#member.makeRoom !== undefined) this.#member.scheduler.soon(this.#freeSaved)
+        if (this.#options.makeRoom !== undefined) this.#options.scheduler.soon(this.#freeSaved)
         log.info('saved snapshot', { 'snapshot-index': applied })
         const cut = storage.firstIndex() - 1
         if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })

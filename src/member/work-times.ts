@@ -3,24 +3,29 @@ import type { ApplyOutcome } from '../core/apply/outcome.js'
 import type { RangeOptions } from '../core/mvcc/range-order.js'
 import { openEntry, type V3Request } from '../wire/raft-envelope.js'
 import type { TxnRequest } from '../wire/rpc.js'
-import type { MemberAssembly } from './member-assembly.js'
+import type { MemberEvents } from './member-events.js'
 import type { LongWork } from './member-observer.js'
+import type { MemberOptions } from './member-options.js'
 import type { Proposal, ProposalOutcome } from './proposals.js'
 import { type RangeAnswer, rangeResponseText } from './response-text.js'
 
+export interface WorkTimesOptions extends Pick<MemberOptions, 'clock' | 'observer' | 'settings'> {
+  readonly events: Pick<MemberEvents, 'failedApply' | 'slowApply' | 'slowRange'>
+}
+
 /** How long a member's work takes: for figures, and for the log when it is too long. */
 export class WorkTimes {
-  readonly #member: MemberAssembly
+  readonly #options: WorkTimesOptions
   /** Requests that took too long. */
   slowCount = 0
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: WorkTimesOptions) {
+    this.#options = options
   }
 
   /** Times a piece of work for the figures: the result is called when it has ended well. */
   begin(work: LongWork): () => void {
-    const { clock, observer } = this.#member
+    const { clock, observer } = this.#options
     const startedMs = clock.monotonicMs()
     return () => observer?.worked(work, clock.monotonicMs() - startedMs)
   }
@@ -32,7 +37,7 @@ export class WorkTimes {
     startedMs: number,
     answer: RangeAnswer,
   ): void {
-    const { clock, events, observer, settings } = this.#member
+    const { clock, events, observer, settings } = this.#options
     const tookMs = clock.monotonicMs() - startedMs
     observer?.rangeServed(tookMs)
     const slowest = observer?.slowest
@@ -53,7 +58,7 @@ export class WorkTimes {
     startedMs: number,
     request?: TxnRequest,
   ): void {
-    const { clock, observer } = this.#member
+    const { clock, observer } = this.#options
     if (observer === undefined) return
     const tookMs = clock.monotonicMs() - startedMs
     observer.readEnded(read, isSuccess, tookMs)
@@ -63,7 +68,7 @@ export class WorkTimes {
   }
 
   ended(proposal: Proposal, { kind }: ProposalOutcome, nowMs?: number): void {
-    const { clock, observer } = this.#member
+    const { clock, observer } = this.#options
     const { operation, startedMs } = proposal
     if (operation === undefined || observer === undefined) return
     const tookMs = (nowMs ?? clock.monotonicMs()) - startedMs
@@ -78,7 +83,7 @@ export class WorkTimes {
 
   /** A request was applied. One that failed for a compacted revision is a success, as in etcd. */
   applied(entry: V3Request, outcome: ApplyOutcome, tookMs: number): void {
-    const { events, observer, settings } = this.#member
+    const { events, observer, settings } = this.#options
     const isSuccess = outcome.kind === 'applied' || outcome.code === 'COMPACTED'
     observer?.appliedV3(entry.operation, isSuccess, tookMs)
     if (entry.operation === 'leaseGrant' && outcome.kind === 'applied') {
@@ -93,7 +98,7 @@ export class WorkTimes {
 
   /** A request of v2 was applied, from `startedMs` on; `method` is its HTTP method. */
   appliedV2(method: string, isSuccess: boolean, startedMs: number): void {
-    const { clock, observer } = this.#member
+    const { clock, observer } = this.#options
     observer?.appliedV2(method, isSuccess, clock.monotonicMs() - startedMs)
   }
 }

@@ -1,6 +1,6 @@
 import type { RequestId, Term } from '../base/ids.js'
-import type { MemberAssembly } from './member-assembly.js'
-import type { Proposal } from './proposals.js'
+import type { MemberOptions } from './member-options.js'
+import type { Proposal, Proposals } from './proposals.js'
 
 /** A cancelled write that may still be on its way to the leader. */
 interface ForwardedWrite {
@@ -8,6 +8,10 @@ interface ForwardedWrite {
   /** When it was forwarded. */
   readonly term: Term
   readonly forwardedMs: number
+}
+
+export interface WriteFencesOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
+  readonly proposals: Pick<Proposals, 'get'>
 }
 
 /**
@@ -21,12 +25,12 @@ interface ForwardedWrite {
  * its leader must not delay failover. There is at most one entry per pending proposal.
  */
 export class WriteFences {
-  readonly #member: Pick<MemberAssembly, 'clock' | 'node' | 'proposals' | 'settings'>
+  readonly #options: WriteFencesOptions
   /** By the remote address of the connection. */
   readonly #writes = new Map<string, ForwardedWrite[]>()
 
-  constructor(member: MemberAssembly) {
-    this.#member = member
+  constructor(options: WriteFencesOptions) {
+    this.#options = options
   }
 
   get isEmpty(): boolean {
@@ -40,8 +44,8 @@ export class WriteFences {
 
   /** These proposals were forwarded to the leader: cancelling one now fences its connection. */
   onForwarded(proposals: readonly Proposal[]): void {
-    const { term } = this.#member.node
-    const forwardedMs = this.#member.clock.monotonicMs()
+    const { term } = this.#options.node
+    const forwardedMs = this.#options.clock.monotonicMs()
     for (const { id, client } of proposals) {
       client?.onCancel?.(() => {
         const connection = client.remoteAddress
@@ -52,7 +56,7 @@ export class WriteFences {
 
   /** Removes the fences that have ended and returns their connections. */
   lift(): readonly string[] {
-    const { clock, node, proposals, settings } = this.#member
+    const { clock, node, proposals, settings } = this.#options
     const oldMs = clock.monotonicMs() - settings.electionTimeoutMs
     const hasEnded = ({ id, term, forwardedMs }: ForwardedWrite): boolean =>
       proposals.get(id) === undefined || (term !== node.term && forwardedMs <= oldMs)

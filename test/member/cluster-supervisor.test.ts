@@ -5,22 +5,24 @@ import { clusterId, memberId } from '../../src/base/ids.js'
 import { API_VERSION, SERVER_VERSION } from '../../src/base/version.js'
 import { parseVersion } from '../../src/core/membership/cluster-version.js'
 import { Membership } from '../../src/core/membership/membership.js'
-import { ClusterSupervisor } from '../../src/member/cluster-supervisor.js'
+import {
+  ClusterSupervisor,
+  type ClusterSupervisorOptions,
+} from '../../src/member/cluster-supervisor.js'
 import { ClusterVersionSetRequest } from '../../src/wire/raft-request.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 function setup() {
   const clock = { nowMs: 0 }
   const membership = new Membership({ clusterId: clusterId(1n) })
   const proposed: { readonly version: string; readonly done: () => void }[] = []
-  const member = memberWith({
+  const options = optionsWith<ClusterSupervisorOptions>({
     id: memberId(1n),
     log: new MemoryLog(),
     leadership: { isLeader: true },
     clock: { monotonicMs: () => clock.nowMs },
     leaderCalls: { versions: (_others, done) => done([]) },
-    state: { membership, v2: { hasTtlKeys: false } },
     intake: {
       proposeV2: () => expect.unreachable('no member is older than etcd 3.5'),
       propose: (_operation, request, done) => {
@@ -30,8 +32,9 @@ function setup() {
         })
       },
     },
+    current: { state: { membership, v2: { hasTtlKeys: false } } },
   })
-  const supervisor = new ClusterSupervisor(member)
+  const supervisor = new ClusterSupervisor(options)
   return { clock, membership, proposed, supervisor }
 }
 
@@ -69,13 +72,13 @@ test('v2 keys end together: the leader names the time to all members twice a sec
     stored: { members: [], removed: [], version },
   })
   const supervisor = new ClusterSupervisor(
-    memberWith({
+    optionsWith({
       id: memberId(1n),
       leadership: { isLeader: true },
-      state: { membership, v2 },
       clock: { monotonicMs: () => clock.nowMs, wallMs: () => 1_000_000.5 + clock.nowMs },
       leaderCalls: { versions: (_others, done) => done([]) },
       intake: { proposeV2: ({ Method, Time }) => proposed.push([Method, Time]) },
+      current: { state: { membership, v2 } },
     }),
   )
   for (; clock.nowMs < 1000; clock.nowMs += 100) supervisor.tick()

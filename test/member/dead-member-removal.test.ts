@@ -4,9 +4,13 @@ import { expect, test } from 'vitest'
 import { clusterId, type MemberId, memberId } from '../../src/base/ids.js'
 import type { Silence, SilenceReport } from '../../src/core/membership/dead-members.js'
 import { Membership } from '../../src/core/membership/membership.js'
-import { connectedReport, DeadMembers } from '../../src/member/dead-member-removal.js'
+import {
+  connectedReport,
+  DeadMembers,
+  type DeadMembersOptions,
+} from '../../src/member/dead-member-removal.js'
 import type { MembershipDone } from '../../src/member/membership-service.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const DEAD_AFTER_MS = 60_000
 const [A, B, C, D] = [1n, 2n, 3n, 4n].map(memberId) as [MemberId, MemberId, MemberId, MemberId]
@@ -39,11 +43,9 @@ class World {
   readonly lines: [string, unknown][] = []
   readonly leadership = { isLeader: true }
   readonly state = { membership: membersOf([A, B, C]) }
-  readonly member = memberWith({
+  readonly options = optionsWith<DeadMembersOptions>({
     id: A,
-    isStopped: false,
     leadership: this.leadership,
-    state: this.state,
     clock: { monotonicMs: () => this.nowMs },
     network: { activeSinceMs: (id) => this.connected.get(id) },
     log: { warn: (message, fields) => this.lines.push([message, fields]) },
@@ -54,9 +56,10 @@ class World {
         done(urls.map((url) => this.answers.get(url) ?? this.dead.report()))
       },
     },
-    members: { removeUnless: (isBack, id, done) => this.removals.push({ id, isBack, done }) },
+    removeUnless: (isBack, id, done) => this.removals.push({ id, isBack, done }),
+    current: { state: this.state },
   })
-  readonly dead = new DeadMembers(this.member, DEAD_AFTER_MS)
+  readonly dead = new DeadMembers(this.options, DEAD_AFTER_MS)
 
   /** Lets time pass as the member's own clock does. */
   pass(seconds: number): void {
@@ -196,5 +199,5 @@ test('a member reports since when it has not heard the others, and who wants to 
 test('a member that keeps no notes reports who is connected', () => {
   const world = new World()
   world.connected.delete(C)
-  expect(connectedReport(world.member)).toEqual(reportOf(B, heard(0)))
+  expect(connectedReport(world.options)).toEqual(reportOf(B, heard(0)))
 })

@@ -4,9 +4,12 @@ import { expect, test } from 'vitest'
 import { clusterId, memberId } from '../../src/base/ids.js'
 import { parseVersion } from '../../src/core/membership/cluster-version.js'
 import { Membership } from '../../src/core/membership/membership.js'
-import { DowngradeService } from '../../src/member/downgrade-service.js'
+import {
+  DowngradeService,
+  type DowngradeServiceOptions,
+} from '../../src/member/downgrade-service.js'
 import { DowngradeInfoSetRequest } from '../../src/wire/raft-request.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 interface Given {
   readonly cluster: string
@@ -36,7 +39,7 @@ function serviceWith({ cluster, target, others, checkMs = 1000 }: Given): {
     ...(target !== undefined && { downgrade: { isEnabled: true, targetVersion: target } }),
   })
   const ignore = (): void => undefined
-  const member = memberWith({
+  const options = optionsWith<DowngradeServiceOptions>({
     id: memberId(1n),
     log: { info: ignore, warn: ignore },
     leaderCalls: { versions: (_members, done) => done(others) },
@@ -51,9 +54,9 @@ function serviceWith({ cluster, target, others, checkMs = 1000 }: Given): {
     leadership: { isLeader: true },
     network: { isOfThisProgram: () => false },
     clock: { monotonicMs: () => 5000 },
-    state: { membership },
+    current: { state: { membership } },
   })
-  const service = new DowngradeService(member)
+  const service = new DowngradeService(options)
   return { service, proposed }
 }
 

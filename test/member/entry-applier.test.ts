@@ -2,11 +2,11 @@
 // whole, and a machine that notes what it is given.
 import { expect, test } from 'vitest'
 import { logIndex, term } from '../../src/base/ids.js'
-import { EntryApplier } from '../../src/member/entry-applier.js'
+import { EntryApplier, type EntryApplierOptions } from '../../src/member/entry-applier.js'
 import { sealEncoded } from '../../src/wire/raft-envelope.js'
 import type { Entry } from '../../src/wire/raftpb.js'
 import { PutRequest } from '../../src/wire/rpc.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const STORED = 5
 
@@ -31,15 +31,15 @@ function applierOver() {
     },
   }
   const nothing = (): undefined => undefined
-  const member = memberWith({
+  const options = optionsWith<EntryApplierOptions>({
     clock: { monotonicMs: () => 0 },
     proposals: { ofPayload: nothing, settle: nothing },
     plainPasswords: { hashed: (opened) => opened },
-    state: { backend, machine } as never,
     reactions: { onV3Applied: nothing },
     times: { applied: nothing },
+    current: { state: { backend, machine } as never },
   })
-  return { applier: new EntryApplier(member), applied, replayed, reached }
+  return { applier: new EntryApplier(options), applied, replayed, reached }
 }
 
 const putAt = (index: number): Entry => {

@@ -10,10 +10,10 @@ import {
   ZERO_TERM,
 } from '../../src/base/ids.js'
 import { createMessage, type MessageType } from '../../src/core/raft/message.js'
-import { PeerInbox } from '../../src/member/peer-inbox.js'
+import { PeerInbox, type PeerInboxOptions } from '../../src/member/peer-inbox.js'
 import type { Entry } from '../../src/wire/raftpb.js'
 import { LoopMember } from './loop-group.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const [SELF, OTHER, NEXT] = [1n, 2n, 3n].map(memberId) as [MemberId, MemberId, MemberId]
 const ELECTION_TICKS = 10
@@ -27,11 +27,7 @@ function handingOver(logBytesMax?: number) {
   const member = new LoopMember(1, [1, 2, 3])
   const warnings: string[] = []
   const clock = { ms: 0 }
-  const parts = memberWith({
-    isStopped: false,
-    get inbox() {
-      return inbox
-    },
+  const parts = optionsWith<PeerInboxOptions>({
     node: member.node,
     wal: { queuedBytes: 0 },
     log: { warn: (text: string) => void warnings.push(text) },
@@ -42,9 +38,13 @@ function handingOver(logBytesMax?: number) {
         return member.node.basicStatus().softState.lead
       },
     },
-    loop: { poke: () => member.loop.poke(), follow: () => member.loop.follow() },
+    loop: {
+      noteInput: () => undefined,
+      poke: () => member.loop.poke(),
+      follow: () => member.loop.follow(),
+    },
   })
-  const inbox: PeerInbox = new PeerInbox(parts)
+  const inbox = new PeerInbox(parts)
   /** `terms`: how much later than the present one the message's is. */
   const deliver = (type: MessageType, from: MemberId, terms = 0): void => {
     const fields = { type, to: SELF, context: TRANSFER }

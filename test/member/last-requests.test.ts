@@ -2,8 +2,8 @@
 // that moves with each look, and requests that end at a given time.
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER } from '../../src/base/ids.js'
-import { LastRequests } from '../../src/member/last-requests.js'
-import { memberWith } from './member-with.js'
+import { LastRequests, type LastRequestsOptions } from '../../src/member/last-requests.js'
+import { optionsWith } from './options-with.js'
 
 interface Given {
   readonly hasLed?: boolean
@@ -26,9 +26,7 @@ test.each<[what: string, given: Given, endMs: number]>([
   const { hasLed = false, isLeader = false, hasLeader = true, answeredMs = 0 } = given
   let nowMs = 0
   const looks: (() => void)[] = []
-  const member = memberWith({
-    isEnding: false,
-    isStopped: false,
+  const options = optionsWith<LastRequestsOptions>({
     clock: { monotonicMs: () => nowMs },
     scheduler: {
       later: (delayMs: number, look: () => void) => {
@@ -46,15 +44,15 @@ test.each<[what: string, given: Given, endMs: number]>([
     reads: { waitingCount: 0 },
     inbox: { waitingCount: 0 },
   })
-  const requests = new LastRequests(member)
+  const requests = new LastRequests(options)
   let endedMs: number | undefined
   requests.finish(hasLed, () => {
     endedMs = nowMs
   })
   for (let look = looks.shift(); look !== undefined; look = looks.shift()) {
     // While others may still send to it, its own clients are served too.
-    expect(member.isEnding).toBe(!hasLed || isLeader || nowMs > 100)
+    expect(options.runState.isDraining).toBe(!hasLed || isLeader || nowMs > 100)
     look()
   }
-  expect([endedMs, member.isEnding]).toEqual([endMs, true])
+  expect([endedMs, options.runState.isDraining]).toEqual([endMs, true])
 })

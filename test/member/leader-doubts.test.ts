@@ -2,22 +2,22 @@
 // member with a network, a clock and a leader that are set by hand.
 import { expect, test } from 'vitest'
 import type { MemberId } from '../../src/base/ids.js'
-import { LeaderDoubts } from '../../src/member/leader-doubts.js'
-import { memberWith } from './member-with.js'
+import { LeaderDoubts, type LeaderDoubtsOptions } from '../../src/member/leader-doubts.js'
+import { optionsWith } from './options-with.js'
 
 const SELF = 1n as MemberId
 const OTHER = 2n as MemberId
 
 function setup(leaderId: MemberId, voters = 3) {
   let reachableSinceMs: number | undefined = 0
-  const member = memberWith({
+  const options = optionsWith<LeaderDoubtsOptions>({
     id: SELF,
     settings: { electionTimeoutMs: 1000 },
     leadership: { leaderId },
     network: { activeSinceMs: () => reachableSinceMs },
-    state: { membership: { votingMembers: () => Array.from({ length: voters }) } },
+    current: { state: { membership: { votingMembers: () => Array.from({ length: voters }) } } },
   })
-  const doubts = new LeaderDoubts(member)
+  const doubts = new LeaderDoubts(options)
   const tickUntil = (endMs: number, fromMs = 0): void => {
     for (let nowMs = fromMs; nowMs <= endMs; nowMs += 100) doubts.tick(nowMs)
   }

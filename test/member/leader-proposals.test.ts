@@ -2,16 +2,16 @@
 // renewed meanwhile would end. Method: an intake over a core that takes nothing until the test lets it.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, requestId } from '../../src/base/ids.js'
-import { Intake } from '../../src/member/intake.js'
+import { Intake, type IntakeOptions } from '../../src/member/intake.js'
 import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
 import { LeaseRevokeRequest, PutRequest } from '../../src/wire/rpc.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 /** An intake with a put and a decision of the leader in it. */
 function intakeOfLeader() {
   const core = { isTaking: false, taken: 0, role: 'leader' }
   let ids = 0n
-  const member = memberWith({
+  const options = optionsWith<IntakeOptions>({
     settings: { electionTimeoutMs: 1000, requestBytesMax: 1000 },
     node: {
       committed: logIndex(0),
@@ -26,9 +26,9 @@ function intakeOfLeader() {
     id: memberId(1n),
     leadership: { leaderId: memberId(1n) },
     proposals: new Proposals(),
-    loop: { appliedIndex: logIndex(0), poke: () => undefined },
+    loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
   })
-  const intake = new Intake(member)
+  const intake = new Intake(options)
   const outcomes: ProposalOutcome[] = []
   const note = (outcome: ProposalOutcome): void => {
     outcomes.push(outcome)

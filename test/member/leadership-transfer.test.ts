@@ -2,8 +2,11 @@
 import { expect, test } from 'vitest'
 import { type MemberId, memberId } from '../../src/base/ids.js'
 import { Leadership, type LeadershipDone } from '../../src/member/leadership.js'
-import { LeadershipTransfer } from '../../src/member/leadership-transfer.js'
-import { memberWith } from './member-with.js'
+import {
+  LeadershipTransfer,
+  type LeadershipTransferOptions,
+} from '../../src/member/leadership-transfer.js'
+import { optionsWith } from './options-with.js'
 
 interface Given {
   readonly isLeader?: boolean
@@ -22,7 +25,7 @@ test.each<[line: string, given: Given]>([
   const lines: string[] = []
   const write = (message: string) => void lines.push(message)
   const members = [1n, 2n, 3n].slice(0, voters).map((id) => ({ id: memberId(id) }))
-  const member = memberWith({
+  const options = optionsWith<LeadershipTransferOptions>({
     id: memberId(1n),
     node: { transferLeader: () => undefined },
     network: { activeSinceMs: () => (isConnected ? 1 : undefined) },
@@ -33,11 +36,10 @@ test.each<[line: string, given: Given]>([
     },
     clock: { monotonicMs: () => 0 },
     log: { info: write, warn: write },
-    state: { membership: { member: () => members[1], votingMembers: () => members } },
-    isStopped: false,
     loop: { poke: () => undefined },
+    current: { state: { membership: { member: () => members[1], votingMembers: () => members } } },
   })
-  const transfer = new LeadershipTransfer(member)
+  const transfer = new LeadershipTransfer(options)
   let ended = 0
   transfer.beforeStop(1000, () => ended++)
   expect([lines.at(-1), ended]).toEqual([line, 1])
@@ -52,18 +54,17 @@ test('a voter that ends, or does not answer, is followed by the next', () => {
   const asked: unknown[] = []
   const leadership = new Leadership({ role: 'leader', lead: self as MemberId })
   let nowMs = 0
-  const member = memberWith({
+  const options = optionsWith<LeadershipTransferOptions>({
     id: self,
     leadership,
     node: { transferLeader: (target: MemberId) => void asked.push(target) },
     network: { activeSinceMs: (id: MemberId) => (connected.has(id) ? Number(id) : undefined) },
     clock: { monotonicMs: () => nowMs },
     log: { info: () => undefined, warn: () => undefined },
-    state: { membership: { member: () => members[1], votingMembers: () => members } },
-    isStopped: false,
     loop: { poke: () => undefined },
+    current: { state: { membership: { member: () => members[1], votingMembers: () => members } } },
   })
-  const transfer = new LeadershipTransfer(member)
+  const transfer = new LeadershipTransfer(options)
   const tickAt = (ms: number): void => {
     nowMs = ms
     leadership.expire(ms)

@@ -3,8 +3,8 @@ import type { ErrorCode } from '../../src/base/errors.js'
 import { leaseId, logIndex, revision } from '../../src/base/ids.js'
 import { Lessor } from '../../src/core/lease/lessor.js'
 import type { ProposalDone } from '../../src/member/intake.js'
-import { LeaseKeeper } from '../../src/member/lease-keeper.js'
-import { memberWith } from './member-with.js'
+import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease-keeper.js'
+import { optionsWith } from './options-with.js'
 
 // Goal: a leader that stood still and has a successor does neither revoke nor renew leases on its own word. Found by the
 // simulator (seed 1200). Method: the keeper over a lessor that believes to be primary, and a quorum that knows better.
@@ -16,10 +16,9 @@ function setup(isRenewalPatient = false) {
   const clock = { nowMs: 0 }
   const leadership = { isLeader: true }
   const questions: ((failure: ErrorCode | undefined) => void)[] = []
-  const member = memberWith({
+  const options = optionsWith<LeaseKeeperOptions>({
     clock: { monotonicMs: () => clock.nowMs },
     settings: { isRenewalPatient, tickMs: 100 },
-    state: { lessor, auth: { isEnabled: false } },
     leadership,
     // Behind what is committed: a renewal that has to wait for it does.
     loop: { appliedIndex: logIndex(1) },
@@ -31,9 +30,10 @@ function setup(isRenewalPatient = false) {
       },
     },
     reads: { linearize: (done) => questions.push(done) },
-    leaseQuestions: { forwardKeepAlive: (id) => forwarded.push(id) },
+    forwarder: { keepAlive: (id) => forwarded.push(id) },
+    current: { state: { lessor, auth: { isEnabled: false } } },
   })
-  const keeper = new LeaseKeeper(member)
+  const keeper = new LeaseKeeper(options)
   /** A quorum answers the oldest question. */
   const answer = (isLeading: boolean): void => {
     leadership.isLeader = isLeading

@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest'
 import { clusterId, leaseId, memberId, NO_MEMBER } from '../../src/base/ids.js'
 import { Membership } from '../../src/core/membership/membership.js'
+import { LeaseForwarder } from '../../src/member/lease-forwarder.js'
 import { LeaseQuestions } from '../../src/member/lease-questions.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const LEADER = memberId(2n)
 
@@ -14,20 +15,24 @@ test('a follower asks its leader, and says so when there is none', () => {
   const members = [{ id: LEADER, peerUrls, clientUrls: [], isLearner: false, name: '' }]
   const stored = { members, removed: [], version: undefined }
   const membership = new Membership({ clusterId: clusterId(1n), stored })
-  const questions = new LeaseQuestions(
-    memberWith({
+  const forwarder = new LeaseForwarder(
+    optionsWith({
       leadership,
-      state: { membership, lessor: { isPrimary: false } },
       leaderCalls: {
         timeToLive: (urls, request) => asked.push([urls, request]),
         keepAlive: (urls, id) => asked.push([urls, id]),
       },
+      current: { state: { membership } },
     }),
+  )
+  const current = { state: { lessor: { isPrimary: false } } }
+  const questions = new LeaseQuestions(
+    optionsWith({ leadership: { isLeader: false }, current, forwarder }),
   )
   const answers: unknown[] = []
   const ask = (): void => {
     questions.timeToLive(leaseId(7n), true, (answer) => answers.push(answer))
-    questions.forwardKeepAlive(leaseId(7n), (answer) => answers.push(answer))
+    forwarder.keepAlive(leaseId(7n), (answer) => answers.push(answer))
   }
   ask()
   expect(asked).toEqual([

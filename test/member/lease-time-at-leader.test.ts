@@ -4,11 +4,12 @@ import { expect, test } from 'vitest'
 import type { ErrorCode } from '../../src/base/errors.js'
 import { leaseId, logIndex, memberId, term } from '../../src/base/ids.js'
 import { Lessor } from '../../src/core/lease/lessor.js'
-import { LeaseKeeper } from '../../src/member/lease-keeper.js'
+import { LeaseForwarder, type LeaseForwarderOptions } from '../../src/member/lease-forwarder.js'
+import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease-keeper.js'
 import { LeaseQuestions } from '../../src/member/lease-questions.js'
-import { Reactions } from '../../src/member/reactions.js'
+import { Reactions, type ReactionsOptions } from '../../src/member/reactions.js'
 import { Entry } from '../../src/wire/raftpb.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const LEASE = leaseId(7n)
 
@@ -19,23 +20,25 @@ function setup() {
   const leadership = { isLeader: true, leaderId: memberId(1n) }
   const questions: ((failure: ErrorCode | undefined) => void)[] = []
   const answers: (number | string)[] = []
-  const member = memberWith({
+  const member = optionsWith<LeaseKeeperOptions & LeaseForwarderOptions & ReactionsOptions>({
     leadership,
     node,
     loop: { appliedIndex: logIndex(1) },
     clock: { monotonicMs: () => clock.nowMs },
     settings: { tickMs: 100, electionTimeoutMs: 1000 },
-    state: { lessor, membership: { member: (id) => ({ peerUrls: [`http://${id}`] }) } },
     reads: { linearize: (done) => questions.push(done) },
     leaderCalls: { timeToLive: (urls) => answers.push(`asks ${urls}`) },
     supervisor: { decideNow: () => undefined },
+    current: {
+      state: { lessor, membership: { member: (id) => ({ peerUrls: [`http://${id}`] }) } },
+    },
   })
   const leases = new LeaseKeeper(member)
-  Object.assign(member, { leases })
+  const forwarder = new LeaseForwarder(member)
   lessor.promote(0, 0)
   leases.tick()
   const ask = (): void =>
-    new LeaseQuestions(member).timeToLive(LEASE, false, (answer) =>
+    new LeaseQuestions({ ...member, leases, forwarder }).timeToLive(LEASE, false, (answer) =>
       answers.push(answer.kind === 'found' ? answer.ttlSeconds : answer.code),
     )
   return { member, lessor, clock, node, leadership, questions, answers, ask }

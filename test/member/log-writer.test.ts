@@ -1,13 +1,16 @@
 // Goal: nothing that the log could not write goes unsaid. Method: a log whose disk fails while it is closed.
 import { expect, test, vi } from 'vitest'
-import { LogWriter } from '../../src/member/log-writer.js'
-import { memberWith } from './member-with.js'
+import { LogWriter, type LogWriterOptions } from '../../src/member/log-writer.js'
+import { optionsWith } from './options-with.js'
 
 test('a log that cannot write its end says so, and is closed all the same', () => {
   const failure = new Error('EIO')
   const onFatal = vi.fn()
-  const member = memberWith({ wal: { close: (done) => done(failure) }, reactions: { onFatal } })
-  const writer = new LogWriter(member)
+  const options = optionsWith<LogWriterOptions>({
+    wal: { close: (done) => done(failure) },
+    onFatal,
+  })
+  const writer = new LogWriter(options)
   const onClosed = vi.fn()
   writer.close(onClosed)
   expect(onFatal.mock.calls).toEqual([['failed to write the end of the log', failure]])
@@ -17,9 +20,8 @@ test('a log that cannot write its end says so, and is closed all the same', () =
 test('what was written is reported, a failure ends the member, and a closed log takes nothing', () => {
   const story: string[] = []
   let failure: Error | undefined
-  const member = memberWith({
+  const options = optionsWith<LogWriterOptions>({
     leadership: { isLeader: true },
-    confState: { voters: [] },
     wal: {
       save: (_write, done) => {
         story.push('save')
@@ -27,9 +29,10 @@ test('what was written is reported, a failure ends the member, and a closed log 
       },
       close: (done) => done(undefined),
     },
-    reactions: { onFatal: (message, cause) => story.push(`${message}: ${cause}`) },
+    onFatal: (message, cause) => story.push(`${message}: ${cause}`),
+    current: { confState: { voters: [] } },
   })
-  const writer = new LogWriter(member)
+  const writer = new LogWriter(options)
   const write = (): void =>
     writer.write({ entries: [], hardState: undefined, mustSync: true } as never, () =>
       story.push('written'),

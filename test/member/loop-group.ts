@@ -2,10 +2,11 @@ import { logIndex, type MemberId, memberId, term } from '../../src/base/ids.js'
 import { MemoryStorage } from '../../src/core/raft/memory-storage.js'
 import { type RaftMessage, RawNode } from '../../src/core/raft/raw-node.js'
 import { Leadership } from '../../src/member/leadership.js'
-import { type DurableWrite, RaftLoop } from '../../src/member/raft-loop.js'
+import type { DurableWrite } from '../../src/member/log-writer.js'
+import { RaftLoop, type RaftLoopOptions } from '../../src/member/raft-loop.js'
 import type { Scheduler } from '../../src/ports/clock.js'
 import type { Entry, Snapshot } from '../../src/wire/raftpb.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const nothing = (): void => undefined
@@ -99,47 +100,35 @@ export class LoopMember {
       preVote: true,
     })
     const leadership = new Leadership(this.node.basicStatus().softState)
-    const member = memberWith({
+    const options = optionsWith<RaftLoopOptions>({
       id: this.id,
       node: this.node,
       storage: this.storage,
       scheduler: this.scheduler,
       snapshotIndex: logIndex(startedAt),
       leadership,
-      get hasInput() {
-        return true
-      },
-      set hasInput(_: boolean) {},
       clock: {
         monotonicMs: () => {
           this.clockMs += this.clockStepMs
           return this.clockMs
         },
       },
-      inbox: { submit: nothing },
-      intake: {
-        submit: () => {
-          const waiting = this.proposals.splice(0)
-          if (waiting.length > 0) this.node.propose(waiting.map(bytes))
-        },
+      submitInput: () => {
+        const waiting = this.proposals.splice(0)
+        if (waiting.length > 0) this.node.propose(waiting.map(bytes))
       },
-      reads: {
-        submit: nothing,
-        onAnswer: (context, index) => this.reads.push({ context, index }),
-      },
+      onReadIndex: (context, index) => this.reads.push({ context, index }),
       logWriter: {
         write: (write, done) => {
           this.story.push(`write ${write.entries.map(textOf).join('+') || '-'}`)
           this.writing.push({ write, done })
         },
       },
-      exchange: {
-        install: (snapshot, write, done) => {
-          this.story.push(`install ${snapshot.metadata.index}`)
-          this.installing.push({ snapshot, write, done })
-        },
-        send: (message) => this.outbox.push(message),
+      installSnapshot: (snapshot, write, done) => {
+        this.story.push(`install ${snapshot.metadata.index}`)
+        this.installing.push({ snapshot, write, done })
       },
+      sendSnapshot: (message) => this.outbox.push(message),
       lateHeartbeats: { observe: nothing },
       network: {
         flush: nothing,
@@ -148,32 +137,27 @@ export class LoopMember {
           this.outbox.push(...messages)
         },
       },
-      applier: {
-        isReady: () => true,
-        apply: (entry) => {
-          this.story.push(`apply ${textOf(entry) || '-'}`)
-          this.applied.push(textOf(entry))
-        },
+      canApply: () => true,
+      apply: (entry) => {
+        this.story.push(`apply ${textOf(entry) || '-'}`)
+        this.applied.push(textOf(entry))
       },
-      upkeep: {
-        keepsUp: (resume) => {
-          if (this.isStoreFull) this.resume = resume
-          return !this.isStoreFull
-        },
+      backendKeepsUp: (resume) => {
+        if (this.isStoreFull) this.resume = resume
+        return !this.isStoreFull
       },
-      reactions: {
-        onApplied: (index) => this.story.push(`applied ${index}`),
-        onSoftState: (state) => {
-          leadership.onSoftState(state, 0)
-          this.story.push(`is ${state.role}`)
-        },
+      onApplied: (index) => this.story.push(`applied ${index}`),
+      onSoftState: (state) => {
+        leadership.onSoftState(state, 0)
+        this.story.push(`is ${state.role}`)
       },
     })
-    this.loop = new RaftLoop(member)
+    this.loop = new RaftLoop(options)
   }
 
   propose(...texts: string[]): void {
     this.proposals.push(...texts)
+    this.loop.noteInput()
     this.loop.poke()
   }
 

@@ -2,8 +2,8 @@
 // Method: a member of which each part writes down what it is asked for.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, NO_MEMBER } from '../../src/base/ids.js'
-import { MemberLife } from '../../src/member/member-life.js'
-import { memberWith } from './member-with.js'
+import { MemberLife, type MemberLifeOptions } from '../../src/member/member-life.js'
+import { optionsWith } from './options-with.js'
 
 const SELF = memberId(1n)
 
@@ -16,21 +16,20 @@ test.each([
   const looks: (() => void)[] = []
   const confState = { voters: [SELF] }
   const loop = { appliedIndex: logIndex(3), run: () => undefined, poke: () => undefined }
-  const member = memberWith({
+  const options = optionsWith<MemberLifeOptions>({
     id: SELF,
-    isStopped: false,
-    confState,
     loop,
     leadership: { leaderId: NO_MEMBER },
     node: { committed: logIndex(4), campaign: () => asked.push('campaign') },
     scheduler: { later: (_delayMs: number, look: () => void) => looks.push(look) },
+    current: { confState },
   })
-  new MemberLife(member).campaignWhenAlone()
+  new MemberLife(options).campaignWhenAlone()
   expect([asked, looks.length]).toEqual([[], 1])
   // The last entry says who may vote, and is applied within the next look.
   loop.run = () => {
     loop.appliedIndex = logIndex(4)
-    member.confState = { ...member.confState, voters }
+    confState.voters = voters
   }
   looks.pop()?.()
   expect([asked, looks.length]).toEqual([expected, 0])
@@ -45,8 +44,7 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
       for (const one of given) if (typeof one === 'function') one()
     }
   const life = new MemberLife(
-    memberWith({
-      isStopped: false,
+    optionsWith({
       settings: { electionTimeoutMs: 1000 },
       leadership: { isLeader: true },
       transfer: { beforeStop: note('hand over') },
@@ -59,8 +57,10 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
       loop: { writeDeferred: note('write the log'), stop: note('end the loop') },
       exchange: { afterReplacement: (done: () => void) => done() },
       logWriter: { close: note('close the log') },
-      state: { backend: { flush: note('write the store'), close: note('close the store') } },
       node: { tick: note('tick') },
+      current: {
+        state: { backend: { flush: note('write the store'), close: note('close the store') } },
+      },
     }),
   )
   life.stop(note('stopped'))

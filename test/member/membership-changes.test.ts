@@ -3,9 +3,12 @@
 import { expect, test } from 'vitest'
 import type { ErrorCode } from '../../src/base/errors.js'
 import { type MemberId, memberId, NO_MEMBER, requestId } from '../../src/base/ids.js'
-import { MembershipChanges } from '../../src/member/membership-changes.js'
+import {
+  MembershipChanges,
+  type MembershipChangesOptions,
+} from '../../src/member/membership-changes.js'
 import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const ID = requestId(1n)
 const NOTHING = new Uint8Array(0)
@@ -19,7 +22,7 @@ function setup(type: 'ConfChangeRemoveNode' | 'ConfChangeUpdateNode' = 'ConfChan
   }
   const proposals = new Proposals()
   const outcomes: ProposalOutcome[] = []
-  const member = memberWith({
+  const options = optionsWith<MembershipChangesOptions>({
     proposals,
     settings: { electionTimeoutMs: 1000 },
     leadership: {
@@ -36,7 +39,7 @@ function setup(type: 'ConfChangeRemoveNode' | 'ConfChangeUpdateNode' = 'ConfChan
       },
     },
   })
-  const changes = new MembershipChanges(member)
+  const changes = new MembershipChanges(options)
   const begin = (): void => {
     const done = (outcome: ProposalOutcome): void => void outcomes.push(outcome)
     proposals.add({ id: ID, data: NOTHING, startedMs: 0, deadlineMs: 7000, done })

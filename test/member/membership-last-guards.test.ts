@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { clusterId, memberId, ZERO_INDEX } from '../../src/base/ids.js'
 import { Membership } from '../../src/core/membership/membership.js'
 import { type MembershipDone, MembershipService } from '../../src/member/membership-service.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const VOTER = memberId(1n)
 const LEARNER = memberId(2n)
@@ -19,17 +19,17 @@ function setup() {
   }))
   const stored = { members, removed: [], version: undefined }
   const service = new MembershipService(
-    memberWith({
+    optionsWith({
       id: VOTER,
       settings: { strictReconfigCheck: false },
       leadership: { isLeader: true },
-      state: { membership: new Membership({ clusterId: clusterId(1n), stored }) },
       // Only a core that leads knows how far members are.
       node: { status: () => ({ progress: new Map() }), committed: ZERO_INDEX },
       loop: { appliedIndex: ZERO_INDEX },
       leases: { isUnconfirmed: false },
       log: { info: () => undefined, warn: () => undefined },
       intake: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
+      current: { state: { membership: new Membership({ clusterId: clusterId(1n), stored }) } },
     }),
   )
   const outcomes: string[] = []

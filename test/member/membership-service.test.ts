@@ -3,9 +3,12 @@
 import { expect, test } from 'vitest'
 import { clusterId, memberId } from '../../src/base/ids.js'
 import { Membership } from '../../src/core/membership/membership.js'
-import { MembershipService } from '../../src/member/membership-service.js'
+import {
+  MembershipService,
+  type MembershipServiceOptions,
+} from '../../src/member/membership-service.js'
 import type { LogFields } from '../../src/ports/log.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 function setup(names: readonly string[], leadership = { isLeader: true, leaderId: 10n }) {
   const lines: [string, LogFields | undefined][] = []
@@ -21,10 +24,9 @@ function setup(names: readonly string[], leadership = { isLeader: true, leaderId
     clusterId: clusterId(1n),
     stored: { members, removed: [], version: undefined },
   })
-  const member = memberWith({
+  const options = optionsWith<MembershipServiceOptions>({
     id: memberId(10n),
     settings: { strictReconfigCheck: true },
-    state: { membership },
     leadership: leadership as never,
     log: { info: write, warn: write },
     clock: { monotonicMs: () => 60_000, wallMs: () => 0 },
@@ -32,8 +34,9 @@ function setup(names: readonly string[], leadership = { isLeader: true, leaderId
     network: { activeSinceMs: () => 59_999 },
     intake: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
     leaderCalls: { promote: (urls, id) => void lines.push([`${urls} promotes ${id}`, undefined]) },
+    current: { state: { membership } },
   })
-  const service = new MembershipService(member)
+  const service = new MembershipService(options)
   return { lines, service }
 }
 

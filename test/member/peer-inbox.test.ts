@@ -4,18 +4,19 @@ import { beforeEach, expect, test } from 'vitest'
 import { clusterId, memberId } from '../../src/base/ids.js'
 import { Membership } from '../../src/core/membership/membership.js'
 import { LOG_QUEUE_BYTES_MAX } from '../../src/member/member-settings.js'
-import { PeerInbox } from '../../src/member/peer-inbox.js'
+import { PeerInbox, type PeerInboxOptions } from '../../src/member/peer-inbox.js'
+import type { RunState } from '../../src/member/run-state.js'
 import { Message } from '../../src/wire/raftpb.js'
 import { WireError } from '../../src/wire/reader.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const OTHER = memberId(0xabn)
 let story: string[]
 let log: MemoryLog
 /** What the core throws, when it does. */
 let failure: Error | undefined
-let world: { isStopped: boolean; isEnding: boolean; wal: { queuedBytes: number } }
+let world: { runState: RunState; wal: { queuedBytes: number } }
 let inbox: PeerInbox
 beforeEach(() => {
   story = []
@@ -23,13 +24,10 @@ beforeEach(() => {
   failure = undefined
   const member = { id: OTHER, peerUrls: ['http://o'], clientUrls: [], isLearner: false, name: '' }
   const stored = { members: [member], removed: [memberId(9n)], version: undefined }
-  const parts = memberWith({
-    isStopped: false,
-    isEnding: false,
+  const parts = optionsWith<PeerInboxOptions>({
     wal: { queuedBytes: 0 },
     log,
     settings: {},
-    state: { membership: new Membership({ clusterId: clusterId(1n), stored }) },
     node: {
       step: ({ type }) => {
         if (failure !== undefined) throw failure
@@ -41,6 +39,7 @@ beforeEach(() => {
     },
     loop: { follow: () => story.push('follow'), poke: () => story.push('poke') },
     onRemoved: () => story.push('removed'),
+    current: { state: { membership: new Membership({ clusterId: clusterId(1n), stored }) } },
   })
   world = parts as unknown as typeof world
   inbox = new PeerInbox(parts)
@@ -77,7 +76,7 @@ test('an unreadable message is dropped; a mistake of ours is not hidden', () => 
 })
 
 test('a member that is about to end takes over from no one', () => {
-  world.isEnding = true
+  world.runState.setDraining(true)
   deliver('MsgTimeoutNow')
   expect(story).toEqual([])
   deliver('MsgApp')
@@ -96,7 +95,7 @@ test('the core learns what became of messages, until the member has stopped', ()
   expect(log.lines.map(({ message }) => message)).toEqual([
     'the member has been permanently removed from the cluster',
   ])
-  world.isStopped = true
+  world.runState.stop()
   all()
   deliver('MsgApp')
   expect([story, log.lines.length]).toEqual([told, 1])

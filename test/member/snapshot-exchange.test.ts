@@ -3,10 +3,13 @@
 import { expect, test } from 'vitest'
 import { logIndex, memberId } from '../../src/base/ids.js'
 import { createMessage } from '../../src/core/raft/message.js'
-import { SnapshotExchange } from '../../src/member/snapshot-exchange.js'
+import {
+  SnapshotExchange,
+  type SnapshotExchangeOptions,
+} from '../../src/member/snapshot-exchange.js'
 import { Snapshot } from '../../src/wire/raftpb.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 type Failing = 'read' | 'save' | 'replace'
 
@@ -39,10 +42,9 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
       done()
     },
   }
-  const member = memberWith({
+  const options = optionsWith<SnapshotExchangeOptions>({
     log,
     snapshots: snapshots as never,
-    state: state as never,
     logWriter,
     loop: { appliedIndex: logIndex(5) },
     node: { reportSnapshotIndex: (id, index) => story.push(`${id} gets ${index}`) },
@@ -59,12 +61,11 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     wal: { saveSnapshot: (_snapshot, done) => done(error('save') as never) },
     installState: (_snapshot, done) =>
       done(error('replace'), fails === 'replace' ? undefined : ({} as never)),
-    reactions: {
-      onFatal: (message) => story.push(`fatal: ${message}`),
-      onReplaced: () => story.push('replaced'),
-    },
+    onFatal: (message) => story.push(`fatal: ${message}`),
+    onReplaced: () => story.push('replaced'),
+    current: { state: state as never },
   })
-  const exchange = new SnapshotExchange(member)
+  const exchange = new SnapshotExchange(options)
   const send = (to: bigint): void =>
     exchange.send(createMessage({ type: 'MsgSnap', to: memberId(to) }))
   const install = (): void =>

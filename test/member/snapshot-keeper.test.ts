@@ -2,9 +2,13 @@
 import { describe, expect, test } from 'vitest'
 import { type LogIndex, logIndex, memberId, term } from '../../src/base/ids.js'
 import { MemoryStorage } from '../../src/core/raft/memory-storage.js'
-import { SnapshotKeeper, UNSAVED_BYTES_MAX } from '../../src/member/snapshot-keeper.js'
+import {
+  SnapshotKeeper,
+  type SnapshotKeeperOptions,
+  UNSAVED_BYTES_MAX,
+} from '../../src/member/snapshot-keeper.js'
 import { ConfState, type Entry } from '../../src/wire/raftpb.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 interface Options {
   readonly snapshotCount: number
@@ -18,21 +22,10 @@ function setup(options: Options, v2Bytes = 2) {
   const flushes: ((failure?: Error) => void)[] = []
   const saves: ((failure?: Error) => void)[] = []
   const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
-  const member = memberWith({
+  const member = optionsWith<SnapshotKeeperOptions>({
     settings: options,
     storage,
     snapshotIndex: logIndex(0),
-    confState: ConfState.create(),
-    state: {
-      membership: { downgrade: { isEnabled: false } },
-      v2: { saveNoCopy: () => new Uint8Array(v2Bytes) },
-      backend: {
-        flush: (sync, done) => {
-          story.push(sync ? 'flush and sync' : 'flush')
-          flushes.push(done as (failure?: Error) => void)
-        },
-      },
-    },
     wal: {
       saveSnapshot: ({ metadata }, done) => {
         story.push(`save ${metadata.index}`)
@@ -41,7 +34,20 @@ function setup(options: Options, v2Bytes = 2) {
     },
     log: { info: () => undefined },
     loop,
-    reactions: { onFatal: (message) => story.push(`fatal: ${message}`) },
+    onFatal: (message) => story.push(`fatal: ${message}`),
+    current: {
+      confState: ConfState.create(),
+      state: {
+        membership: { downgrade: { isEnabled: false } },
+        v2: { saveNoCopy: () => new Uint8Array(v2Bytes) },
+        backend: {
+          flush: (sync, done) => {
+            story.push(sync ? 'flush and sync' : 'flush')
+            flushes.push(done as (failure?: Error) => void)
+          },
+        },
+      },
+    },
   })
   const keeper = new SnapshotKeeper(member)
   const grow = (to: number, bytes = 0): LogIndex => {
@@ -74,13 +80,15 @@ describe('at rest', () => {
     const storage = new MemoryStorage()
     storage.append(Array.from({ length: 20 }, (_, at) => entry(at + 1)))
     const progress = new Map(matches.map((match, at) => [BigInt(at), { match }]))
-    const member = memberWith({
+    const member = optionsWith<SnapshotKeeperOptions>({
       settings: {},
       storage,
       snapshotIndex: logIndex(0),
-      confState: ConfState.create(),
-      state: { membership: { downgrade: { isEnabled: false } } },
       node: { status: () => ({ progress }) as never },
+      current: {
+        confState: ConfState.create(),
+        state: { membership: { downgrade: { isEnabled: false } } },
+      },
     })
     new SnapshotKeeper(member).forgetLarge(logIndex(applied))
     return storage.firstIndex()
@@ -120,16 +128,18 @@ describe('a member that was sent a snapshot', () => {
     let nowMs = 0
     let warnings = 0
     const progress = new Map([[memberId(7n), { match, state, recentActive }]])
-    const member = memberWith({
+    const member = optionsWith<SnapshotKeeperOptions>({
       settings: { snapshotCount: 10_000, catchUpEntries: 10, logBytesMax },
       storage,
       snapshotIndex: logIndex(0),
-      confState: ConfState.create(),
-      state: { membership: { downgrade: { isEnabled: false } } },
       node: { status: () => ({ progress }) as never },
       clock: { monotonicMs: () => nowMs },
       loop: { appliedBytes: 0 },
       log: { warn: () => warnings++ },
+      current: {
+        confState: ConfState.create(),
+        state: { membership: { downgrade: { isEnabled: false } } },
+      },
     })
     const keeper = new SnapshotKeeper(member)
     keeper.catchingUp.add(memberId(7n), logIndex(500))

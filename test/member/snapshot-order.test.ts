@@ -7,9 +7,10 @@ import {
   LOCAL_APPLY_THREAD,
 } from '../../src/core/raft/message.js'
 import type { RaftMessage, RawNode } from '../../src/core/raft/raw-node.js'
-import { type DurableWrite, RaftLoop } from '../../src/member/raft-loop.js'
+import type { DurableWrite } from '../../src/member/log-writer.js'
+import { RaftLoop, type RaftLoopOptions } from '../../src/member/raft-loop.js'
 import { Entry, Snapshot } from '../../src/wire/raftpb.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 // Goal: while a snapshot is installed, what the core wants meanwhile keeps its order. Method: the loop over a core that
 // says what the test says, and a host that completes an installation when the test lets it.
@@ -52,16 +53,13 @@ function setup() {
     step: () => undefined,
   } as unknown as RawNode
   const nothing = (): void => undefined
-  const member = memberWith({
+  const options = optionsWith<RaftLoopOptions>({
     id: SELF,
     node,
     storage,
     snapshotIndex: logIndex(0),
     scheduler: { soon: nothing, next: nothing },
     clock: { monotonicMs: () => host.now },
-    inbox: { submit: nothing },
-    intake: { submit: nothing },
-    reads: { submit: nothing },
     leadership: { isLeader: false },
     network: { flush: nothing, send: nothing },
     logWriter: {
@@ -70,23 +68,19 @@ function setup() {
         isWritten()
       },
     },
-    exchange: {
-      install: (snapshot, _write, isInstalled) => {
-        done.push(`install ${snapshot.metadata.index}`)
-        installs.push(isInstalled)
-      },
+    installSnapshot: (snapshot, _write, isInstalled) => {
+      done.push(`install ${snapshot.metadata.index}`)
+      installs.push(isInstalled)
     },
-    applier: {
-      isReady: () => true,
-      apply: ({ index }) => {
-        done.push(`apply ${index}`)
-        host.onApply(index)
-      },
+    canApply: () => true,
+    apply: ({ index }) => {
+      done.push(`apply ${index}`)
+      host.onApply(index)
     },
-    upkeep: { keepsUp: () => true },
-    reactions: { onApplied: nothing },
+    backendKeepsUp: () => true,
+    onApplied: nothing,
   })
-  const loop = new RaftLoop(member)
+  const loop = new RaftLoop(options)
   return { loop, readies, done, installs, host }
 }
 

@@ -2,7 +2,7 @@
 // whose intervals the test ends.
 import { beforeEach, expect, test } from 'vitest'
 import { StoreUpkeep } from '../../src/member/store-upkeep.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 let story: string[]
 let world: { isStopped: boolean; isReplacing: boolean }
@@ -20,18 +20,16 @@ beforeEach(() => {
     },
   })
   upkeep = new StoreUpkeep(
-    memberWith({
-      get isStopped() {
-        return world.isStopped
-      },
+    optionsWith({
+      runState: world,
       settings: { backendBatchIntervalMs: 100 },
       exchange: world,
-      state: { backend },
       every: (intervalMs, work) => {
         story.push(`each ${intervalMs} ms`)
         endInterval = work as () => void
       },
       loop: { writeDeferred: () => story.push('log') },
+      current: { state: { backend } },
     }),
   )
   upkeep.start()

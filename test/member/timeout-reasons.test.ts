@@ -2,10 +2,10 @@
 // out of time in each state of the leadership and of the connections.
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId, NO_MEMBER, requestId } from '../../src/base/ids.js'
-import { Intake } from '../../src/member/intake.js'
+import { Intake, type IntakeOptions } from '../../src/member/intake.js'
 import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
 import { PutRequest } from '../../src/wire/rpc.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const ELECTION_MS = 1000
 /** When the proposal is made; it has run out of time at LATE_MS. */
@@ -23,7 +23,7 @@ interface Situation {
 }
 
 function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
-  const member = memberWith({
+  const options = optionsWith<IntakeOptions>({
     floods: { heldBytes: 0 },
     id: SELF,
     settings: { electionTimeoutMs: ELECTION_MS, requestBytesMax: 1000 },
@@ -36,12 +36,14 @@ function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
     requestIds: { next: () => requestId(7n) },
     leadership: { leaderId, electedMs, isLeader: leaderId === SELF },
     network: { activeSinceMs: (id: bigint) => activeSince.get(id) },
-    state: { membership: { votingMembers: () => [SELF, SECOND, THIRD].map((id) => ({ id })) } },
     proposals: new Proposals(),
-    loop: { appliedIndex: logIndex(0), poke: () => undefined },
+    loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
+    current: {
+      state: { membership: { votingMembers: () => [SELF, SECOND, THIRD].map((id) => ({ id })) } },
+    },
   })
   const outcomes: ProposalOutcome[] = []
-  const intake = new Intake(member)
+  const intake = new Intake(options)
   intake.propose('put', PutRequest.encode({}), (outcome) => void outcomes.push(outcome))
   intake.expire(LATE_MS)
   const [outcome] = outcomes

@@ -2,10 +2,10 @@
 // texts survive their bytes. Method: an intake over a core that only keeps what it is given.
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, requestId } from '../../src/base/ids.js'
-import { Intake } from '../../src/member/intake.js'
+import { Intake, type IntakeOptions } from '../../src/member/intake.js'
 import { Proposals } from '../../src/member/proposals.js'
 import { V2Request } from '../../src/wire/v2-request.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const put = (Val: string): V2Request => V2Request.create({ Method: 'PUT', Path: '/1/a', Val })
 
@@ -13,7 +13,7 @@ function createIntake(): { intake: Intake; proposals: Proposals; datas: Uint8Arr
   const proposals = new Proposals()
   const datas: Uint8Array[] = []
   let ids = 0n
-  const member = memberWith({
+  const options = optionsWith<IntakeOptions>({
     settings: { electionTimeoutMs: 1000 },
     node: {
       basicStatus: () => ({ softState: { role: 'leader' } }),
@@ -29,9 +29,9 @@ function createIntake(): { intake: Intake; proposals: Proposals; datas: Uint8Arr
     leadership: { leaderId: memberId(1n) },
     proposals,
     floods: { onSmallWrite: () => undefined },
-    loop: { appliedIndex: logIndex(0), poke: () => undefined },
+    loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
   })
-  return { intake: new Intake(member), proposals, datas }
+  return { intake: new Intake(options), proposals, datas }
 }
 
 describe('a v2 entry', () => {

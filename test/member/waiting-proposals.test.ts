@@ -4,12 +4,12 @@ import { expect, test } from 'vitest'
 import { logIndex, memberId, requestId, revision } from '../../src/base/ids.js'
 import { NOBODY } from '../../src/core/auth/authorise.js'
 import { FLOOD_WRITES_MIN, Floods } from '../../src/member/floods.js'
-import { Intake } from '../../src/member/intake.js'
+import { Intake, type IntakeOptions } from '../../src/member/intake.js'
 import { type Proposal, type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
 import { WaitingProposals } from '../../src/member/waiting-proposals.js'
 import { PutRequest } from '../../src/wire/rpc.js'
 import { ManualScheduler } from './loop-group.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const MEGABYTE = 1_000_000
 /** What proposals consist of: no one writes into them, and to make 100 of them anew takes longer than the tests. */
@@ -26,7 +26,7 @@ function setup(logBytesMax?: number) {
   const clock = { monotonicMs: () => nowMs, wallMs: () => 0 }
   const scheduler = new ManualScheduler()
   const floods = new Floods({ clock, scheduler, log: { warn: () => undefined } })
-  const member = memberWith({
+  const options = optionsWith<IntakeOptions>({
     settings: { electionTimeoutMs: 1000, requestBytesMax: 2 * MEGABYTE, logBytesMax },
     node: {
       basicStatus: () => ({ softState: { role: 'leader' } }),
@@ -42,11 +42,11 @@ function setup(logBytesMax?: number) {
     leadership: { leaderId: memberId(1n), isLeader: true, electedMs: 0 },
     network: { activeSinceMs: () => 0 },
     id: memberId(1n),
-    state: { membership: { votingMembers: () => [{ id: 1n }] } },
     proposals,
-    loop: { appliedIndex: logIndex(0), poke: () => undefined },
+    loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
+    current: { state: { membership: { votingMembers: () => [{ id: 1n }] } } },
   })
-  const intake = new Intake(member)
+  const intake = new Intake(options)
   const codes: string[] = []
   const propose = (key: string, bytes: number, caller = NOBODY, remoteAddress?: string): void =>
     intake.propose(

@@ -12,17 +12,17 @@ import {
   ZERO_INDEX,
 } from '../../src/base/ids.js'
 import { Lessor } from '../../src/core/lease/lessor.js'
-import { Compactor } from '../../src/member/compactor.js'
-import { LeaseKeeper } from '../../src/member/lease-keeper.js'
+import { Compactor, type CompactorOptions } from '../../src/member/compactor.js'
+import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease-keeper.js'
 import type { LeaseAnswer } from '../../src/member/member-parts.js'
 import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
-import { Reads } from '../../src/member/reads.js'
+import { Reads, type ReadsOptions } from '../../src/member/reads.js'
 import { RequestIds } from '../../src/member/request-ids.js'
 import { systemEntropy } from '../../src/platform/system.js'
 import type { Entropy } from '../../src/ports/clock.js'
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../../src/wire/rpc.js'
 import { ManualScheduler } from './loop-group.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 /** Draws these numbers one after the other, and then no more. */
 const drawn = (...numbers: readonly number[]): Entropy => {
@@ -163,7 +163,7 @@ describe('Reads', () => {
     const ended: string[] = []
     const world = { nowMs: 0 }
     let next = 0
-    const member = memberWith({
+    const options = optionsWith<ReadsOptions>({
       settings: { electionTimeoutMs: 1000 },
       clock: { monotonicMs: () => world.nowMs },
       requestIds: { nextBytes: () => new Uint8Array([++next]) },
@@ -171,9 +171,9 @@ describe('Reads', () => {
       leadership: { leaderId: memberId(1n) },
       log: { warn: () => undefined },
       exchange: { isReplacing: false },
-      loop: { appliedIndex: ZERO_INDEX, poke: () => undefined },
+      loop: { appliedIndex: ZERO_INDEX, noteInput: () => undefined, poke: () => undefined },
     })
-    const reads = new Reads(member)
+    const reads = new Reads(options)
     const add = (name: string, deadlineMs = TIMEOUT_MS): void => {
       world.nowMs = deadlineMs - TIMEOUT_MS
       reads.linearize((code) => ended.push(`${name} ${code ?? 'ok'}`))
@@ -314,19 +314,19 @@ describe('Compactor', () => {
       compactionHashes: () => [{ revision: 9, hash: 5 }],
     }
     const exchange = { isReplacing: false }
-    const member = memberWith({
+    const options = optionsWith<CompactorOptions>({
       scheduler,
       exchange,
       settings: { compactionBatchLimit: 100, compactionSleepMs: 10 },
       clock: { monotonicMs: () => ++nowMs },
-      state: { store },
       observer: {
         compactionPaused: (tookMs, rows) => figures.push(`${tookMs} ms, ${rows} rows`),
         compactionFinished: (tookMs) => figures.push(`done after ${tookMs} ms`),
       },
       events: { compacted: (at, _tookMs, _size, hash) => figures.push(`${at} has hash ${hash}`) },
+      current: { state: { store } },
     })
-    const compactor = new Compactor(member)
+    const compactor = new Compactor(options)
     compactor.poke()
     expect(scheduler.runLater()).toBe(false)
     store.left = 3
@@ -361,16 +361,15 @@ describe('Compactor', () => {
 
 describe('LeaseKeeper', () => {
   const id = leaseId(7n)
-  function setup(options: { checkpoints?: boolean } = {}) {
-    const lessor = new Lessor({ minimumTtl: 2, ...options })
+  function setup(lessorOptions: { checkpoints?: boolean } = {}) {
+    const lessor = new Lessor({ minimumTtl: 2, ...lessorOptions })
     const proposed: string[] = []
     const answers: string[] = []
     const forwarded: ((answer: LeaseAnswer) => void)[] = []
     const clock = { nowMs: 0 }
-    const member = memberWith({
+    const options = optionsWith<LeaseKeeperOptions>({
       clock: { monotonicMs: () => clock.nowMs },
       settings: { tickMs: 100 },
-      state: { lessor, auth: { isEnabled: false } },
       leadership: { isLeader: true },
       loop: { appliedIndex: ZERO_INDEX },
       node: { committed: ZERO_INDEX },
@@ -386,9 +385,10 @@ describe('LeaseKeeper', () => {
         },
       },
       reads: { linearize: (done) => done(undefined) },
-      leaseQuestions: { forwardKeepAlive: (_id, done) => forwarded.push(done) },
+      forwarder: { keepAlive: (_id, done) => forwarded.push(done) },
+      current: { state: { lessor, auth: { isEnabled: false } } },
     })
-    const keeper = new LeaseKeeper(member)
+    const keeper = new LeaseKeeper(options)
     const renew = (): void =>
       keeper.renew(id, (outcome) =>
         answers.push(outcome.kind === 'renewed' ? `${outcome.ttlSeconds} s` : outcome.code),

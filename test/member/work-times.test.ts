@@ -9,7 +9,7 @@ import { WorkTimes } from '../../src/member/work-times.js'
 import { openOperation, sealEncoded, type V3Request } from '../../src/wire/raft-envelope.js'
 import { LeaseGrantRequest, PutRequest, RangeRequest, TxnRequest } from '../../src/wire/rpc.js'
 import { encodeV2Operation, V2Request } from '../../src/wire/v2-request.js'
-import { memberWith } from './member-with.js'
+import { optionsWith } from './options-with.js'
 
 const WARNING_MS = 100
 const SLOWEST_ABOVE_MS = 50
@@ -30,7 +30,7 @@ beforeEach(() => {
     (...given: readonly unknown[]): unknown =>
       calls.push([name, ...given])
   times = new WorkTimes(
-    memberWith({
+    optionsWith({
       clock: { monotonicMs: () => nowMs },
       settings: { warningApplyMs: WARNING_MS },
       events: {

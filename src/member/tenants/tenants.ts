@@ -1,13 +1,14 @@
 import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import type { Caller } from '../../core/auth/authorise.js'
-import { type Tenant, type TenantLimit, tenantsIn } from '../../core/auth/tenant-role.js'
+import type { Tenant, TenantLimit } from '../../core/auth/tenant-role.js'
 import type { StoreEvents } from '../../core/mvcc/store-event.js'
 import type { CallerPlace } from '../../ports/rpc.js'
 import { type Operation, openOperation } from '../../wire/raft-envelope.js'
 import type { PutRequest } from '../../wire/rpc.js'
-import type { ProposalDone } from '../intake.js'
-import type { MemberAssembly } from '../member-assembly.js'
+import type { CurrentState } from '../current-state.js'
+import type { Intake, ProposalDone } from '../intake.js'
+import type { MemberOptions } from '../member-options.js'
 import { type TenantAccount, TenantAccounts } from './tenant-accounts.js'
 import { type Demand, type Demands, demandsOf } from './tenant-demands.js'
 
@@ -30,17 +31,9 @@ export interface TenantFigures {
   readonly refusals: number
 }
 
-type TenantMember = Pick<MemberAssembly, 'clock' | 'hub' | 'intake' | 'scheduler' | 'state'> & {
-  tenants: Tenants | undefined
-}
-
-/** Looks up which tenants there are: at the start, when roles change, and with another state. */
-export function followTenants(member: TenantMember, isSameState: boolean): void {
-  const found = tenantsIn(member.state.auth)
-  if (found.length === 0 && member.tenants === undefined) return
-  const before = isSameState ? member.tenants : undefined
-  member.tenants = found.length === 0 ? undefined : new Tenants(member, found, before)
-  member.hub.limitWatches(member.tenants)
+export interface TenantsOptions extends Pick<MemberOptions, 'clock' | 'scheduler'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly intake: Pick<Intake, 'propose'>
 }
 
 /**
@@ -48,14 +41,15 @@ export function followTenants(member: TenantMember, isSameState: boolean): void 
  * members alike, those of etcd too. What the tenants use is counted from what was applied.
  */
 export class Tenants {
-  readonly #member: TenantMember
+  readonly #options: TenantsOptions
   readonly #accounts: TenantAccounts
+  #isRetired = false
 
-  constructor(member: TenantMember, tenants: readonly Tenant[], before?: Tenants) {
-    this.#member = member
+  constructor(options: TenantsOptions, tenants: readonly Tenant[], before?: Tenants) {
+    this.#options = options
     this.#accounts = new TenantAccounts(tenants, before === undefined ? [] : before.#accounts.all)
     for (const { usage } of this.#accounts.all) usage.watches = 0
-    if (this.#next() !== undefined) member.scheduler.soon(() => this.#countSome())
+    if (this.#next() !== undefined) options.scheduler.soon(() => this.#countSome())
   }
 
   get figures(): readonly TenantFigures[] {
@@ -64,6 +58,11 @@ export class Tenants {
       const { bytes, watches, refusals } = usage
       return { tenant, bytes, keys: this.#keysOf(account), watches, refusals }
     })
+  }
+
+  /** Stops the initial usage count: this set of tenants is no longer in force. */
+  retire(): void {
+    this.#isRetired = true
   }
 
   /** Proposes what leaves each tenant within its limits. */
@@ -75,7 +74,7 @@ export class Tenants {
     place?: CallerPlace,
     put?: PutRequest,
   ): void {
-    const { intake } = this.#member
+    const { intake } = this.#options
     const demands = this.#demandsOf(operation, encoded)
     if (demands === undefined || demands.size === 0) {
       intake.propose(operation, encoded, done, caller, place, put)
@@ -96,7 +95,8 @@ export class Tenants {
 
   /** Keys were changed by one entry. Called before its proposal is settled. */
   changed(operation: Operation, events: StoreEvents): void {
-    const { clock, state } = this.#member
+    const { clock } = this.#options
+    const { state } = this.#options.current
     const nowMs = clock.monotonicMs()
     for (const event of events) {
       let account = this.#accounts.of(event.key)
@@ -137,7 +137,7 @@ export class Tenants {
 
   #demandsOf(operation: Operation, encoded: Uint8Array): Demands | undefined {
     if (operation !== 'put' && operation !== 'txn' && operation !== 'deleteRange') return undefined
-    const { liveBytes } = this.#member.state.store
+    const { liveBytes } = this.#options.current.state.store
     return demandsOf(openOperation(operation, encoded), { accounts: this.#accounts, liveBytes })
   }
 
@@ -159,7 +159,7 @@ export class Tenants {
     const isMoreKeys = maxKeys !== undefined && keys > 0
     if (isMoreKeys && this.#keysOf(account) + underWay.keys + keys > maxKeys) return 'maxKeys'
     if (writesPerSecond === undefined) return undefined
-    const writes = writesAt(account, this.#member.clock.monotonicMs()) + underWay.writes
+    const writes = writesAt(account, this.#options.clock.monotonicMs()) + underWay.writes
     return writes >= writesPerSecond ? 'writesPerSecond' : undefined
   }
 
@@ -173,7 +173,7 @@ export class Tenants {
   }
 
   #keysOf({ start, end }: TenantAccount): number {
-    return this.#member.state.store.countNow(start, end)
+    return this.#options.current.state.store.countNow(start, end)
   }
 
   #next(): TenantAccount | undefined {
@@ -182,14 +182,14 @@ export class Tenants {
 
   /** Counts what was there before the tenant, or the member, a piece at a time. */
   #countSome(): void {
-    const account = this.#member.tenants === this ? this.#next() : undefined
+    const account = this.#isRetired ? undefined : this.#next()
     if (account?.usage.countedTo === undefined) return
     const { usage, end } = account
-    const { liveBytes } = this.#member.state.store
+    const { liveBytes } = this.#options.current.state.store
     const { bytes, next } = liveBytes.within(account.usage.countedTo, end, COUNTED_KEYS_MAX)
     usage.bytes += bytes
     usage.countedTo = next
-    this.#member.scheduler.soon(() => this.#countSome())
+    this.#options.scheduler.soon(() => this.#countSome())
   }
 }
 

@@ -1,4 +1,4 @@
-import type { MemberAssembly } from '../../src/member/member-assembly.js'
+import { RunState } from '../../src/member/run-state.js'
 
 type Plain = string | number | bigint | boolean | null | undefined | Uint8Array
 /** As much of something as a test needs: any of its fields, and functions that return anything. */
@@ -8,6 +8,6 @@ type Part<Whole> = Whole extends Plain
     ? (...given: Given) => unknown
     : { readonly [Name in keyof Whole]?: Part<Whole[Name]> | undefined }
 
-/** The member that a part under test belongs to, with what this part looks at. */
-export const memberWith = (given: Part<MemberAssembly>): MemberAssembly =>
-  given as unknown as MemberAssembly
+/** Options for a part under test: only those that the test uses, of a member that is running. */
+export const optionsWith = <Options>(given: Part<NoInfer<Options>>): Options =>
+  ({ runState: new RunState(), ...(given as object) }) as Options
