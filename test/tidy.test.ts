@@ -49,15 +49,6 @@ describe('the checker', () => {
     )
     write('platform/disk.ts', 'export const open = 1\n')
     write('net/key.ts', 'export const key = 1\n')
-    // Parts name the type of what joins them.
-    write(
-      'member/member-assembly.ts',
-      "import { Part } from './part.js'\nexport const all = Part\n",
-    )
-    write(
-      'member/part.ts',
-      "import type { all } from './member-assembly.js'\nexport const Part = 1 as typeof all\n",
-    )
     write('api/keys.ts', "export type Loop = import('../member/loop.js').Loop\n")
     const findings = tidySource(scratch).join('\n')
     expect(findings).toContain('base (0) imports app')

@@ -96,12 +96,6 @@ export const HANDED_IN: Readonly<Record<string, readonly string[]>> = {
   api: ['member'],
 }
 
-/**
- * Files that join the parts beside them. A part holds the whole and names its type, so these imports of
- * types are no cycles.
- */
-export const KNOWN_TO_ITS_PARTS: readonly string[] = ['member/member-assembly.ts']
-
 /** The table in ARCHITECTURE.md. */
 export function layersTable(): string {
   const rows = LAYERS.map(

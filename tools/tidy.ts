@@ -1,7 +1,7 @@
 /** House rules that no linter knows: layers, purity, banned words. Run as a test (test/tidy.test.ts). */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { HANDED_IN, KNOWN_TO_ITS_PARTS, LAYERS, PARTS_APART } from './layers.js'
+import { HANDED_IN, LAYERS, PARTS_APART } from './layers.js'
 
 const LAYER_OF = new Map(LAYERS.map((layer) => [layer.folder, layer]))
 /** The program's entry points stand above every folder. */
@@ -161,19 +161,10 @@ export function importCycles(src: string): string[] {
   const edges = new Map<string, string[]>()
   for (const file of sourceFiles(src)) {
     const text = readFileSync(file, 'utf8')
-    const targets = [...text.matchAll(/^(import|export) ([^']*)from '(\.[^']+)'/gm)].map(
-      ([, , what = '', path = '']) => ({
-        isOfTypes: what.startsWith('type '),
-        target: resolve(dirname(file), path).replace(/\.js$/, '.ts'),
-      }),
+    const targets = [...text.matchAll(/^(?:import|export) [^']*from '(\.[^']+)'/gm)].map(
+      ([, path = '']) => resolve(dirname(file), path).replace(/\.js$/, '.ts'),
     )
-    const isOfTheWhole = (target: string): boolean =>
-      KNOWN_TO_ITS_PARTS.includes(relative(src, target))
-    const counted = targets.filter(({ isOfTypes, target }) => !isOfTypes || !isOfTheWhole(target))
-    edges.set(
-      file,
-      counted.map(({ target }) => target),
-    )
+    edges.set(file, targets)
   }
   const cycles: string[] = []
   const state = new Map<string, 'open' | 'done'>()
