@@ -7,7 +7,7 @@ export interface AskOthersOptions extends Pick<MemberOptions, 'id' | 'leaderCall
   readonly current: Pick<CurrentState, 'state'>
 }
 
-/** Asks all other members for the versions that they run. */
+/** Fetches the server version of every other member. */
 export function askOthers(
   { id: self, leaderCalls, network, current }: AskOthersOptions,
   done: (others: readonly OtherServer[]) => void,

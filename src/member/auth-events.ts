@@ -4,7 +4,9 @@ import type { AuthObserver, V3AuthState } from '../core/auth/v3-auth-state.js'
 import type { Log, LogFields } from '../ports/log.js'
 import type { Operation, V3Request } from '../wire/raft-envelope.js'
 
-/** Reports applied changes to users and roles, to the log in etcd's words and to the observer. */
+/**
+ * Reports applied changes to users and roles to the observer, and logs them with etcd's messages.
+ */
 export class AuthEvents {
   readonly #log: Log
   readonly #observer: AuthObserver | undefined
@@ -16,8 +18,9 @@ export class AuthEvents {
 
   applied(entry: V3Request, outcome: ApplyOutcome): void {
     if (outcome.kind === 'failed') return
-    const [message, fields] = lineOf(entry) ?? []
-    // The bundle puts the place of the call before the first argument: no list can stand there.
+    const [message, fields] = logLineOf(entry) ?? []
+    // The bundler inserts the call site before the first argument, so the arguments cannot be
+    // spread.
     if (message !== undefined) this.#log.info(message, fields)
     switch (entry.operation) {
       case 'authenticate': {
@@ -40,28 +43,28 @@ export class AuthEvents {
   }
 
   /**
-   * A snapshot stands for entries that were never applied here. Where they changed users, any of
-   * them may have ended tokens, so all end: clients sign in again.
+   * A snapshot covers entries that were never applied here. If they changed users or roles, they
+   * may have invalidated any token, so all tokens are invalidated and clients authenticate again.
    */
   replaced(before: V3AuthState, now: V3AuthState): void {
     if (before.revision !== now.revision || !now.isEnabled) this.#observer?.disabled()
   }
 }
 
-const TAKING: ReadonlySet<Operation> = new Set<Operation>([
+const REVOKING_OPERATIONS: ReadonlySet<Operation> = new Set<Operation>([
   'authEnable',
   'authUserDelete',
   'authUserRevokeRole',
   'authRoleDelete',
-  // It may narrow one that was there.
+  // A grant can replace an existing permission with a narrower one.
   'authRoleGrantPermission',
   'authRoleRevokePermission',
 ])
 
-/** Whether someone may have fewer rights after such an operation. */
-export const mayTakeRights = (operation: Operation): boolean => TAKING.has(operation)
+/** Whether the operation can reduce a user's permissions. */
+export const mayTakeRights = (operation: Operation): boolean => REVOKING_OPERATIONS.has(operation)
 
-function lineOf(entry: V3Request): readonly [string, LogFields] | undefined {
+function logLineOf(entry: V3Request): readonly [string, LogFields] | undefined {
   switch (entry.operation) {
     case 'authEnable':
       return ['enabled authentication', {}]

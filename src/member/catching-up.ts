@@ -3,11 +3,11 @@ import type { MemberOptions } from './member-options.js'
 
 /** Entries are no longer retained for a follower that has not responded for this long, ms. */
 const SILENCE_MS_MAX = 30_000
-/** Nor once the in-memory Raft log has more payload than this, bytes. */
+/** Nor once the in-memory Raft log holds more payload bytes than this. */
 const RETAINED_BYTES_MAX = 128 * 1024 ** 2
 /** Nor beyond this many extra entries: a small entry takes far more memory than its payload. */
 const RETAINED_ENTRIES_MAX = 1_000_000
-/** Between two polls of the followers' progress, ms. */
+/** Interval between polls of the followers' progress, ms. */
 const POLL_MS = 100
 
 interface Receiver {

@@ -11,9 +11,9 @@ import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
 import type { RunState } from './run-state.js'
 
-/** Between two looks at the cluster's version by the leader, ms. */
-const VERSION_PASS_MS = 4000
-/** Between two looks of the leader at v2 keys whose time is over, ms. */
+/** Interval at which the leader checks the cluster version, ms. */
+const VERSION_CHECK_MS = 4000
+/** Interval at which the leader expires v2 keys, ms. */
 const V2_SYNC_MS = 500
 
 export interface ClusterSupervisorOptions
@@ -21,39 +21,38 @@ export interface ClusterSupervisorOptions
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'isLeader'>
-  readonly intake: Pick<Intake, 'propose' | 'proposeV2'>
+  readonly admission: Pick<Intake, 'propose' | 'proposeV2'>
 }
 
 /**
- * What the leader looks after besides leases: the cluster's version, and v2 keys whose time is
- * over.
+ * The leader's periodic tasks other than leases: updating the cluster version and expiring v2 keys.
  */
 export class ClusterSupervisor {
   readonly #options: ClusterSupervisorOptions
-  /** From asking the others for their versions until what follows from it is applied. */
+  /** True from the request for the members' versions until the resulting proposal has completed. */
   #isDeciding = false
-  #nextVersionPassMs = 0
+  #nextVersionCheckMs = 0
   #nextV2SyncMs = 0
 
   constructor(options: ClusterSupervisorOptions) {
     this.#options = options
   }
 
-  /** Decides on the cluster's version without a wait for the next pass. */
+  /** Checks the cluster version now instead of at the next interval. */
   decideNow(): void {
-    this.#nextVersionPassMs = 0
+    this.#nextVersionCheckMs = 0
     this.tick()
   }
 
   tick(nowMs = this.#options.clock.monotonicMs()): void {
     if (!this.#options.leadership.isLeader || this.#options.runState.isStopped) return
-    if (nowMs >= this.#nextVersionPassMs) this.#superviseVersion(nowMs)
+    if (nowMs >= this.#nextVersionCheckMs) this.#superviseVersion(nowMs)
     if (nowMs >= this.#nextV2SyncMs) this.#superviseV2Expiry(nowMs)
   }
 
   #superviseVersion(nowMs: number): void {
     if (this.#isDeciding) return
-    this.#nextVersionPassMs = nowMs + VERSION_PASS_MS
+    this.#nextVersionCheckMs = nowMs + VERSION_CHECK_MS
     this.#isDeciding = true
     askOthers(this.#options, (others) => {
       this.#proposeVersion(others, () => {
@@ -63,7 +62,7 @@ export class ClusterSupervisor {
   }
 
   #proposeVersion(others: readonly OtherServer[], done: () => void): void {
-    const { intake, leadership, log } = this.#options
+    const { admission, leadership, log } = this.#options
     const { state } = this.#options.current
     const { isStopped } = this.#options.runState
     const before = state.membership.version
@@ -84,20 +83,20 @@ export class ClusterSupervisor {
     }
     const ver = formatVersion(version)
     if (form === 'v3') {
-      intake.propose('clusterVersionSet', ClusterVersionSetRequest.encode({ ver }), done)
+      admission.propose('clusterVersionSet', ClusterVersionSetRequest.encode({ ver }), done)
       return
     }
     const request = V2Request.create({ Method: 'PUT', Path: CLUSTER_VERSION_PATH, Val: ver })
-    intake.proposeV2(request, done)
+    admission.proposeV2(request, done)
   }
 
-  /** Keys whose time is over go on all members together, by an entry that names the time. */
+  /** Proposes a SYNC entry with the current time, so that all members expire the same keys. */
   #superviseV2Expiry(nowMs: number): void {
-    const { clock, intake } = this.#options
+    const { clock, admission } = this.#options
     const { state } = this.#options.current
     if (!state.v2.hasTtlKeys) return
     this.#nextV2SyncMs = nowMs + V2_SYNC_MS
     const Time = BigInt(Math.floor(clock.wallMs())) * 1_000_000n
-    intake.proposeV2(V2Request.create({ Method: 'SYNC', Time }), () => undefined)
+    admission.proposeV2(V2Request.create({ Method: 'SYNC', Time }), () => undefined)
   }
 }

@@ -18,11 +18,11 @@ export interface CompactorOptions
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
 }
 
-/** Carries compactions out in slices between other work, and reports their end. */
+/** Runs MVCC compactions in batches between other work, and reports their completion. */
 export class Compactor {
   readonly #options: CompactorOptions
   #waiters: Waiter[] = []
-  /** When the compaction under way freed its first rows, ms. */
+  /** When the running compaction deleted its first rows, monotonic ms. */
   #startedMs: number | undefined
   #isScheduled = false
   #isStopped = false
@@ -31,7 +31,10 @@ export class Compactor {
     this.#options = options
   }
 
-  /** A compaction was applied, or one was cut off by a restart: its rows are freed from now on. */
+  /**
+   * Schedules the next batch if a compaction is pending: newly applied, or interrupted by a
+   * restart.
+   */
   poke(): void {
     const { scheduler, settings } = this.#options
     const { state } = this.#options.current
@@ -39,11 +42,11 @@ export class Compactor {
     this.#isScheduled = true
     scheduler.later(settings.compactionSleepMs, () => {
       this.#isScheduled = false
-      this.#slice()
+      this.#runBatch()
     })
   }
 
-  /** Runs `done` once everything below the revision is freed (`physical`). */
+  /** Calls `done` once all rows below the revision are deleted (a `physical` compaction). */
   whenFinished(revision: Revision, done: () => void): void {
     if (this.#options.current.state.store.finishedCompactRevision >= revision) done()
     else this.#waiters.push({ revision, done })
@@ -54,12 +57,12 @@ export class Compactor {
     this.#waiters = []
   }
 
-  #slice(): void {
+  #runBatch(): void {
     if (this.#isStopped) return
     const { exchange, settings } = this.#options
     const { state } = this.#options.current
     const rowsMax = buggify('member/compact-one-row') ? 1 : settings.compactionBatchLimit
-    // Nothing is freed in a store that a received snapshot is about to replace.
+    // Skip the batch if a received snapshot is about to replace the MVCC store.
     if (state.store.isCompacting && !exchange.isReplacing) this.#compactSome(state.store, rowsMax)
     const finished = state.store.finishedCompactRevision
     const ready = this.#waiters.filter((waiter) => waiter.revision <= finished)
@@ -81,7 +84,7 @@ export class Compactor {
     this.#startedMs = undefined
   }
 
-  /** The last row below the revision is freed; the time is from the first slice, with pauses. */
+  /** The last row was deleted. `tookMs` counts from the first batch and includes the pauses. */
   #onFinished(store: MvccStore, tookMs: number): void {
     const { events, observer } = this.#options
     const { state } = this.#options.current

@@ -2,7 +2,7 @@ import type { ConfState } from '../wire/raftpb.js'
 
 const list = (ids: readonly bigint[]): string => `[${ids.join(',')}]`
 
-/** Raft's configuration as bucket `meta` holds it: JSON with decimal ids. */
+/** Encodes the Raft configuration as it is stored in bucket `meta`: JSON with decimal ids. */
 export function encodeConfState(state: ConfState): Uint8Array {
   const fields = [
     `"voters":${list(state.voters)}`,

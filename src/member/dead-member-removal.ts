@@ -15,11 +15,11 @@ import type { MemberOptions } from './member-options.js'
 import type { MembershipDone } from './membership-changes.js'
 import type { RunState } from './run-state.js'
 
-/** Between two looks at who is connected, ms. */
-const LOOK_MS = 1000
-/** Between two questions of the leader to the others, as long as a member is dead, ms. */
-const ASK_MS = 5000
-/** So long a member that was turned away counts as one that waits: it asks each 15 s, ms. */
+/** Interval between checks of which members are connected, ms. */
+const CHECK_INTERVAL_MS = 1000
+/** Interval at which the leader collects silence reports while a member seems dead, ms. */
+const COLLECT_INTERVAL_MS = 5000
+/** How long a rejected join counts as waiting, ms. A joining member retries every 15 s. */
 const JOIN_WAITS_MS = 30_000
 
 interface Seen {
@@ -28,7 +28,7 @@ interface Seen {
   readonly voterCount: number
 }
 
-/** What a member says that keeps no notes: who is connected now. */
+/** The report of a member that does not track silences: the members that are connected now. */
 export function connectedReport({
   id: self,
   network,
@@ -54,24 +54,24 @@ export interface DeadMembersOptions
 }
 
 /**
- * Notes on each member when the others were last heard. The leader removes one that no one has
- * heard for `replaceDeadAfterMs`, once another has taken its place
- * (`--replace-dead-members-after`). Made only when that is set.
+ * Tracks when each other member was last heard from. The leader removes a member that no one has
+ * heard from for `replaceDeadAfterMs`, once a replacement has joined. Exists only if
+ * `--replace-dead-members-after` is set.
  */
 export class DeadMembers {
   readonly #options: DeadMembersOptions
   readonly #deadAfterMs: number
   readonly #seen = new Map<MemberId, Seen>()
-  #nextLookMs = 0
-  #nextAskMs = 0
-  #turnedAwayMs = Number.NEGATIVE_INFINITY
-  /** From asking the others until what follows from it is applied. */
+  #nextCheckMs = 0
+  #nextCollectMs = 0
+  #joinRejectedMs = Number.NEGATIVE_INFINITY
+  /** True from the request for reports until the resulting removal, if any, has completed. */
   #isDeciding = false
-  /** What the log said last, so that it says it once. */
-  #said = ''
-  /** Members that this one removed as the leader. */
+  /** The last reason that was logged, so that it is not repeated. */
+  #loggedReason = ''
+  /** Number of members that this member removed as the leader. */
   removedCount = 0
-  /** Those that are dead now, as this member knows. */
+  /** Number of members that are dead now, as seen by this member. */
   deadCount = 0
 
   constructor(options: DeadMembersOptions, deadAfterMs: number) {
@@ -79,41 +79,41 @@ export class DeadMembers {
     this.#deadAfterMs = deadAfterMs
   }
 
-  /** A member that wants to join found no place: the cluster has all learners that it may have. */
-  joinTurnedAway(): void {
-    this.#turnedAwayMs = this.#options.clock.monotonicMs()
+  /** A join was rejected because the cluster has its maximum number of learners. */
+  onJoinRejected(): void {
+    this.#joinRejectedMs = this.#options.clock.monotonicMs()
   }
 
   report(): SilenceReport {
     const nowMs = this.#options.clock.monotonicMs()
-    this.#look(nowMs)
+    this.#checkConnections(nowMs)
     const silences = new Map<MemberId, Silence>()
     for (const [id, { heardMs, wasHeard, voterCount }] of this.#seen)
       silences.set(id, { silentMs: nowMs - heardMs, wasHeard, voterCount })
-    return { silences, isJoinWaiting: nowMs - this.#turnedAwayMs < JOIN_WAITS_MS }
+    return { silences, isJoinWaiting: nowMs - this.#joinRejectedMs < JOIN_WAITS_MS }
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#nextLookMs) return
-    this.#nextLookMs = nowMs + LOOK_MS
-    this.#look(nowMs)
+    if (nowMs < this.#nextCheckMs) return
+    this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS
+    this.#checkConnections(nowMs)
     const { leadership } = this.#options
     const { isStopped } = this.#options.runState
-    if (!leadership.isLeader || isStopped || this.#isDeciding || nowMs < this.#nextAskMs) return
-    // One that this member never reached may have been silent for long: another one knows.
+    if (!leadership.isLeader || isStopped || this.#isDeciding || nowMs < this.#nextCollectMs) return
+    // A member that this one never reached may have been silent for long; only the others know.
     const isAnySuspect = [...this.#seen.values()].some(({ heardMs, wasHeard }) =>
       wasHeard ? nowMs - heardMs >= this.#deadAfterMs : heardMs < nowMs,
     )
     if (!isAnySuspect) {
-      this.#said = ''
+      this.#loggedReason = ''
       return
     }
-    this.#nextAskMs = nowMs + ASK_MS
+    this.#nextCollectMs = nowMs + COLLECT_INTERVAL_MS
     this.#isDeciding = true
-    this.#askOthers((reports) => this.#decide(reports))
+    this.#collectReports((reports) => this.#decide(reports))
   }
 
-  #look(nowMs: number): void {
+  #checkConnections(nowMs: number): void {
     const { id: self, network } = this.#options
     const { state } = this.#options.current
     const { membership } = state
@@ -136,8 +136,8 @@ export class DeadMembers {
     this.deadCount = deadCount
   }
 
-  /** `done` gets the reports, or undefined when a member that is connected did not answer. */
-  #askOthers(done: (reports: readonly SilenceReport[] | undefined) => void): void {
+  /** `done` gets the reports, or undefined if a connected member did not respond. */
+  #collectReports(done: (reports: readonly SilenceReport[] | undefined) => void): void {
     const { id: self, leaderCalls, network } = this.#options
     const { state } = this.#options.current
     const others = state.membership
@@ -147,7 +147,7 @@ export class DeadMembers {
       const reports: SilenceReport[] = [this.report()]
       for (const answer of answers) {
         if (answer === 'silent') return done(undefined)
-        // Members of etcd cannot say whom they hear.
+        // Members that run etcd cannot report silences.
         if (answer !== 'unable') reports.push(answer)
       }
       done(reports)
@@ -177,15 +177,15 @@ export class DeadMembers {
   }
 
   #explain(next: Exclude<Replacement, { kind: 'remove' }>): void {
-    const said = next.kind === 'none' ? '' : `${next.member.id} ${next.why}`
-    if (said !== '' && said !== this.#said && next.kind === 'stay') {
+    const reason = next.kind === 'none' ? '' : `${next.member.id} ${next.why}`
+    if (reason !== '' && reason !== this.#loggedReason && next.kind === 'stay') {
       this.#options.log.warn('a dead member stays in the cluster', {
         ...fieldsOf(next.member),
         reason: next.why,
-        advice: 'start another member with --join, or this one again',
+        advice: 'start a replacement with --join, or restart the dead member',
       })
     }
-    this.#said = said
+    this.#loggedReason = reason
   }
 
   #remove(member: ClusterMember, silentMs: number): void {

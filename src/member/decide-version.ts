@@ -10,8 +10,8 @@ import { nextStepDown, type OtherServer } from '../core/membership/downgrade.js'
 import type { Membership } from '../core/membership/membership.js'
 
 /**
- * The cluster version that the leader should propose, or undefined when it is right or cannot be
- * decided now.
+ * The cluster version that the leader should propose; undefined if the current one is correct or no
+ * decision is possible yet.
  */
 export function decideVersion(
   membership: Pick<Membership, 'version' | 'downgrade'>,

@@ -18,7 +18,9 @@ import type { MemberOptions } from './member-options.js'
 import type { Reads } from './reads.js'
 import type { RunState } from './run-state.js'
 
-/** Between two looks whether a downgrade is complete, ms (`--downgrade-check-time`). */
+/**
+ * Default interval between checks whether a downgrade is complete, ms (`--downgrade-check-time`).
+ */
 const DOWNGRADE_CHECK_MS = 5000
 
 type Done = (failure: ErrorCode | undefined) => void
@@ -28,14 +30,14 @@ export interface DowngradeServiceOptions
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'isLeader'>
-  readonly intake: Pick<Intake, 'propose'>
+  readonly admission: Pick<Intake, 'propose'>
   readonly reads: Pick<Reads, 'linearize'>
 }
 
-/** Starts and ends downgrades of the cluster. Where its version then goes: decide-version.ts. */
+/** Validates, enables and cancels cluster downgrades. `decideVersion` then lowers the version. */
 export class DowngradeService {
   readonly #options: DowngradeServiceOptions
-  /** When `tick` has something to look at, monotonic ms. */
+  /** When `tick` next has work, monotonic ms. */
   nextCheckMs = 0
   #isChecking = false
 
@@ -43,7 +45,7 @@ export class DowngradeService {
     this.#options = options
   }
 
-  /** Whether the cluster can be taken to this version now. */
+  /** Checks whether the cluster can be downgraded to this version now. */
   validate(target: string, done: Done): void {
     const version = parseTarget(target)
     if (version === undefined) {
@@ -84,7 +86,7 @@ export class DowngradeService {
     })
   }
 
-  /** Members of etcd 3.4 end at such an entry, so none is proposed while one may be there. */
+  /** This entry crashes etcd 3.4, so it is not proposed while a member may run that version. */
   #propose(
     info: { readonly enabled: boolean; readonly ver: string },
     done: Done,
@@ -94,7 +96,7 @@ export class DowngradeService {
       const encoded = DowngradeInfoSetRequest.encode(info)
       const ended: ProposalDone = (outcome) =>
         done(outcome.kind === 'failed' ? outcome.code : undefined)
-      this.#options.intake.propose('downgradeInfoSet', encoded, ended, NOBODY, place)
+      this.#options.admission.propose('downgradeInfoSet', encoded, ended, NOBODY, place)
     }
     if (takesV3Entries(this.#options.current.state.membership.version)) {
       propose()
@@ -106,7 +108,7 @@ export class DowngradeService {
     })
   }
 
-  /** The leader ends a downgrade that has come to its end. */
+  /** On the leader, cancels the downgrade once it is complete. */
   tick(nowMs = this.#options.clock.monotonicMs()): void {
     const { leadership, log, settings } = this.#options
     const { isStopped } = this.#options.runState
@@ -130,7 +132,7 @@ export class DowngradeService {
 
 const knowsDowngrades = ({ version }: OtherServer): boolean => takesV3Entries(version)
 
-/** `3.4` or `3.4.2`: only major and minor count. */
+/** Accepts `3.4` or `3.4.2`; the patch version is ignored. */
 function parseTarget(text: string): Version | undefined {
   const version = parseVersion(text) ?? parseVersion(`${text}.0`)
   return version === undefined ? undefined : clusterVersionOf(version)

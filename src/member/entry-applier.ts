@@ -37,14 +37,14 @@ export interface EntryApplierOptions
   readonly network: Pick<PeerNetwork, 'addPeer' | 'updatePeer' | 'removePeer'>
   readonly times: Pick<WorkTimes, 'applied' | 'appliedV2'>
   readonly inbox: Pick<PeerInbox, 'removedFromCluster'>
-  readonly deadMembers?: Pick<DeadMembers, 'joinTurnedAway'> | undefined
+  readonly deadMembers?: Pick<DeadMembers, 'onJoinRejected'> | undefined
   readonly reactions: Pick<Reactions, 'onNewTerm' | 'onV3Applied' | 'onVersionLowered' | 'onFatal'>
 }
 
 /**
- * Applies committed entries in order. What an entry does to the backend is left out when the
- * backend has it already (a restart replays from the snapshot); the v2 tree, the membership and
- * raft's configuration always follow.
+ * Applies committed entries in order. A restart replays the Raft log from the last snapshot, so an
+ * entry's backend changes are skipped if the backend already has them. The v2 store, the membership
+ * and the Raft configuration are always updated.
  */
 export class EntryApplier {
   readonly #options: EntryApplierOptions
@@ -54,8 +54,8 @@ export class EntryApplier {
   }
 
   /**
-   * Whether the entry can be applied now. If not, `resume` is called once, in a later turn, when it
-   * may be looked at again.
+   * Whether the entry can be applied now. If not, `resume` is called once, in a later event-loop
+   * iteration, when it is worth asking again.
    */
   isReady(entry: Entry, resume: () => void): boolean {
     const { plainPasswords } = this.#options
@@ -72,22 +72,22 @@ export class EntryApplier {
       case 'EntryConfChange': {
         const change = ConfChange.decode(entry.data)
         if (change.type === 'UNKNOWN') {
-          this.#endAt(entry, 'a change of membership')
+          this.#failOnUnknown(entry, 'unknown type of membership change')
           return
         }
-        this.#reach(entry, isNew)
+        this.#advanceConsistentIndex(entry, isNew)
         this.#applyConfChange(change, isNew)
         return
       }
       case 'EntryConfChangeV2':
-        this.#reach(entry, isNew)
+        this.#advanceConsistentIndex(entry, isNew)
         this.#setConfState(
           this.#options.node.applyConfChange(ConfChangeV2.decode(entry.data)),
           isNew,
         )
         return
       case 'UNKNOWN':
-        this.#endAt(entry, 'its type')
+        this.#failOnUnknown(entry, 'unknown entry type')
         return
       default:
         exhaustive(entry.type)
@@ -95,34 +95,34 @@ export class EntryApplier {
   }
 
   /**
-   * Notes that the store is as of this entry. Not before it is known that the entry can be applied:
-   * a later version would take it for applied.
+   * Advances the backend's consistent index to this entry. Call it only once the entry is known to
+   * be supported: otherwise a later version would skip the entry as already applied.
    */
-  #reach(entry: Entry, isNew: boolean): void {
+  #advanceConsistentIndex(entry: Entry, isNew: boolean): void {
     if (isNew) this.#options.current.state.backend.setConsistentIndex(entry.index, entry.term)
   }
 
-  /** Passing over what others apply would let the members differ in silence. */
-  #endAt(entry: Entry, kind: string): void {
+  /** Skipping an entry that other members apply would make the replicas diverge silently. */
+  #failOnUnknown(entry: Entry, kind: string): void {
     this.#options.reactions.onFatal(unknownEntryText(entry.index, kind))
   }
 
   #applyNormal(entry: Entry, isNew: boolean): void {
-    // The store has it from before the restart.
+    // The backend has this change from before the restart.
     if (!isNew && isKeyChange(entry.data)) return
-    // What this member proposed it need not decode again.
+    // An entry that this member proposed need not be decoded again.
     const own = this.#options.proposals.ofPayload(entry.data)
     if (own?.v2 !== undefined) {
-      this.#reach(entry, isNew)
+      this.#advanceConsistentIndex(entry, isNew)
       this.#applyV2(own.id, own.v2, isNew)
       return
     }
     const opened = own?.v3 ?? openEntry(entry.data)
     if (opened.kind === 'unknown' && !changesNothing(opened.field)) {
-      this.#endAt(entry, `field ${opened.field ?? 'none'} of InternalRaftRequest`)
+      this.#failOnUnknown(entry, `field ${opened.field ?? 'none'} of InternalRaftRequest`)
       return
     }
-    this.#reach(entry, isNew)
+    this.#advanceConsistentIndex(entry, isNew)
     switch (opened.kind) {
       case 'noop':
         this.#options.reactions.onNewTerm(entry)
@@ -133,14 +133,14 @@ export class EntryApplier {
         this.#applyV2(opened.id, opened.request, isNew)
         return
       case 'v3':
-        this.#followV3(opened, entry, isNew)
+        this.#applyOrReplayV3(opened, entry, isNew)
         return
       default:
         exhaustive(opened)
     }
   }
 
-  #followV3(opened: V3Request, entry: Entry, isNew: boolean): void {
+  #applyOrReplayV3(opened: V3Request, entry: Entry, isNew: boolean): void {
     const isVersion = opened.operation === 'clusterVersionSet'
     const { plainPasswords } = this.#options
     const { state } = this.#options.current
@@ -158,7 +158,7 @@ export class EntryApplier {
     const applied = state.machine.apply(opened, startedMs)
     const { outcome } = applied
     reactions.onV3Applied(opened, applied)
-    // A client that gets a token may use it at once.
+    // Must precede the response, because a client can use its new token at once.
     if (opened.operation.startsWith('auth')) authEvents.applied(opened, outcome)
     const nowMs = clock.monotonicMs()
     times.applied(opened, outcome, nowMs - startedMs)
@@ -210,7 +210,7 @@ export class EntryApplier {
       log.info('updated cluster version', { ...fields, from: shortVersion(before), to: text })
     } else return
     log.info('enabled capabilities for version', { 'cluster-version': text })
-    // The start has looked at the newest version already; the log may begin with a higher one.
+    // Startup has checked the latest version; a replay may pass through a higher, older one.
     if (!isNew) return
     const problem = detectInvalidDowngrade({ cluster })
     if (problem !== undefined) reactions.onFatal(problem)
@@ -226,14 +226,15 @@ export class EntryApplier {
     const id = requestId(change.id)
     const verdict = membership.validate(change, { isReplayed: !isNew })
     if (verdict.kind !== 'valid') {
-      // Raft waits for each change to be applied. One that is refused is applied without a member.
+      // Raft waits for every change to be applied, so a rejected one is applied without a member
+      // id.
       this.#setConfState(node.applyConfChange({ ...change, nodeId: NO_MEMBER }), isNew)
       const error = verdict.kind === 'refused' ? membershipErrors[verdict.error] : undefined
       if (isNew && error !== undefined) {
         log.error('Validation on configuration change failed', { error: error.text })
       }
       const code = error?.code ?? 'INTERNAL'
-      if (isNew && code === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.joinTurnedAway()
+      if (isNew && code === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.onJoinRejected()
       proposals.settle(id, { kind: 'failed', code })
       return
     }
@@ -244,13 +245,13 @@ export class EntryApplier {
     membership.apply(applied, { tree: v2, rows: isNew ? membershipRows : undefined })
     const member = membership.member(changed) ?? before
     invariant(member !== undefined, 'a change is of a member')
-    // First the answer: a member that removes itself ends with the next line.
+    // Respond first: the next line stops a member that removes itself.
     proposals.settle(id, { kind: 'applied', response: {}, revision: store.currentRevision })
-    this.#follow(member, applied.kind)
+    this.#updatePeers(member, applied.kind)
   }
 
-  /** Lets the network follow a change of membership. */
-  #follow(member: ClusterMember, kind: 'add' | 'promote' | 'remove' | 'update'): void {
+  /** Logs a membership change and updates the network's peers. */
+  #updatePeers(member: ClusterMember, kind: 'add' | 'promote' | 'remove' | 'update'): void {
     const { id: self, inbox, log, network } = this.#options
     const fields = this.#idFields()
     const { id, isLearner, peerUrls: urls } = member

@@ -12,19 +12,22 @@ import type { ReplicatedState } from './replicated-state.js'
 
 export interface EntryReplayOptions {
   readonly state: ReplicatedState
-  /** As of the entry that the state is of; what becomes of it does not matter here. */
+  /** The Raft configuration that belongs to `state`. Changes to it are ignored. */
   readonly confState: ConfState
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly passwords: Passwords
-  /** Gets only warnings: what happened once is no news. */
+  /** Receives only warnings and errors: replayed events were logged when they first happened. */
   readonly log: Log
 }
 
-/** No cluster: the state becomes that of another one, or is only looked at. */
+/** Placeholder: the replayed state is only inspected, or goes into a new cluster. */
 const NO_CLUSTER = 0n as ClusterId
 
-/** Applies entries of a log to a state as a member does, but alone: no one votes, asks or waits. */
+/**
+ * Applies Raft log entries to a state as a member would, but offline: without Raft, peers or
+ * clients.
+ */
 export class EntryReplay {
   readonly #state: ReplicatedState
   readonly #applier: EntryApplier
@@ -66,8 +69,8 @@ export class EntryReplay {
   }
 
   /**
-   * Applies the next entry; resolves when the state takes another one. Rejects when the entry is of
-   * a kind that is not known here, or the store cannot be written.
+   * Applies the next entry, and resolves when another can be applied. Rejects if the entry is
+   * unsupported or the backend cannot be written.
    */
   async apply(entry: Entry): Promise<void> {
     await new Promise<void>((resolve) => {

@@ -7,32 +7,32 @@ import type { Log } from '../ports/log.js'
 import type { CallerPlace } from '../ports/rpc.js'
 import { CANCELLED, type Proposal, type ProposalOutcome } from './proposals.js'
 
-/** A client with more large writes under way floods the member. Pools of workers have fewer. */
+/** A client with more large writes in flight is throttled. Typical worker pools have fewer. */
 export const FLOOD_WRITES_MIN = 128
 /**
- * What all floods together may write beside other clients, bytes a second. At three times as much,
- * the slowest waits of the others more than double (bench/noisy-neighbour.mjs).
+ * Combined rate of all throttled clients while other clients write. At three times this rate, the
+ * tail latency of the others more than doubles (the noisy-neighbour benchmark).
  */
 export const FLOOD_BYTES_PER_SECOND = 8 * 1024 * 1024
-/** Other clients count as active for so long after a write of theirs, ms. */
+/** How long a client counts as active after a small write, ms. */
 export const OTHERS_ACTIVE_MS = 1000
-/** No write is held longer, ms. At the rate above this also bounds their bytes. */
+/** Maximum delay of a write, ms. With the rate above, it also bounds the bytes that are held. */
 export const HELD_MS_MAX = 30_000
-/** Nor longer than this share of the time until its deadline. */
+/** Maximum delay of a write as a fraction of the time until its deadline. */
 const DEADLINE_SHARE = 0.5
-/** Between two log lines, ms. */
+/** Minimum interval between warnings, ms. */
 const REPORT_MS = 60_000
 
 type Done = Proposal['done']
 
-/** A large write of a client, before it is a proposal. */
+/** A client's large write that is not a proposal yet. */
 export interface LargeWrite {
-  /** Its user, or its connection. */
+  /** The user name, or else the connection's address. */
   readonly client: string
   readonly place: CallerPlace
   readonly bytes: number
   readonly done: Done
-  /** Makes it a proposal that ends with the given function. */
+  /** Proposes the write with the given completion callback. */
   readonly propose: (done: Done) => void
 }
 
@@ -49,32 +49,32 @@ export interface FloodsOptions {
 }
 
 /**
- * Slows down clients that have hundreds of large writes under way, while others write too. Turns
- * are not enough for that: a small write still waits for a disk and a collector that are never
- * idle. The time-out of a held write begins when it is let go. Where a deadline would be too near
- * by then, all of them go on at once.
+ * Throttles clients that have hundreds of large writes in flight while other clients are writing.
+ * Fair queuing is not enough: a small write would still wait for a saturated disk and garbage
+ * collector. The request timeout of a held write starts when it is released. If a new write's
+ * deadline leaves too little time to hold it, all held writes are released at once.
  */
 export class Floods {
   readonly #options: FloodsOptions
-  /** Large writes that have not ended, by client. */
+  /** Number of large writes in flight or held, by client. */
   readonly #counts = new Map<string, number>()
   #oldest: Held | undefined
   #newest: Held | undefined
   #cancelTimer: (() => void) | undefined
-  /** The last two clients that wrote something small, and when. */
+  /** The last two clients that made a small write, and when. */
   #writer = NO_CLIENT
   #writerMs = Number.NEGATIVE_INFINITY
   #formerWriter = NO_CLIENT
   #formerWriterMs = Number.NEGATIVE_INFINITY
   #reportedMs = Number.NEGATIVE_INFINITY
-  /** Bytes of the writes that are held. Written here alone. */
+  /** Total size of the held writes. Read-only for other classes. */
   heldBytes = 0
 
   constructor(options: FloodsOptions) {
     this.#options = options
   }
 
-  /** A client proposes a small write. */
+  /** Records that a client proposed a small write. */
   onSmallWrite(client: string, nowMs: number): void {
     if (client !== this.#writer) {
       this.#formerWriter = this.#writer
@@ -84,7 +84,7 @@ export class Floods {
     this.#writerMs = nowMs
   }
 
-  /** Proposes a large write, now or later. */
+  /** Proposes a large write, at once or after a delay. */
   add(write: LargeWrite): void {
     const { client, place, bytes } = write
     const count = this.#counts.get(client) ?? 0
@@ -100,7 +100,8 @@ export class Floods {
       this.#hold({ write, dueMs, next: undefined }, nowMs)
       return
     }
-    // If it went alone, those that are held would wait once more behind all that passed them.
+    // Release all: otherwise the held writes would also queue behind every write that overtook
+    // them.
     this.#release(Number.POSITIVE_INFINITY)
     this.#propose(write)
   }
@@ -123,7 +124,7 @@ export class Floods {
     for (const write of cancelled) this.#end(write, CANCELLED)
   }
 
-  /** Ends the writes that are held. */
+  /** Fails all held writes. */
   failAll(code: ErrorCode): void {
     this.#cancelTimer?.()
     this.#cancelTimer = undefined
@@ -146,7 +147,7 @@ export class Floods {
     this.#cancelTimer ??= this.#options.scheduler.later(held.dueMs - nowMs, this.#onDue)
     if (nowMs - this.#reportedMs < REPORT_MS) return
     this.#reportedMs = nowMs
-    this.#options.log.warn('slowing down a client with many large writes under way', {
+    this.#options.log.warn('throttling a client with many large writes in flight', {
       client: held.write.client,
       'writes-max': FLOOD_WRITES_MIN,
       'bytes-per-second': FLOOD_BYTES_PER_SECOND,
@@ -158,7 +159,7 @@ export class Floods {
     this.#release(this.#areOthersActive(nowMs) ? nowMs : Number.POSITIVE_INFINITY)
   }
 
-  /** Proposes the writes that are due until then. */
+  /** Proposes the writes that are due by `untilMs`. */
   #release(untilMs: number): void {
     this.#cancelTimer?.()
     while (this.#oldest !== undefined && this.#oldest.dueMs <= untilMs) {

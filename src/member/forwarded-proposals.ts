@@ -6,11 +6,14 @@ import type { MemberOptions } from './member-options.js'
 import { requestTimeoutMs } from './member-settings.js'
 import type { RaftLoop } from './raft-loop.js'
 
-/** Bytes of payload that wait; one more message that goes beyond is dropped. */
+/** Maximum queued payload; a message that would exceed it is dropped. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024
-/** Bytes of payload put into one message: a stream between members holds so many messages only. */
+/**
+ * Maximum payload of a merged message. Merging helps because a peer stream limits its message
+ * count.
+ */
 const JOINED_BYTES_MAX = 1024 * 1024
-/** Where the log in memory has a limit: no more than this share of it. */
+/** Maximum queued payload as a fraction of `logBytesMax`, if that is set. */
 const WAITING_SHARE = 0.5
 
 interface Waiting {
@@ -27,11 +30,11 @@ export interface ForwardedProposalsOptions extends Pick<MemberOptions, 'clock' |
 }
 
 /**
- * Proposals of other members that raft does not take: they were sent to a leader that hands over,
- * or leads no more. Raft would drop them, and their clients wait until the request times out. Here
- * they wait, oldest first, until raft appends them or passes them on to the next leader.
+ * Queues proposals that other members forwarded to a leader that is transferring its leadership or
+ * has lost it. Raft would drop them, and their clients would wait for the request timeout. They
+ * stay here, oldest first, until Raft appends them or forwards them to the next leader.
  *
- * Each goes to raft until it is taken once, and is forgotten then. So none is made twice.
+ * A proposal leaves the queue as soon as Raft accepts it, so none is applied twice.
  */
 export class ForwardedProposals {
   readonly #options: ForwardedProposalsOptions
@@ -45,12 +48,12 @@ export class ForwardedProposals {
     this.#bytesMax = Math.min(WAITING_BYTES_MAX, logBytesMax * WAITING_SHARE)
   }
 
-  /** Messages that wait. */
+  /** Number of queued messages. */
   get count(): number {
     return this.#waiting.length
   }
 
-  /** Keeps a message that raft dropped; false = there is no room. */
+  /** Queues a message that Raft dropped; returns false if the queue is full. */
   add(message: Message): boolean {
     let bytes = 0
     for (const { data } of message.entries) bytes += data.length
@@ -64,7 +67,7 @@ export class ForwardedProposals {
     return true
   }
 
-  /** Gives raft what waits, as far as it takes it, in few messages. */
+  /** Merges the queued proposals into few messages and passes them to Raft until it drops one. */
   submit(): void {
     if (this.#waiting.length === 0) return
     this.#submitSome()
@@ -79,11 +82,13 @@ export class ForwardedProposals {
       const joined = this.#waiting.slice(0, count)
       const entries = joined.flatMap(({ message }) => message.entries)
       if (!step({ ...first.message, entries })) return
-      this.#forget(count)
+      this.#removeOldest(count)
     }
   }
 
-  /** How many of the oldest go together. A change of membership, which may be bad, goes alone. */
+  /**
+   * How many of the oldest messages to merge. A membership change may be invalid, so it goes alone.
+   */
   #joinedCount(): number {
     const areNormal = ({ message }: Waiting): boolean =>
       message.entries.every(({ type }) => type === 'EntryNormal')
@@ -96,15 +101,14 @@ export class ForwardedProposals {
     return end < 0 ? this.#waiting.length : end
   }
 
-  /** Lets go of those whose clients have given up. */
+  /** Drops the messages whose requests have timed out. */
   expire(nowMs: number): void {
     if (this.#waiting.length === 0) return
     const inTime = this.#waiting.findIndex(({ deadlineMs }) => deadlineMs > nowMs)
-    this.#forget(inTime < 0 ? this.#waiting.length : inTime)
+    this.#removeOldest(inTime < 0 ? this.#waiting.length : inTime)
   }
 
-  /** The oldest `count` wait no more. */
-  #forget(count: number): void {
+  #removeOldest(count: number): void {
     for (const { bytes } of this.#waiting.splice(0, count)) this.#bytes -= bytes
   }
 }

@@ -6,11 +6,11 @@ interface Step {
 }
 
 /**
- * Steps that a sleeping failpoint may hold up, in their order: what comes behind a held one waits
- * for it, and nothing else does. Outside of tests of failure each step runs at once.
+ * Keeps steps in order while a failpoint sleeps: later steps of this queue wait for the delayed
+ * one, and the rest of the member continues. Without an active failpoint each step runs at once.
  */
 export class HeldLine {
-  /** Changed here alone. No maximum: nothing waits outside of such tests. */
+  /** Read-only for other classes. Unbounded, because steps are only queued in failpoint tests. */
   readonly waiting: Step[] = []
   #isHeld = false
   readonly #resume = (): void => {
@@ -24,12 +24,12 @@ export class HeldLine {
     }
   }
 
-  /** Whether a failpoint sleeps here now. */
+  /** Whether a failpoint is sleeping now. */
   get isHeld(): boolean {
     return this.#isHeld
   }
 
-  /** Runs a step behind its failpoint, now or later. */
+  /** Runs a step after its failpoint, at once or when the sleep ends. */
   pass(name: FailpointName, run: () => void): void {
     if (this.waiting.length === 0) this.#isHeld = failpointHolds(name, this.#resume)
     if (this.waiting.length > 0 || this.#isHeld) this.waiting.push({ name, run })

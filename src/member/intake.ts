@@ -33,11 +33,11 @@ import type { RunState } from './run-state.js'
 import { clientOf, WaitingProposals } from './waiting-proposals.js'
 import { WriteFences } from './write-fences.js'
 
-/** Whether the operation's texts come out of their bytes as they went in. */
+/** Whether the operation's strings survive UTF-8 encoding and decoding unchanged. */
 const isWellFormed = ({ Path, Val, PrevValue }: V2Operation): boolean =>
   Path.isWellFormed() && Val.isWellFormed() && PrevValue.isWellFormed()
 
-/** The v2 API takes turns with the clients of v3 as one client. */
+/** For fair queuing, all v2 requests count as one client. */
 const V2_CLIENTS: CallerPlace = { remoteAddress: 'v2' }
 
 /** Rare requests that are scheduled like the member's own work, whichever connection sent them. */
@@ -46,13 +46,13 @@ const ADMINISTRATIVE: ReadonlySet<Operation> = new Set([
   ...(['authenticate', 'authUserAdd', 'authUserChangePassword'] as const),
 ])
 
-/** Requests that may make the state larger. */
-const ADDING: ReadonlySet<Operation> = new Set(['put', 'txn', 'leaseGrant'])
-const ADDING_V2: ReadonlySet<string> = new Set(['PUT', 'POST'])
+/** Operations that can grow the state. */
+const GROWING: ReadonlySet<Operation> = new Set(['put', 'txn', 'leaseGrant'])
+const GROWING_V2: ReadonlySet<string> = new Set(['PUT', 'POST'])
 
 type ProposalOptions = Pick<
   Proposal,
-  'done' | 'operation' | 'v2' | 'v3' | 'isOfLeadership' | 'place' | 'client' | 'username'
+  'done' | 'operation' | 'v2' | 'v3' | 'isLeaderDecision' | 'place' | 'client' | 'username'
 >
 
 export type ProposalDone = (outcome: ProposalOutcome) => void
@@ -67,45 +67,50 @@ export interface IntakeOptions
   readonly leadership: Pick<Leadership, 'electedMs' | 'isLeader' | 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
   readonly proposals: Proposals
-  readonly floods: Pick<Floods, 'add' | 'dropCancelled' | 'heldBytes' | 'onSmallWrite'>
+  readonly throttle: Pick<Floods, 'add' | 'dropCancelled' | 'heldBytes' | 'onSmallWrite'>
 }
 
 /**
- * Takes proposals in: each becomes one log entry. What comes in one turn is given to raft together;
- * what raft does not take now (no leader, a leader that hands over), what a leader that may be gone
- * would lose, and what would be too many bytes under way, waits until it is taken or its time is
- * over. A proposal whose caller has left is never given to raft.
+ * Admits proposals, each of which becomes one Raft log entry. Proposals from one event-loop
+ * iteration go to Raft together. A proposal stays queued, until it is submitted or times out,
+ * while:
+ *
+ * - Raft does not accept it (no leader, or a leadership transfer);
+ * - the leader is suspected to be gone, and would lose it;
+ * - too many bytes are in flight.
+ *
+ * A proposal whose caller has left is never submitted.
  */
 export class Intake {
   readonly #options: IntakeOptions
   readonly #timeoutMs: number
-  readonly #waiting: WaitingProposals
-  /** Proposals that ended without being known to be applied. */
+  readonly #queue: WaitingProposals
+  /** Number of proposals that failed without being known to be applied. */
   failedCount = 0
-  /** Bytes that were under way when the leader changed: which of them are lost is unknown. */
+  /** Bytes that were in flight when the leader changed. It is unknown which of them were lost. */
   #formerBytes = 0
-  /** When the last of those has come to its end, monotonic ms. */
+  /** When the last of those proposals times out, monotonic ms. */
   #formerUntilMs = 0
-  readonly #doubts: LeaderDoubts
+  readonly #suspicion: LeaderDoubts
   readonly #changes: MembershipChanges
   readonly #fences: WriteFences
-  /** Something may wait that this member decided as the leader. */
-  #hasDecisions = false
+  /** Whether the queue may hold a proposal from `proposeAsLeader`. */
+  #hasLeaderProposals = false
 
   constructor(options: IntakeOptions) {
     this.#options = options
     const { clock, current, id, leadership, loop, network, node, proposals, settings } = options
     this.#timeoutMs = requestTimeoutMs(settings)
-    this.#waiting = new WaitingProposals(settings.logBytesMax)
-    this.#doubts = new LeaderDoubts({ id, network, settings, current, leadership })
+    this.#queue = new WaitingProposals(settings.logBytesMax)
+    this.#suspicion = new LeaderDoubts({ id, network, settings, current, leadership })
     this.#changes = new MembershipChanges({ node, settings, leadership, loop, proposals })
     this.#fences = new WriteFences({ clock, node, settings, proposals })
   }
 
   /**
-   * One v3 operation, already encoded; `caller` is who may have to be allowed it. `put` is what the
-   * bytes of a put were decoded to: this member then need not do it again. `place` is where a
-   * client asks from, who may have to wait a turn, and may cancel.
+   * Proposes one encoded v3 operation. `caller` is authorized when the entry is applied. `place`
+   * identifies the client's call, for fair queuing and cancellation. `put` is the decoded form of a
+   * put, which saves decoding it again.
    */
   propose(
     operation: Operation,
@@ -126,8 +131,9 @@ export class Intake {
   }
 
   /**
-   * The same for what a leader decided by itself: what raft has not taken when it leads no more
-   * fails with NOT_LEADER. The next leader, even this one, knows better by then.
+   * Proposes an operation that the leader itself decided on. It fails with NOT_LEADER if this
+   * member loses leadership before Raft accepts it: the next leader, even if it is this member
+   * again, has newer information.
    */
   proposeAsLeader(
     operation: Operation,
@@ -135,7 +141,7 @@ export class Intake {
     done: ProposalDone,
     caller = NOBODY,
   ): void {
-    this.#propose(operation, encoded, caller, { done, operation, isOfLeadership: true })
+    this.#propose(operation, encoded, caller, { done, operation, isLeaderDecision: true })
   }
 
   #propose(
@@ -144,12 +150,12 @@ export class Intake {
     { username, authRevision }: Caller,
     options: ProposalOptions & { readonly put?: PutRequest | undefined },
   ): void {
-    const { done, place, client, put, isOfLeadership = false } = options
-    const isAdding = ADDING.has(operation)
-    const isTooMuch = isAdding && this.#options.isShortOfMemory?.(encoded.length) === true
-    const refusal = isTooMuch ? 'TOO_MANY_REQUESTS' : this.#refusal(operation)
-    if (refusal !== undefined) {
-      done({ kind: 'failed', code: refusal })
+    const { done, place, client, put, isLeaderDecision = false } = options
+    const isGrowing = GROWING.has(operation)
+    const exceedsMemory = isGrowing && this.#options.isShortOfMemory?.(encoded.length) === true
+    const rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode(operation)
+    if (rejection !== undefined) {
+      done({ kind: 'failed', code: rejection })
       return
     }
     const id = this.#options.requestIds.next()
@@ -160,7 +166,7 @@ export class Intake {
       return
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
-    const proposal = { done, operation, v3, isOfLeadership, place, client, username }
+    const proposal = { done, operation, v3, isLeaderDecision, place, client, username }
     if (data.length <= SMALL_PROPOSAL_BYTES_MAX || place === undefined) {
       this.#enqueue(id, data, proposal)
     } else this.#enqueueLarge(id, data, proposal, place)
@@ -172,19 +178,21 @@ export class Intake {
     options: ProposalOptions,
     place: CallerPlace,
   ): void {
-    const { floods } = this.#options
+    const { throttle } = this.#options
     const { done } = options
-    if (!this.#waiting.hasRoomFor(data.length, floods.heldBytes)) {
+    if (!this.#queue.hasRoomFor(data.length, throttle.heldBytes)) {
       done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
     }
     const propose = (ended: ProposalDone): void =>
       this.#enqueue(id, data, { ...options, done: ended })
-    floods.add({ client: clientOf(options), place, bytes: data.length, done, propose })
+    throttle.add({ client: clientOf(options), place, bytes: data.length, done, propose })
   }
 
-  /** Why nothing is taken now, or not this operation of v3; undefined = go on. */
-  #refusal(operation?: Operation): ErrorCode | undefined {
+  /**
+   * Why a proposal (of this v3 operation, if given) must be rejected now; undefined to admit it.
+   */
+  #rejectionCode(operation?: Operation): ErrorCode | undefined {
     const { loop, node, proposals, settings } = this.#options
     const { isDraining, isStopped } = this.#options.runState
     if (isStopped || isDraining) return 'STOPPED'
@@ -197,27 +205,28 @@ export class Intake {
       : undefined
   }
 
-  /** Another leads: what the one before lost must not keep new proposals waiting. */
+  /** Proposals that were lost with the former leader must not count against the in-flight limit. */
   onLeaderChange(nowMs: number): void {
-    this.#formerBytes = this.#options.proposals.bytes - this.#waiting.bytes
+    this.#formerBytes = this.#options.proposals.bytes - this.#queue.bytes
     this.#formerUntilMs = nowMs + this.#timeoutMs
   }
 
-  /** This member leads no more. */
+  /** Fails the queued proposals from `proposeAsLeader`, because this member lost leadership. */
   onDemoted(): void {
-    this.#hasDecisions = false
-    const outdated = this.#waiting.drop(({ isOfLeadership }) => isOfLeadership !== true)
+    this.#hasLeaderProposals = false
+    const outdated = this.#queue.drop(({ isLeaderDecision }) => isLeaderDecision !== true)
     for (const { id } of outdated)
       this.#options.proposals.settle(id, { kind: 'failed', code: 'NOT_LEADER' })
   }
 
-  /** One request of the v2 API; its id is set here. */
+  /** Proposes one v2 request and assigns its id. */
   proposeV2(operation: V2Operation, done: ProposalDone, client?: WaitingCaller): void {
-    const isAdding = ADDING_V2.has(operation.Method) && operation.Path.startsWith(KEYS_NAMESPACE)
-    const isTooMuch = isAdding && this.#options.isShortOfMemory?.(operation.Val.length) === true
-    const refusal = isTooMuch ? 'TOO_MANY_REQUESTS' : this.#refusal()
-    if (refusal !== undefined) {
-      done({ kind: 'failed', code: refusal })
+    const isGrowing = GROWING_V2.has(operation.Method) && operation.Path.startsWith(KEYS_NAMESPACE)
+    const exceedsMemory =
+      isGrowing && this.#options.isShortOfMemory?.(operation.Val.length) === true
+    const rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode()
+    if (rejection !== undefined) {
+      done({ kind: 'failed', code: rejection })
       return
     }
     const id = this.#options.requestIds.next()
@@ -230,12 +239,12 @@ export class Intake {
     })
   }
 
-  /** One change of membership. */
+  /** Proposes one membership change. */
   proposeChange(change: ProposedChange, done: MembershipDone): void {
     const { clock, loop, proposals, requestIds } = this.#options
-    const refusal = this.#changes.isFull ? 'TOO_MANY_REQUESTS' : this.#refusal()
-    if (refusal !== undefined) {
-      done({ kind: 'failed', code: refusal })
+    const rejection = this.#changes.isFull ? 'TOO_MANY_REQUESTS' : this.#rejectionCode()
+    if (rejection !== undefined) {
+      done({ kind: 'failed', code: rejection })
       return
     }
     const id = requestIds.next()
@@ -249,35 +258,35 @@ export class Intake {
     loop.poke()
   }
 
-  /** Whether something waits that raft could take once more of what is under way is applied. */
+  /** Whether proposals are queued that Raft could accept once more entries are applied. */
   get isHoldingBack(): boolean {
-    return this.#waiting.count > 0 && this.#options.leadership.leaderId !== NO_MEMBER
+    return this.#queue.count > 0 && this.#options.leadership.leaderId !== NO_MEMBER
   }
 
-  /** Gives raft what waits, as far as what is under way leaves room. */
+  /** Submits queued proposals to Raft, up to the in-flight limits. */
   submit(): void {
-    if (this.#waiting.count === 0) return
+    if (this.#queue.count === 0) return
     this.#liftFences()
     this.#submitSome()
-    if (this.#waiting.count > 0) this.#options.loop.noteInput()
-    else this.#hasDecisions = false
+    if (this.#queue.count > 0) this.#options.loop.noteInput()
+    else this.#hasLeaderProposals = false
   }
 
   #submitSome(): void {
     const { leadership, node, proposals } = this.#options
     const formerBytes = this.#formerBytes
     if (leadership.leaderId === NO_MEMBER) return
-    if (this.#doubts.isAny) {
+    if (this.#suspicion.isSuspected) {
       mark('member/leader-in-doubt')
       return
     }
     // Raft is asked because this member may have been deposed in this event-loop iteration.
     const isForwarding = node.basicStatus().softState.role !== 'leader'
-    if (this.#hasDecisions && isForwarding) this.onDemoted()
+    if (this.#hasLeaderProposals && isForwarding) this.onDemoted()
     for (;;) {
-      const submission = this.#waiting.next(
-        proposals.bytes - this.#waiting.bytes - formerBytes,
-        // Of those of a former leader all may be large.
+      const submission = this.#queue.next(
+        proposals.bytes - this.#queue.bytes - formerBytes,
+        // In the worst case, all bytes sent to the former leader belong to large proposals.
         proposals.largeBytes - formerBytes,
       )
       if (submission === undefined) break
@@ -301,7 +310,7 @@ export class Intake {
 
   #liftFences(): void {
     if (this.#fences.isEmpty) return
-    for (const connection of this.#fences.lift()) this.#waiting.unfence(connection)
+    for (const connection of this.#fences.lift()) this.#queue.unfence(connection)
   }
 
   /** The connection of a write, if the write must wait for a cancelled one before it. */
@@ -312,42 +321,42 @@ export class Intake {
 
   /** Fails the proposals that have timed out, and the queued ones whose callers have left. */
   expire(nowMs: number): void {
-    this.#doubts.tick(nowMs)
+    this.#suspicion.tick(nowMs)
     if (nowMs >= this.#formerUntilMs) this.#formerBytes = 0
-    const { floods, proposals } = this.#options
+    const { throttle, proposals } = this.#options
     if (proposals.count > 0)
       proposals.expire(nowMs, ({ startedMs }) => this.#timeoutCode(startedMs))
     if (this.#changes.areOpen) this.#changes.submit(nowMs)
-    if (floods.heldBytes > 0) floods.dropCancelled()
+    if (throttle.heldBytes > 0) throttle.dropCancelled()
     this.#liftFences()
-    if (this.#waiting.count === 0) return
+    if (this.#queue.count === 0) return
     const isWanted = ({ id, client }: Proposal): boolean =>
       proposals.get(id) !== undefined && !isCallerGone(client)
-    for (const proposal of this.#waiting.drop(isWanted)) this.#cancel(proposal)
+    for (const proposal of this.#queue.drop(isWanted)) this.#cancel(proposal)
   }
 
   #enqueue(id: RequestId, data: Uint8Array, options: ProposalOptions): void {
-    if (!this.#waiting.hasRoomFor(data.length)) {
+    if (!this.#queue.hasRoomFor(data.length)) {
       options.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
     }
-    const { floods, loop, proposals, tracer } = this.#options
-    const followed =
+    const { throttle, loop, proposals, tracer } = this.#options
+    const traced =
       tracer === undefined ? options : { ...options, done: tracer.proposed(id, options.done) }
-    const proposal = this.#proposal(id, data, followed)
+    const proposal = this.#proposal(id, data, traced)
     if (options.place !== undefined && data.length <= SMALL_PROPOSAL_BYTES_MAX)
-      floods.onSmallWrite(clientOf(proposal), proposal.startedMs)
+      throttle.onSmallWrite(clientOf(proposal), proposal.startedMs)
     proposals.add(proposal)
-    this.#waiting.add(proposal, this.#fencedConnection(proposal))
-    if (options.isOfLeadership === true) this.#hasDecisions = true
+    this.#queue.add(proposal, this.#fencedConnection(proposal))
+    if (options.isLeaderDecision === true) this.#hasLeaderProposals = true
     loop.noteInput()
     loop.poke()
   }
 
   #proposal(id: RequestId, data: Uint8Array, options: ProposalOptions): Proposal {
     const startedMs = this.#options.clock.monotonicMs()
-    this.#doubts.onTime(startedMs)
-    const { done, operation, v2, v3, isOfLeadership = false, place, client, username } = options
+    this.#suspicion.onTime(startedMs)
+    const { done, operation, v2, v3, isLeaderDecision = false, place, client, username } = options
     const deadlineMs = startedMs + this.#timeoutMs
     return {
       id,
@@ -355,7 +364,7 @@ export class Intake {
       operation,
       v2,
       v3,
-      isOfLeadership,
+      isLeaderDecision,
       place,
       client,
       username,
@@ -365,7 +374,7 @@ export class Intake {
     }
   }
 
-  /** etcd's guess at why nothing came in time. */
+  /** Guesses the cause of a timeout, as etcd does. */
   #timeoutCode(startedMs: number): ErrorCode {
     this.failedCount++
     const { leadership, network, settings } = this.#options

@@ -6,8 +6,8 @@ import type { Proposals } from './proposals.js'
 import type { Reads } from './reads.js'
 import type { RunState } from './run-state.js'
 
-/** Between two looks whether all is answered, ms. */
-const LOOK_MS = 5
+/** Interval between checks for pending requests, ms. */
+const POLL_MS = 5
 
 export interface LastRequestsOptions
   extends Pick<MemberOptions, 'clock' | 'scheduler' | 'settings'> {
@@ -19,14 +19,15 @@ export interface LastRequestsOptions
 }
 
 /**
- * What a member still does when it is about to end. Without it writes are lost, or their clients
- * do not learn that they were made:
+ * Drains in-flight requests during a graceful shutdown. Otherwise writes would be lost, or applied
+ * without their clients being told.
  *
- * - A member that led goes on for one heartbeat interval, the longest way between two members.
- *   What others sent it before they knew the next leader arrives, and is passed on.
- * - Then it takes nothing new, and waits for the outcome of what its own clients asked for: an
- *   election timeout at most, and not without a leader. Only a member that led waits for the next
- *   one, also with what others sent it.
+ * - A former leader keeps serving for one heartbeat interval, the longest expected delay between
+ *   two members. That lets it receive and forward proposals that others sent before they learned of
+ *   the new leader.
+ * - The member then rejects new proposals and waits for the pending requests, for at most one
+ *   election timeout. It does not wait while there is no leader, unless it was the leader: then it
+ *   waits for its successor, also for the proposals that others forwarded to it.
  */
 export class LastRequests {
   readonly #options: LastRequestsOptions
@@ -35,23 +36,23 @@ export class LastRequests {
     this.#options = options
   }
 
-  /** `hasLed`: it was the leader when it began to stop. `done` comes in any case. */
+  /** `hasLed`: the member was the leader when the shutdown began. `done` is always called. */
   finish(hasLed: boolean, done: () => void): void {
     const { clock, inbox, leadership, proposals, reads, runState, scheduler, settings } =
       this.#options
     const startedMs = clock.monotonicMs()
-    const isPassingOn = hasLed && !leadership.isLeader
-    const openUntilMs = startedMs + (isPassingOn ? settings.tickMs : 0)
+    const isForwarding = hasLed && !leadership.isLeader
+    const openUntilMs = startedMs + (isForwarding ? settings.tickMs : 0)
     const untilMs = openUntilMs + settings.electionTimeoutMs
-    const look = (): void => {
+    const poll = (): void => {
       const nowMs = clock.monotonicMs()
       runState.setDraining(nowMs >= openUntilMs)
       const isWaiting = [proposals.count, reads.waitingCount, inbox.waitingCount].some(Boolean)
-      const isInVain = leadership.leaderId === NO_MEMBER && !hasLed
-      const canEnd = isInVain || !isWaiting || nowMs >= untilMs
+      const isFutile = leadership.leaderId === NO_MEMBER && !hasLed
+      const canEnd = isFutile || !isWaiting || nowMs >= untilMs
       if (runState.isStopped || (runState.isDraining && canEnd)) done()
-      else scheduler.later(LOOK_MS, look)
+      else scheduler.later(POLL_MS, poll)
     }
-    look()
+    poll()
   }
 }

@@ -4,17 +4,17 @@ import { idToHex } from '../base/ids.js'
 import type { Log } from '../ports/log.js'
 import type { Message } from '../wire/raftpb.js'
 
-/** So many heartbeat intervals may pass between two heartbeats to one member. */
+/** Heartbeat intervals that may pass between two heartbeats to one member. */
 const EXPECTED_INTERVALS = 2
 
 /**
- * Says when a leader is late with its heartbeats: its followers may soon elect another. Nearly
- * always the thread waited for a slow disk, or had too much to do.
+ * Warns when the leader sends heartbeats late, which can trigger an election. The usual cause is a
+ * main thread that is blocked by a slow disk or overloaded.
  */
 export class LateHeartbeats {
   readonly #tickMs: number
   readonly #log: Log
-  /** When each member was last sent one, monotonic ms. */
+  /** When each member was last sent a heartbeat, monotonic ms. */
   readonly #sentMs = new Map<MemberId, number>()
   #count = 0
 
@@ -23,12 +23,12 @@ export class LateHeartbeats {
     this.#log = options.log
   }
 
-  /** Heartbeats that were late. */
+  /** Number of late heartbeats. */
   get count(): number {
     return this.#count
   }
 
-  /** Looks at what is being sent. */
+  /** Checks the heartbeats among the outgoing messages. */
   observe(messages: readonly Message[], nowMs: number): void {
     for (const { type, to } of messages) {
       if (type !== 'MsgHeartbeat') continue
@@ -50,7 +50,7 @@ export class LateHeartbeats {
     }
   }
 
-  /** Another leads, or this member anew: what was before says nothing. */
+  /** Called when the leader or this member's role changes: earlier send times no longer apply. */
   reset(): void {
     this.#sentMs.clear()
   }

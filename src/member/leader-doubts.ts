@@ -4,13 +4,13 @@ import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
 
 /**
- * After a pause the connection to the leader must have stood for this part of an election timeout.
- * The others have dialled all the time: connections that they gave up are accepted first.
+ * After a pause, the connection to the leader must be up for this fraction of an election timeout.
+ * Peers kept dialling during the pause, and the connections that they abandoned are accepted first.
  */
 const STEADY_SHARE = 0.5
-/** So many election timeouts after a pause a leader is believed in any case. */
+/** This many election timeouts after a pause, the leader is trusted in any case. */
 const UNSTEADY_TIMEOUTS = 3
-/** A leader that is heard but seems unreachable is in doubt for so many election timeouts. */
+/** A leader that seems unreachable is suspected for at most this many election timeouts. */
 const UNREACHABLE_TIMEOUTS = 2
 
 export interface LeaderDoubtsOptions extends Pick<MemberOptions, 'id' | 'network' | 'settings'> {
@@ -19,21 +19,21 @@ export interface LeaderDoubtsOptions extends Pick<MemberOptions, 'id' | 'network
 }
 
 /**
- * Whether the leader that raft knows may be gone. A proposal that is sent to it then is lost, and
- * its client waits until the request times out; one that is kept back reaches the next leader.
- * There is a doubt:
+ * Detects that the leader known to Raft may be gone. A proposal sent to it would be lost and its
+ * client would wait for the request timeout, whereas a queued one reaches the next leader. The
+ * leader is suspected:
  *
- * - while the connection to the leader is lost: raft itself notices after an election timeout;
- * - after this process stood still for an election timeout (SIGSTOP, a suspended machine): the
- *   others may have elected another leader, and their connections to this member are dead. This
- *   member may even believe that it leads.
+ * - while the connection to it is down, which Raft notices only after an election timeout;
+ * - after this process was paused for an election timeout (SIGSTOP, a suspended machine). The
+ *   others may have elected a new leader, and their connections to this member are dead. This
+ *   member may even believe that it is still the leader.
  */
 export class LeaderDoubts {
   readonly #options: LeaderDoubtsOptions
   #nowMs = Number.NEGATIVE_INFINITY
-  /** A process that looks at the clock only now has stood still, monotonic ms. */
+  /** If the next clock reading is at or after this time, the process was paused; monotonic ms. */
   #pauseAtMs = Number.POSITIVE_INFINITY
-  /** When the last pause was over, monotonic ms. */
+  /** When the last pause ended, monotonic ms. */
   #resumedMs = Number.NEGATIVE_INFINITY
   /** Since when the leader has been unreachable, monotonic ms. */
   #unreachableSinceMs: number | undefined
@@ -42,7 +42,7 @@ export class LeaderDoubts {
     this.#options = options
   }
 
-  /** The present time. The first call after a pause detects the pause. */
+  /** Records the current time. The first call after a pause detects the pause. */
   onTime(nowMs: number): void {
     this.#nowMs = nowMs
     if (nowMs >= this.#pauseAtMs) this.tick(nowMs)
@@ -55,7 +55,7 @@ export class LeaderDoubts {
     this.#pauseAtMs = nowMs + this.#options.settings.electionTimeoutMs
   }
 
-  get isAny(): boolean {
+  get isSuspected(): boolean {
     return this.#isPauseRecent() || this.#isLeaderUnreachable()
   }
 

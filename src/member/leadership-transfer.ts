@@ -16,7 +16,7 @@ export interface LeadershipTransferOptions
   readonly loop: Pick<RaftLoop, 'poke'>
 }
 
-/** Hands leadership to another voter: when an operator asks for it, and when the leader stops. */
+/** Transfers leadership to another voter, on an operator's request or during shutdown. */
 export class LeadershipTransfer {
   readonly #options: LeadershipTransferOptions
 
@@ -25,9 +25,10 @@ export class LeadershipTransfer {
   }
 
   /**
-   * `done` comes once `target` leads, or with why it does not: in time, or when `isInVain` says so.
+   * Calls `done` once `target` is the leader. Fails after `withinMs`, or when `isFutile` returns
+   * true.
    */
-  start(target: MemberId, withinMs: number, done: LeadershipDone, isInVain?: () => boolean): void {
+  start(target: MemberId, withinMs: number, done: LeadershipDone, isFutile?: () => boolean): void {
     const { id, node, leadership, clock, log, loop } = this.#options
     const { state } = this.#options.current
     if (!leadership.isLeader) {
@@ -61,14 +62,14 @@ export class LeadershipTransfer {
       }
       done(failure)
     }
-    leadership.waitFor(target, startedMs + withinMs, end, isInVain)
+    leadership.waitFor(target, startedMs + withinMs, end, isFutile)
     node.transferLeader(target)
     loop.poke()
   }
 
   /**
-   * Before this member stops: hands leadership over where it can, within `withinMs`. A voter that
-   * ends itself, or does not answer, is followed by the next. `done` comes in any case.
+   * Tries to transfer leadership within `withinMs` before a shutdown. If a voter is itself stopping
+   * or does not respond, the next one is tried. `done` is always called.
    */
   beforeStop(withinMs: number, done: () => void): void {
     const { id, leadership, log } = this.#options
@@ -85,7 +86,7 @@ export class LeadershipTransfer {
       done()
       return
     }
-    this.#handOver(withinMs, (failure) => {
+    this.#transferToAny(withinMs, (failure) => {
       if (failure !== undefined) {
         log.warn('leadership transfer failed', { ...own, error: errors[failure].message })
       }
@@ -93,8 +94,8 @@ export class LeadershipTransfer {
     })
   }
 
-  /** Tries one voter after the other, each for half of the time at most. */
-  #handOver(withinMs: number, done: LeadershipDone): void {
+  /** Tries the voters one at a time, each for at most half of `withinMs`. */
+  #transferToAny(withinMs: number, done: LeadershipDone): void {
     const { clock, leadership, network } = this.#options
     const untilMs = clock.monotonicMs() + withinMs
     const tried: MemberId[] = []
@@ -113,14 +114,14 @@ export class LeadershipTransfer {
       }
       mark('member/transfer-at-stop')
       tried.push(target)
-      const isInVain = (): boolean =>
+      const isFutile = (): boolean =>
         isOtherLeading() || network.activeSinceMs(target) === undefined
-      this.start(target, Math.min(leftMs, withinMs / 2), next, isInVain)
+      this.start(target, Math.min(leftMs, withinMs / 2), next, isFutile)
     }
     next('UNHEALTHY_CLUSTER')
   }
 
-  /** The voter that has been connected longest; undefined = no other one is connected. */
+  /** The untried voter that has been connected longest; undefined if none is connected. */
   #bestTarget(tried: readonly MemberId[]): MemberId | undefined {
     const { id: ownId, network } = this.#options
     const { state } = this.#options.current

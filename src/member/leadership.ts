@@ -2,39 +2,39 @@ import type { ErrorCode } from '../base/errors.js'
 import { type MemberId, NO_MEMBER } from '../base/ids.js'
 import type { SoftState } from '../core/raft/raw-node.js'
 
-/** Called when a wait ends: undefined = the member leads. */
+/** Called when a wait ends; without a failure, the awaited member is the leader. */
 export type LeadershipDone = (failure: ErrorCode | undefined) => void
 
 interface Waiter {
   readonly target: MemberId
   readonly deadlineMs: number
   readonly done: LeadershipDone
-  readonly isInVain: () => boolean
+  readonly isFutile: () => boolean
 }
 
 const never = (): boolean => false
 
-/** What changed with a soft state. */
+/** What a new soft state changed. */
 export interface LeadershipChange {
   readonly isOtherLeader: boolean
-  /** This member led and does not any more. */
+  /** This member has lost leadership. */
   readonly isDemoted: boolean
 }
 
 /**
- * Who leads, as this member sees it, and the callers that wait for another leader. The fields are
- * looked at for each request and written by `onSoftState` alone.
+ * The current leader as this member sees it, and the callers that wait for a leadership transfer.
+ * The fields are read for every request; only `onSoftState` writes them.
  */
 export class Leadership {
-  /** 0n = none. */
+  /** NO_MEMBER if there is no leader. */
   leaderId: MemberId
-  /** Whether this member leads. */
+  /** Whether this member is the leader. */
   isLeader: boolean
-  /** Monotonic ms at which the last leader appeared; -Infinity = never. */
+  /** When the latest leader was first seen, monotonic ms; -Infinity before the first one. */
   electedMs = Number.NEGATIVE_INFINITY
   changesSeen = 0
   #waiters: Waiter[] = []
-  /** Whether `expire` has something to look at. Written here alone. */
+  /** Whether `expire` may have work. Read-only for other classes. */
   isAwaited = false
 
   constructor({ lead, role }: SoftState) {
@@ -60,16 +60,16 @@ export class Leadership {
   }
 
   /**
-   * Waits until `target` leads, at most until `deadlineMs`, or until `isInVain`, which is asked at
-   * each tick.
+   * Waits until `target` is the leader. Fails at `deadlineMs`, or when `isFutile`, which is called
+   * on each tick, returns true.
    */
   waitFor(
     target: MemberId,
     deadlineMs: number,
     done: LeadershipDone,
-    isInVain: () => boolean = never,
+    isFutile: () => boolean = never,
   ): void {
-    this.#waiters.push({ target, deadlineMs, done, isInVain })
+    this.#waiters.push({ target, deadlineMs, done, isFutile })
     this.isAwaited = true
   }
 
@@ -77,7 +77,7 @@ export class Leadership {
     this.isAwaited = this.#waiters.length > 0
     if (!this.isAwaited) return
     const late = this.#waiters.filter(
-      ({ deadlineMs, isInVain }) => deadlineMs <= nowMs || isInVain(),
+      ({ deadlineMs, isFutile }) => deadlineMs <= nowMs || isFutile(),
     )
     this.#waiters = this.#waiters.filter((waiter) => !late.includes(waiter))
     for (const { done } of late) done('TIMEOUT_LEADER_TRANSFER')

@@ -20,15 +20,13 @@ import type { LeaseAnswer } from './member-parts.js'
 import type { RaftLoop } from './raft-loop.js'
 import type { Reads } from './reads.js'
 
-/**
- * A member that was not ticked for so many intervals may have been succeeded without knowing it.
- */
+/** A leader that missed this many ticks may have been replaced without knowing it. */
 const STALLED_TICKS = 3
-/** With fewer revokes under way, the next pass need not wait for its time. */
-const UNDER_WAY_LOW = EXPIRED_PER_PASS_MAX / 2
+/** With at most this many revokes in flight, the next expiry pass starts early. */
+const REVOKES_IN_FLIGHT_LOW = EXPIRED_PER_PASS_MAX / 2
 /** How long a keep-alive waits for the revoke of its lease, ms. */
 const AWAIT_REVOKE_MS = 7000
-/** Keep-alives of one lease that wait for its revoke; more are refused. */
+/** Maximum number of keep-alives that wait for the revoke of one lease; more are rejected. */
 const AWAITING_PER_LEASE_MAX = 1000
 
 interface Awaiting {
@@ -44,32 +42,29 @@ export interface LeaseKeeperOptions extends Pick<MemberOptions, 'clock' | 'node'
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
-  readonly intake: Pick<Intake, 'proposeAsLeader'>
+  readonly admission: Pick<Intake, 'proposeAsLeader'>
   readonly reads: Pick<Reads, 'linearize'>
   readonly forwarder: Pick<LeaseForwarder, 'keepAlive'>
 }
 
-/** The leader's work on leases, pass by pass: revoking what ended, checkpoints, and renewals. */
+/** The leader's lease work: revoking expired leases, writing checkpoints, and renewals. */
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions
-  /**
-   * Keep-alives of leases that ended and whose revoke is under way, those that wait longest in
-   * front.
-   */
+  /** Keep-alives that wait for the revoke of their expired lease, oldest first. */
   readonly #awaiting = new Map<LeaseId, Awaiting>()
   #nextPassMs = 0
   #tickedMs = Number.NEGATIVE_INFINITY
-  /** When this member last went on after it had stood still as the leader. */
+  /** When this member last resumed from a pause as the leader, monotonic ms. */
   #resumedMs = Number.NEGATIVE_INFINITY
-  /** When the last question was put to which a quorum said that this member leads. */
+  /** When the last successful leadership check was started, monotonic ms. */
   #confirmedMs = Number.NEGATIVE_INFINITY
-  /** Revokes that were proposed and have not ended. */
-  #underWay = 0
-  /** The last pass took as many leases as it may. */
+  /** Number of revokes in flight. */
+  #revokesInFlight = 0
+  /** The last expiry pass reached its limit, so more leases may have expired. */
   #hasMore = false
-  /** Revokes proposed since the start. */
+  /** Number of revokes proposed since startup. */
   expiredCount = 0
-  /** How often this member ceased to lead. */
+  /** How often this member has lost leadership. */
   #demotions = 0
 
   constructor(options: LeaseKeeperOptions) {
@@ -80,14 +75,14 @@ export class LeaseKeeper {
     const { leadership, settings } = this.#options
     const { state } = this.#options.current
     const { lessor } = state
-    // After a pause timers run before sockets are read: the tick must not make it forgotten.
+    // After a pause, timers run before sockets are read, so this tick must not hide the pause.
     const isLate = nowMs - this.#tickedMs > STALLED_TICKS * settings.tickMs
     if (isLate && leadership.isLeader && Number.isFinite(this.#tickedMs)) this.#resumedMs = nowMs
     this.#tickedMs = nowMs
     if (this.#awaiting.size > 0) this.#expireAwaiting(nowMs)
     if (!lessor.isPrimary || nowMs < this.#nextPassMs) return
     this.#nextPassMs = nowMs + EXPIRY_PASS_MS
-    this.#pass(nowMs)
+    this.#revokeExpired(nowMs)
     for (let batch = 0; batch < CHECKPOINT_BATCHES_PER_PASS_MAX; batch++) {
       const checkpoints = lessor.dueCheckpoints(nowMs)
       if (checkpoints.length === 0) return
@@ -95,41 +90,42 @@ export class LeaseKeeper {
     }
   }
 
-  /** Begins to revoke what has ended, up to a limit. */
-  #pass(nowMs: number): void {
+  /** Starts revoking expired leases, up to a limit per pass. */
+  #revokeExpired(nowMs: number): void {
     const max = buggify('member/revoke-one') ? 1 : EXPIRED_PER_PASS_MAX
-    const ended = this.#options.current.state.lessor.expired(nowMs, max)
-    this.#hasMore = ended.length === max
-    this.#revoke(ended)
+    const expired = this.#options.current.state.lessor.expired(nowMs, max)
+    this.#hasMore = expired.length === max
+    this.#revoke(expired)
   }
 
   /**
-   * Where many leases end together, the next ones follow as soon as most of these are gone. After a
-   * refusal they wait for the time of the next pass.
+   * When many leases expire together, the next pass starts as soon as enough revokes have
+   * completed. After a failed revoke it waits for its regular time.
    */
   readonly #onRevokeEnded: ProposalDone = ({ kind }) => {
-    this.#underWay--
-    if (kind === 'failed' || !this.#hasMore || this.#underWay > UNDER_WAY_LOW) return
+    this.#revokesInFlight--
+    if (kind === 'failed' || !this.#hasMore || this.#revokesInFlight > REVOKES_IN_FLIGHT_LOW) return
     mark('member/revokes-follow')
-    this.#pass(this.#options.clock.monotonicMs())
+    this.#revokeExpired(this.#options.clock.monotonicMs())
   }
 
-  /** As whom a leader changes leases by itself: the first user, while authentication is on. */
+  /** Proposes a lease change on the leader's own behalf: as root, if authentication is enabled. */
   #propose(
     operation: 'leaseRevoke' | 'leaseCheckpoint',
     encoded: Uint8Array,
     done: ProposalDone = () => undefined,
   ): void {
-    const { intake } = this.#options
+    const { admission } = this.#options
     const { state } = this.#options.current
     const { isEnabled, revision: authRevision } = state.auth
     const caller: Caller = isEnabled ? { username: ROOT_USER, authRevision } : NOBODY
-    intake.proposeAsLeader(operation, encoded, done, caller)
+    admission.proposeAsLeader(operation, encoded, done, caller)
   }
 
   /**
-   * Whether this member leads, but must not speak for leases before `confirmLeadership`: it has not
-   * applied the first entry of its term, or it stood still and may have a successor.
+   * Whether this member is the leader but must call `confirmLeadership` before it serves lease
+   * requests: it has not applied the first entry of its term, or it was paused and may have been
+   * replaced.
    */
   get isUnconfirmed(): boolean {
     const { clock, leadership, settings } = this.#options
@@ -140,8 +136,9 @@ export class LeaseKeeper {
   }
 
   /**
-   * Asks a quorum whether this member leads still, and waits until what is committed is applied.
-   * `done` gets undefined = it leads, NOT_LEADER = it does not, or why that is not known.
+   * Confirms leadership with a quorum and waits until the committed entries are applied. `done`
+   * gets undefined if this member is the leader, NOT_LEADER if it is not, or the error of the
+   * check.
    */
   confirmLeadership(done: (failure: ErrorCode | undefined) => void): void {
     const { clock, leadership, reads } = this.#options
@@ -154,12 +151,13 @@ export class LeaseKeeper {
   }
 
   /**
-   * A leader that stood still may be one no more, and its successor may have renewed what it thinks
-   * has ended. So a quorum is asked before anything is revoked (etcd issue 15247). An answer that
-   * comes when it was deposed and elected again says nothing: every lease has its whole time anew.
+   * A paused leader may have been replaced, and its successor may have renewed leases that look
+   * expired here. Leadership is therefore confirmed before any revoke (etcd issue 15247). The
+   * confirmation is void if this member was deposed and re-elected meanwhile, because an election
+   * extends every lease.
    */
-  #revoke(ended: readonly LeaseId[]): void {
-    if (ended.length === 0) return
+  #revoke(expired: readonly LeaseId[]): void {
+    if (expired.length === 0) return
     const demotions = this.#demotions
     this.confirmLeadership((failure) => {
       const isSameLeadership = demotions === this.#demotions
@@ -170,15 +168,15 @@ export class LeaseKeeper {
       )
         return
       mark('member/leader-confirmed')
-      for (const ID of ended) {
+      for (const ID of expired) {
         this.expiredCount++
-        this.#underWay++
+        this.#revokesInFlight++
         this.#propose('leaseRevoke', LeaseRevokeRequest.encode({ ID }), this.#onRevokeEnded)
       }
     })
   }
 
-  /** Renews here when this member leads, else at the leader. */
+  /** Renews the lease locally on the leader, and forwards the request otherwise. */
   renew(id: LeaseId, done: Renewed): void {
     if (!this.isUnconfirmed) {
       this.#renew(id, done)
@@ -198,7 +196,7 @@ export class LeaseKeeper {
     })
   }
 
-  /** What is committed now is applied first. */
+  /** Renews the lease once the entries that are committed now have been applied. */
   #renewWhenApplied(id: LeaseId, done: Renewed): void {
     const { loop, node, reads } = this.#options
     const renew = (failure: ErrorCode | undefined): void => {
@@ -209,7 +207,7 @@ export class LeaseKeeper {
     else reads.linearize(renew)
   }
 
-  /** Unless it `hasWaited`, a lease that is not found may have been granted and not applied yet. */
+  /** Unless `hasWaited`, a missing lease may have a grant that is committed but not applied yet. */
   #renewNow(id: LeaseId, done: Renewed, hasWaited: boolean): void {
     const { clock, forwarder } = this.#options
     const { state } = this.#options.current
@@ -240,8 +238,9 @@ export class LeaseKeeper {
   }
 
   /**
-   * The next leader gives a lease what its last checkpoint says. So a renewal holds only once the
-   * log says that the lease is full again; a revoke may come before that.
+   * The next leader restores a lease's remaining TTL from its last checkpoint. A renewal is
+   * therefore confirmed only after an entry has cleared that checkpoint. A revoke may be applied
+   * first.
    */
   #uncheckpoint(id: LeaseId, done: Renewed): void {
     const checkpoints = [{ ID: id, remaining_TTL: 0 }]
@@ -263,7 +262,7 @@ export class LeaseKeeper {
     for (const done of waiting.dones) done({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
   }
 
-  /** This member leads no more: callers that wait ask the next leader. */
+  /** This member lost leadership: the waiting keep-alives must be retried on the next leader. */
   onDemoted(): void {
     this.#demotions++
     for (const { dones } of this.#awaiting.values()) {
@@ -281,9 +280,7 @@ export class LeaseKeeper {
     else done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
   }
 
-  /**
-   * Without a quorum a revoke is never applied: no one waits for one longer than for a proposal.
-   */
+  /** Without a quorum a revoke is never applied, so the wait for it has a timeout. */
   #expireAwaiting(nowMs: number): void {
     for (const [id, { deadlineMs, dones }] of this.#awaiting) {
       if (deadlineMs > nowMs) return

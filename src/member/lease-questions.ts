@@ -20,7 +20,10 @@ export interface LeaseQuestionsOptions extends Pick<MemberOptions, 'clock' | 'no
   readonly forwarder: Pick<LeaseForwarder, 'timeToLive'>
 }
 
-/** Only the leader knows how long leases live: it is asked when this member does not lead. */
+/**
+ * Serves LeaseTimeToLive. Only the leader knows the remaining TTL, so a follower forwards the
+ * request.
+ */
 export class LeaseQuestions {
   readonly #options: LeaseQuestionsOptions
 
@@ -28,7 +31,10 @@ export class LeaseQuestions {
     this.#options = options
   }
 
-  /** A leader applies what is committed first: another member may have reported it as done. */
+  /**
+   * A leader first applies the committed entries: another member may already have acknowledged
+   * them.
+   */
   timeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
     const { leadership, leases, loop, node } = this.#options
     const mustWait =

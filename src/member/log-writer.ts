@@ -5,11 +5,11 @@ import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
 import type { OnFatal } from './member-parts.js'
 
-/** What is written in one durable step. */
+/** The contents of one WAL write. */
 export interface DurableWrite {
   readonly hardState: HardState | undefined
   readonly entries: readonly Entry[]
-  /** Whether it must be on disk, not only written, before `done`. */
+  /** Whether the write must be fsynced before it completes. */
   readonly mustSync: boolean
 }
 
@@ -19,7 +19,7 @@ export interface LogWriterOptions extends Pick<MemberOptions, 'tracer' | 'wal'> 
   readonly onFatal: OnFatal
 }
 
-/** Makes durable what the Raft core asks for. A write that fails ends the member. */
+/** Writes Raft's entries and hard state to the WAL. A failed write is fatal. */
 export class LogWriter {
   readonly #options: LogWriterOptions
   isClosed = false
@@ -29,11 +29,12 @@ export class LogWriter {
   }
 
   write(write: DurableWrite, done: () => void): void {
-    // What was to follow a snapshot may come only after the log was closed: no one waits for it.
+    // A write that follows a snapshot can arrive after the WAL was closed; nothing waits for it.
     if (this.isClosed) return
     const { leadership, onFatal, tracer, wal } = this.#options
     const { confState } = this.#options.current
-    // Where etcd has to have an entry on disk before it may apply it: no other member has it.
+    // With a single voter, etcd syncs the WAL before it applies an entry, as no other member has
+    // it.
     const isAlone = leadership.isLeader && confState.voters.length === 1
     if (write.entries.length > 0 && isAlone) failpoint('raftBeforeSaveWaitWalSync')
     failpoint('raftBeforeSave')
@@ -49,12 +50,12 @@ export class LogWriter {
     })
   }
 
-  /** Writes what still waits in memory; `done` comes in any case. */
+  /** Flushes and closes the WAL. `done` is called even if that fails. */
   close(done: () => void): void {
     this.isClosed = true
     const { onFatal, wal } = this.#options
     wal.close((failure) => {
-      if (failure !== undefined) onFatal('failed to write the end of the log', failure)
+      if (failure !== undefined) onFatal('failed to flush and close the WAL', failure)
       done()
     })
   }

@@ -47,13 +47,13 @@ export interface MemberParts {
   readonly snapshots: SnapshotKeeper
   readonly exchange: SnapshotExchange
   readonly compactor: Compactor
-  readonly upkeep: StoreUpkeep
-  readonly intake: Intake
+  readonly maintenance: StoreUpkeep
+  readonly admission: Intake
   readonly reads: Reads
   readonly noSpace: NoSpaceAlarm
   readonly tenants: TenantRegistry
   readonly leases: LeaseKeeper
-  readonly leaseQuestions: LeaseQuestions
+  readonly leaseTtls: LeaseQuestions
   /** Undefined unless `--replace-dead-members-after` is set. */
   readonly deadMembers: DeadMembers | undefined
   readonly members: MembershipService
@@ -103,14 +103,14 @@ export function assembleMember(options: MemberOptions): MemberParts {
     logWriter,
     submitInput: () => {
       inbox.submit()
-      intake.submit()
+      admission.submit()
       reads.submit()
     },
     onSoftState: (soft) => reactions.onSoftState(soft),
     onReadIndex: (context, index) => reads.onAnswer(context, index),
     sendSnapshot: (message) => exchange.send(message),
     installSnapshot: (snapshot, write, done) => exchange.install(snapshot, write, done),
-    backendKeepsUp: (resume) => upkeep.keepsUp(resume),
+    backendKeepsUp: (resume) => maintenance.keepsUp(resume),
     canApply: (entry, resume) => applier.isReady(entry, resume),
     apply: (entry) => applier.apply(entry),
     onApplied: (index) => reactions.onApplied(index),
@@ -170,7 +170,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     events,
     exchange,
   })
-  const upkeep = new StoreUpkeep({
+  const maintenance = new StoreUpkeep({
     clock,
     every,
     observer,
@@ -183,8 +183,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
 
   // Writes and reads.
-  const floods = new Floods({ clock, scheduler, log })
-  const intake = new Intake({
+  const throttle = new Floods({ clock, scheduler, log })
+  const admission = new Intake({
     clock,
     id,
     isShortOfMemory,
@@ -198,7 +198,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
     proposals,
-    floods,
+    throttle,
   })
   const reads = new Reads({
     clock,
@@ -212,8 +212,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
     loop,
     exchange,
   })
-  const noSpace = new NoSpaceAlarm({ id, intake })
-  const tenants = new TenantRegistry({ clock, scheduler, hub, current, intake })
+  const noSpace = new NoSpaceAlarm({ id, admission })
+  const tenants = new TenantRegistry({ clock, scheduler, hub, current, admission })
 
   // Leases.
   const forwarder = new LeaseForwarder({ leaderCalls, current, leadership })
@@ -224,11 +224,11 @@ export function assembleMember(options: MemberOptions): MemberParts {
     current,
     leadership,
     loop,
-    intake,
+    admission,
     reads,
     forwarder,
   })
-  const leaseQuestions = new LeaseQuestions({
+  const leaseTtls = new LeaseQuestions({
     clock,
     node,
     current,
@@ -267,7 +267,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     current,
     leadership,
     loop,
-    intake,
+    admission,
     leases,
     deadMembers,
   })
@@ -281,7 +281,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     current,
     runState,
     leadership,
-    intake,
+    admission,
     reads,
   })
   const supervisor = new ClusterSupervisor({
@@ -293,7 +293,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     current,
     runState,
     leadership,
-    intake,
+    admission,
   })
   const transfer = new LeadershipTransfer({
     clock,
@@ -325,8 +325,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
     loop,
     snapshots,
     compactor,
-    upkeep,
-    intake,
+    maintenance,
+    admission,
     reads,
     noSpace,
     tenants,
@@ -353,7 +353,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
 
   // Startup and shutdown.
-  const lastRequests = new LastRequests({
+  const drain = new LastRequests({
     clock,
     scheduler,
     settings,
@@ -380,9 +380,9 @@ export function assembleMember(options: MemberOptions): MemberParts {
     inbox,
     exchange,
     compactor,
-    upkeep,
-    floods,
-    intake,
+    maintenance,
+    throttle,
+    admission,
     reads,
     tenants,
     leases,
@@ -390,7 +390,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     downgrades,
     supervisor,
     transfer,
-    lastRequests,
+    drain,
   })
 
   return {
@@ -405,13 +405,13 @@ export function assembleMember(options: MemberOptions): MemberParts {
     snapshots,
     exchange,
     compactor,
-    upkeep,
-    intake,
+    maintenance,
+    admission,
     reads,
     noSpace,
     tenants,
     leases,
-    leaseQuestions,
+    leaseTtls,
     deadMembers,
     members,
     downgrades,

@@ -27,7 +27,7 @@ const sizeFields = ({ sizeBytes, inUseBytes }: StoreSize): LogFields => ({
   'current-db-size-in-use': humanSize(inUseBytes),
 })
 
-/** The lines that operators look for, in etcd's words: alerts and runbooks are made of them. */
+/** Logs operational events with etcd's messages, which alerts and runbooks match on. */
 export class MemberEvents {
   readonly #log: Log
   readonly #id: string
@@ -74,8 +74,8 @@ export class MemberEvents {
     this.#log.info('The server is ready to downgrade', fields)
   }
 
-  /** A snapshot from another member says as which version the cluster runs. */
-  clusterVersionTaken(before: Version | undefined, now: Version | undefined): void {
+  /** An installed snapshot may have changed the cluster version. */
+  clusterVersionRestored(before: Version | undefined, now: Version | undefined): void {
     if (now === undefined) return
     const version = shortVersion(now)
     if (before !== undefined && shortVersion(before) === version) return
@@ -86,7 +86,7 @@ export class MemberEvents {
     this.#log.info('compact tree index', { revision })
   }
 
-  /** `hash` is that of what was compacted, where it was computed. */
+  /** `hash` is the compaction hash, if one was computed. */
   compacted(revision: Revision, tookMs: number, size: StoreSize, hash?: number): void {
     this.#log.info('finished scheduled compaction', {
       'compact-revision': revision,

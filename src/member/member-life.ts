@@ -21,7 +21,7 @@ import type { SnapshotExchange } from './snapshot-exchange.js'
 import type { StoreUpkeep } from './store-upkeep.js'
 import type { TenantRegistry } from './tenants/tenant-registry.js'
 
-/** Between two looks whether what was committed before a restart is applied, ms. */
+/** Interval between checks whether the entries committed before a restart are applied, ms. */
 const APPLY_WAIT_MS = 5
 
 export interface MemberLifeOptions
@@ -41,9 +41,9 @@ export interface MemberLifeOptions
   readonly inbox: Pick<PeerInbox, 'expire'>
   readonly exchange: Pick<SnapshotExchange, 'afterReplacement'>
   readonly compactor: Pick<Compactor, 'poke' | 'stop'>
-  readonly upkeep: Pick<StoreUpkeep, 'start'>
-  readonly floods: Pick<Floods, 'failAll'>
-  readonly intake: Pick<Intake, 'expire'>
+  readonly maintenance: Pick<StoreUpkeep, 'start'>
+  readonly throttle: Pick<Floods, 'failAll'>
+  readonly admission: Pick<Intake, 'expire'>
   readonly reads: Pick<Reads, 'areWaiting' | 'failAll' | 'tick'>
   readonly tenants: Pick<TenantRegistry, 'reload'>
   readonly leases: Pick<LeaseKeeper, 'onDemoted' | 'tick'>
@@ -51,13 +51,12 @@ export interface MemberLifeOptions
   readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
   readonly supervisor: Pick<ClusterSupervisor, 'tick'>
   readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
-  readonly lastRequests: Pick<LastRequests, 'finish'>
+  readonly drain: Pick<LastRequests, 'finish'>
 }
 
 /**
- * How a member begins, goes on and ends. It has no clock: its owner starts it, and calls `tick`
- * until it has stopped. On the way there it is ending: it takes nothing new, and finishes what is
- * under way.
+ * Startup, ticks and graceful shutdown of a member. It has no timer of its own: the owner calls
+ * `start`, and then `tick` until the member has stopped.
  */
 export class MemberLife {
   readonly #options: MemberLifeOptions
@@ -66,33 +65,36 @@ export class MemberLife {
     this.#options = options
   }
 
-  /** Whether the member has stopped for good. */
+  /** Whether the member has stopped permanently. */
   get isStopped(): boolean {
     return this.#options.runState.isStopped
   }
 
-  /** First steps after the parts are in place: peers, and what was committed before the restart. */
+  /**
+   * Connects to the peers, starts background work, and applies the entries committed before a
+   * restart.
+   */
   start(): void {
-    const { compactor, id: self, loop, network, tenants, upkeep } = this.#options
+    const { compactor, id: self, loop, network, tenants, maintenance } = this.#options
     const { state } = this.#options.current
     for (const { id, peerUrls } of state.membership.members()) {
       if (id !== self) network.addPeer(id, peerUrls)
     }
     tenants.reload(true)
     compactor.poke()
-    upkeep.start()
+    maintenance.start()
     loop.poke()
   }
 
   /** Called each `tickMs`. */
   tick(): void {
     if (this.#options.runState.isStopped) return
-    const { clock, deadMembers, downgrades, inbox, intake, leadership } = this.#options
+    const { clock, deadMembers, downgrades, inbox, admission, leadership } = this.#options
     const { leases, loop, node, reads, supervisor } = this.#options
     const nowMs = clock.monotonicMs()
     const hasTicked = node.tick()
     if (loop.hasInput) inbox.expire(nowMs)
-    intake.expire(nowMs)
+    admission.expire(nowMs)
     if (reads.areWaiting) reads.tick(nowMs)
     if (leadership.isAwaited) leadership.expire(nowMs)
     leases.tick(nowMs)
@@ -103,13 +105,15 @@ export class MemberLife {
     else if (hasTicked) loop.follow()
   }
 
-  /** Starts an election at once instead of waiting for the timeout, if no one else could vote. */
+  /**
+   * If this member is the only voter, starts an election without waiting for the election timeout.
+   */
   campaignWhenAlone(): void {
     const { id, leadership, loop, node, scheduler } = this.#options
     loop.run()
     if (this.#options.runState.isStopped || leadership.leaderId !== NO_MEMBER) return
     if (loop.appliedIndex < node.committed) {
-      // Who may vote is known once the changes of membership in the log are applied.
+      // The voters are known only once the committed membership changes are applied.
       scheduler.later(APPLY_WAIT_MS, () => this.campaignWhenAlone())
       return
     }
@@ -119,41 +123,41 @@ export class MemberLife {
     loop.poke()
   }
 
-  /** Lets `ticks` of the election timeout pass at once (`--initial-election-tick-advance`). */
+  /** Advances the election timer by `ticks` (`--initial-election-tick-advance`). */
   advanceTicks(ticks: number): void {
     for (let tick = 0; tick < ticks; tick++) this.#options.node.tick()
     this.#options.loop.poke()
   }
 
   /**
-   * Hands leadership over where it can, finishes what it was asked for, then ends everything;
-   * `done` when nothing of it runs any more.
+   * Shuts down gracefully: transfers leadership if possible, drains in-flight requests, and closes
+   * the WAL and the backend. Calls `done` when all work has stopped.
    */
   stop(done: () => void): void {
     if (this.#options.runState.isStopped) {
       done()
       return
     }
-    const { lastRequests, leadership, settings, transfer } = this.#options
-    // A transferee that does not answer within two elections will not.
+    const { drain, leadership, settings, transfer } = this.#options
+    // A transferee that has not responded within two election timeouts is unlikely to.
     const withinMs = 2 * settings.electionTimeoutMs
     const hasLed = leadership.isLeader
-    transfer.beforeStop(withinMs, () => lastRequests.finish(hasLed, () => this.#end(done)))
+    transfer.beforeStop(withinMs, () => drain.finish(hasLed, () => this.#close(done)))
   }
 
-  #end(done: () => void): void {
+  #close(done: () => void): void {
     if (this.#options.runState.isStopped) {
       done()
       return
     }
     this.#options.runState.stop()
-    const { compactor, floods, leases, log, logWriter, loop, proposals, reads } = this.#options
+    const { compactor, throttle, leases, log, logWriter, loop, proposals, reads } = this.#options
     compactor.stop()
-    floods.failAll('STOPPED')
+    throttle.failAll('STOPPED')
     proposals.failAll('STOPPED')
     reads.failAll('STOPPED')
     leases.onDemoted()
-    // Closing the log flushes it, and completes even when the disk fails.
+    // Closing the WAL flushes this write, and completes even if the disk fails.
     loop.writeDeferred()
     loop.stop()
     this.#options.current.state.backend.flush(true, (failure) => {

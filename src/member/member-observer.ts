@@ -3,9 +3,10 @@ import type { TxnRequest } from '../wire/rpc.js'
 import type { WatchObserver } from './watch/watch-observer.js'
 
 /**
- * `hash` is over the whole store, `hash-kv` over the keys at a revision. `store-snapshot` is the
- * store held frozen while it is sent to a client or a member; `received-snapshot` is from the first
- * byte to the disk, `received-snapshot-sync` from the last one.
+ * Long-running operations that are timed. `hash` covers the whole backend, `hash-kv` the keys at a
+ * revision. `store-snapshot` lasts while a backend snapshot is held open for a client or a peer.
+ * `received-snapshot` lasts from the first byte received until the snapshot is durable,
+ * `received-snapshot-sync` from the last byte.
  */
 export type LongWork =
   | 'defragmentation'
@@ -15,44 +16,47 @@ export type LongWork =
   | 'received-snapshot'
   | 'received-snapshot-sync'
 
-/** A request of a client, and how long it took. */
+/** A client request and its latency. */
 export interface TimedRequest {
-  /** With its content; the bytes in it are the observer's to copy. */
+  /** The decoded request. The observer must copy any bytes that it keeps. */
   readonly asked: OperationRequest | ReadRequest
   readonly isSuccess: boolean
   readonly tookMs: number
 }
 
-/** Keys as in the request. */
+/** A read, with the keys of the original request. */
 export type ReadRequest =
   | Readonly<{ operation: 'range'; request: { key: Uint8Array; rangeEnd: Uint8Array } }>
   | Readonly<{ operation: 'readonlyTxn'; request: TxnRequest }>
 
-/** Wants to know the slowest requests. */
+/** Collects the slowest requests. */
 export interface SlowestObserver {
-  /** Requests that took longer are reported, ms. Looked at after each: a plain field. */
+  /** Only slower requests are reported, ms. Read after every request, so it is a plain field. */
   readonly aboveMs: number
   add(request: TimedRequest): void
 }
 
-/** Gets what a member did and how long it took, for metrics. Each call stands on a hot path. */
+/** Receives a member's events and latencies, for metrics. These methods are called on hot paths. */
 export interface MemberObserver extends WatchObserver {
   readonly slowest?: SlowestObserver | undefined
-  /** A request was applied. One that failed for a compacted revision is a success, as in etcd. */
+  /**
+   * A v3 request was applied. As in etcd, a failure due to a compacted revision counts as a
+   * success.
+   */
   appliedV3(operation: V3Request['operation'], isSuccess: boolean, tookMs: number): void
-  /** The same for a request of v2; `method` is its HTTP method. */
+  /** A v2 request was applied; `method` is its HTTP method. */
   appliedV2(method: string, isSuccess: boolean, tookMs: number): void
-  /** A range was answered; the time is from its arrival. */
+  /** A range request was served; `tookMs` counts from its arrival. */
   rangeServed(tookMs: number): void
-  /** A read failed, or a transaction without a write was answered. */
+  /** A read failed, or a read-only transaction was served. */
   readEnded(read: 'range' | 'readonlyTxn', isSuccess: boolean, tookMs: number): void
-  /** A proposal came to its end; the time is from when it was taken in. */
+  /** A proposal completed; `tookMs` counts from its admission. */
   proposalEnded(operation: Operation, isSuccess: boolean, tookMs: number): void
   leaseGranted(ttlSeconds: number): void
-  /** A slice of a compaction has run, during which nothing else did. */
+  /** One compaction batch has run, blocking the main thread for `tookMs`. */
   compactionPaused(tookMs: number, freedRows: number): void
-  /** A compaction has freed its last row; the time is from its first slice, pauses included. */
+  /** A compaction finished; `tookMs` counts from its first batch and includes the pauses. */
   compactionFinished(tookMs: number): void
-  /** A piece of work that is rare and long has ended well. */
+  /** A long-running operation succeeded. */
   worked(work: LongWork, tookMs: number): void
 }

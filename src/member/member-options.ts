@@ -15,14 +15,14 @@ import type { ReplicatedState } from './replicated-state.js'
 import type { RequestIds } from './request-ids.js'
 import type { WatchHub } from './watch/watch-hub.js'
 
-/** The parts that a member is put together from. */
+/** Everything a member needs from outside. Each of its parts picks the fields that it uses. */
 export interface MemberOptions {
   readonly id: MemberId
   readonly clusterId: ClusterId
   readonly settings: MemberSettings
   readonly node: RawNode
   readonly storage: MemoryStorage
-  /** The hard state of `storage`, where the log on disk has an earlier commit index. */
+  /** The hard state of `storage`, if the WAL still has a lower commit index. */
   readonly unsavedHardState?: HardState | undefined
   /** Index of the snapshot that the state was restored from. */
   readonly snapshotIndex: LogIndex
@@ -36,32 +36,35 @@ export interface MemberOptions {
   readonly requestIds: RequestIds
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Runs `work` again and again until the process ends. */
+  /** Runs `work` periodically until the process exits. */
   readonly every: (intervalMs: number, work: () => void) => void
-  /** Takes over a received snapshot: swaps the backend's content and restores the state from it. */
+  /** Installs a received snapshot: swaps the backend's content and restores the state from it. */
   readonly installState: (
     snapshot: Snapshot,
     done: (failure: Error | undefined, state: ReplicatedState | undefined) => void,
   ) => void
-  /** Keeps the body of a snapshot that is being received. */
+  /** Stores the body of an incoming snapshot until it is installed. */
   readonly stageSnapshot: PeerEvents['receiveSnapshot']
   /**
-   * The disk failed or the state cannot be right: the process must end without acknowledging
+   * The disk failed or the state is inconsistent: the process must exit without acknowledging
    * anything more.
    */
   readonly endProcess: (message: string, cause: unknown) => void
   /** This member was removed from the cluster. */
   readonly onRemoved: () => void
   readonly observer?: MemberObserver | undefined
-  /** Follows requests; undefined = there are no traces. */
+  /** Undefined if tracing is disabled. */
   readonly tracer?: RequestTracer | undefined
-  /** Called behind each entry, in order; after a restart also for those that the store has. */
+  /**
+   * Called after each entry, in order; after a restart also for entries that the backend already
+   * has.
+   */
   readonly onEntryApplied?: ((entry: Entry) => void) | undefined
-  /** Whether memory is so short that what adds data has to be refused. */
+  /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
-  /** Called before so many bytes are taken for a snapshot, and with 0 once it is saved. */
+  /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
   readonly makeRoom?: ((bytes: number) => void) | undefined
-  /** Hashes what members of etcd 3.4 leave to each member. */
+  /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
   readonly passwords: Passwords
   readonly authObserver?: AuthObserver | undefined
 }

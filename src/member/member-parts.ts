@@ -1,24 +1,21 @@
-/**
- * What a member is composed of beside its own logic: narrow interfaces that its real and simulated
- * parts have.
- */
+/** Interfaces to the WAL and to other members, with a real and a simulated implementation. */
 import type { MemberId } from '../base/ids.js'
 import type { SilenceReport } from '../core/membership/dead-members.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 
-/** Ends an operation: undefined when it succeeded. */
+/** Completion callback; `failure` is undefined on success. */
 export type Done = (failure: Error | undefined) => void
 
 /** Reports a failure after which the member must not acknowledge anything more. */
 export type OnFatal = (message: string, cause?: unknown) => void
 
-/** The write-ahead log as the member uses it. Completions come in order. */
+/** The WAL as the member uses it. Operations complete in order. */
 export interface MemberLog {
-  /** Bytes that wait for the disk. */
+  /** Bytes that are queued for the disk. */
   readonly queuedBytes: number
-  /** Frees the memory that is kept for the next writes, where there is any. */
+  /** Releases the buffers that are kept for future writes, if any. */
   forgetBuffers?(): void
-  /** One durable write; without `mustSync` it may stay in the operating system's memory. */
+  /** Appends to the WAL. Without `mustSync` the data may stay in the page cache. */
   save(
     write: {
       readonly hardState: HardState | undefined
@@ -28,14 +25,14 @@ export interface MemberLog {
     done: Done,
   ): void
   /**
-   * Makes a snapshot durable: its file first, then its record in the log; then frees what it
-   * replaces.
+   * Makes a snapshot durable: first its file, then its WAL record. Then releases the WAL segments
+   * that it covers.
    */
   saveSnapshot(snapshot: Snapshot, done: Done): void
   close(done: Done): void
 }
 
-/** Calls that only the leader can answer, carried to it. */
+/** HTTP requests to other members, mostly those that only the leader can serve. */
 export interface LeaderCalls {
   keepAlive(urls: readonly string[], id: bigint, done: (outcome: LeaseAnswer) => void): void
   timeToLive(
@@ -49,19 +46,19 @@ export interface LeaderCalls {
     done: (outcome: PromoteAnswer) => void,
     token?: string,
   ): void
-  /** `/version` of every other member; undefined for those that did not answer. */
+  /** Fetches `/version` of each member; undefined for a member that did not respond. */
   versions(
     members: readonly { readonly id: MemberId; readonly peerUrls: readonly string[] }[],
     done: (versions: readonly (string | undefined)[]) => void,
   ): void
-  /** Whom each of these members has not heard lately. */
+  /** Asks each member how long it has not heard from the others. */
   silences(
     members: readonly { readonly peerUrls: readonly string[] }[],
     done: (answers: readonly SilenceAnswer[]) => void,
   ): void
 }
 
-/** `silent`: no answer came. `unable`: members of etcd, and older ones of ours, do not know. */
+/** `silent`: no response. `unable`: the member runs etcd, or an older version of this program. */
 export type SilenceAnswer = SilenceReport | 'silent' | 'unable'
 
 type Unreachable = {
@@ -73,7 +70,7 @@ export type LeaseAnswer = { readonly kind: 'renewed'; readonly ttlSeconds: numbe
 export type TimeToLiveAnswer =
   | {
       readonly kind: 'found'
-      /** Whole seconds left. */
+      /** Remaining TTL in whole seconds. */
       readonly ttlSeconds: number
       readonly grantedTtlSeconds: number
       /** As latin1 strings. */

@@ -1,6 +1,6 @@
-/** How one member behaves; what the operator's configuration comes to. */
+/** A member's settings, derived from the server configuration. */
 export interface MemberSettings {
-  /** Milliseconds a tick of the Raft clock (`--heartbeat-interval`). */
+  /** Duration of one Raft tick, ms (`--heartbeat-interval`). */
   readonly tickMs: number
   /** The election timeout in ticks. */
   readonly electionTicks: number
@@ -9,74 +9,77 @@ export interface MemberSettings {
   /** Applied entries between two snapshots on disk (`--snapshot-count`), at least 1. */
   readonly snapshotCount: number
   /**
-   * Entries kept in memory behind the applied index for slow followers
+   * Applied entries that stay in the in-memory Raft log for slow followers
    * (`--snapshot-catchup-entries`).
    */
   readonly catchUpEntries: number
   /**
-   * Entries beyond these that gather before the log in memory is cut; at least 1, the default.
+   * Additional entries that accumulate before the in-memory Raft log is truncated. The default and
+   * minimum is 1.
    */
   readonly cutSlackEntries?: number
   /**
-   * Bytes of entries that are kept in memory all the same; with more, the log is cut and a snapshot
-   * saved. Default: no limit.
+   * Payload limit of the in-memory Raft log, bytes; it overrides `catchUpEntries`. Beyond it, the
+   * log is truncated and a snapshot is saved. Default: no limit.
    */
   readonly logBytesMax?: number | undefined
   /** Largest proposal, bytes (`--max-request-bytes`). */
   readonly requestBytesMax: number
-  /** Bytes that the backend may take (`--quota-backend-bytes`); Infinity = no limit. */
+  /** Maximum backend size, bytes (`--quota-backend-bytes`); Infinity for no limit. */
   readonly quotaBytes: number
-  /** Refuse changes of membership that would cost the quorum (`--strict-reconfig-check`). */
+  /** Reject membership changes that would lose the quorum (`--strict-reconfig-check`). */
   readonly strictReconfigCheck: boolean
-  /** Longest wait of a change for the backend's files, ms (`--backend-batch-interval`). */
+  /** Maximum time before a change is flushed to the backend, ms (`--backend-batch-interval`). */
   readonly backendBatchIntervalMs: number
-  /** Rows that one slice of a compaction looks at (`--compaction-batch-limit`). */
+  /** Rows examined per compaction batch (`--compaction-batch-limit`). */
   readonly compactionBatchLimit: number
-  /** Pause between two slices, ms (`--experimental-compaction-sleep-interval`). */
+  /** Pause between compaction batches, ms (`--experimental-compaction-sleep-interval`). */
   readonly compactionSleepMs: number
   /**
-   * Applying one request longer than this is logged, ms (`--experimental-warning-apply-duration`).
+   * A request that takes longer to apply is logged, ms (`--experimental-warning-apply-duration`).
    */
   readonly warningApplyMs: number
   /**
-   * Between two looks whether a downgrade is complete, ms (`--downgrade-check-time`); 0 = never.
-   * Default DOWNGRADE_CHECK_MS.
+   * Interval between checks whether a downgrade is complete, ms (`--downgrade-check-time`); 0
+   * disables them. Default DOWNGRADE_CHECK_MS.
    */
   readonly downgradeCheckMs?: number
   /**
-   * A member that no one has heard of for so long is removed once another has taken its place, ms
-   * (`--replace-dead-members-after`); 0 = never, the default.
+   * A member that no one has heard from for this long is removed once it has a replacement, ms
+   * (`--replace-dead-members-after`). The default, 0, disables this.
    */
   readonly replaceDeadAfterMs?: number
-  /** Write remaining lease times to the log (`--experimental-enable-lease-checkpoint`). */
+  /** Write remaining lease TTLs to the Raft log (`--experimental-enable-lease-checkpoint`). */
   readonly leaseCheckpoints: boolean
-  /** Keep them over restarts (`--experimental-enable-lease-checkpoint-persist`). */
+  /**
+   * Persist those checkpoints across restarts (`--experimental-enable-lease-checkpoint-persist`).
+   */
   readonly leaseCheckpointsPersist: boolean
   /**
-   * Every renewal of a lease waits until what is committed is applied
+   * Every lease renewal waits until the committed entries are applied
    * (`--feature-gates=FastLeaseKeepAlive=false`). Default false.
    */
   readonly isRenewalPatient?: boolean
   /**
-   * Revokes of leases are taken where others are too many (`--feature-gates=PriorityRequest=true`).
-   * Default false.
+   * Admit lease revokes under a load at which other requests are rejected
+   * (`--feature-gates=PriorityRequest=true`). Default false.
    */
   readonly hasPriorityRequests?: boolean
 }
 
-/** How far applying may fall behind committing before proposals are refused. */
+/** Proposals are rejected while the applied index lags the commit index by more than this. */
 export const APPLY_LAG_ENTRIES_MAX = 5000
-/** Proposals under way at once; beyond it they are refused as too many requests. */
+/** Maximum number of pending proposals; more are rejected with TOO_MANY_REQUESTS. */
 export const PROPOSALS_MAX = 100_000
-/** How many times as much there may be of both when an urgent proposal comes. */
+/** Factor by which both limits are raised for priority requests. */
 export const URGENT_SHARE = 2
 
 /**
- * Bytes that may wait for the log's disk before a follower takes no more entries from its leader. A
- * leader of ours never has as many under way (INFLIGHT_BYTES_MAX); etcd's may.
+ * A follower drops the leader's entries while more bytes than this are queued for the WAL. A leader
+ * that runs this program never has so many in flight (INFLIGHT_BYTES_MAX); an etcd leader can.
  */
 export const LOG_QUEUE_BYTES_MAX = 256 * 1024 * 1024
 
-/** How long a proposal or read waits before it fails: 5 s and two elections. */
+/** Timeout of a proposal or a linearizable read: 5 s plus two election timeouts. */
 export const requestTimeoutMs = (settings: MemberSettings): number =>
   5000 + 2 * settings.electionTimeoutMs

@@ -51,40 +51,42 @@ type Ports = Pick<
   'clock' | 'leaderCalls' | 'network' | 'node' | 'requestIds' | 'storage' | 'wal'
 >
 
-/** Figures for metrics, since the start. */
+/** Values for metrics. Counters start at 0 with the process. */
 export interface MemberCounts {
   readonly slowApplies: number
   readonly slowReads: number
   readonly readsFailed: number
   readonly leaderChanges: number
-  /** Proposals that ended without being known to be applied. */
+  /** Proposals that failed without being known to be applied. */
   readonly proposalsFailed: number
   /** Heartbeats that this member sent late as a leader. */
   readonly lateHeartbeats: number
   readonly expiredLeases: number
-  /** Members that no one hears, and those that were removed for it. 0 unless they are replaced. */
+  /**
+   * Members that are dead now, and dead members removed. 0 without `--replace-dead-members-after`.
+   */
   readonly deadMembers: number
   readonly deadMembersRemoved: number
 }
 
 /**
- * One member of the cluster: proposals and reads go in, committed entries are applied in order, and
- * what they changed goes to watchers and to those who wait. One thread, synchronous; the world is
- * behind ports. What is here is what the rest of the program asks of it; `assembleMember` builds
- * its parts.
+ * One member of the cluster. It accepts proposals and reads, applies committed entries in order,
+ * and delivers the results to callers and watchers. It runs synchronously on one thread and does
+ * all I/O through ports. This class is the facade for the rest of the program; `assembleMember`
+ * builds the parts behind it.
  */
 export class Member {
   readonly id: MemberId
   readonly clusterId: ClusterId
   readonly settings: MemberSettings
   readonly hub: WatchHub
-  /** Its start, its clock and its end. */
+  /** Startup, ticks and shutdown. */
   readonly life: MemberLife
-  /** Changes of membership; their outcome is known once they are applied. */
+  /** Membership changes. */
   readonly members: MembershipService
-  /** The way to the minor version below. */
+  /** Downgrades to the previous minor version. */
   readonly downgrades: DowngradeService
-  /** What the network has for this member. */
+  /** Receives messages and events from the peer network. */
   readonly inbox: PeerEvents
   readonly #parts: MemberParts
   readonly #ports: Ports
@@ -103,7 +105,7 @@ export class Member {
     this.inbox = this.#parts.inbox
   }
 
-  // What it is.
+  // State and status.
 
   get backend(): Backend {
     return this.#parts.current.state.backend
@@ -125,7 +127,7 @@ export class Member {
     return this.#parts.current.state.alarms
   }
 
-  /** Users and roles of the v3 API; another object after the member took over a snapshot. */
+  /** Users and roles of the v3 API. Installing a snapshot replaces this object. */
   get auth(): V3AuthState {
     return this.#parts.current.state.auth
   }
@@ -138,7 +140,7 @@ export class Member {
     return this.#ports.node.term
   }
 
-  /** The leader as this member sees it; 0n = none. */
+  /** The leader as this member sees it; NO_MEMBER if there is none. */
   get leaderId(): MemberId {
     return this.#parts.leadership.leaderId
   }
@@ -156,30 +158,30 @@ export class Member {
     return this.membership.member(this.id)?.isLearner ?? false
   }
 
-  /** Whether no member is known to run etcd: then the log may ask for what etcd lacks. */
+  /** Whether no member is known to run etcd, so that entries may use features that etcd lacks. */
   get isAmongItsOwn(): boolean {
     return this.membership.members().every(({ id }) => !this.#ports.network.isOfEtcd(id))
   }
 
-  /** Whether requests can be served at all: not while a received snapshot is being installed. */
+  /** False once the member has stopped, and while it installs a received snapshot. */
   get isServing(): boolean {
     return !this.#parts.runState.isStopped && !this.isInstallingSnapshot
   }
 
-  /** Whether a snapshot of another member is taking the place of the state. */
+  /** Whether a received snapshot is replacing the state. */
   get isInstallingSnapshot(): boolean {
     return this.#parts.exchange.isReplacing
   }
 
   get isDefragmenting(): boolean {
-    return this.#parts.upkeep.isDefragmenting
+    return this.#parts.maintenance.isDefragmenting
   }
 
   get appliedIndex(): LogIndex {
     return this.#parts.loop.appliedIndex
   }
 
-  /** The whole picture; not for hot paths. */
+  /** The full Raft status; too expensive for hot paths. */
   get raftStatus(): Status {
     return this.#ports.node.status()
   }
@@ -196,22 +198,22 @@ export class Member {
     return this.#parts.proposals.count
   }
 
-  /** Whom this member has not heard lately, for the leader that asks. */
+  /** How long this member has not heard from each peer, for the leader's dead-member check. */
   silenceReport(): SilenceReport {
     const { current, deadMembers } = this.#parts
     const { network } = this.#ports
     return deadMembers?.report() ?? connectedReport({ id: this.id, network, current })
   }
 
-  /** Made anew at each look. */
+  /** Allocates a new object on each access. */
   get counts(): MemberCounts {
-    const { deadMembers, intake, lateHeartbeats, leadership, leases, reads, times } = this.#parts
+    const { deadMembers, admission, lateHeartbeats, leadership, leases, reads, times } = this.#parts
     return {
       slowApplies: times.slowCount,
       slowReads: reads.slowCount,
       readsFailed: reads.failedCount,
       leaderChanges: leadership.changesSeen,
-      proposalsFailed: intake.failedCount,
+      proposalsFailed: admission.failedCount,
       lateHeartbeats: lateHeartbeats.count,
       expiredLeases: leases.expiredCount,
       deadMembers: deadMembers?.deadCount ?? 0,
@@ -219,12 +221,12 @@ export class Member {
     }
   }
 
-  /** What the tenants may have, and what they have. */
+  /** Limits and usage of each tenant. */
   get tenants(): readonly TenantFigures[] {
     return this.#parts.tenants.active?.figures ?? []
   }
 
-  /** The header of a response; without a revision for the services that name none. */
+  /** A response header; pass undefined for services whose responses carry no revision. */
   header(at: Revision | undefined): ResponseHeader {
     return {
       clusterId: this.clusterId,
@@ -236,20 +238,20 @@ export class Member {
 
   // Proposals and reads.
 
-  /** Whether the quota leaves room for so many bytes more. */
+  /** Whether the backend can grow by this many bytes within its quota. */
   hasRoomFor(bytes: number): boolean {
     return leavesRoom(this.backend, this.settings, bytes)
   }
 
-  /** Reports to the whole cluster that this member's quota is used up. */
+  /** Raises this member's NOSPACE alarm in the cluster. */
   raiseNoSpace(): void {
     this.#parts.noSpace.raise()
   }
 
   /**
-   * Proposes one operation; `done` comes once, with what applying it gave or with why it was not
-   * (known to be) applied. `caller` is who asked: while authentication is on, they must be allowed
-   * it when it is applied. `put` and `place`: see `Intake.propose`.
+   * Proposes one operation. `done` is called once, with the result of applying it or with an error,
+   * after which it may be unknown whether it was applied. If authentication is enabled, `caller` is
+   * authorized when the entry is applied. For `place` and `put`, see `ProposalAdmission.propose`.
    */
   propose(
     operation: Operation,
@@ -259,48 +261,51 @@ export class Member {
     place?: CallerPlace,
     put?: PutRequest,
   ): void {
-    const { intake } = this.#parts
+    const { admission } = this.#parts
     const tenants = this.#parts.tenants.active
-    if (tenants === undefined) intake.propose(operation, encoded, done, caller, place, put)
+    if (tenants === undefined) admission.propose(operation, encoded, done, caller, place, put)
     else tenants.propose(operation, encoded, done, caller, place, put)
   }
 
-  /** Proposes a request of the v2 API, unless `client` leaves first; its id is set here. */
+  /**
+   * Proposes a v2 request and assigns its id. It is cancelled if `client` leaves before submission.
+   */
   proposeV2(operation: V2Operation, done: ProposalDone, client?: WaitingCaller): void {
-    this.#parts.intake.proposeV2(operation, done, client)
+    this.#parts.admission.proposeV2(operation, done, client)
   }
 
-  /**
-   * The cluster-wide name and client URLs of this member, written through the log.
-   */
+  /** Publishes this member's name and client URLs to the cluster through the Raft log. */
   publish(attributes: string, path: string, done: (outcome: ProposalOutcome) => void): void {
     this.proposeV2(V2Request.create({ Method: 'PUT', Path: path, Val: attributes }), done)
   }
 
-  /** Why the caller may not make a request, as things are here now; undefined = they may. */
+  /** Checks a request against the local auth state; returns undefined if it is permitted. */
   authorise(caller: Caller, asked: GuardedRequest): ErrorCode | undefined {
     return authorise(this.state, caller, asked)
   }
 
-  /** Asks all other members for the versions that they run. */
+  /** Fetches the server version of every other member. */
   askOthers(done: (others: readonly OtherServer[]) => void): void {
     const { leaderCalls, network } = this.#ports
     askOthers({ id: this.id, leaderCalls, network, current: this.#parts.current }, done)
   }
 
-  /** Runs `done` once the state here is at least as new as now anywhere in the cluster. */
+  /**
+   * Calls `done` once this member has applied every entry that is committed at the time of the
+   * call.
+   */
   linearize(done: (failure: ErrorCode | undefined) => void, nowMs?: number): void {
     this.#parts.reads.linearize(done, nowMs)
   }
 
-  /** Milliseconds of a clock that never goes back. */
+  /** The monotonic clock, ms. */
   nowMs(): number {
     return this.#ports.clock.monotonicMs()
   }
 
   /**
-   * A range was answered that came at `startedMs`: counts its time, and logs it when it took too
-   * long. The keys are taken from `query`, since the request's own bytes may be gone.
+   * Records the latency of a range request that arrived at `startedMs`, and logs it if it was slow.
+   * The keys come from `query`, because the request's buffer may have been reused.
    */
   rangeServed(
     request: RangeOptions,
@@ -311,7 +316,7 @@ export class Member {
     this.#parts.times.rangeServed(request, query, startedMs, answer)
   }
 
-  /** A range that came at `startedMs` failed, or a transaction without a write was answered. */
+  /** Records a failed range request or a read-only transaction that arrived at `startedMs`. */
   readEnded(
     read: 'range' | 'readonlyTxn',
     isSuccess: boolean,
@@ -339,12 +344,14 @@ export class Member {
   }
 
   leaseTimeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
-    this.#parts.leaseQuestions.timeToLive(id, withKeys, done)
+    this.#parts.leaseTtls.timeToLive(id, withKeys, done)
   }
 
   // Maintenance.
 
-  /** Hands leadership to a voter; `done` once it leads, or with why not. */
+  /**
+   * Transfers leadership to a voter. Calls `done` once that voter is the leader, or with an error.
+   */
   moveLeader(
     target: MemberId,
     done: LeadershipDone,
@@ -353,34 +360,34 @@ export class Member {
     this.#parts.transfer.start(target, withinMs, done)
   }
 
-  /** Runs `done` when everything below the revision is freed on disk. */
+  /** Calls `done` once all rows below the revision are deleted and the backend is flushed. */
   whenCompacted(at: Revision, done: () => void): void {
     this.#parts.compactor.whenFinished(at, () => this.backend.flush(false, () => done()))
   }
 
-  /** Rewrites the store's files without what is dead, while everything goes on. */
+  /** Rewrites the backend's files to reclaim free space, while the member keeps serving. */
   defragment(done: (failure: Error | undefined) => void): void {
-    this.#parts.upkeep.defragment(done)
+    this.#parts.maintenance.defragment(done)
   }
 
-  /** Frees memory that only makes reads, and members that fell behind, quicker. */
+  /** Releases caches, buffers, and large Raft log entries that are kept for lagging followers. */
   forgetCached(): void {
     this.backend.forgetCached()
     this.#ports.wal.forgetBuffers?.()
-    this.#parts.snapshots.forgetLarge(this.appliedIndex)
+    this.#parts.snapshots.dropLargeEntries(this.appliedIndex)
   }
 
-  /** Times a piece of work for the figures: the result is called when it has ended well. */
+  /** Starts timing an operation for metrics. Call the returned function when it has succeeded. */
   beginWork(work: LongWork): () => void {
     return this.#parts.times.begin(work)
   }
 
-  /** Membership and v2 keys as of the entry that was applied last. */
+  /** A Raft snapshot (membership and v2 store) as of the last applied entry. */
   snapshot(): Snapshot {
     return this.#parts.snapshots.current(this.appliedIndex)
   }
 
-  /** Writes a snapshot of the log's state now instead of after `snapshotCount` entries. */
+  /** Saves a Raft snapshot now instead of after `snapshotCount` entries. */
   snapshotNow(): void {
     this.#parts.snapshots.maybeSave(this.appliedIndex, true)
   }

@@ -10,23 +10,23 @@ import type { Proposals } from './proposals.js'
 import { CANCELLED } from './proposals.js'
 import type { RaftLoop } from './raft-loop.js'
 
-/** Changes under way at once; more are refused. The log takes one after the other. */
+/** Maximum number of pending changes; more are rejected. Raft accepts only one at a time. */
 export const CHANGES_MAX = 100
-/** So many election timeouts a change waits for a leader. */
+/** Election timeouts for which a change waits for a leader. */
 const LEADERLESS_TIMEOUTS = 3
 
-/** What a change of membership came to. */
+/** The result of a membership change. */
 export type MembershipOutcome =
   | { readonly kind: 'changed' }
   | { readonly kind: 'failed'; readonly code: ErrorCode }
 export type MembershipDone = (outcome: MembershipOutcome) => void
 
-/** A change to be put through the log; `context` is the JSON that goes with it. */
+/** A membership change to propose; `context` is the JSON payload of its ConfChange. */
 export interface ProposedChange {
   readonly type: ConfChange['type']
   readonly nodeId: MemberId
   readonly context: string
-  /** Why it must not be proposed as things are then. Default: it always may. */
+  /** Called before each attempt; returns why the change must not be proposed now, if at all. */
   readonly refusal?: () => ErrorCode | undefined
   /** Once this client has left, the change is neither proposed nor repeated. */
   readonly client?: WaitingCaller | undefined
@@ -37,7 +37,7 @@ interface Change {
   readonly refusal: () => ErrorCode | undefined
   readonly client: WaitingCaller | undefined
   readonly startedMs: number
-  /** When raft took it last; undefined = not yet. */
+  /** When Raft last accepted the change; undefined if it has not yet. */
   proposedMs: number | undefined
 }
 
@@ -48,16 +48,16 @@ export interface MembershipChangesOptions extends Pick<MemberOptions, 'node' | '
 }
 
 /**
- * Changes of membership on their way into the log. Raft loses one when its leader ends, drops it
- * while leadership is handed over, and replaces it by an empty entry while another one is not
- * applied. So a change waits for its leader, and is proposed again after an election timeout. That
- * is safe: a member is added, promoted or removed once, and the second entry changes nothing. An
- * update is proposed once only, since it would undo a later one.
+ * Proposes membership changes and retries them. Raft loses a change when the leader fails, drops it
+ * during a leadership transfer, and replaces it with an empty entry while another change is
+ * unapplied. A change therefore waits for a leader, and is proposed again after an election
+ * timeout. That is safe for adding, promoting and removing, where a second entry has no effect. An
+ * update is proposed only once, because a repeat could undo a later update.
  */
 export class MembershipChanges {
   readonly #options: MembershipChangesOptions
   readonly #open = new Map<RequestId, Change>()
-  /** Whether `submit` has something to look at. Written here alone. */
+  /** Whether `submit` has work. Read-only for other classes. */
   areOpen = false
 
   constructor(options: MembershipChangesOptions) {
@@ -68,7 +68,7 @@ export class MembershipChanges {
     return this.#open.size >= CHANGES_MAX
   }
 
-  /** Takes a change whose proposal waits for its outcome already. */
+  /** Adds a change. Its proposal must already be registered in `PendingProposals`. */
   add(change: ProposedChange, id: RequestId, context: Uint8Array, nowMs: number): void {
     const { type, nodeId, client, refusal = () => undefined } = change
     const confChange = { id, type, nodeId, context }
@@ -77,7 +77,7 @@ export class MembershipChanges {
     this.submit(nowMs)
   }
 
-  /** Proposes what is due. Called when something may have changed, and each heartbeat interval. */
+  /** Proposes the changes that are due. Called for each new change and on each tick. */
   submit(nowMs: number): void {
     for (const [id, change] of this.#open) {
       if (this.#options.proposals.get(id) === undefined) this.#open.delete(id)
@@ -111,7 +111,7 @@ export class MembershipChanges {
     const { confChange, proposedMs } = change
     const refusal = change.refusal()
     if (refusal !== undefined) {
-      // What was proposed before may still be applied: its outcome is not known.
+      // An earlier attempt may still be applied, so fail only if there was none.
       if (proposedMs === undefined)
         this.#options.proposals.settle(id, { kind: 'failed', code: refusal })
       return

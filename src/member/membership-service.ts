@@ -38,7 +38,7 @@ const NOT_CONNECTED_TO_ALL =
 const additionOf = ({ isLearner }: ClusterMember): ConfChange['type'] =>
   isLearner ? 'ConfChangeAddLearnerNode' : 'ConfChangeAddNode'
 
-/** A member as Go prints it in etcd's log. */
+/** Formats a member as etcd prints it in its log. */
 const goText = ({ id, peerUrls, isLearner, name, clientUrls }: ClusterMember): string =>
   `{ID:${idToHex(id)} RaftAttributes:{PeerURLs:[${peerUrls.join(' ')}] IsLearner:${isLearner}}` +
   ` Attributes:{Name:${name} ClientURLs:[${clientUrls.join(' ')}]}}`
@@ -51,24 +51,24 @@ export interface MembershipServiceOptions
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
-  readonly intake: Pick<Intake, 'proposeChange'>
+  readonly admission: Pick<Intake, 'proposeChange'>
   readonly leases: Pick<LeaseKeeper, 'confirmLeadership' | 'isUnconfirmed'>
-  readonly deadMembers: Pick<DeadMembers, 'joinTurnedAway'> | undefined
+  readonly deadMembers: Pick<DeadMembers, 'onJoinRejected'> | undefined
 }
 
 /**
- * Changes of membership as clients ask for them: checked here, decided again when they are applied.
+ * Serves the membership API. Changes are checked here, and validated again when they are applied.
  */
 export class MembershipService {
   readonly #options: MembershipServiceOptions
-  /** Promotions that this member decided as the leader: successes, and why others failed. */
+  /** Results of the promotions that this member handled as the leader, for metrics. */
   readonly promotions = { successes: 0, failures: new Map<ErrorCode, number>() }
 
   constructor(options: MembershipServiceOptions) {
     this.#options = options
   }
 
-  /** A member to be added, with the id that it gets if it is added now. */
+  /** Describes a new member. Its id depends on its URLs and on the current time. */
   newMember(peerUrls: readonly string[], isLearner: boolean): ClusterMember {
     const urls = [...peerUrls].sort()
     const unixSeconds = Math.floor(this.#options.clock.wallMs() / 1000)
@@ -76,7 +76,7 @@ export class MembershipService {
     return { id, peerUrls: urls, isLearner, name: '', clientUrls: [] }
   }
 
-  /** Why `add` would fail as things are now. Nothing is proposed, and nothing logged. */
+  /** Why `add` would fail now. Proposes nothing and logs nothing. */
   refusalToAdd(member: ClusterMember): ErrorCode | undefined {
     const context = new TextEncoder().encode(encodeAddContext(member))
     const verdict = this.#options.current.state.membership.validate({
@@ -86,7 +86,7 @@ export class MembershipService {
       context,
     })
     const error = verdict.kind === 'refused' ? membershipErrors[verdict.error].code : undefined
-    if (error === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.joinTurnedAway()
+    if (error === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.onJoinRejected()
     return error ?? this.#strictRefusal(member)
   }
 
@@ -94,7 +94,8 @@ export class MembershipService {
     const { deadMembers, settings } = this.#options
     const { state } = this.#options.current
     if (!settings.strictReconfigCheck) return undefined
-    // The successor of a dead member has to come in first; as a learner it costs no vote.
+    // A dead member's replacement must join before the removal; as a learner it does not affect the
+    // quorum.
     const check = member.isLearner && deadMembers !== undefined ? checkAddSuccessor : checkAdd
     return check(state.membership.members(), member, this.#connections())
   }
@@ -103,9 +104,14 @@ export class MembershipService {
     const refusal = this.#strictRefusal(member)
     if (refusal !== undefined) {
       const isUnhealthy = refusal === 'UNHEALTHY_CLUSTER'
-      this.#refused('add', isUnhealthy ? NOT_CONNECTED_TO_MAJORITY : TOO_FEW_HEALTHY, refusal, {
-        'requested-member-add': goText(member),
-      })
+      this.#logRejection(
+        'add',
+        isUnhealthy ? NOT_CONNECTED_TO_MAJORITY : TOO_FEW_HEALTHY,
+        refusal,
+        {
+          'requested-member-add': goText(member),
+        },
+      )
       done({ kind: 'failed', code: refusal })
       return
     }
@@ -117,7 +123,8 @@ export class MembershipService {
 
   #refusalToRemove(id: MemberId): ErrorCode | undefined {
     const membership = this.#options.current.state.membership
-    // Raft cannot apply that: each member would end at the entry, and again at every start.
+    // Raft cannot remove the last voter: every member would crash on that entry, and on every
+    // restart.
     const voters = membership.votingMemberIds()
     if (voters.length === 1 && voters[0] === id) return 'NOT_ENOUGH_STARTED_MEMBERS'
     const isChecked =
@@ -129,7 +136,7 @@ export class MembershipService {
     this.removeUnless(() => false, id, done, client)
   }
 
-  /** Removes a member, except when it is back at the moment of the proposal. */
+  /** Removes a member, unless `isBack` returns true when the change is proposed. */
   removeUnless(
     isBack: () => boolean,
     id: MemberId,
@@ -145,18 +152,21 @@ export class MembershipService {
       return
     }
     if (refusal === 'UNHEALTHY_CLUSTER') {
-      this.#refused('remove', NOT_CONNECTED_TO_ALL, refusal, {
+      this.#logRejection('remove', NOT_CONNECTED_TO_ALL, refusal, {
         'requested-member-remove': idToHex(id),
       })
     } else {
-      this.#refused('remove', TOO_FEW_HEALTHY, refusal, {
+      this.#logRejection('remove', TOO_FEW_HEALTHY, refusal, {
         'requested-member-remove-id': idToHex(id),
       })
     }
     done({ kind: 'failed', code: refusal })
   }
 
-  /** A learner stays a learner. Members of etcd before 3.5.31 take that from the context. */
+  /**
+   * Changes a member's peer URLs. The context carries `isLearner`, because etcd before 3.5.31 reads
+   * it from there.
+   */
   update(
     id: MemberId,
     peerUrls: readonly string[],
@@ -169,8 +179,9 @@ export class MembershipService {
   }
 
   /**
-   * Only the leader knows how far a learner has come; others ask it, with the caller's token. A
-   * leader applies what is committed first: another member may have reported the learner as added.
+   * Promotes a learner. Only the leader knows its progress, so a follower forwards the request with
+   * the caller's token. The leader first applies the committed entries, because another member may
+   * already have acknowledged the learner's addition.
    */
   promote(id: MemberId, done: MembershipDone, token?: string, client?: WaitingCaller): void {
     const { leadership, leases, loop, node, scheduler } = this.#options
@@ -185,7 +196,8 @@ export class MembershipService {
         this.#counting(done)({ kind: 'failed', code: failure })
         return
       }
-      // Raft learns what was applied after the reads, and takes no change before that.
+      // Raft learns the applied index only after the reads have run, and rejects a change until
+      // then.
       scheduler.soon(() => this.#promoteNow(id, done, token, client))
     })
   }
@@ -215,7 +227,7 @@ export class MembershipService {
     }
   }
 
-  /** `done`, with the outcome counted among the promotions. */
+  /** Wraps `done` to count the outcome in `promotions`. */
   #counting(done: MembershipDone): MembershipDone {
     return (outcome) => {
       const { failures } = this.promotions
@@ -226,9 +238,9 @@ export class MembershipService {
   }
 
   /**
-   * Makes a voter of this learner by a proposal of its own. For leaders that do not take `promote`
-   * from another member: with authentication on, those of etcd ask it for a user. Only the caller
-   * knows that this member is in step.
+   * Promotes this learner by proposing the change itself. This is for a leader that rejects a
+   * forwarded `promote`: with authentication enabled, an etcd leader requires a user. The caller
+   * must ensure that this member has caught up.
    */
   promoteSelf(done: MembershipDone): void {
     const { id } = this.#options
@@ -241,22 +253,22 @@ export class MembershipService {
     const { progress } = this.#options.node.status()
     const learnerMatch = progress.get(member.id)?.match
     const leaderMatch = progress.get(this.#options.id)?.match
-    // Deposed in this very turn, raft knows of no progress and would pass the change on.
+    // If deposed in this event-loop iteration, Raft has no progress and would forward the change.
     if (learnerMatch === undefined || leaderMatch === undefined) return 'LEARNER_NOT_READY'
     const members = this.#options.current.state.membership.members()
     const refusal = checkPromote(members, { learnerMatch, leaderMatch })
     if (refusal === 'LEARNER_NOT_READY') return refusal
     if (refusal === undefined || !this.#options.settings.strictReconfigCheck) return undefined
-    // The name of the field is etcd's.
-    this.#refused('promote', TOO_FEW_HEALTHY, refusal, {
+    // etcd uses this field name for promotions too.
+    this.#logRejection('promote', TOO_FEW_HEALTHY, refusal, {
       'requested-member-remove-id': idToHex(member.id),
     })
     return refusal
   }
 
   #propose(change: ProposedChange, done: MembershipDone): void {
-    const { id, intake, log } = this.#options
-    intake.proposeChange(change, (outcome) => {
+    const { id, admission, log } = this.#options
+    admission.proposeChange(change, (outcome) => {
       if (outcome.kind === 'changed') {
         log.info('applied a configuration change through raft', {
           'local-member-id': idToHex(id),
@@ -268,7 +280,7 @@ export class MembershipService {
     })
   }
 
-  #refused(
+  #logRejection(
     what: 'add' | 'promote' | 'remove',
     why: string,
     code: ErrorCode,

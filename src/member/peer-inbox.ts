@@ -21,7 +21,7 @@ export interface PeerInboxOptions
   readonly loop: Pick<RaftLoop, 'follow' | 'noteInput' | 'poke'>
 }
 
-/** Takes what the network has for a member: messages of the others, and what became of its own. */
+/** Receives Raft messages from peers, and the network's reports on messages sent to them. */
 export class PeerInbox implements PeerEvents {
   readonly #options: PeerInboxOptions
   readonly #forwarded: ForwardedProposals
@@ -33,17 +33,17 @@ export class PeerInbox implements PeerEvents {
     this.#forwarded = new ForwardedProposals({ clock, settings, leadership, loop, step })
   }
 
-  /** Proposals of other members that wait for a leader, in messages. */
+  /** Number of forwarded proposal messages that wait for a leader. */
   get waitingCount(): number {
     return this.#forwarded.count
   }
 
-  /** Gives raft what it did not take before. */
+  /** Retries the forwarded proposals that Raft dropped. */
   submit(): void {
     this.#forwarded.submit()
   }
 
-  /** Ends what is late. */
+  /** Drops the forwarded proposals that have timed out. */
   expire(nowMs: number): void {
     this.#forwarded.expire(nowMs)
   }
@@ -52,32 +52,31 @@ export class PeerInbox implements PeerEvents {
     const { log, loop, wal } = this.#options
     const { isDraining, isStopped } = this.#options.runState
     if (isStopped) return
-    // Who is about to end takes over from no one: the leader then asks another.
+    // A member that is shutting down declines leadership; the leader then tries another voter.
     if (message.type === 'MsgTimeoutNow' && isDraining) return
     if (message.type === 'MsgApp' && wal.queuedBytes > LOG_QUEUE_BYTES_MAX) {
-      // The disk is far behind what the leader sends. Raft sends again what is lost.
-      log.warn('dropped entries of the leader: too many bytes wait for the log', {
+      // The disk cannot keep up with the leader. Raft resends dropped entries.
+      log.warn('dropped entries from the leader: the WAL write queue is full', {
         'queued-bytes': wal.queuedBytes,
       })
       return
     }
     if (!this.step(message) && !this.#forwarded.add(message)) {
-      log.warn('dropped proposals of another member: too many wait for a leader', {
+      log.warn('dropped forwarded proposals: too many are waiting for a leader', {
         'remote-peer-id': message.from.toString(16),
       })
     }
     loop.follow()
   }
 
-  /** Gives raft one message; false = it holds proposals that raft does not take now. */
+  /** Passes one message to Raft; returns false if Raft dropped its proposals. */
   step(message: Message): boolean {
     const { node, log } = this.#options
     try {
       const result = node.step(message)
       return result === 'ok' || result.kind !== 'dropped'
     } catch (error) {
-      // A peer's proposal that cannot be decoded is its mistake; everything else that throws is
-      // ours.
+      // An undecodable proposal is the peer's fault; any other exception is a bug in this program.
       if (!(error instanceof WireError)) throw error
       log.warn('dropped an unreadable message', {
         'remote-peer-id': message.from.toString(16),

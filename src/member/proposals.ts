@@ -6,7 +6,7 @@ import type { CallerPlace } from '../ports/rpc.js'
 import { type Operation, peekV2RequestId, type V3Request } from '../wire/raft-envelope.js'
 import type { V2Operation } from '../wire/v2-request.js'
 
-/** What a proposal came to: what applying it gave, or why it was never (known to be) applied. */
+/** The result of applying a proposal, or why it is not known to have been applied. */
 export type ProposalOutcome = ApplyOutcome
 
 /** The outcome of a write that was never proposed because its caller had left. */
@@ -15,46 +15,43 @@ export const CANCELLED: ProposalOutcome = { kind: 'failed', code: 'CANCELED' }
 /** A proposal whose entry has not been applied here yet. */
 export interface Proposal {
   readonly id: RequestId
-  /** The entry's payload; kept until raft took it. */
+  /** The payload of the Raft log entry. */
   readonly data: Uint8Array
-  /** What it asks for; undefined for the v2 API and for changes of membership. */
+  /** Undefined for v2 requests and membership changes. */
   readonly operation?: Operation | undefined
-  /** What `data` decodes to, when it is of the v2 API and that is known. */
+  /** The decoded form of `data` for a v2 request, if known. */
   readonly v2?: V2Operation | undefined
-  /** The same of the v3 API. */
+  /** The decoded form of `data` for a v3 request, if known. */
   readonly v3?: V3Request | undefined
-  /**
-   * Where it came from, for the time when requests have to take turns; undefined = it is the
-   * cluster's own work.
-   */
+  /** The origin of the request, for fair queuing; undefined for the cluster's internal work. */
   readonly place?: CallerPlace | undefined
   /** The call that waits for it. Once its caller has left, it is not given to Raft. */
   readonly client?: Partial<CallerPlace> | undefined
-  /** Who asked; '' or undefined = that is not known. */
+  /** The authenticated user; '' or undefined if there is none. */
   readonly username?: string | undefined
-  /** Decided by a leader: not to be given to raft any more once it leads no more. */
-  readonly isOfLeadership?: boolean
+  /** Decided by the leader itself; must not be submitted after it has lost leadership. */
+  readonly isLeaderDecision?: boolean
   readonly startedMs: number
   readonly deadlineMs: number
   readonly done: (outcome: ProposalOutcome) => void
 }
 
-/** Proposals up to this size, bytes, are small: they do not wait behind large ones. */
+/** Proposals up to this many bytes are small, and do not queue behind large ones. */
 export const SMALL_PROPOSAL_BYTES_MAX = 16 * 1024
 
-/** `nowMs` is the present time where it is known. */
+/** `nowMs` is the current time, if the caller has already read the clock. */
 type OnEnded = (proposal: Proposal, outcome: ProposalOutcome, nowMs: number | undefined) => void
 
-/** Buckets at first; a power of two, doubled whenever there is more than one proposal for each. */
+/** Initial number of buckets; a power of two, doubled when the load factor would exceed 1. */
 const BUCKETS_MIN = 128
 
-/** One proposal's place: in the bucket of its id, and between those that came before and after. */
-class Place {
+/** A proposal's slot in its hash bucket and in the list that is ordered by age. */
+class Slot {
   readonly proposal: Proposal
   readonly hash: number
-  nextInBucket: Place | undefined
-  older: Place | undefined
-  newer: Place | undefined
+  nextInBucket: Slot | undefined
+  older: Slot | undefined
+  newer: Slot | undefined
 
   constructor(proposal: Proposal, hash: number) {
     this.proposal = proposal
@@ -62,29 +59,28 @@ class Place {
   }
 }
 
-/** Ids of one member count on by one: their lowest bits are as good as any hash. */
+/** A member's request ids are consecutive, so their low bits are a good hash. */
 const hashOf = (id: RequestId): number => Number(BigInt.asUintN(32, id))
 
 /**
- * Proposals that wait to be applied, oldest first. All wait equally long, so the oldest is always
- * the first to time out and looking for late ones costs nothing while there are none. How many
- * there are, the member bounds (PROPOSALS_MAX).
+ * Proposals that wait to be applied, oldest first. All have the same timeout, so the oldest expires
+ * first and the expiry check is constant-time. Admission limits their number (PROPOSALS_MAX).
  *
- * No Map: one whose entries come and go gets a new table every few of them, and the old ones, which
- * the collector has long counted as old, go on to keep what they held, and each other. Under load
- * nearly every proposal then outlived two collections instead of none, with all that hangs on it.
+ * This is a custom hash table because a Map with high churn reallocates its table often. Discarded
+ * tables in V8's old generation keep their entries and each other alive, so under load nearly every
+ * proposal, with all that it references, would survive two garbage collections instead of none.
  */
 export class Proposals {
-  #buckets: (Place | undefined)[] = new Array<Place | undefined>(BUCKETS_MIN).fill(undefined)
-  #oldest: Place | undefined
-  #newest: Place | undefined
+  #buckets: (Slot | undefined)[] = new Array<Slot | undefined>(BUCKETS_MIN).fill(undefined)
+  #oldest: Slot | undefined
+  #newest: Slot | undefined
   #count = 0
   #bytes = 0
-  /** Bytes of those that are not small. Written here alone. */
+  /** Total payload of the large proposals. Read-only for other classes. */
   largeBytes = 0
   readonly #onEnded: OnEnded
 
-  /** `onEnded` is called for each proposal that leaves, before its own callback. */
+  /** `onEnded` is called for each completed proposal, before the proposal's own callback. */
   constructor(onEnded: OnEnded = () => undefined) {
     this.#onEnded = onEnded
   }
@@ -93,7 +89,7 @@ export class Proposals {
     return this.#count
   }
 
-  /** Bytes of their payloads. */
+  /** Total payload of all proposals. */
   get bytes(): number {
     return this.#bytes
   }
@@ -102,12 +98,12 @@ export class Proposals {
     const hash = hashOf(proposal.id)
     invariant(this.#find(proposal.id, hash) === undefined, 'request ids must be unique')
     if (this.#count === this.#buckets.length) this.#grow()
-    const place = new Place(proposal, hash)
-    this.#put(place)
-    place.older = this.#newest
-    if (this.#newest === undefined) this.#oldest = place
-    else this.#newest.newer = place
-    this.#newest = place
+    const slot = new Slot(proposal, hash)
+    this.#put(slot)
+    slot.older = this.#newest
+    if (this.#newest === undefined) this.#oldest = slot
+    else this.#newest.newer = slot
+    this.#newest = slot
     this.#count++
     const { length } = proposal.data
     this.#bytes += length
@@ -119,9 +115,8 @@ export class Proposals {
   }
 
   /**
-   * The proposal of a committed payload, if this very payload was proposed here: what it decodes to
-   * may be known then. Entries are applied in the order they were proposed: nearly always it is the
-   * oldest.
+   * The proposal that owns this very payload object, if it was proposed here; it may carry the
+   * decoded request. Entries are applied in proposal order, so it is nearly always the oldest.
    */
   ofPayload(data: Uint8Array): Proposal | undefined {
     const oldest = this.#oldest?.proposal
@@ -131,20 +126,20 @@ export class Proposals {
     return proposal?.data === data ? proposal : undefined
   }
 
-  /** Hands the outcome to the proposal with this id, if it still waits. */
+  /** Completes the proposal with this id, if it is still pending. */
   settle(id: RequestId, outcome: ProposalOutcome, nowMs?: number): void {
     const oldest = this.#oldest
-    const place = oldest?.proposal.id === id ? oldest : this.#find(id, hashOf(id))
-    if (place === undefined) return
-    this.#remove(place)
-    this.#onEnded(place.proposal, outcome, nowMs)
-    place.proposal.done(outcome)
+    const slot = oldest?.proposal.id === id ? oldest : this.#find(id, hashOf(id))
+    if (slot === undefined) return
+    this.#remove(slot)
+    this.#onEnded(slot.proposal, outcome, nowMs)
+    slot.proposal.done(outcome)
   }
 
-  /** Fails what is past its deadline; `codeOf` says why. */
+  /** Fails the proposals that are past their deadline, with the error that `codeOf` returns. */
   expire(nowMs: number, codeOf: (proposal: Proposal) => ErrorCode): void {
-    for (let place = this.#oldest; place !== undefined; place = this.#oldest) {
-      const { proposal } = place
+    for (let slot = this.#oldest; slot !== undefined; slot = this.#oldest) {
+      const { proposal } = slot
       if (proposal.deadlineMs > nowMs) return
       this.settle(proposal.id, { kind: 'failed', code: codeOf(proposal) })
     }
@@ -156,44 +151,46 @@ export class Proposals {
     for (const id of ids) this.settle(id, { kind: 'failed', code })
   }
 
-  #find(id: RequestId, hash: number): Place | undefined {
-    let place = this.#buckets[hash & (this.#buckets.length - 1)]
-    while (place !== undefined && place.proposal.id !== id) place = place.nextInBucket
-    return place
+  #find(id: RequestId, hash: number): Slot | undefined {
+    let slot = this.#buckets[hash & (this.#buckets.length - 1)]
+    while (slot !== undefined && slot.proposal.id !== id) slot = slot.nextInBucket
+    return slot
   }
 
-  #put(place: Place): void {
-    const bucket = place.hash & (this.#buckets.length - 1)
-    place.nextInBucket = this.#buckets[bucket]
-    this.#buckets[bucket] = place
+  #put(slot: Slot): void {
+    const bucket = slot.hash & (this.#buckets.length - 1)
+    slot.nextInBucket = this.#buckets[bucket]
+    this.#buckets[bucket] = slot
   }
 
-  /** Takes a place out. It points at none of the others afterwards: an old one would keep them. */
-  #remove(place: Place): void {
-    const bucket = place.hash & (this.#buckets.length - 1)
+  /**
+   * Unlinks a slot and clears its links, so that a slot in the old generation retains no others.
+   */
+  #remove(slot: Slot): void {
+    const bucket = slot.hash & (this.#buckets.length - 1)
     const first = this.#buckets[bucket]
-    if (first === place) this.#buckets[bucket] = place.nextInBucket
+    if (first === slot) this.#buckets[bucket] = slot.nextInBucket
     else {
       let before = first
-      while (before !== undefined && before.nextInBucket !== place) before = before.nextInBucket
+      while (before !== undefined && before.nextInBucket !== slot) before = before.nextInBucket
       invariant(before !== undefined, 'a proposal is in its bucket')
-      before.nextInBucket = place.nextInBucket
+      before.nextInBucket = slot.nextInBucket
     }
-    if (place.older === undefined) this.#oldest = place.newer
-    else place.older.newer = place.newer
-    if (place.newer === undefined) this.#newest = place.older
-    else place.newer.older = place.older
-    place.nextInBucket = undefined
-    place.older = undefined
-    place.newer = undefined
+    if (slot.older === undefined) this.#oldest = slot.newer
+    else slot.older.newer = slot.newer
+    if (slot.newer === undefined) this.#newest = slot.older
+    else slot.newer.older = slot.older
+    slot.nextInBucket = undefined
+    slot.older = undefined
+    slot.newer = undefined
     this.#count--
-    const { length } = place.proposal.data
+    const { length } = slot.proposal.data
     this.#bytes -= length
     if (length > SMALL_PROPOSAL_BYTES_MAX) this.largeBytes -= length
   }
 
   #grow(): void {
-    this.#buckets = new Array<Place | undefined>(this.#buckets.length * 2).fill(undefined)
+    this.#buckets = new Array<Slot | undefined>(this.#buckets.length * 2).fill(undefined)
     for (let at = this.#oldest; at !== undefined; at = at.newer) this.#put(at)
   }
 }

@@ -6,13 +6,15 @@ import type { MemoryStorage } from '../core/raft/memory-storage.js'
 import type { Entry, HardState } from '../wire/raftpb.js'
 
 /**
- * Raises the commit index that a restart begins with to what the backend and the log prove. Returns
- * the hard state when it is another one than on disk. Cost: the entries behind the commit index.
+ * On restart, raises the commit index to what the backend and the Raft log prove to be committed.
+ * Returns the new hard state if it differs from the one in the WAL. Linear in the number of entries
+ * after the commit index.
  *
- * A commit index alone costs no write of its own, so after a crash the log may know of less than
- * was applied. Only what is durable in the log is ever applied, and only what is committed, so the
- * entries up to the backend's index are both. Without this a leader could wait for ever: its
- * followers need a snapshot, and it may not make one while its store is ahead of what it applied.
+ * A change of the commit index alone is not written at once, so after a crash the WAL's commit
+ * index can be lower than the applied index. An entry is applied only when it is durable and
+ * committed, so that holds for all entries up to the backend's consistent index. Without this step
+ * a leader could wait forever: its followers need a snapshot, and it cannot create one while its
+ * backend is ahead of its applied index.
  */
 export function raiseCommitToProven(
   storage: MemoryStorage,
@@ -29,13 +31,14 @@ export function raiseCommitToProven(
 }
 
 /**
- * The last change of membership that a proposed one follows; `commit` when there is none behind it.
+ * The index of the last membership change that is followed by a proposed one, or `commit` if there
+ * is none after `commit`.
  *
- * A leader takes a change only when it has applied all earlier ones, here and in etcd. So the later
- * entry proves the earlier one committed. The hard state that says so is written behind the
- * entries, and a torn write loses it. The member would then campaign with the voters from before
- * both changes. Their majority need not meet that of the voters after both (thesis 4.1): two
- * leaders would commit different entries in one place.
+ * A leader accepts a change only after it has applied all earlier ones, here and in etcd. The later
+ * entry therefore proves that the earlier one is committed. The hard state that records this is
+ * written after the entries, and a torn write can lose it. The member would then campaign with the
+ * voters from before both changes. Their majority need not overlap with the majority after both
+ * changes (Raft thesis 4.1), so two leaders could commit different entries at the same index.
  */
 function provenByChanges(storage: MemoryStorage, commit: LogIndex): LogIndex {
   const [first, end] = [nextIndex(commit), nextIndex(storage.lastIndex())]
@@ -52,9 +55,9 @@ function provenByChanges(storage: MemoryStorage, commit: LogIndex): LogIndex {
 }
 
 /**
- * Founding a cluster, a restore and `--force-new-cluster` write several changes at once, without a
- * leader and without a request id. They prove nothing: a founder that took a part of them for
- * committed could be a cluster by itself.
+ * Bootstrap, restore and `--force-new-cluster` write several changes at once, without a leader and
+ * without a request id. Those prove nothing: an initial member that treated only some of them as
+ * committed could form a cluster on its own.
  */
 function isProposedChange(entry: Entry): boolean {
   const change = decodeConfChange(entry)

@@ -4,8 +4,8 @@ import type { Intake } from './intake.js'
 import type { MemberOptions } from './member-options.js'
 
 /**
- * Whether the quota leaves room for so many bytes more. A put is looked at when it comes, and again
- * when it is applied.
+ * Whether the backend can grow by this many bytes within its quota. A put is checked on arrival,
+ * and again when it is applied.
  */
 export const leavesRoom = (
   { sizeBytes }: Pick<Backend, 'sizeBytes'>,
@@ -14,26 +14,26 @@ export const leavesRoom = (
 ): boolean => sizeBytes + bytes < quotaBytes
 
 export interface NoSpaceAlarmOptions extends Pick<MemberOptions, 'id'> {
-  readonly intake: Pick<Intake, 'propose'>
+  readonly admission: Pick<Intake, 'propose'>
 }
 
-/** Reports to the whole cluster that this member's quota is used up. */
+/** Raises this member's NOSPACE alarm in the cluster. */
 export class NoSpaceAlarm {
   readonly #options: NoSpaceAlarmOptions
-  #isUnderWay = false
+  #isInFlight = false
 
   constructor(options: NoSpaceAlarmOptions) {
     this.#options = options
   }
 
-  /** One such proposal is under way at most. */
+  /** Does nothing while an earlier alarm proposal is in flight. */
   raise(): void {
-    if (this.#isUnderWay) return
-    this.#isUnderWay = true
-    const { id: memberID, intake } = this.#options
+    if (this.#isInFlight) return
+    this.#isInFlight = true
+    const { id: memberID, admission } = this.#options
     const request = AlarmRequest.encode({ action: 'ACTIVATE', memberID, alarm: 'NOSPACE' })
-    intake.propose('alarm', request, () => {
-      this.#isUnderWay = false
+    admission.propose('alarm', request, () => {
+      this.#isInFlight = false
     })
   }
 }

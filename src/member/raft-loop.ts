@@ -14,7 +14,7 @@ import type { MemberOptions } from './member-options.js'
 
 /** Applying yields to the event loop after this long. */
 const APPLY_SLICE_MS = 8
-/** The clock is asked once in so many applied entries. */
+/** The clock is read once per this many applied entries. */
 const APPLY_CLOCK_STRIDE = 64
 
 interface ApplyWork {
@@ -57,10 +57,10 @@ export interface RaftLoopOptions
 }
 
 /**
- * Carries out what the Raft core wants, in asynchronous-storage mode: messages to peers leave at
- * once, in parallel with the write of the same Ready; what must wait for the disk is in the write's
- * responses and cannot be sent earlier by construction. Everything that arrives while a write is
- * under way becomes the next.
+ * Drives the Raft core in asynchronous-storage mode. Messages to peers are sent at once,
+ * concurrently with the WAL write of the same Ready. Messages that require durability are attached
+ * to that write as its responses, so they cannot be sent early. Everything that arrives during a
+ * write is batched into the next one.
  */
 export class RaftLoop {
   readonly #options: RaftLoopOptions
@@ -71,34 +71,34 @@ export class RaftLoop {
   #hasInput = false
   #isRunning = false
   #isStopped = false
-  /** A commit-only hard state costs no write of its own: it rides along with the next one. */
+  /** A hard state that changes only the commit index is deferred until the next WAL write. */
   #deferredHardState: HardState | undefined
   #isInstallingSnapshot = false
-  /** What is committed waits for what was applied to be written. */
-  #isHeldUp = false
-  readonly #turn = (): void => {
+  /** Applying is paused: for a backend flush, a password hash or a failpoint. */
+  #isApplyPaused = false
+  readonly #runScheduled = (): void => {
     this.#isScheduled = false
     this.run()
   }
   readonly #resume = (): void => {
-    this.#isHeldUp = false
+    this.#isApplyPaused = false
     this.poke()
   }
   readonly #sending = new HeldLine()
-  /** The next entry has been held up by its failpoint already. */
+  /** The failpoint before the next entry has already slept. */
   #hasSlept = false
   readonly #wake = (): void => {
     this.#hasSlept = true
     this.#resume()
   }
-  #behindSnapshot: (() => void)[] = []
-  /** What follows the write that began last, while it is under way. */
+  #afterSnapshot: (() => void)[] = []
+  /** The responses to deliver after the most recent write, while that write is in flight. */
   #lastResponses: RaftMessage[] | undefined
-  /** The last acknowledgement of a write that went to the core. */
+  /** The last append acknowledgement that was accepted for delivery to Raft. */
   #acknowledged: RaftMessage | undefined
-  /** The last entry that was applied. */
+  /** Index of the last applied entry. */
   appliedIndex: LogIndex
-  /** Payload of the entries that were applied since the start. */
+  /** Total payload of the entries applied since startup. */
   appliedBytes = 0
 
   constructor(options: RaftLoopOptions) {
@@ -119,23 +119,24 @@ export class RaftLoop {
     this.#hasInput = true
   }
 
-  /** Something was put into the core: its Ready is handled at the end of this turn. */
+  /** Schedules a run at the end of this event-loop iteration. Call it after any input to Raft. */
   poke(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.#isScheduled = true
-    this.#options.scheduler.soon(this.#turn)
+    this.#options.scheduler.soon(this.#runScheduled)
   }
 
   /**
-   * A peer's message was put into the core. What it sent together comes in one piece, so its Ready
-   * is handled as soon as that has been read, unless a turn's end is waited for anyway. Most often
-   * there is no more to do than to answer a heartbeat.
+   * Call this after a peer's message was passed to Raft. Messages that a peer sent together arrive
+   * in one chunk, so the loop runs as soon as that chunk is processed, unless a run is already
+   * scheduled. In the common case, a heartbeat, there are only messages to send, and they are sent
+   * at once.
    */
   follow(): void {
     if (this.#isScheduled || this.#isStopped) return
     if (this.#node.hasReady('more than messages')) {
       this.#isScheduled = true
-      this.#options.scheduler.next(this.#turn)
+      this.#options.scheduler.next(this.#runScheduled)
       return
     }
     const outgoing: RaftMessage[] = []
@@ -146,7 +147,7 @@ export class RaftLoop {
     if (outgoing.length > 0) this.#send(outgoing)
   }
 
-  /** Handles everything that is ready now. */
+  /** Processes every pending Ready and applies committed entries. */
   run(): void {
     if (this.#isRunning || this.#isStopped) return
     this.#isRunning = true
@@ -166,10 +167,10 @@ export class RaftLoop {
     } finally {
       this.#isRunning = false
     }
-    if (isReady || (this.#applying.length > 0 && !this.#isHeldUp)) this.poke()
+    if (isReady || (this.#applying.length > 0 && !this.#isApplyPaused)) this.poke()
   }
 
-  /** What waits goes into the core before its Ready; what has to go on waiting says so. */
+  /** A part that still has queued input afterwards calls `noteInput` again. */
   #takeInput(): void {
     this.#hasInput = false
     this.#options.submitInput()
@@ -180,8 +181,8 @@ export class RaftLoop {
   }
 
   /**
-   * Writes a hard state that still waits for company. There is no waiting for it: where the disk
-   * fails, no end of a write is reported.
+   * Writes the deferred hard state, if any. There is no callback, because a write never completes
+   * if the disk fails.
    */
   writeDeferred(): void {
     const hardState = this.#deferredHardState
@@ -196,10 +197,10 @@ export class RaftLoop {
     if (ready.softState !== undefined) onSoftState(ready.softState)
     const outgoing: RaftMessage[] = []
     const appends: RaftMessage[] = []
-    const candidacies: RaftMessage[] = []
+    const voteRequests: RaftMessage[] = []
     for (const message of ready.messages) {
       if (message.to === LOCAL_APPEND_THREAD) appends.push(message)
-      else if (message.type === 'MsgVote') candidacies.push(message)
+      else if (message.type === 'MsgVote') voteRequests.push(message)
       else if (message.to === LOCAL_APPLY_THREAD) {
         this.#applying.push({
           entries: message.entries,
@@ -209,23 +210,23 @@ export class RaftLoop {
       } else if (message.type === 'MsgSnap') sendSnapshot(message)
       else outgoing.push(message)
     }
-    // As in etcd a leader comes past the place of sending even when it is alone.
+    // As in etcd, a leader passes the send failpoint even when it has no peers.
     if (outgoing.length > 0 || (failpoints.areArmed && leadership.isLeader)) this.#send(outgoing)
-    if (candidacies.length > 0) this.#ask(candidacies, appends)
+    if (voteRequests.length > 0) this.#requestVotesAfterWrite(voteRequests, appends)
     for (const append of appends) this.#append(append)
     for (const { context, index } of ready.readStates) onReadIndex(context, index)
     failpoint('raftBeforeAdvance')
   }
 
   /**
-   * Votes are asked for only once the own vote is durable. The core would let others elect a member
-   * whose disk knows nothing of the term; back from a crash it could be elected in the same term
-   * again, and write another entry at the same place (Raft §5.1: one leader a term).
+   * Sends vote requests only after this member's own vote is durable. Otherwise it could be elected
+   * in a term that its WAL does not record, crash, be elected in that term again, and write a
+   * different entry at the same index (Raft §5.1: one leader per term).
    */
-  #ask(candidacies: readonly RaftMessage[], appends: RaftMessage[]): void {
+  #requestVotesAfterWrite(voteRequests: readonly RaftMessage[], appends: RaftMessage[]): void {
     const append = appends.pop()
     invariant(append !== undefined, 'a candidacy comes with its term and vote')
-    appends.push({ ...append, responses: [...(append.responses ?? []), ...candidacies] })
+    appends.push({ ...append, responses: [...(append.responses ?? []), ...voteRequests] })
   }
 
   #append(message: RaftMessage): void {
@@ -234,9 +235,9 @@ export class RaftLoop {
     const responses = this.#newResponses(message.responses ?? [])
     if (snapshot !== undefined && snapshot.metadata.index > 0) {
       if (this.#isInstallingSnapshot) {
-        // A newer snapshot overtook the one that is being installed: one after the other.
+        // A newer snapshot arrived during an installation; install them in order.
         mark('member/behind-snapshot')
-        this.#behindSnapshot.push(() => this.#append(message))
+        this.#afterSnapshot.push(() => this.#append(message))
         return
       }
       this.#isInstallingSnapshot = true
@@ -250,11 +251,11 @@ export class RaftLoop {
     const changesVote = hardState !== undefined && this.#changesTermOrVote(hardState)
     const mustSync = entries.length > 0 || changesVote
     const mayWait = hardState === undefined || !buggify('member/commit-at-once')
-    const isInPlace = responses.length === 0 || !this.#isInstallingSnapshot
-    if (!mustSync && mayWait && isInPlace) {
+    const isInOrder = responses.length === 0 || !this.#isInstallingSnapshot
+    if (!mustSync && mayWait && isInOrder) {
       this.#deferredHardState = hardState ?? this.#deferredHardState
       if (hardState !== undefined) this.#storage.setHardState(hardState)
-      // What these acknowledge is on disk, or on its way there with the last write.
+      // The entries that these responses acknowledge are durable, or part of the write in flight.
       if (this.#lastResponses === undefined) this.#respond(responses)
       else this.#lastResponses.push(...responses)
       return
@@ -263,9 +264,9 @@ export class RaftLoop {
   }
 
   /**
-   * While entries are being written, the core adds to each further write another response for them,
-   * because a response counts only in the term in which it was asked for. Within one term the first
-   * response is enough, and the others are left out.
+   * While entries are being written, Raft attaches another acknowledgement of them to each later
+   * write, because an acknowledgement counts only in the term in which it was requested. Within one
+   * term the first is enough, so the duplicates are dropped.
    */
   #newResponses(responses: readonly RaftMessage[]): readonly RaftMessage[] {
     const last = responses.at(-1)
@@ -283,9 +284,9 @@ export class RaftLoop {
 
   #write(write: DurableWrite, responses: readonly RaftMessage[]): void {
     if (this.#isInstallingSnapshot) {
-      // What comes behind a snapshot has a place in the log only once the snapshot is in it.
+      // Entries that follow a snapshot can be appended only after the snapshot is installed.
       mark('member/behind-snapshot')
-      this.#behindSnapshot.push(() => this.#write(write, responses))
+      this.#afterSnapshot.push(() => this.#write(write, responses))
       return
     }
     this.#deferredHardState = undefined
@@ -294,36 +295,36 @@ export class RaftLoop {
     this.#options.logWriter.write(write, () => {
       if (this.#lastResponses === following) this.#lastResponses = undefined
       if (this.#isStopped) return
-      this.#keep(write, following)
-      // What follows is handled in the same turn, unless `run` is what asked for the write.
+      this.#onDurable(write, following)
+      // Continue in this event-loop iteration. Does nothing if the write completed inside `run`.
       this.run()
     })
   }
 
   #onInstalled(snapshot: Snapshot, write: DurableWrite, responses: readonly RaftMessage[]): void {
     this.#isInstallingSnapshot = false
-    // The store that did not keep up is gone.
-    this.#isHeldUp = false
+    // The backend that applying may have been waiting for has been replaced.
+    this.#isApplyPaused = false
     failpoint('raftBeforeApplySnap')
     this.#storage.applySnapshot(snapshot)
     failpoint('raftAfterApplySnap')
     this.appliedIndex = snapshot.metadata.index
     this.#skipApplied()
-    this.#keep(write, responses)
-    const behind = this.#behindSnapshot
-    this.#behindSnapshot = []
-    // Nothing new is taken up before all that waited has its place in the log.
+    this.#onDurable(write, responses)
+    const queued = this.#afterSnapshot
+    this.#afterSnapshot = []
+    // Block `run` until all the queued writes have been issued, to keep their order.
     const wasRunning = this.#isRunning
     this.#isRunning = true
     try {
-      for (const next of behind) next()
+      for (const next of queued) next()
     } finally {
       this.#isRunning = wasRunning
     }
     this.run()
   }
 
-  /** What was still to be applied here is part of the snapshot's state now. */
+  /** Skips the unapplied entries that the installed snapshot covers. */
   #skipApplied(): void {
     for (const work of this.#applying) {
       while ((work.entries[work.next]?.index ?? Number.POSITIVE_INFINITY) <= this.appliedIndex)
@@ -331,7 +332,7 @@ export class RaftLoop {
     }
   }
 
-  #keep(write: DurableWrite, responses: readonly RaftMessage[]): void {
+  #onDurable(write: DurableWrite, responses: readonly RaftMessage[]): void {
     if (write.entries.length > 0) this.#storage.append(write.entries)
     if (write.hardState !== undefined) this.#storage.setHardState(write.hardState)
     this.#respond(responses)
@@ -372,25 +373,25 @@ export class RaftLoop {
     return hardState.term !== known.term || hardState.vote !== known.vote
   }
 
-  /** Applies what is committed, for a bounded time; false when the event loop is to run first. */
+  /** Applies committed entries for a bounded time; returns false to yield to the event loop. */
   #applySome(): boolean {
-    if (this.#isInstallingSnapshot || this.#isHeldUp) return true
+    if (this.#isInstallingSnapshot || this.#isApplyPaused) return true
     const { apply, clock, network, onApplied, onEntryApplied } = this.#options
-    // Work that takes a while comes next: what was sent leaves before it.
+    // Applying can take a while, so flush the outgoing messages first.
     network.flush()
     const startedMs = clock.monotonicMs()
     let sinceClock = 0
     for (;;) {
       const work = this.#applying[0]
-      if (work === undefined || this.#mustWait()) return true
+      if (work === undefined || this.#mustWaitForBackend()) return true
       while (work.next < work.entries.length) {
         if (++sinceClock >= APPLY_CLOCK_STRIDE) {
           sinceClock = 0
-          if (clock.monotonicMs() - startedMs >= APPLY_SLICE_MS) return this.#cutOff()
+          if (clock.monotonicMs() - startedMs >= APPLY_SLICE_MS) return this.#yieldToEventLoop()
         }
         const entry = work.entries[work.next]
         invariant(entry !== undefined, 'an entry to apply exists')
-        if (this.#isHeldBefore(entry)) {
+        if (this.#mustWaitFor(entry)) {
           onApplied(this.appliedIndex)
           return true
         }
@@ -404,7 +405,8 @@ export class RaftLoop {
         this.appliedIndex = entry.index
         this.appliedBytes += entry.data.length
         if (this.#isStopped) return true
-        if (work.next < work.entries.length && buggify('member/apply-one')) return this.#cutOff()
+        if (work.next < work.entries.length && buggify('member/apply-one'))
+          return this.#yieldToEventLoop()
       }
       this.#applying.shift()
       onApplied(this.appliedIndex)
@@ -412,24 +414,24 @@ export class RaftLoop {
     }
   }
 
-  /** Asked between two pieces of work, each of which is about a megabyte at most. */
-  #mustWait(): boolean {
-    this.#isHeldUp = !this.#options.backendKeepsUp(this.#resume)
-    return this.#isHeldUp
+  /** Backpressure from the backend, checked between batches of at most about 1 MB. */
+  #mustWaitForBackend(): boolean {
+    this.#isApplyPaused = !this.#options.backendKeepsUp(this.#resume)
+    return this.#isApplyPaused
   }
 
-  /** Whether this entry has to wait, and with it all that follow. */
-  #isHeldBefore(entry: Entry): boolean {
+  /** Whether this entry, and therefore every later one, has to wait. */
+  #mustWaitFor(entry: Entry): boolean {
     const isNormal = entry.type === 'EntryNormal'
     const name = isNormal ? 'beforeApplyOneEntryNormal' : 'beforeApplyOneConfChange'
-    this.#isHeldUp = !this.#hasSlept && failpointHolds(name, this.#wake)
+    this.#isApplyPaused = !this.#hasSlept && failpointHolds(name, this.#wake)
     this.#hasSlept = false
-    this.#isHeldUp ||= !this.#options.canApply(entry, this.#resume)
-    return this.#isHeldUp
+    this.#isApplyPaused ||= !this.#options.canApply(entry, this.#resume)
+    return this.#isApplyPaused
   }
 
-  /** The rest is applied in a later turn. */
-  #cutOff(): false {
+  /** Leaves the remaining entries for a later event-loop iteration. */
+  #yieldToEventLoop(): false {
     mark('member/apply-cut-off')
     this.#options.onApplied(this.appliedIndex)
     return false

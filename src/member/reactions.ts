@@ -39,8 +39,8 @@ export interface ReactionsOptions
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'poke' | 'stop'>
   readonly snapshots: Pick<SnapshotKeeper, 'cutThrough' | 'maybeSave'>
   readonly compactor: Pick<Compactor, 'poke'>
-  readonly upkeep: Pick<StoreUpkeep, 'onApplied'>
-  readonly intake: Pick<Intake, 'isHoldingBack' | 'onDemoted' | 'onLeaderChange'>
+  readonly maintenance: Pick<StoreUpkeep, 'onApplied'>
+  readonly admission: Pick<Intake, 'isHoldingBack' | 'onDemoted' | 'onLeaderChange'>
   readonly reads: Pick<Reads, 'onApplied' | 'onLeaderChange'>
   readonly noSpace: Pick<NoSpaceAlarm, 'raise'>
   readonly tenants: Pick<TenantRegistry, 'active' | 'reload'>
@@ -48,7 +48,9 @@ export interface ReactionsOptions
   readonly supervisor: Pick<ClusterSupervisor, 'decideNow'>
 }
 
-/** What a member does when another leads, when entries are applied, and with a new state. */
+/**
+ * Propagates events to a member's parts: leader changes, applied entries, snapshots, fatal errors.
+ */
 export class Reactions {
   readonly #options: ReactionsOptions
   #hasFailed = false
@@ -58,8 +60,8 @@ export class Reactions {
   }
 
   /**
-   * Nothing more can be trusted: no other entry is written, applied or acknowledged. The first
-   * failure counts: after a failed write of the log all that wait for it fail too.
+   * Stops the member: no further entry is written, applied or acknowledged. Only the first failure
+   * is reported, because a failed WAL write also fails every write queued after it.
    */
   onFatal(message: string, cause?: unknown): void {
     if (this.#hasFailed) return
@@ -68,12 +70,12 @@ export class Reactions {
     this.#options.runState.stop()
     loop.stop()
     endProcess(message, cause)
-    // No tick comes any more: a stop that waits for another leader would wait for ever.
+    // Ticks have stopped, so a shutdown that waits for a leadership transfer would never time out.
     leadership.expire(Number.POSITIVE_INFINITY)
   }
 
   onSoftState(soft: SoftState): void {
-    const { clock, events, intake, lateHeartbeats, leadership, leases } = this.#options
+    const { clock, events, admission, lateHeartbeats, leadership, leases } = this.#options
     const { loop, node, reads } = this.#options
     const { state } = this.#options.current
     const before = leadership.leaderId
@@ -82,19 +84,19 @@ export class Reactions {
     if (change.isOtherLeader) {
       events.leaderChanged(before, soft.lead, node.term)
       reads.onLeaderChange()
-      intake.onLeaderChange(clock.monotonicMs())
+      admission.onLeaderChange(clock.monotonicMs())
     }
     if (change.isDemoted) {
       state.lessor.demote()
       leases.onDemoted()
-      intake.onDemoted()
+      admission.onDemoted()
     }
     loop.poke()
   }
 
   /**
-   * Once the first entry of its own term is applied, a leader answers for leases. Later entries are
-   * empty too where raft refused a change of membership: these give leases no more time.
+   * A leader takes over the leases once it has applied the empty first entry of its term. Raft also
+   * writes an empty entry for a rejected membership change; that one must not extend the leases.
    */
   onNewTerm(entry: Entry): void {
     const { clock, leadership, node, settings, supervisor } = this.#options
@@ -104,7 +106,7 @@ export class Reactions {
     supervisor.decideNow()
   }
 
-  /** One request of the v3 API was applied. */
+  /** A v3 request was applied. */
   onV3Applied(entry: V3Request, { events: changes, isOverQuota }: Applied): void {
     const { compactor, events, hub, leases, noSpace, supervisor, tenants } = this.#options
     const { alarms, store } = this.#options.current.state
@@ -121,16 +123,16 @@ export class Reactions {
     if (entry.operation === 'alarm') events.alarmApplied(entry.request)
     if (mayTakeRights(entry.operation)) {
       hub.recheck()
-      // A tenant is a role.
+      // Tenants are defined by roles.
       tenants.reload(true)
     }
-    // Each member says so for itself, leader or not: the others may have room still (as in etcd).
+    // As in etcd, each member raises its own alarm, leader or not: the others may be within quota.
     if (isOverQuota && !alarms.isActive('NOSPACE')) noSpace.raise()
   }
 
   /**
-   * An older etcd that joins from now on would end at what the log says of the cluster's earlier
-   * versions. It gets a snapshot in place of these entries.
+   * An older etcd that joins later would crash on the entries that set the earlier, higher cluster
+   * version. The Raft log is truncated so that it receives a snapshot instead.
    */
   onVersionLowered(before: Version, now: Version): void {
     const { events, loop, snapshots } = this.#options
@@ -141,22 +143,22 @@ export class Reactions {
     if (downgrade.isEnabled) events.readyToDowngrade(downgrade.targetVersion)
   }
 
-  /** All that could be applied now is. */
+  /** A batch of entries was applied. */
   onApplied(applied: LogIndex): void {
-    const { intake, loop, reads, snapshots, upkeep } = this.#options
+    const { admission, loop, reads, snapshots, maintenance } = this.#options
     reads.onApplied(applied)
     snapshots.maybeSave(applied, false)
-    upkeep.onApplied()
-    if (intake.isHoldingBack) loop.poke()
+    maintenance.onApplied()
+    if (admission.isHoldingBack) loop.poke()
   }
 
-  /** The state of another member has taken the place of ours. */
+  /** Switches to the state that was restored from a received snapshot. */
   onReplaced(state: ReplicatedState, snapshot: Snapshot): void {
     mark('member/snapshot-installed')
     const { authEvents, compactor, events, hub, id: self, network, reads, tenants } = this.#options
     const old = this.#options.current.state
     const before = old.membership.memberIds()
-    events.clusterVersionTaken(old.membership.version, state.membership.version)
+    events.clusterVersionRestored(old.membership.version, state.membership.version)
     state.store.counts.addAll(old.store.counts)
     authEvents.replaced(old.auth, state.auth)
     this.#options.current.replace(state, snapshot.metadata.confState)

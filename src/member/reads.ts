@@ -11,8 +11,8 @@ import type { RunState } from './run-state.js'
 import type { SnapshotExchange } from './snapshot-exchange.js'
 
 /**
- * Called once the state here is at least as new as when the read began, or with why that cannot be
- * known.
+ * Called once this member has applied every entry that was committed when the read began, or with
+ * an error.
  */
 export type ReadDone = (failure: ErrorCode | undefined) => void
 
@@ -22,18 +22,18 @@ interface Read {
 }
 
 interface Round {
-  /** One for each time that the question was put. An answer to any of them counts. */
+  /** One context per attempt of the ReadIndex request. A response to any of them counts. */
   readonly contexts: Uint8Array[]
   readonly reads: Read[]
-  /** When the question was last put to the leader; it is repeated each READ_RETRY_MS. */
+  /** When the request was last sent; it is retried every READ_RETRY_MS. */
   askedMs: number
-  /** Set by the answer: reads run once applied reaches it. */
+  /** Set by the response. The reads run once the applied index reaches it. */
   index: LogIndex | undefined
 }
 
-/** Repeats of an unanswered question. */
+/** Retry interval of an unanswered ReadIndex request, ms. */
 const READ_RETRY_MS = 500
-/** Rounds that wait to be applied; more than this and new reads wait for the oldest. */
+/** Maximum number of rounds that wait for their index to be applied; further reads stay queued. */
 const ANSWERED_ROUNDS_MAX = 1024
 
 export interface ReadsOptions
@@ -45,19 +45,19 @@ export interface ReadsOptions
 }
 
 /**
- * Linearizable reads by read index (thesis 6.4). One question at a time is under way to the leader;
- * every read that arrives meanwhile shares the next one.
+ * Linearizable reads with ReadIndex (Raft thesis 6.4). At most one ReadIndex request is in flight;
+ * all reads that arrive in the meantime share the next one.
  */
 export class Reads {
   readonly #options: ReadsOptions
-  /** Questions to the leader that took long. */
+  /** Number of ReadIndex requests that had to be retried. */
   slowCount = 0
-  /** Times at which reads ended without an answer in time. */
+  /** Number of times that a group of reads timed out. */
   failedCount = 0
   #queued: Read[] = []
-  #asking: Round | undefined
+  #inFlight: Round | undefined
   readonly #answered: Round[] = []
-  /** Whether `tick` has something to look at. Written here alone. */
+  /** Whether `tick` may have work. Read-only for other classes. */
   areWaiting = false
 
   constructor(options: ReadsOptions) {
@@ -65,12 +65,12 @@ export class Reads {
   }
 
   get waitingCount(): number {
-    let count = this.#queued.length + (this.#asking?.reads.length ?? 0)
+    let count = this.#queued.length + (this.#inFlight?.reads.length ?? 0)
     for (const round of this.#answered) count += round.reads.length
     return count
   }
 
-  /** Runs `done` once the state here is at least as new as now anywhere in the cluster. */
+  /** Queues a linearizable read. `nowMs` is the current time, if the caller has already read it. */
   linearize(done: ReadDone, nowMs?: number): void {
     const { clock, loop, settings, tracer } = this.#options
     const { isStopped } = this.#options.runState
@@ -85,31 +85,31 @@ export class Reads {
     loop.poke()
   }
 
-  /** Asks the leader for all queued reads together, unless a question is under way already. */
+  /** Sends one ReadIndex request for all queued reads, unless one is already in flight. */
   submit(): void {
     if (this.#queued.length === 0) return
     const { clock, leadership, node, requestIds } = this.#options
     const isFull = this.#answered.length >= ANSWERED_ROUNDS_MAX
-    if (this.#asking !== undefined || leadership.leaderId === NO_MEMBER || isFull) {
+    if (this.#inFlight !== undefined || leadership.leaderId === NO_MEMBER || isFull) {
       this.#options.loop.noteInput()
       return
     }
     const context = requestIds.nextBytes()
     const askedMs = clock.monotonicMs()
-    this.#asking = { contexts: [context], reads: this.#queued, askedMs, index: undefined }
+    this.#inFlight = { contexts: [context], reads: this.#queued, askedMs, index: undefined }
     this.#queued = []
     node.readIndex(context)
   }
 
-  /** The leader's answer. Answers to questions given up are ignored. */
+  /** Handles a ReadIndex response. Responses to abandoned requests are ignored. */
   onAnswer(context: Uint8Array, index: LogIndex): void {
-    const round = this.#asking
+    const round = this.#inFlight
     if (round === undefined || !round.contexts.some((asked) => equal(asked, context))) return
     round.index = index
-    this.#asking = undefined
+    this.#inFlight = undefined
     this.#answered.push(round)
     const { exchange, loop } = this.#options
-    // There is no state to read while it is being replaced.
+    // The state cannot be read while a snapshot is being installed.
     if (!exchange.isReplacing) this.onApplied(loop.appliedIndex)
   }
 
@@ -125,9 +125,9 @@ export class Reads {
     }
   }
 
-  /** Repeats a question without answer and fails the reads that are late. */
+  /** Retries an unanswered ReadIndex request and fails the reads that have timed out. */
   tick(nowMs: number): void {
-    const round = this.#asking
+    const round = this.#inFlight
     if (round === undefined && this.#queued.length === 0 && this.#answered.length === 0) {
       this.areWaiting = false
       return
@@ -140,8 +140,8 @@ export class Reads {
       this.#options.log.warn('waiting for ReadIndex response took too long, retrying', {
         'retry-timeout': goDuration(READ_RETRY_MS),
       })
-      // A leader of an older etcd takes a late confirmation of a context for one of its repetition.
-      // It may then answer other reads after it was deposed (etcd issue 20418).
+      // Use a new context. An older etcd leader mistakes a late acknowledgement of a context for
+      // one of its retry, and may then serve other reads after it was deposed (etcd issue 20418).
       const context = this.#options.requestIds.nextBytes()
       round.contexts.push(context)
       this.#options.node.readIndex(context)
@@ -152,7 +152,7 @@ export class Reads {
       const left = this.#expire(round.reads, nowMs, 'TIMEOUT')
       round.reads.length = 0
       round.reads.push(...left)
-      if (left.length === 0) this.#asking = undefined
+      if (left.length === 0) this.#inFlight = undefined
     }
     for (const answered of this.#answered) {
       const left = this.#expire(answered.reads, nowMs, 'TIMEOUT_WAIT_APPLIED')
@@ -164,20 +164,22 @@ export class Reads {
   failAll(code: ErrorCode): void {
     const all = [
       ...this.#queued,
-      ...(this.#asking?.reads ?? []),
+      ...(this.#inFlight?.reads ?? []),
       ...this.#answered.flatMap((round) => round.reads),
     ]
     this.#queued = []
-    this.#asking = undefined
+    this.#inFlight = undefined
     this.#answered.length = 0
     for (const read of all) read.done(code)
   }
 
-  /** The leader changed: who was asked may not answer, so what was asked is failed as etcd does. */
+  /**
+   * The former leader may never respond, so the reads of the request in flight fail, as in etcd.
+   */
   onLeaderChange(): void {
-    const round = this.#asking
+    const round = this.#inFlight
     if (round === undefined) return
-    this.#asking = undefined
+    this.#inFlight = undefined
     for (const read of round.reads) read.done('LEADER_CHANGED')
   }
 

@@ -8,9 +8,9 @@ import type { MvccStore } from '../core/mvcc/mvcc-store.js'
 import type { V2Store } from '../core/v2store/store.js'
 import type { Backend } from '../store/backend/backend.js'
 
-/** Everything that follows from the log alone. Replaced as a whole when a snapshot is installed. */
+/** The state that is derived from the Raft log. Installing a snapshot replaces it as a whole. */
 export interface ReplicatedState {
-  /** What is durable of it; everything else here reads from it and writes into it. */
+  /** The durable storage that the other fields read from and write to. */
   readonly backend: Backend
   readonly membershipRows: MembershipRows
   readonly store: MvccStore

@@ -6,11 +6,11 @@ const LOW_MASK = (1n << LOW_BITS) - 1n
 const HALF = 2 ** 24
 
 /**
- * Ids of proposals, unique among the members and across restarts: 2 bytes of the member id, then 48
- * bits that count on from a number drawn at the start. etcd begins with the wall clock there, and a
- * clock that was set back gives ids again whose entries, still under way at another member, are
- * then taken for another proposal's. Nothing needs a time in the id. The chance that ids of two
- * starts are the same is the number of their proposals in 2^48.
+ * Generates request ids that are unique across members and restarts: 2 bytes of the member id, then
+ * a 48-bit counter with a random start. etcd starts the counter from the wall clock. If that clock
+ * is set back, ids repeat, and an old entry that is still in flight is mistaken for a new proposal.
+ * Nothing needs a timestamp in the id. The probability that two runs overlap is the number of their
+ * proposals divided by 2^48.
  */
 export class RequestIds {
   readonly #prefix: bigint
@@ -26,7 +26,7 @@ export class RequestIds {
     return requestId(this.#prefix | (BigInt(this.#low) & LOW_MASK))
   }
 
-  /** The next id as eight bytes, big-endian: the context of a read index question. */
+  /** The next id as eight big-endian bytes, for the context of a ReadIndex request. */
   nextBytes(): Uint8Array {
     const bytes = new Uint8Array(8)
     new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).setBigUint64(0, this.next())

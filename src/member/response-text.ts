@@ -1,4 +1,4 @@
-/** What the log says of the answer to a slow request: as etcd, its size and not its content. */
+/** Describes the response to a slow request for the server log: its size only, as in etcd. */
 import { revision as revisionOf } from '../base/ids.js'
 import type { ApplyOutcome } from '../core/apply/outcome.js'
 import type { RangeReply } from '../core/mvcc/range-request.js'
@@ -6,7 +6,7 @@ import { type Codec, preEncodedBytes } from '../wire/codec.js'
 import type { Operation } from '../wire/raft-envelope.js'
 import * as rpc from '../wire/rpc.js'
 
-/** Of the operations that take long. */
+/** Response codecs of the operations that can be slow. */
 const RESPONSES: Partial<Readonly<Record<Operation, Codec<unknown, object>>>> = {
   put: rpc.PutResponse,
   deleteRange: rpc.DeleteRangeResponse,
@@ -16,30 +16,30 @@ const RESPONSES: Partial<Readonly<Record<Operation, Codec<unknown, object>>>> = 
   leaseRevoke: rpc.LeaseRevokeResponse,
 }
 
-/** What was answered to a range. */
+/** The response to a range request. */
 export interface RangeAnswer {
   readonly reply: RangeReply
   readonly revision: number
-  /** Where `reply` is without its key-values: how many there were, and their bytes as sent. */
+  /** Set if `reply` omits its key-values: their number and their size on the wire. */
   readonly sent?: { readonly count: number; readonly framedBytes: number }
 }
 
-/** `size:N`; undefined for a request that failed or has no answer worth a look. */
+/** `size:N`; undefined if the request failed or its operation is not in RESPONSES. */
 export function appliedResponseText(
   operation: Operation,
   outcome: ApplyOutcome,
 ): string | undefined {
   const codec = RESPONSES[operation]
   if (codec === undefined || outcome.kind === 'failed') return undefined
-  // While a request is applied, the header of its answer has the revision alone.
+  // While a request is being applied, its response header holds only the revision.
   const header = { revision: outcome.revision }
   return `size:${codec.encode({ ...outcome.response, header }).length}`
 }
 
-/** Bytes that the tag and the length of a part of so many bytes take. */
+/** Size of the protobuf tag and length prefix of a field with this many bytes. */
 const frameBytes = (bytes: number): number => 1 + Math.max(1, Math.ceil(Math.log2(bytes + 1) / 7))
 
-/** `range_response_count:N size:M`, worked out without writing the answer a second time. */
+/** `range_response_count:N size:M`, computed without encoding the key-values again. */
 export function rangeResponseText({ reply, revision, sent }: RangeAnswer): string {
   const header = rpc.ResponseHeader.create({ revision: revisionOf(revision) })
   const rest = rpc.RangeResponse.encode({ ...reply, header, kvs: [] }).length

@@ -20,7 +20,7 @@ const incoming = ({ metadata }: Snapshot): LogFields => ({
   'incoming-leader-snapshot-term': metadata.term,
 })
 
-/** The same body; `onClosed` comes once, when it is let go. */
+/** Wraps a body so that `onClosed` is called the first time that it is closed. */
 function closing(body: SnapshotBody, onClosed: () => void): SnapshotBody {
   let isClosed = false
   return {
@@ -47,34 +47,34 @@ export interface SnapshotExchangeOptions
   readonly onReplaced: (state: ReplicatedState, snapshot: Snapshot) => void
 }
 
-/**
- * Snapshots between members: the state of this one for one that is far behind, and the other way
- * round.
- */
+/** Sends snapshots to lagging followers, and installs the snapshots that the leader sends. */
 export class SnapshotExchange {
   readonly #options: SnapshotExchangeOptions
-  /** A received snapshot is being installed: there is no state to read meanwhile. */
+  /** A received snapshot is being installed; the state must not be read meanwhile. */
   isReplacing = false
-  /** Defined while the backend is being replaced: what waits for the end of that. */
+  /** Callbacks that wait for the backend's replacement; defined only while it is in progress. */
   #afterReplacement: (() => void)[] | undefined
 
   constructor(options: SnapshotExchangeOptions) {
     this.#options = options
   }
 
-  /** Metadata and membership are taken at the very entry at which the content is frozen. */
+  /**
+   * Sends a snapshot. Its metadata and membership are taken at the same entry as the backend's
+   * content.
+   */
   send(message: RaftMessage): void {
     const { inbox, log, loop, network, node, snapshots, times } = this.#options
     const { state } = this.#options.current
     let taken: Snapshot | undefined
-    // Only this program reads its own form. What is not known to be of it gets etcd's.
+    // Only this program reads the native format; any other or unknown peer gets etcd's format.
     const form = network.isOfThisProgram(message.to) ? 'own' : 'etcd'
     state.backend.whole.openSnapshot(
       (failure, content) => {
         if (content === undefined || taken === undefined) {
           content?.body.close()
           log.warn('failed to open a database snapshot', { error: failure?.message })
-          // Raft must know, or it waits for ever.
+          // Report the failure, or Raft waits forever.
           inbox.snapshotSent(message.to, 'failure')
           return
         }
@@ -86,7 +86,7 @@ export class SnapshotExchange {
       },
       () => {
         const applied = loop.appliedIndex
-        // After a restart the store may be ahead of what was applied again: raft asks once more.
+        // After a restart the backend can be ahead of the replayed entries. Raft will ask again.
         if (this.#options.current.state.backend.consistentIndex > applied) return
         taken = snapshots.current(applied)
         node.reportSnapshotIndex(message.to, applied)
@@ -97,8 +97,8 @@ export class SnapshotExchange {
   }
 
   /**
-   * Durable first: the snapshot's file and record, then what is behind it in the log; then the
-   * state.
+   * Installs a received snapshot. Its file and WAL record are made durable first, then the entries
+   * that follow it; only then is the state replaced.
    */
   install(snapshot: Snapshot, write: DurableWrite, done: () => void): void {
     const { log, loop, logWriter, snapshots, wal } = this.#options
@@ -115,7 +115,7 @@ export class SnapshotExchange {
         return
       }
       failpoint('raftAfterSaveSnap')
-      // With the snapshot's record the segments in front of it were let go.
+      // Saving the snapshot's record has released the WAL segments before it.
       failpoint('raftAfterWALRelease')
       logWriter.write(write, () =>
         passFailpoint('applyBeforeOpenSnapshot', () => this.#replace(snapshot, done)),
@@ -170,7 +170,7 @@ export class SnapshotExchange {
     })
   }
 
-  /** A stop closes the log under what still waits for it. */
+  /** Writes fail when a shutdown closes the WAL; that is not a fatal error. */
   #fail(message: string, cause: unknown): void {
     if (!this.#options.logWriter.isClosed) this.#options.onFatal(message, cause)
   }

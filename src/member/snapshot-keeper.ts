@@ -10,13 +10,17 @@ import type { RaftLoop } from './raft-loop.js'
 import type { RunState } from './run-state.js'
 
 const NOTHING = new Uint8Array(0)
-/** What the log in memory may take while the member rests: small entries all fit. */
-const REST_BYTES_MAX = 4 * 1024 ** 2
-/** Payload after which a snapshot is saved: a start reads all behind the last one into memory. */
+/** Payload that the in-memory Raft log keeps while the member is idle; small entries all fit. */
+const IDLE_BYTES_MAX = 4 * 1024 ** 2
+/**
+ * Applied payload that triggers a snapshot. A restart loads all entries after the last snapshot.
+ */
 export const UNSAVED_BYTES_MAX = 32 * 1024 ** 2
-/** With many v2 keys snapshots are large: the log grows to so many times their size. */
+/**
+ * A large v2 store makes snapshots large, so the payload may grow to this multiple of their size.
+ */
 const LOG_PER_SNAPSHOT = 4
-/** With little memory: so many times `logBytesMax`. Making a snapshot takes memory too. */
+/** Caps that payload at this multiple of `logBytesMax`, as creating a snapshot needs memory too. */
 const UNSAVED_SHARE = 1.5
 
 export interface SnapshotKeeperOptions
@@ -39,24 +43,27 @@ export interface SnapshotKeeperOptions
 }
 
 /**
- * Decides when the log is replaced by a snapshot: on disk every `snapshotCount` entries, or sooner
- * when they are large; in memory as soon as more entries than a slow follower may need are kept.
- * The backend is made durable before a snapshot is, so the log is never cut above what the backend
- * has.
+ * Decides when to save Raft snapshots and truncate the Raft log. A snapshot is saved every
+ * `snapshotCount` entries, or sooner if the entries are large. The in-memory log is truncated as
+ * soon as it holds more entries than a slow follower may need. The backend is synced before a
+ * snapshot is saved, so the WAL is never released beyond what the backend has.
  */
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions
-  /** Who needs what comes behind a snapshot. */
+  /** Followers that still need the entries after the snapshot that they were sent. */
   readonly catchingUp: CatchingUp
-  /** Where the newest snapshot on disk ends. */
+  /** Index of the newest snapshot on disk. */
   savedIndex: LogIndex
   #isSaving = false
   #cutThrough: LogIndex | undefined
-  /** The log on disk is to begin anew too. */
+  /** `cutThrough` requires a snapshot on disk too. */
   #isSaveDue = false
   /** The loop's `appliedBytes` beyond which the next snapshot is due. */
   #dueAtBytes: number
-  /** Runs when nothing holds a saved snapshot: no write is to be refused for its memory. */
+  /**
+   * Runs once the saved snapshot is unreferenced, so that its memory causes no write to be
+   * rejected.
+   */
   readonly #freeSaved = (): void => this.#options.makeRoom?.(0)
 
   constructor(options: SnapshotKeeperOptions) {
@@ -64,11 +71,11 @@ export class SnapshotKeeper {
     const { clock, current, log, node, storage } = options
     this.catchingUp = new CatchingUp({ clock, log, node, storage })
     this.savedIndex = options.snapshotIndex
-    this.#dueAtBytes = this.#bytesBehind(0)
+    this.#dueAtBytes = this.#bytesUntilNext(0)
     if (current.state.membership.downgrade.isEnabled) this.cutThrough(storage.lastIndex())
   }
 
-  /** The snapshot of the state as it is applied now. */
+  /** Creates a snapshot of the current state; `applied` is the applied index. */
   current(applied: LogIndex): Snapshot {
     const { makeRoom, storage } = this.#options
     const { confState, state } = this.#options.current
@@ -77,10 +84,10 @@ export class SnapshotKeeper {
     return { data: state.v2.saveNoCopy(makeRoom), metadata: { confState, index: applied, term } }
   }
 
-  /** Cuts the log in memory, and saves a snapshot when it is time (or `isForced`). */
+  /** Truncates the in-memory Raft log, and saves a snapshot if one is due or `isForced` is set. */
   maybeSave(applied: LogIndex, isForced: boolean): void {
     if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#isSaveDue = true
-    this.#cut(applied)
+    this.#truncate(applied)
     const { loop, settings } = this.#options
     const isDue =
       this.#isSaveDue ||
@@ -92,14 +99,14 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Puts a snapshot in the place of the entries up to this one as soon as it is applied, in memory
-   * and on disk: an older etcd that joins, or takes over the data, does not survive all of them.
+   * Replaces the entries up to `index` with a snapshot, in memory and on disk, as soon as they are
+   * applied. Some of them would crash an older etcd that joins the cluster or imports the data.
    */
   cutThrough(index: LogIndex): void {
     this.#cutThrough = index
   }
 
-  #cutAll(applied: LogIndex): void {
+  #truncateAll(applied: LogIndex): void {
     this.#cutThrough = undefined
     const { storage } = this.#options
     const { confState } = this.#options.current
@@ -108,8 +115,8 @@ export class SnapshotKeeper {
     storage.compact(applied)
   }
 
-  #cut(applied: LogIndex): void {
-    if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#cutAll(applied)
+  #truncate(applied: LogIndex): void {
+    if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#truncateAll(applied)
     const { storage, settings } = this.#options
     const { confState } = this.#options.current
     const { catchUpEntries: keep, logBytesMax = Number.POSITIVE_INFINITY } = settings
@@ -119,7 +126,7 @@ export class SnapshotKeeper {
     let required = 0
     if (storage.payloadBytes > logBytesMax) {
       required = Math.min(applied, storage.cutFor(logBytesMax))
-      // Down to half of the limit, so that this is not repeated for each entry.
+      // Truncate to half of the limit, so that this does not repeat for every entry.
       wanted = Math.max(wanted, Math.min(applied, storage.cutFor(logBytesMax / 2)))
     } else if (applied - storage.firstIndex() < keep + slack) return
     const cut = this.catchingUp.cutFor(logIndex(wanted), logIndex(required))
@@ -130,21 +137,21 @@ export class SnapshotKeeper {
   }
 
   /**
-   * At rest: lets go of large entries, but for those that the leader knows a member to lack. Anyone
-   * else who asks for them gets a snapshot.
+   * Drops large entries while the member is idle, except those that the leader knows a follower to
+   * lack. Any other follower that needs them gets a snapshot.
    */
-  forgetLarge(applied: LogIndex): void {
+  dropLargeEntries(applied: LogIndex): void {
     const { node, storage } = this.#options
     const { confState } = this.#options.current
     const matches = [...node.status().progress.values()].map(({ match }) => match)
-    const cut = logIndex(Math.min(applied, storage.cutFor(REST_BYTES_MAX), ...matches))
+    const cut = logIndex(Math.min(applied, storage.cutFor(IDLE_BYTES_MAX), ...matches))
     if (cut < storage.firstIndex()) return
     storage.createSnapshot({ index: applied, data: NOTHING, confState })
     storage.compact(cut)
   }
 
-  /** How much payload may follow a snapshot of this size. */
-  #bytesBehind(snapshotBytes: number): number {
+  /** How much payload may be applied after a snapshot of this size before the next one is due. */
+  #bytesUntilNext(snapshotBytes: number): number {
     const { logBytesMax = Number.POSITIVE_INFINITY } = this.#options.settings
     const usualBytes = Math.max(UNSAVED_BYTES_MAX, LOG_PER_SNAPSHOT * snapshotBytes)
     return Math.min(usualBytes, UNSAVED_SHARE * logBytesMax)
@@ -156,13 +163,13 @@ export class SnapshotKeeper {
     const snapshot = this.current(applied)
     this.#isSaving = true
     this.#isSaveDue = false
-    this.#dueAtBytes = loop.appliedBytes + this.#bytesBehind(snapshot.data.length)
+    this.#dueAtBytes = loop.appliedBytes + this.#bytesUntilNext(snapshot.data.length)
     log.info('triggering snapshot', {
       'local-member-applied-index': applied,
       'local-member-snapshot-index': this.savedIndex,
       'local-member-snapshot-count': this.#options.settings.snapshotCount,
     })
-    // A snapshot that a stop overtakes is not saved, and nothing is wrong with that.
+    // A shutdown can interrupt the save; that is not a fatal error.
     const fail = (failure: Error): void => {
       if (!this.#options.runState.isStopped) onFatal('failed to save snapshot', failure)
     }
@@ -171,7 +178,7 @@ export class SnapshotKeeper {
         fail(flushFailure)
         return
       }
-      // A snapshot that no committed state in the log backs is not started from.
+      // A restart ignores a snapshot whose index is above the commit index in the WAL.
       loop.writeDeferred()
       wal.saveSnapshot(snapshot, (saveFailure) => {
         this.#isSaving = false

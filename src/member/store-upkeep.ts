@@ -14,7 +14,7 @@ export interface StoreUpkeepOptions
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
 }
 
-/** Brings the store's changes to its files in time, and rewrites these when asked to. */
+/** Flushes the backend, applies its backpressure to the Raft loop, and defragments it. */
 export class StoreUpkeep {
   readonly #options: StoreUpkeepOptions
   isDefragmenting = false
@@ -23,7 +23,7 @@ export class StoreUpkeep {
     this.#options = options
   }
 
-  /** Flushes at each interval from here on, until the member stops. */
+  /** Starts the periodic flush, which runs until the member stops. */
   start(): void {
     const { every, exchange, settings } = this.#options
     every(settings.backendBatchIntervalMs, () => {
@@ -32,14 +32,14 @@ export class StoreUpkeep {
     })
   }
 
-  /** Entries were applied: their changes may be enough for a flush. */
+  /** Flushes if the applied entries have filled a batch. */
   onApplied(): void {
     if (this.#options.current.state.backend.isFlushDue) this.#flush()
   }
 
   /**
-   * Whether the store takes more. If not, `resume` is called once it has written what it has:
-   * nothing is applied until then, so that what is proposed meanwhile waits.
+   * Whether the backend accepts more changes. If not, it is flushed and `resume` is called
+   * afterwards. No entry is applied until then, which slows down new proposals.
    */
   keepsUp(resume: () => void): boolean {
     const { loop } = this.#options
@@ -50,13 +50,13 @@ export class StoreUpkeep {
     return false
   }
 
-  /** The log goes first: a restart then never finds the store ahead of it. */
+  /** The WAL is written first, so that a restart never finds the backend ahead of it. */
   #flush(): void {
     this.#options.loop.writeDeferred()
     this.#options.current.state.backend.flush(false)
   }
 
-  /** Rewrites the store's files without what is dead, while everything goes on. */
+  /** Rewrites the backend's files to reclaim free space, while the member keeps serving. */
   defragment(done: (failure: Error | undefined) => void): void {
     const { clock, events, observer } = this.#options
     const { state } = this.#options.current

@@ -1,16 +1,16 @@
-/** Entries of the log that etcd or a later version wrote and this one does not apply. */
+/** Raft log entries, written by etcd or by a later version, that this version cannot apply. */
 import type { LogIndex } from '../base/ids.js'
 
 /**
- * Fields of InternalRaftRequest that change nothing in etcd either: 9900 is
- * `downgrade_version_test` of 3.6, which only etcd's own tests send.
+ * Fields of InternalRaftRequest that are no-ops in etcd too. 9900 is `downgrade_version_test` of
+ * 3.6, which only etcd's own tests send.
  */
-const EMPTY_FIELDS: ReadonlySet<number | undefined> = new Set([9900])
+const NO_OP_FIELDS: ReadonlySet<number | undefined> = new Set([9900])
 
-export const changesNothing = (field: number | undefined): boolean => EMPTY_FIELDS.has(field)
+export const changesNothing = (field: number | undefined): boolean => NO_OP_FIELDS.has(field)
 
-/** Why a member ends at an entry that it cannot apply, and what to do. */
+/** The fatal error for an entry that cannot be applied, with its remedy. */
 export const unknownEntryText = (index: LogIndex, kind: string): string =>
-  `entry ${index} of the log is of a kind that this version does not know (${kind}), and nothing ` +
-  'of it was applied; start a later version on this data, or replace this member by one that ' +
-  'runs what wrote the entry'
+  `cannot apply Raft log entry ${index}: this version does not support it (${kind}); ` +
+  'start a later version on this data directory, or replace this member with one that ' +
+  'runs the program and version that wrote the entry'

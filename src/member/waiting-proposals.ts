@@ -3,59 +3,62 @@ import { isCallerGone } from '../base/caller-gone.js'
 import { ClientTurns, NO_CLIENT } from '../base/client-turns.js'
 import { type Proposal, SMALL_PROPOSAL_BYTES_MAX } from './proposals.js'
 
-/** Bytes of proposals put into one message to the leader. */
+/** Maximum payload of one submission, which is one message to the leader. */
 const SUBMIT_BYTES_MAX = 1 << 20
 /**
- * While so many bytes of this member's proposals are under way (in raft, the log and the store, and
- * not applied here yet), large ones wait. It keeps a heartbeat's place behind them short, and fits
- * a peer's stream.
+ * Large proposals wait while this many bytes of this member's proposals are in flight (submitted
+ * but not applied here). That limits the delay of a heartbeat behind them, and fits a peer stream's
+ * buffer.
  */
-const LARGE_UNDER_WAY_BYTES_MAX = 32 * 1024 * 1024
+const LARGE_IN_FLIGHT_BYTES_MAX = 32 * 1024 * 1024
 /**
- * The same of large ones alone while small ones come too, and what is given to raft in one step
- * then. A small one waits for what is under way before it: this much takes some milliseconds.
+ * While small proposals are arriving too: the in-flight limit for large proposals alone, and their
+ * limit per submission. A small proposal waits for the bytes ahead of it; this many take a few
+ * milliseconds.
  */
-const LARGE_BESIDE_SMALL_BYTES_MAX = 512 * 1024
-const SUBMIT_BESIDE_SMALL_BYTES_MAX = 256 * 1024
-/** Small ones come when one did within this time before the newest large one. */
-const SMALL_COME_MS = 1000
-/** One client's turn, where more waits than goes to raft in one step: one proposal at least. */
-const TURN_BYTES_MAX = 64 * 1024
-/** The same for small ones: half as much again is theirs alone. */
-const SMALL_UNDER_WAY_BYTES_MAX = 48 * 1024 * 1024
+const MIXED_LARGE_IN_FLIGHT_BYTES_MAX = 512 * 1024
+const MIXED_SUBMIT_BYTES_MAX = 256 * 1024
 /**
- * Small ones that may pass the oldest waiting large one, bytes. Then they wait for it: a steady
- * stream of small ones would otherwise keep large ones out until their clients give up.
+ * Small proposals count as arriving if one came within this time before the newest large one, ms.
  */
-const PASSED_BY_BYTES_MAX = 64 * 1024 * 1024
-/** Large proposals that wait, bytes; one more is refused. */
+const MIXED_WINDOW_MS = 1000
+/** A client's quantum in fair queuing. A client always gets at least one proposal. */
+const QUANTUM_BYTES = 64 * 1024
+/** The in-flight limit for small proposals: the 50% above the large limit is reserved for them. */
+const SMALL_IN_FLIGHT_BYTES_MAX = 48 * 1024 * 1024
+/**
+ * Bytes of small proposals that may overtake the oldest queued large one before they wait for it.
+ * Otherwise a steady stream of small proposals would starve the large ones.
+ */
+const OVERTAKING_BYTES_MAX = 64 * 1024 * 1024
+/** Maximum queued bytes of large proposals; more are rejected. */
 const LARGE_WAITING_BYTES_MAX = 1024 * 1024 * 1024
-/** Small proposals that wait, bytes; one more is refused. */
+/** Maximum queued bytes of small proposals; more are rejected. */
 const SMALL_WAITING_BYTES_MAX = 256 * 1024 * 1024
 
-/** Where the log in memory has a limit: no more than these shares of it. */
-const UNDER_WAY_SHARE = 0.5
+/** If `logBytesMax` is set, the in-flight and queue limits are capped at these multiples of it. */
+const IN_FLIGHT_SHARE = 0.5
 const WAITING_SHARE = 2
 
 interface Lane {
   readonly waitingBytesMax: number
-  readonly underWayBytesMax: number
-  /** Those that go next, in this order. */
+  readonly inFlightBytesMax: number
+  /** The proposals to submit next, in order. */
   proposals: Proposal[]
-  /** Those behind them, by client; undefined = there are none. */
-  behind: ClientTurns<Proposal> | undefined
+  /** The proposals after those, by client; undefined while fair queuing is not needed. */
+  backlog: ClientTurns<Proposal> | undefined
   bytes: number
-  /** When the newest one came. */
+  /** When the newest proposal arrived, monotonic ms. */
   newestMs: number
 }
 
 const bytesOf = ({ data }: Proposal): number => data.length
 
-/** Users take turns, and where there are none connections. */
+/** The key for fair queuing: the user name, or else the connection's address. */
 export const clientOf = ({ username, place }: Pick<Proposal, 'username' | 'place'>): string =>
   username || (place?.remoteAddress ?? NO_CLIENT)
 
-/** What is given to raft in one step. */
+/** A batch of proposals for one call to Raft. */
 export interface Submission {
   /** Empty if the callers of all its proposals have left. */
   readonly datas: readonly Uint8Array[]
@@ -63,45 +66,49 @@ export interface Submission {
   readonly proposals: readonly Proposal[]
   /** Proposals that were skipped because their callers have left. */
   readonly cancelled: readonly Proposal[]
-  /** Raft took it: removes `proposals` and `cancelled` from the queue. */
+  /**
+   * Call this once Raft has accepted the batch: removes `proposals` and `cancelled` from the queue.
+   */
   readonly taken: () => void
 }
 
 /**
- * Proposals that raft has not taken yet: small ones apart from large ones, so that the large ones
- * of some clients delay or refuse nothing but each other. Oldest first, as long as all of a kind go
- * in one step; when more wait, their clients take turns.
+ * Proposals that Raft has not accepted yet. Small and large ones have separate lanes, so that a
+ * backlog of large proposals delays or rejects only other large ones. A lane is FIFO while it fits
+ * in one submission, and uses fair queuing among clients beyond that.
  */
 export class WaitingProposals {
   readonly #small: Lane
   readonly #large: Lane
   /** Proposals that wait for a fence (`WriteFences`), by connection. They count in their lanes. */
   readonly #fenced = new Map<string, Proposal[]>()
-  /** Proposals that wait. Written here alone. */
+  /** Number of queued proposals. Read-only for other classes. */
   count = 0
-  /** Bytes of small ones that went while the oldest large one waited. */
-  #passedByBytes = 0
+  /** Bytes of small proposals that have overtaken the oldest queued large one. */
+  #overtakingBytes = 0
 
-  /** `logBytesMax`: what the log may keep in memory, bytes. */
+  /** `logBytesMax` is the payload limit of the in-memory Raft log. */
   constructor(logBytesMax = Number.POSITIVE_INFINITY) {
-    const lane = (waitingBytes: number, underWayBytes: number): Lane => ({
+    const lane = (waitingBytes: number, inFlightBytes: number): Lane => ({
       waitingBytesMax: Math.min(waitingBytes, logBytesMax * WAITING_SHARE),
-      underWayBytesMax: Math.min(underWayBytes, logBytesMax * UNDER_WAY_SHARE),
+      inFlightBytesMax: Math.min(inFlightBytes, logBytesMax * IN_FLIGHT_SHARE),
       proposals: [],
-      behind: undefined,
+      backlog: undefined,
       bytes: 0,
       newestMs: Number.NEGATIVE_INFINITY,
     })
-    this.#small = lane(SMALL_WAITING_BYTES_MAX, SMALL_UNDER_WAY_BYTES_MAX)
-    this.#large = lane(LARGE_WAITING_BYTES_MAX, LARGE_UNDER_WAY_BYTES_MAX)
+    this.#small = lane(SMALL_WAITING_BYTES_MAX, SMALL_IN_FLIGHT_BYTES_MAX)
+    this.#large = lane(LARGE_WAITING_BYTES_MAX, LARGE_IN_FLIGHT_BYTES_MAX)
   }
 
-  /** Bytes of payload that wait. */
+  /** Total queued payload. */
   get bytes(): number {
     return this.#small.bytes + this.#large.bytes
   }
 
-  /** Whether one more of `bytes` may wait, beside `heldBytes` of its kind that will come. */
+  /**
+   * Whether a proposal of `bytes` fits in its lane, counting `heldBytes` that the throttle holds.
+   */
   hasRoomFor(bytes: number, heldBytes = 0): boolean {
     const lane = this.#laneOf(bytes)
     return lane.bytes + heldBytes + bytes <= lane.waitingBytesMax
@@ -127,25 +134,25 @@ export class WaitingProposals {
   }
 
   /**
-   * What may go to raft now, while so many bytes are under way; undefined = nothing.
-   * `largeBytes`: of large proposals under way, and of those that wait here.
+   * The next batch that fits the in-flight limits, if any. `largeBytes` is the payload of the large
+   * proposals that are in flight or queued here.
    */
-  next(underWayBytes: number, largeBytes = 0): Submission | undefined {
+  next(inFlightBytes: number, largeBytes = 0): Submission | undefined {
     const isLargeWaiting = this.#large.proposals.length > 0
-    const isLargeOverdue = isLargeWaiting && this.#passedByBytes >= PASSED_BY_BYTES_MAX
+    const isLargeOverdue = isLargeWaiting && this.#overtakingBytes >= OVERTAKING_BYTES_MAX
     for (const lane of isLargeOverdue ? [this.#large] : [this.#small, this.#large]) {
       if (lane.proposals.length === 0) continue
-      const bytesMax = buggify('member/small-backlog') ? 1 : lane.underWayBytesMax
-      if (underWayBytes >= bytesMax) continue
+      const bytesMax = buggify('member/small-backlog') ? 1 : lane.inFlightBytesMax
+      if (inFlightBytes >= bytesMax) continue
       const isShared = lane === this.#large && this.#isSharedWithSmall
       if (!isShared) return this.#submissionOf(lane, SUBMIT_BYTES_MAX)
-      if (largeBytes - lane.bytes >= LARGE_BESIDE_SMALL_BYTES_MAX) continue
-      return this.#submissionOf(lane, SUBMIT_BESIDE_SMALL_BYTES_MAX)
+      if (largeBytes - lane.bytes >= MIXED_LARGE_IN_FLIGHT_BYTES_MAX) continue
+      return this.#submissionOf(lane, MIXED_SUBMIT_BYTES_MAX)
     }
     return undefined
   }
 
-  /** Lets go of those that `isKept` is false for, and returns them. */
+  /** Removes and returns the proposals for which `isKept` is false. */
   drop(isKept: (proposal: Proposal) => boolean): readonly Proposal[] {
     const dropped: Proposal[] = []
     const keeps = (proposal: Proposal): boolean => {
@@ -156,7 +163,7 @@ export class WaitingProposals {
     }
     for (const lane of [this.#small, this.#large]) {
       lane.proposals = lane.proposals.filter(keeps)
-      lane.behind?.drop(keeps)
+      lane.backlog?.drop(keeps)
       refill(lane)
     }
     for (const [connection, fenced] of this.#fenced)
@@ -169,14 +176,14 @@ export class WaitingProposals {
     return bytes <= SMALL_PROPOSAL_BYTES_MAX ? this.#small : this.#large
   }
 
-  /** Large ones keep small ones waiting: those that are under way are done first. */
+  /** Whether small proposals are arriving too, which large ones in flight would delay. */
   get #isSharedWithSmall(): boolean {
-    return this.#large.newestMs - this.#small.newestMs < SMALL_COME_MS
+    return this.#large.newestMs - this.#small.newestMs < MIXED_WINDOW_MS
   }
 
   #submissionOf(lane: Lane, bytesMax: number): Submission {
-    const isMuch = lane.bytes > SUBMIT_BYTES_MAX || buggify('member/early-turns')
-    if (isMuch && lane.behind === undefined) takeTurns(lane)
+    const isBacklogged = lane.bytes > SUBMIT_BYTES_MAX || buggify('member/early-turns')
+    if (isBacklogged && lane.backlog === undefined) startFairQueuing(lane)
     const datas: Uint8Array[] = []
     const proposals: Proposal[] = []
     const cancelled: Proposal[] = []
@@ -198,39 +205,39 @@ export class WaitingProposals {
       lane.proposals = count === lane.proposals.length ? [] : lane.proposals.slice(count)
       lane.bytes -= bytes
       for (const proposal of cancelled) lane.bytes -= bytesOf(proposal)
-      if (lane.behind !== undefined) refill(lane)
+      if (lane.backlog !== undefined) refill(lane)
       this.count -= count
-      const hasPassed = lane === this.#small && this.#large.proposals.length > 0
-      this.#passedByBytes = hasPassed ? this.#passedByBytes + bytes : 0
+      const hasOvertaken = lane === this.#small && this.#large.proposals.length > 0
+      this.#overtakingBytes = hasOvertaken ? this.#overtakingBytes + bytes : 0
     }
     return { datas, proposals, cancelled, taken }
   }
 }
 
 function append(lane: Lane, proposal: Proposal): void {
-  if (lane.behind === undefined) lane.proposals.push(proposal)
-  else lane.behind.add(clientOf(proposal), proposal)
+  if (lane.backlog === undefined) lane.proposals.push(proposal)
+  else lane.backlog.add(clientOf(proposal), proposal)
 }
 
-/** More waits than goes in one step: from now on clients take turns, until all are through. */
-function takeTurns(lane: Lane): void {
+/** Switches a lane to fair queuing until its backlog is gone. */
+function startFairQueuing(lane: Lane): void {
   mark('member/clients-take-turns')
-  lane.behind = new ClientTurns()
-  for (const proposal of lane.proposals) lane.behind.add(clientOf(proposal), proposal)
+  lane.backlog = new ClientTurns()
+  for (const proposal of lane.proposals) lane.backlog.add(clientOf(proposal), proposal)
   lane.proposals = []
   refill(lane)
 }
 
-/** Lets the next clients have their turns, when those before them are through. */
+/** Once `lane.proposals` is empty, refills it from the clients' queues in round-robin order. */
 function refill(lane: Lane): void {
-  const { behind } = lane
-  if (behind === undefined || lane.proposals.length > 0) return
+  const { backlog } = lane
+  if (backlog === undefined || lane.proposals.length > 0) return
   let bytes = 0
-  while (bytes < SUBMIT_BESIDE_SMALL_BYTES_MAX && behind.count > 0) {
-    for (const proposal of behind.take(bytesOf, TURN_BYTES_MAX)) {
+  while (bytes < MIXED_SUBMIT_BYTES_MAX && backlog.count > 0) {
+    for (const proposal of backlog.take(bytesOf, QUANTUM_BYTES)) {
       lane.proposals.push(proposal)
       bytes += bytesOf(proposal)
     }
   }
-  if (behind.count === 0) lane.behind = undefined
+  if (backlog.count === 0) lane.backlog = undefined
 }

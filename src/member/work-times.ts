@@ -13,24 +13,24 @@ export interface WorkTimesOptions extends Pick<MemberOptions, 'clock' | 'observe
   readonly events: Pick<MemberEvents, 'failedApply' | 'slowApply' | 'slowRange'>
 }
 
-/** How long a member's work takes: for figures, and for the log when it is too long. */
+/** Records latencies for metrics, and logs slow and failed requests. */
 export class WorkTimes {
   readonly #options: WorkTimesOptions
-  /** Requests that took too long. */
+  /** Number of requests that exceeded `warningApplyMs`. */
   slowCount = 0
 
   constructor(options: WorkTimesOptions) {
     this.#options = options
   }
 
-  /** Times a piece of work for the figures: the result is called when it has ended well. */
+  /** Starts timing an operation. Call the returned function when it has succeeded. */
   begin(work: LongWork): () => void {
     const { clock, observer } = this.#options
     const startedMs = clock.monotonicMs()
     return () => observer?.worked(work, clock.monotonicMs() - startedMs)
   }
 
-  /** A range that came at `startedMs` was answered. */
+  /** Records a successful range request that arrived at `startedMs`. */
   rangeServed(
     request: RangeOptions,
     query: Readonly<{ key: string; end?: string }>,
@@ -51,7 +51,7 @@ export class WorkTimes {
     events.slowRange(request, query, tookMs, rangeResponseText(answer))
   }
 
-  /** A read of a client that began at `startedMs` has ended; `rangeServed` is for good ranges. */
+  /** Records a failed range request or a read-only transaction that arrived at `startedMs`. */
   readEnded(
     read: 'range' | 'readonlyTxn',
     isSuccess: boolean,
@@ -75,13 +75,15 @@ export class WorkTimes {
     const isSuccess = kind !== 'failed'
     observer.proposalEnded(operation, isSuccess, tookMs)
     const { slowest } = observer
-    // What a leader decides by itself is no client's.
-    if (slowest === undefined || tookMs <= slowest.aboveMs || proposal.isOfLeadership) return
+    // The leader's own proposals are not client requests.
+    if (slowest === undefined || tookMs <= slowest.aboveMs || proposal.isLeaderDecision) return
     const asked = proposal.v3 ?? openEntry(proposal.data)
     if (asked.kind === 'v3') slowest.add({ asked, isSuccess, tookMs })
   }
 
-  /** A request was applied. One that failed for a compacted revision is a success, as in etcd. */
+  /**
+   * Records an applied v3 request. As in etcd, a failure due to a compacted revision is a success.
+   */
   applied(entry: V3Request, outcome: ApplyOutcome, tookMs: number): void {
     const { events, observer, settings } = this.#options
     const isSuccess = outcome.kind === 'applied' || outcome.code === 'COMPACTED'
@@ -96,7 +98,7 @@ export class WorkTimes {
     if (!isSuccess) events.failedApply(entry, outcome, tookMs)
   }
 
-  /** A request of v2 was applied, from `startedMs` on; `method` is its HTTP method. */
+  /** Records a v2 request whose application began at `startedMs`; `method` is its HTTP method. */
   appliedV2(method: string, isSuccess: boolean, startedMs: number): void {
     const { clock, observer } = this.#options
     observer?.appliedV2(method, isSuccess, clock.monotonicMs() - startedMs)

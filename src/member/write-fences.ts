@@ -5,7 +5,7 @@ import type { Proposal, Proposals } from './proposals.js'
 /** A cancelled write that may still be on its way to the leader. */
 interface ForwardedWrite {
   readonly id: RequestId
-  /** When it was forwarded. */
+  /** The term in which it was forwarded. */
   readonly term: Term
   readonly forwardedMs: number
 }

@@ -23,7 +23,7 @@ function setup() {
     leadership: { isLeader: true },
     clock: { monotonicMs: () => clock.nowMs },
     leaderCalls: { versions: (_others, done) => done([]) },
-    intake: {
+    admission: {
       proposeV2: () => expect.unreachable('no member is older than etcd 3.5'),
       propose: (_operation, request, done) => {
         proposed.push({
@@ -77,7 +77,7 @@ test('v2 keys end together: the leader names the time to all members twice a sec
       leadership: { isLeader: true },
       clock: { monotonicMs: () => clock.nowMs, wallMs: () => 1_000_000.5 + clock.nowMs },
       leaderCalls: { versions: (_others, done) => done([]) },
-      intake: { proposeV2: ({ Method, Time }) => proposed.push([Method, Time]) },
+      admission: { proposeV2: ({ Method, Time }) => proposed.push([Method, Time]) },
       current: { state: { membership, v2 } },
     }),
   )

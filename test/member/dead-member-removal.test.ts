@@ -103,7 +103,7 @@ test('a dead member goes once another one votes in its place', () => {
         name: 'm3',
         'peer-urls': ['http://3'],
         reason: 'no other member has taken its place',
-        advice: 'start another member with --join, or this one again',
+        advice: 'start a replacement with --join, or restart the dead member',
       },
     ],
   ])
@@ -185,7 +185,7 @@ test('a member reports since when it has not heard the others, and who wants to 
   expect(seen.map((one) => Math.round((one?.silentMs ?? 0) / 2000))).toEqual([3, 7, 2])
   expect(seen.map((one) => one?.voterCount)).toEqual([3, 3, 4])
   expect(silences.size).toBe(3)
-  world.dead.joinTurnedAway()
+  world.dead.onJoinRejected()
   expect(world.dead.report().isJoinWaiting).toBe(true)
   world.pass(60)
   expect(world.dead.report().isJoinWaiting).toBe(false)

@@ -44,7 +44,7 @@ function serviceWith({ cluster, target, others, checkMs = 1000 }: Given): {
     log: { info: ignore, warn: ignore },
     leaderCalls: { versions: (_members, done) => done(others) },
     settings: { downgradeCheckMs: checkMs },
-    intake: {
+    admission: {
       propose: (_operation, encoded) => {
         const { enabled, ver } = DowngradeInfoSetRequest.decode(encoded)
         proposed.push({ enabled, ver })

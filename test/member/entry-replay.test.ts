@@ -43,5 +43,5 @@ test('what changes keys and members is applied, without a word', async () => {
 
 test('an entry that is not known ends it with a reason', async () => {
   const unknown = behind(1, { type: 'UNKNOWN' })
-  await expect(replay.apply(unknown)).rejects.toThrow('(its type)')
+  await expect(replay.apply(unknown)).rejects.toThrow('(unknown entry type)')
 })

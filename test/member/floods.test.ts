@@ -22,12 +22,12 @@ function setup() {
   const scheduler = new ManualScheduler()
   const lines: unknown[] = []
   const log = { warn: (_message: string, fields?: unknown) => lines.push(fields) }
-  const floods = new Floods({ clock: { monotonicMs: () => nowMs }, scheduler, log })
+  const throttle = new Floods({ clock: { monotonicMs: () => nowMs }, scheduler, log })
   const proposed: ((outcome: ProposalOutcome) => void)[] = []
   const codes: string[] = []
   const add = (count: number, place: Partial<CallerPlace> = {}, client = 'noisy'): void => {
     for (let at = 0; at < count; at++) {
-      floods.add({
+      throttle.add({
         client,
         place: Object.assign(place, { remoteAddress: client }),
         bytes: BYTES,
@@ -41,36 +41,36 @@ function setup() {
   /** Lets the next timer run; with `writer` that client has just written. */
   const wait = (writer?: string): number => {
     nowMs += scheduler.later_[0]?.delayMs ?? 0
-    if (writer !== undefined) floods.onSmallWrite(writer, nowMs)
+    if (writer !== undefined) throttle.onSmallWrite(writer, nowMs)
     scheduler.runLater()
     return nowMs
   }
-  return { floods, scheduler, lines, first, proposed, codes, add, wait }
+  return { throttle, scheduler, lines, first, proposed, codes, add, wait }
 }
 
 test('a flood is not held while no one else writes, whatever its own client does', () => {
-  const { floods, first, proposed, add, lines } = setup()
-  floods.onSmallWrite('noisy', 0)
+  const { throttle, first, proposed, add, lines } = setup()
+  throttle.onSmallWrite('noisy', 0)
   add(10)
   expect([first.length, proposed.length, lines]).toEqual([FLOOD_WRITES_MIN, 10, []])
 })
 
 test('beside another client it goes on at its rate, and the log says so once', () => {
-  const { floods, proposed, add, wait, lines } = setup()
-  floods.onSmallWrite('quiet', 0)
-  floods.onSmallWrite('noisy', 0)
+  const { throttle, proposed, add, wait, lines } = setup()
+  throttle.onSmallWrite('quiet', 0)
+  throttle.onSmallWrite('noisy', 0)
   add(16)
-  expect([proposed.length, floods.heldBytes]).toEqual([0, 16 * BYTES])
+  expect([proposed.length, throttle.heldBytes]).toEqual([0, 16 * BYTES])
   for (let count = 1; count <= 16; count++) {
     expect([wait('quiet'), proposed.length]).toEqual([count * 125, count])
   }
-  expect(floods.heldBytes).toBe(0)
+  expect(throttle.heldBytes).toBe(0)
   expect(lines).toEqual([expect.objectContaining({ client: 'noisy' })])
 })
 
 test('large writes of other clients pass, and so do its own once it has fewer', () => {
-  const { floods, first, proposed, add, codes } = setup()
-  floods.onSmallWrite('quiet', 0)
+  const { throttle, first, proposed, add, codes } = setup()
+  throttle.onSmallWrite('quiet', 0)
   add(1)
   add(5, {}, 'other')
   expect(proposed).toHaveLength(5)
@@ -80,28 +80,28 @@ test('large writes of other clients pass, and so do its own once it has fewer', 
 })
 
 test('all of it goes on when the others have fallen silent', () => {
-  const { floods, scheduler, proposed, add, wait } = setup()
-  floods.onSmallWrite('quiet', 0)
+  const { throttle, scheduler, proposed, add, wait } = setup()
+  throttle.onSmallWrite('quiet', 0)
   add(100)
   while (wait() < OTHERS_ACTIVE_MS) expect(proposed.length).toBeLessThan(8)
-  expect([proposed.length, floods.heldBytes, scheduler.later_]).toEqual([100, 0, []])
+  expect([proposed.length, throttle.heldBytes, scheduler.later_]).toEqual([100, 0, []])
 })
 
 test.each([
   ['half of the time to its deadline', { deadlineMs: 5000 }, 2500],
   ['half a minute without one', {}, HELD_MS_MAX],
 ])('all go on when one would be held for more than %s', (_what, place, heldMs) => {
-  const { floods, scheduler, proposed, add } = setup()
-  floods.onSmallWrite('quiet', 0)
+  const { throttle, scheduler, proposed, add } = setup()
+  throttle.onSmallWrite('quiet', 0)
   add(heldMs / 125, place)
   expect(proposed).toEqual([])
   add(1, place)
-  expect([proposed.length, floods.heldBytes, scheduler.later_]).toEqual([heldMs / 125 + 1, 0, []])
+  expect([proposed.length, throttle.heldBytes, scheduler.later_]).toEqual([heldMs / 125 + 1, 0, []])
 })
 
 test('a held write whose client has left is not made', () => {
-  const { floods, proposed, add, wait, codes } = setup()
-  floods.onSmallWrite('quiet', 0)
+  const { throttle, proposed, add, wait, codes } = setup()
+  throttle.onSmallWrite('quiet', 0)
   const place = { isCancelled: false }
   add(1, place)
   place.isCancelled = true
@@ -110,20 +110,20 @@ test('a held write whose client has left is not made', () => {
 })
 
 test('a stop ends each held write once, and leaves no timer', () => {
-  const { floods, scheduler, proposed, add, codes } = setup()
-  floods.onSmallWrite('quiet', 0)
+  const { throttle, scheduler, proposed, add, codes } = setup()
+  throttle.onSmallWrite('quiet', 0)
   add(2)
-  floods.failAll('STOPPED')
+  throttle.failAll('STOPPED')
   expect([proposed, codes, scheduler.later_]).toEqual([[], ['STOPPED', 'STOPPED'], []])
 })
 
 test('held writes whose clients have left release their bytes before they are due', () => {
-  const { floods, proposed, add, wait, codes } = setup()
-  floods.onSmallWrite('quiet', 0)
+  const { throttle, proposed, add, wait, codes } = setup()
+  throttle.onSmallWrite('quiet', 0)
   for (const isCancelled of [true, false, true, true, false, true]) add(1, { isCancelled })
-  floods.dropCancelled()
-  expect([floods.heldBytes, codes]).toEqual([2 * BYTES, Array(4).fill('CANCELED')])
+  throttle.dropCancelled()
+  expect([throttle.heldBytes, codes]).toEqual([2 * BYTES, Array(4).fill('CANCELED')])
   add(1)
-  for (let count = 0; count < 10 && floods.heldBytes > 0; count++) wait('quiet')
-  expect([proposed.length, floods.heldBytes]).toEqual([3, 0])
+  for (let count = 0; count < 10 && throttle.heldBytes > 0; count++) wait('quiet')
+  expect([proposed.length, throttle.heldBytes]).toEqual([3, 0])
 })

@@ -136,7 +136,7 @@ test('what there is no room for is dropped, and logged', () => {
   propose('1234')
   propose('5678')
   propose('9')
-  expect(warnings).toEqual(['dropped proposals of another member: too many wait for a leader'])
+  expect(warnings).toEqual(['dropped forwarded proposals: too many are waiting for a leader'])
   deliver('MsgHeartbeat', NEXT, 1)
   submit()
   expect(passedOn()).toEqual([[OTHER, '1234', '9']])

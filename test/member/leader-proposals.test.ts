@@ -28,31 +28,31 @@ function intakeOfLeader() {
     proposals: new Proposals(),
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
   })
-  const intake = new Intake(options)
+  const admission = new Intake(options)
   const outcomes: ProposalOutcome[] = []
   const note = (outcome: ProposalOutcome): void => {
     outcomes.push(outcome)
   }
-  intake.propose('put', PutRequest.encode({}), note)
-  intake.proposeAsLeader('leaseRevoke', LeaseRevokeRequest.encode({ ID: 7n as never }), note)
-  return { core, intake, outcomes }
+  admission.propose('put', PutRequest.encode({}), note)
+  admission.proposeAsLeader('leaseRevoke', LeaseRevokeRequest.encode({ ID: 7n as never }), note)
+  return { core, admission, outcomes }
 }
 
 test('what waits for raft ends with the leadership that it came from, and nothing else does', () => {
-  const { core, intake, outcomes } = intakeOfLeader()
-  intake.submit()
-  intake.onDemoted()
+  const { core, admission, outcomes } = intakeOfLeader()
+  admission.submit()
+  admission.onDemoted()
   expect(outcomes).toEqual([{ kind: 'failed', code: 'NOT_LEADER' }])
   core.isTaking = true
-  intake.submit()
+  admission.submit()
   expect(core.taken).toBe(1)
 })
 
 test('a leader that was deposed a moment ago passes on what clients want, not what it decided', () => {
-  const { core, intake, outcomes } = intakeOfLeader()
+  const { core, admission, outcomes } = intakeOfLeader()
   core.isTaking = true
   core.role = 'follower'
-  intake.submit()
+  admission.submit()
   expect(outcomes).toEqual([{ kind: 'failed', code: 'NOT_LEADER' }])
   expect(core.taken).toBe(1)
 })

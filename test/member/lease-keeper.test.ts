@@ -23,7 +23,7 @@ function setup(isRenewalPatient = false) {
     // Behind what is committed: a renewal that has to wait for it does.
     loop: { appliedIndex: logIndex(1) },
     node: { committed: logIndex(2) },
-    intake: {
+    admission: {
       proposeAsLeader: (operation, _, done) => {
         proposed.push(operation)
         dones.push(done)

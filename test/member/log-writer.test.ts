@@ -13,7 +13,7 @@ test('a log that cannot write its end says so, and is closed all the same', () =
   const writer = new LogWriter(options)
   const onClosed = vi.fn()
   writer.close(onClosed)
-  expect(onFatal.mock.calls).toEqual([['failed to write the end of the log', failure]])
+  expect(onFatal.mock.calls).toEqual([['failed to flush and close the WAL', failure]])
   expect(onClosed).toHaveBeenCalledOnce()
 })
 

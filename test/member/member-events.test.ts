@@ -47,10 +47,10 @@ test('leaders that come, change and go', () => {
 
 test('a version that came with a snapshot, once', () => {
   const { lines, events } = setup()
-  events.clusterVersionTaken(undefined, undefined)
+  events.clusterVersionRestored(undefined, undefined)
   const version = { major: 3, minor: 5, patch: 0, preRelease: '' }
-  events.clusterVersionTaken(undefined, version)
-  events.clusterVersionTaken(version, version)
+  events.clusterVersionRestored(undefined, version)
+  events.clusterVersionRestored(version, version)
   expect(lines.slice(1)).toEqual([
     ['info', 'enabled capabilities for version', { 'cluster-version': '3.5' }],
   ])

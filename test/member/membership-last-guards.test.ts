@@ -28,7 +28,7 @@ function setup() {
       loop: { appliedIndex: ZERO_INDEX },
       leases: { isUnconfirmed: false },
       log: { info: () => undefined, warn: () => undefined },
-      intake: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
+      admission: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
       current: { state: { membership: new Membership({ clusterId: clusterId(1n), stored }) } },
     }),
   )

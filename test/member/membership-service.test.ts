@@ -32,7 +32,7 @@ function setup(names: readonly string[], leadership = { isLeader: true, leaderId
     clock: { monotonicMs: () => 60_000, wallMs: () => 0 },
     // Connected, but not for long enough.
     network: { activeSinceMs: () => 59_999 },
-    intake: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
+    admission: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
     leaderCalls: { promote: (urls, id) => void lines.push([`${urls} promotes ${id}`, undefined]) },
     current: { state: { membership } },
   })

@@ -56,7 +56,7 @@ test('entries are dropped while too many bytes wait for the disk, other messages
   expect(story).toEqual(['MsgApp', 'follow', 'MsgHeartbeat', 'follow'])
   expect(log.lines).toEqual([
     {
-      message: 'dropped entries of the leader: too many bytes wait for the log',
+      message: 'dropped entries from the leader: the WAL write queue is full',
       fields: { 'queued-bytes': LOG_QUEUE_BYTES_MAX + 1 },
     },
   ])

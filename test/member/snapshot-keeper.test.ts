@@ -90,7 +90,7 @@ describe('at rest', () => {
         state: { membership: { downgrade: { isEnabled: false } } },
       },
     })
-    new SnapshotKeeper(member).forgetLarge(logIndex(applied))
+    new SnapshotKeeper(member).dropLargeEntries(logIndex(applied))
     return storage.firstIndex()
   }
 

@@ -7,7 +7,7 @@ import { optionsWith } from './options-with.js'
 let story: string[]
 let world: { isStopped: boolean; isReplacing: boolean }
 let store: { isDirty: boolean; isFlushDue: boolean; isOverloaded: boolean }
-let upkeep: StoreUpkeep
+let maintenance: StoreUpkeep
 let endInterval: () => void
 beforeEach(() => {
   story = []
@@ -19,7 +19,7 @@ beforeEach(() => {
       done?.(undefined)
     },
   })
-  upkeep = new StoreUpkeep(
+  maintenance = new StoreUpkeep(
     optionsWith({
       runState: world,
       settings: { backendBatchIntervalMs: 100 },
@@ -32,7 +32,7 @@ beforeEach(() => {
       current: { state: { backend } },
     }),
   )
-  upkeep.start()
+  maintenance.start()
   story.length = 0
 })
 
@@ -53,17 +53,17 @@ test('not when another state is about to take its place, nor when the member has
 })
 
 test('before the interval ends, when there is much', () => {
-  upkeep.onApplied()
+  maintenance.onApplied()
   expect(story).toEqual([])
   store.isFlushDue = true
-  upkeep.onApplied()
+  maintenance.onApplied()
   expect(story).toEqual(['log', 'store'])
 })
 
 test('and nothing more is taken while there is too much', () => {
   const resume = (): void => void story.push('go on')
-  expect(upkeep.keepsUp(resume)).toBe(true)
+  expect(maintenance.keepsUp(resume)).toBe(true)
   store.isOverloaded = true
-  expect(upkeep.keepsUp(resume)).toBe(false)
+  expect(maintenance.keepsUp(resume)).toBe(false)
   expect(story).toEqual(['log', 'store', 'go on'])
 })

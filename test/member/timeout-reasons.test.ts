@@ -24,7 +24,7 @@ interface Situation {
 
 function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
   const options = optionsWith<IntakeOptions>({
-    floods: { heldBytes: 0 },
+    throttle: { heldBytes: 0 },
     id: SELF,
     settings: { electionTimeoutMs: ELECTION_MS, requestBytesMax: 1000 },
     node: {
@@ -43,9 +43,9 @@ function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
     },
   })
   const outcomes: ProposalOutcome[] = []
-  const intake = new Intake(options)
-  intake.propose('put', PutRequest.encode({}), (outcome) => void outcomes.push(outcome))
-  intake.expire(LATE_MS)
+  const admission = new Intake(options)
+  admission.propose('put', PutRequest.encode({}), (outcome) => void outcomes.push(outcome))
+  admission.expire(LATE_MS)
   const [outcome] = outcomes
   return outcome?.kind === 'failed' ? outcome.code : 'not answered'
 }

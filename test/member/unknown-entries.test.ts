@@ -37,7 +37,7 @@ test('a request of a later version ends the member, and does not count as applie
   const index = await commit({ data: requestWith(1400) })
   expect(local.endings).toEqual([
     expect.stringContaining(
-      `entry ${index} of the log is of a kind that this version does not know`,
+      `cannot apply Raft log entry ${index}: this version does not support it`,
     ),
   ])
   expect(local.endings[0]).toContain('(field 1400 of InternalRaftRequest)')
@@ -50,8 +50,8 @@ test('a change of membership of an unknown kind ends the member', async () => {
   const at = data.indexOf(0x10)
   data[at + 1] = 9
   const index = await commit({ type: 'EntryConfChange', data })
-  expect(local.endings[0]).toContain(`entry ${index} of the log`)
-  expect(local.endings[0]).toContain('(a change of membership)')
+  expect(local.endings[0]).toContain(`Raft log entry ${index}`)
+  expect(local.endings[0]).toContain('(unknown type of membership change)')
 })
 
 test('what only tests of etcd send changes nothing', async () => {

@@ -9,7 +9,7 @@ import { optionsWith } from './options-with.js'
 
 const put = (Val: string): V2Request => V2Request.create({ Method: 'PUT', Path: '/1/a', Val })
 
-function createIntake(): { intake: Intake; proposals: Proposals; datas: Uint8Array[] } {
+function createIntake(): { admission: Intake; proposals: Proposals; datas: Uint8Array[] } {
   const proposals = new Proposals()
   const datas: Uint8Array[] = []
   let ids = 0n
@@ -28,17 +28,17 @@ function createIntake(): { intake: Intake; proposals: Proposals; datas: Uint8Arr
     id: memberId(1n),
     leadership: { leaderId: memberId(1n) },
     proposals,
-    floods: { onSmallWrite: () => undefined },
+    throttle: { onSmallWrite: () => undefined },
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
   })
-  return { intake: new Intake(options), proposals, datas }
+  return { admission: new Intake(options), proposals, datas }
 }
 
 describe('a v2 entry', () => {
   test('that was proposed here is known without decoding it', () => {
-    const { intake, proposals, datas } = createIntake()
-    intake.proposeV2(put('x'), () => undefined)
-    intake.submit()
+    const { admission, proposals, datas } = createIntake()
+    admission.proposeV2(put('x'), () => undefined)
+    admission.submit()
     const [data = new Uint8Array(0)] = datas
     expect(proposals.ofPayload(data)).toMatchObject({ id: 1n, v2: { Path: '/1/a', Val: 'x' } })
     expect(V2Request.decode(data)).toEqual({ ...put('x'), ID: 1n })
@@ -47,21 +47,21 @@ describe('a v2 entry', () => {
   })
 
   test('with the same id in other bytes is not, nor one of v3 or none', () => {
-    const { intake, proposals, datas } = createIntake()
-    intake.proposeV2(put('x'), () => undefined)
-    intake.propose('put', new Uint8Array(3), () => undefined)
-    intake.submit()
+    const { admission, proposals, datas } = createIntake()
+    admission.proposeV2(put('x'), () => undefined)
+    admission.propose('put', new Uint8Array(3), () => undefined)
+    admission.submit()
     expect(proposals.ofPayload(Uint8Array.from(datas[0] ?? []))).toBeUndefined()
     expect(proposals.ofPayload(datas[1] ?? new Uint8Array(0))?.v2).toBeUndefined()
     expect(proposals.ofPayload(new Uint8Array(0))).toBeUndefined()
   })
 
   test('whose text is not Unicode is decoded, so that all members have the same', () => {
-    const { intake, proposals, datas } = createIntake()
+    const { admission, proposals, datas } = createIntake()
     for (const value of ['\ud800', 'a\udc00b', '😀']) {
-      intake.proposeV2(put(value), () => undefined)
+      admission.proposeV2(put(value), () => undefined)
     }
-    intake.submit()
+    admission.submit()
     expect(datas.map((data) => proposals.ofPayload(data)?.v2?.Val)).toEqual([
       undefined,
       undefined,

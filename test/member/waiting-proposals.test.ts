@@ -25,7 +25,7 @@ function setup(logBytesMax?: number) {
   let nowMs = 0
   const clock = { monotonicMs: () => nowMs, wallMs: () => 0 }
   const scheduler = new ManualScheduler()
-  const floods = new Floods({ clock, scheduler, log: { warn: () => undefined } })
+  const throttle = new Floods({ clock, scheduler, log: { warn: () => undefined } })
   const options = optionsWith<IntakeOptions>({
     settings: { electionTimeoutMs: 1000, requestBytesMax: 2 * MEGABYTE, logBytesMax },
     node: {
@@ -37,7 +37,7 @@ function setup(logBytesMax?: number) {
       },
     },
     clock,
-    floods,
+    throttle,
     requestIds: { next: () => requestId(++ids) },
     leadership: { leaderId: memberId(1n), isLeader: true, electedMs: 0 },
     network: { activeSinceMs: () => 0 },
@@ -46,10 +46,10 @@ function setup(logBytesMax?: number) {
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
     current: { state: { membership: { votingMembers: () => [{ id: 1n }] } } },
   })
-  const intake = new Intake(options)
+  const admission = new Intake(options)
   const codes: string[] = []
   const propose = (key: string, bytes: number, caller = NOBODY, remoteAddress?: string): void =>
-    intake.propose(
+    admission.propose(
       'put',
       put(key, bytes),
       (outcome: ProposalOutcome) => codes.push(outcome.kind === 'failed' ? outcome.code : key),
@@ -59,7 +59,7 @@ function setup(logBytesMax?: number) {
   return {
     taken,
     proposals,
-    intake,
+    admission,
     codes,
     propose,
     scheduler,
@@ -89,14 +89,14 @@ test.each([
   ['users', { ...NOBODY, username: 'ann' }, { ...NOBODY, username: 'bob' }, 'same', 'same'],
   ['connections', NOBODY, NOBODY, 'one', 'other'],
 ] as const)('%s take turns when much waits', (_who, ann, bob, hers, his) => {
-  const { taken, proposals, intake, propose } = setup()
+  const { taken, proposals, admission, propose } = setup()
   for (let at = 0; at < 40; at++) propose(`ann ${at}`, MEGABYTE, ann, hers)
-  intake.submit()
+  admission.submit()
   const before = taken.length
   for (let at = 0; at < 40; at++) propose(`more of ann ${at}`, MEGABYTE, ann, hers)
   propose('bob', MEGABYTE, bob, his)
   apply(proposals, 1, before)
-  intake.submit()
+  admission.submit()
   const keys = taken
     .slice(before)
     .map((data) => /(ann|bob)/.exec(Buffer.from(data.subarray(0, 40)).toString())?.[0])
@@ -105,42 +105,42 @@ test.each([
 })
 
 test('large proposals wait while many bytes are under way, small ones do not', () => {
-  const { taken, proposals, intake, codes, propose } = setup()
+  const { taken, proposals, admission, codes, propose } = setup()
   for (let at = 0; at < 100; at++) propose(`large ${at}`, MEGABYTE)
-  intake.submit()
+  admission.submit()
   const first = taken.length
   expect(first).toBeGreaterThan(10)
   expect(first).toBeLessThan(50)
-  expect(intake.isHoldingBack).toBe(true)
+  expect(admission.isHoldingBack).toBe(true)
   propose('small', 10)
-  intake.submit()
+  admission.submit()
   expect(taken.length).toBe(first + 1)
   expect(codes).toEqual([])
   let applied = 0
   while (taken.length > applied) {
     apply(proposals, applied + 1, applied + 10)
     applied += 10
-    intake.submit()
+    admission.submit()
   }
   apply(proposals, applied + 1, 101)
   expect(taken.length).toBe(101)
   expect(codes.length).toBe(101)
   expect(codes).not.toContain('TOO_MANY_REQUESTS')
-  expect([intake.isHoldingBack, proposals.bytes]).toEqual([false, 0])
+  expect([admission.isHoldingBack, proposals.bytes]).toEqual([false, 0])
 })
 
 test('what waits ends at its deadline, and what a former leader lost holds up nothing', () => {
-  const { taken, proposals, intake, codes, propose, setNow } = setup()
+  const { taken, proposals, admission, codes, propose, setNow } = setup()
   for (let at = 0; at < 100; at++) propose(`${at}`, MEGABYTE)
-  intake.submit()
+  admission.submit()
   const first = taken.length
-  intake.onLeaderChange(0)
-  intake.submit()
+  admission.onLeaderChange(0)
+  admission.submit()
   expect(taken.length).toBe(2 * first)
   setNow(7000)
-  intake.expire(7000)
+  admission.expire(7000)
   expect(codes).toEqual(new Array(100).fill('TIMEOUT'))
-  expect([intake.isHoldingBack, proposals.bytes]).toEqual([false, 0])
+  expect([admission.isHoldingBack, proposals.bytes]).toEqual([false, 0])
 })
 
 test('one more than may wait has no room, small ones apart from large ones', () => {

@@ -373,7 +373,7 @@ describe('LeaseKeeper', () => {
       leadership: { isLeader: true },
       loop: { appliedIndex: ZERO_INDEX },
       node: { committed: ZERO_INDEX },
-      intake: {
+      admission: {
         proposeAsLeader: (operation, encoded) => {
           const shown =
             operation === 'leaseRevoke'

@@ -91,7 +91,7 @@ test('a proposal, with what it asked', () => {
   times.ended(proposal, { kind: 'failed', code: 'TIMEOUT' }, nowMs + 10)
   times.ended({ ...proposal, startedMs: nowMs - 50 }, applied)
   // The leader's own, and what is of the v2 API, are no request of a client of v3.
-  times.ended({ ...proposal, isOfLeadership: true }, applied)
+  times.ended({ ...proposal, isLeaderDecision: true }, applied)
   times.ended({ ...proposal, operation: undefined }, applied)
   const v2 = encodeV2Operation(V2Request.create({ Method: 'PUT' }), header.ID)
   times.ended({ ...proposal, data: v2 }, applied)

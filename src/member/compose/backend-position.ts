@@ -1,4 +1,4 @@
-/** What a backend knows of the Raft log and the membership, and a snapshot made of that. */
+/** Reads a backend's Raft position and membership, and builds a snapshot from them. */
 import { parseExactJson } from '../../base/go-json.js'
 import { type LogIndex, logIndex, memberId, type Term, term } from '../../base/ids.js'
 import { latin1FromBytes } from '../../base/latin1.js'
@@ -25,7 +25,7 @@ export interface BackendPosition {
   /** 0 in a backend of etcd 3.4. */
   readonly term: Term
   readonly membership: StoredMembership
-  /** Undefined in a backend of etcd 3.4. After a restore it is that of the old cluster. */
+  /** Undefined in a backend of etcd 3.4. After a restore it describes the old cluster. */
   readonly confState: ConfState | undefined
 }
 
@@ -66,7 +66,7 @@ function parseConfState(row: Uint8Array | undefined): ConfState | undefined {
   return ConfState.create({ voters: ids('voters'), learners: ids('learners') })
 }
 
-/** The configuration as the rows of the members have it. */
+/** The Raft configuration that corresponds to the stored members. */
 export function confStateOf({ members }: StoredMembership): ConfState {
   const ids = (isLearner: boolean) =>
     members.filter((member) => member.isLearner === isLearner).map(({ id }) => id)
@@ -74,8 +74,8 @@ export function confStateOf({ members }: StoredMembership): ConfState {
 }
 
 /**
- * The snapshot at the backend's last entry. Its v2 store is `v2`, which is changed, with the
- * backend's membership in the place of its own.
+ * Builds a snapshot at the backend's last applied entry. Modifies `v2`: its membership is replaced
+ * with the backend's.
  */
 export function snapshotOfBackend(
   { index, term: entryTerm, membership }: Omit<BackendPosition, 'confState'>,

@@ -20,28 +20,27 @@ import type { MemberComposition } from './member-composition.js'
 import { restoreState } from './restore-state.js'
 import { assertStoreFitsLog, raiseStoreToSnapshot } from './store-fits-log.js'
 
-/**
- * Between two removals of log and snapshot files that are kept beyond their number, ms.
- */
+/** Interval between purges of old WAL segments and snapshot files, ms. */
 const PURGE_INTERVAL_MS = 30_000
-/** What the core says has the name of its logger, as with etcd. */
+/** Raft's log lines carry the logger name, as in etcd. */
 const RAFT = { logger: 'raft' }
-/** Appends under way to one follower. */
+/** Maximum number of append messages in flight to one follower. */
 const INFLIGHT_MESSAGES_MAX = 512
 /**
- * The same in bytes of payload: half of what a peer's stream holds, so that a slow follower holds
- * back its leader before messages are dropped.
+ * Maximum payload in flight to one follower: half of a peer stream's buffer, so that a slow
+ * follower applies backpressure before messages are dropped.
  */
 const INFLIGHT_BYTES_MAX = 32 * 1024 * 1024
 /**
- * How long a member that leads alone waits for the second one, ms. Users add a member first and
- * start it then: a leader that gave up meanwhile would have to be elected again.
+ * How long the leader of a single-member cluster waits for a newly added second member, ms.
+ * Operators add a member before they start it, and a leader that stepped down meanwhile would need
+ * a new election.
  */
-const JOINING_PATIENCE_MS = 60_000
+const JOIN_GRACE_MS = 60_000
 
 /**
- * A member over given ports, restored to where it was, and not yet running. `rows` are those of its
- * store, where they were read already; `opened` is its engine, where `openLive` was called already.
+ * Builds a member on the given ports and restores its state, without starting it. Pass `rows` if
+ * the backend's rows were already read, and `opened` if `openLive` was already called.
  */
 export async function composeMember<Network extends PeerNetwork>(
   options: MemberComposition<Network>,
@@ -58,7 +57,7 @@ export async function composeMember<Network extends PeerNetwork>(
   ): Promise<ReplicatedState> => {
     const onBackendFailure = (failure: Error): void =>
       ports.onEnd('failed', 'failed to write the backend', failure)
-    // The tree takes about as much as its JSON, and reading the log has left garbage.
+    // The v2 store needs about as much memory as its JSON, and reading the WAL has left garbage.
     if (snapshot !== undefined) ports.makeRoom?.(snapshot.data.length)
     return restoreState(
       {
@@ -96,9 +95,9 @@ export async function composeMember<Network extends PeerNetwork>(
     clock,
     walFilesMax: settings.walFilesMax,
     snapshotFilesMax: settings.snapshotFilesMax,
-    // Followers write at the same time as the leader, not after it.
+    // Send first, so that followers write concurrently with the leader.
     beforeSmallWrite: () => network.flush(),
-    isCrowded: () => member?.backend.whole.isThreadBusy ?? false,
+    areThreadsBusy: () => member?.backend.whole.isThreadBusy ?? false,
   })
   ports.every(PURGE_INTERVAL_MS, () => wal.purge())
   const unsavedHardState = raiseCommitToProven(start.storage, state.backend.consistentIndex)
@@ -155,7 +154,7 @@ export async function composeMember<Network extends PeerNetwork>(
   return { member, network }
 }
 
-/** The same chunks; `onEnd` comes when there are no more. */
+/** Yields the same chunks, and calls `onEnd` after the last one. */
 async function* endsWith(
   body: AsyncIterable<Uint8Array>,
   onEnd: () => void,
@@ -180,7 +179,7 @@ function peerEventsOf(current: () => Member): PeerEvents {
   }
 }
 
-/** The hub of watchers, looked after whenever it has work. */
+/** Creates the watch hub, and schedules its passes whenever it has work. */
 function composeHub(
   options: MemberComposition<PeerNetwork>,
   member: { readonly current: () => Member; readonly state: ReplicatedState },
@@ -214,16 +213,16 @@ function composeHub(
   const sync = (): void => {
     if (current().isServing && hub.syncSome(clock.monotonicMs())) scheduler.soon(syncWatchers)
   }
-  // One pass moves on those whose stream was full, and those that are behind.
+  // One pass serves both the watchers whose streams were blocked and the unsynced watchers.
   const line = new HeldLine()
   const syncWatchers = (): void => {
     if (line.isHeld) return
     line.pass('beforeMoveVictims', () => line.pass('beforeSyncWatchers', sync))
   }
-  const betweenMs = passMs(settings.progressIntervalMs)
-  ports.every(betweenMs, () => {
+  const intervalMs = passMs(settings.progressIntervalMs)
+  ports.every(intervalMs, () => {
     if (hub.streamCount === 0) return
-    if (hub.nextPassInMs(clock.monotonicMs()) < betweenMs) syncWatchers()
+    if (hub.nextPassInMs(clock.monotonicMs()) < intervalMs) syncWatchers()
   })
   return hub
 }
@@ -239,7 +238,7 @@ function createNode(options: MemberComposition<PeerNetwork>): RawNode {
     applied: start.snapshot?.metadata.index ?? ZERO_INDEX,
     asyncStorageWrites: true,
     checkQuorum: true,
-    joiningChecksMax: Math.ceil(JOINING_PATIENCE_MS / settings.electionTimeoutMs),
+    joiningChecksMax: Math.ceil(JOIN_GRACE_MS / settings.electionTimeoutMs),
     preVote: settings.preVote,
     askerConfirmsRead: true,
     answersCommitOnly: false,

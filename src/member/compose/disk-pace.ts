@@ -1,30 +1,34 @@
-/** How much the latest write counts in the share of slow ones. */
+/** Weight of the latest write in the moving average of slow writes. */
 const LATEST_WEIGHT = 0.1
 /**
- * With more slow writes than this the disk is not waited for on the thread. One alone is no sign.
+ * Above this fraction of slow writes, the main thread stops writing synchronously. One is not
+ * enough.
  */
 const SLOW_SHARE_MAX = 0.5
-/** With a slow disk, how many writes go by before one is tried on the thread again. */
+/** On a slow disk, a synchronous write is tried again after this many writes. */
 const PROBE_EVERY_WRITES = 1000
 
-/** Whether the disk is quick enough to be waited for on the thread, by what its writes took. */
+/**
+ * Decides from recent write latencies whether the disk is fast enough to block the main thread on.
+ */
 export class DiskPace {
-  readonly #quickMsMax: number
+  readonly #fastMsMax: number
   readonly #spacedMsMax: number
   #slowShare = 0
   #writesSinceProbe = 0
 
   /**
-   * A write that takes longer than `quickMsMax` is slow. Up to `spacedMsMax` it is not if the pause
-   * before it was as long: other writes would hardly have gone beside it.
+   * A write that takes longer than `fastMsMax` is slow. Up to `spacedMsMax` it still counts as fast
+   * if the pause before it was at least as long, because it is then unlikely to have delayed other
+   * writes.
    */
-  constructor(quickMsMax: number, spacedMsMax = quickMsMax) {
-    this.#quickMsMax = quickMsMax
+  constructor(fastMsMax: number, spacedMsMax = fastMsMax) {
+    this.#fastMsMax = fastMsMax
     this.#spacedMsMax = spacedMsMax
   }
 
-  /** Asked for each write that might be waited for. */
-  isQuick(): boolean {
+  /** Call this once for each write that could be synchronous. */
+  isFast(): boolean {
     if (this.#slowShare <= SLOW_SHARE_MAX) return true
     this.#writesSinceProbe++
     if (this.#writesSinceProbe < PROBE_EVERY_WRITES) return false
@@ -33,10 +37,10 @@ export class DiskPace {
     return true
   }
 
-  /** A write that was waited for, which began `pauseMs` after the end of the last such write. */
+  /** Records a synchronous write that began `pauseMs` after the previous one ended. */
   onWritten(tookMs: number, pauseMs: number): void {
     const isSpaced = tookMs <= this.#spacedMsMax && tookMs <= pauseMs
-    const wasSlow = tookMs > this.#quickMsMax && !isSpaced ? 1 : 0
+    const wasSlow = tookMs > this.#fastMsMax && !isSpaced ? 1 : 0
     this.#slowShare += (wasSlow - this.#slowShare) * LATEST_WEIGHT
   }
 }

@@ -6,9 +6,9 @@ const parentOf = (path: string): string => {
 }
 
 /**
- * Creates a directory with its missing parents, durably: a power loss takes none of the names. A
- * directory that is not synced in its parent may vanish with everything that was made durable
- * inside. Throws DiskError.
+ * Creates a directory and its missing parents so that they survive a power loss. A directory whose
+ * parent was not synced can vanish with all its contents, even if those were synced. Throws
+ * DiskError.
  */
 export function makeDurableDirectory(disk: Disk, path: string): void {
   if (disk.stat(path) !== undefined) return

@@ -9,28 +9,28 @@ import type { Done, MemberLog } from '../member-parts.js'
 import { DiskPace } from './disk-pace.js'
 
 /**
- * A write of at most so many entries may block the thread: alone it is sooner done than handed
- * over.
+ * Maximum entries of an inline write. A small write is faster inline than through the thread pool.
  */
 const INLINE_ENTRIES_MAX = 8
-/** The same for their payload: the disk takes a large write no sooner for being waited for. */
-const INLINE_BYTES_MAX = 128 * 1024
-/** A write that takes longer than this, ms, is better done beside the thread. */
-const QUICK_MS_MAX = 0.5
-/** The same for writes with pauses between them, as one caller makes them. */
-const QUICK_MS_MAX_SPACED = 1
 /**
- * The same while other threads of the process are busy: to hand a write over, and to be woken
- * again, can take milliseconds each then. So long may a pause be.
+ * Maximum payload of an inline write; a large write gains nothing from blocking the main thread.
  */
-const QUICK_MS_MAX_CROWDED = 10
+const INLINE_BYTES_MAX = 128 * 1024
+/** If writes take longer than this, they go to the thread pool, ms. */
+const FAST_MS_MAX = 0.5
+/** The same limit for writes with pauses between them, as a single sequential client makes them. */
+const FAST_MS_MAX_SPACED = 1
+/**
+ * The same limit while other threads of the process are busy. Handing a write to the pool and being
+ * woken again can then take milliseconds each, so a stall of this length is acceptable.
+ */
+const FAST_MS_MAX_CONTENDED = 10
 
 type Write = Parameters<MemberLog['save']>[0]
 
 /**
- * The member's log: the write-ahead log and the snapshot files beside it. A few entries that come
- * alone are written on the thread, which spares the way through the pool, as long as the disk is
- * quick enough for that.
+ * The WAL and the snapshot files. A small write is done inline, on the main thread, as long as the
+ * disk is fast enough; that saves the round trip through the thread pool.
  */
 export class DurableLog implements MemberLog {
   readonly #wal: Wal
@@ -39,36 +39,39 @@ export class DurableLog implements MemberLog {
   readonly #walFilesMax: number
   readonly #snapshotFilesMax: number
   readonly #beforeSmallWrite: () => void
-  readonly #isCrowded: () => boolean
-  readonly #pace = new DiskPace(QUICK_MS_MAX, QUICK_MS_MAX_SPACED)
-  readonly #crowdedPace = new DiskPace(QUICK_MS_MAX_CROWDED)
+  readonly #areThreadsBusy: () => boolean
+  readonly #latency = new DiskPace(FAST_MS_MAX, FAST_MS_MAX_SPACED)
+  readonly #contendedLatency = new DiskPace(FAST_MS_MAX_CONTENDED)
   readonly #saves: { readonly snapshot: Snapshot; readonly done: Done }[] = []
-  /** Index of the newest snapshot that the log has a record of. */
-  #backed: LogIndex
-  /** When the last write ended that blocked the thread. */
+  /** Index of the newest snapshot that is recorded in the WAL. */
+  #recordedSnapshotIndex: LogIndex
+  /** When the last inline write ended, monotonic ms. */
   #unblockedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: {
     readonly wal: Wal
     readonly snapshots: SnapshotFiles
-    /** Index of the snapshot that the log goes on from; 0 = none. */
+    /** Index of the snapshot that the WAL continues from; 0 if there is none. */
     readonly snapshotIndex: LogIndex
     readonly clock: Clock
     readonly walFilesMax: number
     readonly snapshotFilesMax: number
-    /** Such a write keeps the thread, or wakes another one that may take its processor. */
+    /**
+     * Called before a small write, which blocks this thread or wakes one that may take its CPU
+     * core.
+     */
     readonly beforeSmallWrite: () => void
     /** Whether other threads of the process are busy. Default never. */
-    readonly isCrowded?: () => boolean
+    readonly areThreadsBusy?: () => boolean
   }) {
     this.#wal = options.wal
     this.#snapshots = options.snapshots
-    this.#backed = options.snapshotIndex
+    this.#recordedSnapshotIndex = options.snapshotIndex
     this.#clock = options.clock
     this.#walFilesMax = options.walFilesMax
     this.#snapshotFilesMax = options.snapshotFilesMax
     this.#beforeSmallWrite = options.beforeSmallWrite
-    this.#isCrowded = options.isCrowded ?? (() => false)
+    this.#areThreadsBusy = options.areThreadsBusy ?? (() => false)
   }
 
   get queuedBytes(): number {
@@ -85,7 +88,7 @@ export class DurableLog implements MemberLog {
     else done(inline === 'saved' ? undefined : inline)
   }
 
-  /** One after the other: a received snapshot may come while one of our own is being saved. */
+  /** Saves are serialized: a received snapshot can arrive while a local one is being saved. */
   saveSnapshot(snapshot: Snapshot, done: Done): void {
     this.#saves.push({ snapshot, done })
     if (this.#saves.length === 1) this.#saveNext()
@@ -108,28 +111,31 @@ export class DurableLog implements MemberLog {
       this.#wal.saveSnapshot({ index, term, confState }, (failure) => {
         if (failure === undefined) {
           this.#wal.releaseTo(index)
-          this.#backed = logIndex(Math.max(this.#backed, index))
+          this.#recordedSnapshotIndex = logIndex(Math.max(this.#recordedSnapshotIndex, index))
         }
         finish(failure)
       })
     })
   }
 
-  /** Removes what is kept beyond `--max-wals` and `--max-snapshots`. */
+  /** Deletes the files beyond `--max-wals` and `--max-snapshots`. */
   purge(): void {
     this.#wal.purge(this.#walFilesMax)
-    this.#snapshots.purge(this.#snapshotFilesMax, this.#backed)
+    this.#snapshots.purge(this.#snapshotFilesMax, this.#recordedSnapshotIndex)
   }
 
   close(done: Done): void {
     this.#wal.close(done)
   }
 
-  /** Blocks the thread. Returns an error of the disk like the one of a write in the thread pool. */
+  /**
+   * Blocks the main thread. A disk error is returned, to be reported like that of an asynchronous
+   * write.
+   */
   #saveInline(write: Write): 'saved' | 'refused' | WalError {
     this.#beforeSmallWrite()
-    const pace = this.#isCrowded() ? this.#crowdedPace : this.#pace
-    if (!pace.isQuick()) return 'refused'
+    const latency = this.#areThreadsBusy() ? this.#contendedLatency : this.#latency
+    if (!latency.isFast()) return 'refused'
     const startedMs = this.#clock.monotonicMs()
     try {
       if (!this.#wal.maybeSaveSync(write)) return 'refused'
@@ -139,7 +145,7 @@ export class DurableLog implements MemberLog {
     }
     const pauseMs = startedMs - this.#unblockedMs
     this.#unblockedMs = this.#clock.monotonicMs()
-    pace.onWritten(this.#unblockedMs - startedMs, pauseMs)
+    latency.onWritten(this.#unblockedMs - startedMs, pauseMs)
     return 'saved'
   }
 }

@@ -9,8 +9,8 @@ import { beginsDatabase, DATABASE_HEAD_BYTES } from '../../store/bolt/bolt-forma
 import { promised, promisedVoid } from './promised.js'
 
 /**
- * Opens the live engine of a member that starts at a snapshot. When that snapshot was received and
- * a crash kept its content from being installed, that is done first.
+ * Opens the live storage engine of a member that starts from a snapshot. If a crash interrupted the
+ * installation of that snapshot, the installation is completed first.
  */
 export async function openLive(
   engines: KeyValueEngines,
@@ -29,7 +29,7 @@ export async function openLive(
   return promised((done) => installStaged(engines, snapshot, done))
 }
 
-/** Puts the content of a received snapshot in the place of the live one. */
+/** Replaces the live engine with the staged content of a received snapshot. */
 export async function replaceEngine(
   engines: KeyValueEngines,
   live: Backend,
@@ -39,12 +39,12 @@ export async function replaceEngine(
   return promised((done) => installStaged(engines, snapshot, done))
 }
 
-/** Stages etcd's database file as the content of a snapshot; as `stageSnapshot` does. */
+/** Like `stageSnapshot`, for a body that is etcd's database file. */
 export type StageDatabase = (snapshot: LogIndex, body: AsyncIterable<Uint8Array>) => Promise<void>
 
 /**
- * Receives the body of a snapshot into an engine beside the live one. Members of etcd send their
- * database file, which `stageDatabase` takes.
+ * Receives a snapshot's body into a staging engine next to the live one. A member that runs etcd
+ * sends its database file, which is passed to `stageDatabase`.
  */
 export async function stageSnapshot(
   engines: KeyValueEngines,
@@ -53,9 +53,9 @@ export async function stageSnapshot(
   stageDatabase?: StageDatabase,
 ): Promise<void> {
   const chunks = sent[Symbol.asyncIterator]()
-  const head = await headOf(chunks)
-  const body = joined(head, chunks)
-  if (stageDatabase !== undefined && beginsDatabase(head)) {
+  const header = await readHeader(chunks)
+  const body = joined(header, chunks)
+  if (stageDatabase !== undefined && beginsDatabase(header)) {
     await stageDatabase(snapshot, body)
     return
   }
@@ -74,30 +74,30 @@ export async function stageSnapshot(
   }
 }
 
-/** The first bytes: enough to tell the form, or all there are. */
-async function headOf(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> {
-  let head = new Uint8Array(0)
-  while (head.length < DATABASE_HEAD_BYTES) {
+/** Reads enough bytes to detect the format, or the whole body if it is shorter. */
+async function readHeader(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> {
+  let header = new Uint8Array(0)
+  while (header.length < DATABASE_HEAD_BYTES) {
     const next = await chunks.next()
     if (next.done === true) break
-    const longer = new Uint8Array(head.length + next.value.length)
-    longer.set(head)
-    longer.set(next.value, head.length)
-    head = longer
+    const longer = new Uint8Array(header.length + next.value.length)
+    longer.set(header)
+    longer.set(next.value, header.length)
+    header = longer
   }
-  return head
+  return header
 }
 
 async function* joined(
-  head: Uint8Array,
+  header: Uint8Array,
   chunks: AsyncIterator<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   try {
-    yield head
+    yield header
     for (let next = await chunks.next(); next.done !== true; next = await chunks.next())
       yield next.value
   } finally {
-    // A reader that stops early lets the sender's bytes go too.
+    // If the reader stops early, close the source too.
     await chunks.return?.()
   }
 }

@@ -7,7 +7,7 @@ import type { StartPoint } from './start-point.js'
 
 const NOTHING = new Uint8Array(0)
 
-/** Says what a restart took from its snapshot, in etcd's lines: tools and people wait for them. */
+/** Logs what a restart recovered from its snapshot, with etcd's messages, which tools wait for. */
 export function logRecovery(
   { log, start }: { readonly log: Log; readonly start: Pick<StartPoint, 'id' | 'clusterId'> },
   snapshot: Snapshot,

@@ -16,9 +16,9 @@ import type { MemberSettings } from '../member-settings.js'
 import type { StageDatabase } from './engine-life.js'
 import type { StartPoint } from './start-point.js'
 
-/** What a member is made of. */
+/** The input of `composeMember`. */
 export interface MemberComposition<Network extends PeerNetwork> {
-  /** Where it goes on from. */
+  /** The persisted state that the member resumes from. */
   readonly start: StartPoint
   readonly settings: CompositionSettings
   readonly ports: MemberPorts<Network>
@@ -30,52 +30,52 @@ export interface CompositionSettings extends MemberSettings {
   readonly preVote: boolean
   /** Changes after which the backend is flushed without waiting for its interval. */
   readonly backendBatchChangesMax: number
-  /** What the rows may take in memory; default: as the backend has it. */
+  /** Memory limits of the backend; by default, the backend's own. */
   readonly backendMemory?:
     | Pick<BackendOptions, 'batchBytesMax' | 'pendingBytesMax' | 'recentBytesMax' | 'cacheBytesMax'>
     | undefined
-  /** Log and snapshot files that are kept; 0 = all. */
+  /** Number of WAL segments and of snapshot files to keep; 0 keeps all. */
   readonly walFilesMax: number
   readonly snapshotFilesMax: number
-  /** Between two progress notifications of a watcher, ms. */
+  /** Interval between a watcher's progress notifications, ms. */
   readonly progressIntervalMs: number
-  /** Watch responses from this size on are cut for those who asked for it. */
+  /** Watch responses of at least this size are fragmented for watchers that requested it. */
   readonly fragmentBytes: number
 }
 
-/** How a member meets the world, and who gets its reports. */
+/** A member's I/O ports and observers. */
 export interface MemberPorts<Network extends PeerNetwork> {
   readonly engines: KeyValueEngines
   readonly snapshotFiles: SnapshotFiles
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Runs `work` again and again until the process ends. */
+  /** Runs `work` periodically until the process exits. */
   readonly every: (intervalMs: number, work: () => void) => void
   readonly entropy: Entropy
-  /** Of the key index; drawn anew at each start, and without effect on any answer. */
+  /** Seed of the key index. It is random for each start and affects no response. */
   readonly hashSeed: HashSeed
   readonly log: Log
   readonly leaderCalls: LeaderCalls
-  /** The network is made around what it reports to the member. */
+  /** Creates the peer network, which reports to `events`. */
   readonly createNetwork: (events: PeerEvents) => Network
-  /** Takes the snapshots of etcd's members; without it they are refused. */
+  /** Stages snapshots from members that run etcd; without it they are rejected. */
   readonly stageDatabase?: StageDatabase
-  /** Hashes passwords that others logged as they are. */
+  /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
   readonly passwords: Passwords
-  /** Whether memory is so short that what adds data has to be refused. */
+  /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
-  /** Called before so many bytes are taken for a snapshot, and with 0 once it is saved. */
+  /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
   readonly makeRoom?: ((bytes: number) => void) | undefined
-  /** The member cannot go on, or was removed from its cluster. */
+  /** The member failed, or was removed from its cluster. */
   readonly onEnd: (reason: 'failed' | 'removed', message: string, cause: unknown) => void
   readonly observer?: MemberObserver
-  /** Follows requests; undefined = there are no traces. */
+  /** Undefined if tracing is disabled. */
   readonly tracer?: RequestTracer | undefined
-  /** As the member's own option. */
+  /** See `MemberOptions.onEntryApplied`. */
   readonly onEntryApplied?: ((entry: Entry) => void) | undefined
-  /** Gets the users whose tokens begin and end. */
+  /** Notified when tokens are issued or invalidated. */
   readonly authObserver?: AuthObserver
-  /** Lets the caller stand between the member and two of its parts. */
+  /** Lets the caller wrap the Raft node and the WAL, as the simulator does. */
   readonly adapt?: {
     readonly node?: (node: RawNode) => RawNode
     readonly log?: (log: MemberLog) => MemberLog

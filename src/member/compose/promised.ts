@@ -1,6 +1,6 @@
 import { invariant } from '../../base/invariant.js'
 
-/** A completion as a promise. */
+/** Converts a callback-style operation into a promise. */
 export function promised<T>(
   run: (done: (failure: Error | undefined, result: T | undefined) => void) => void,
 ): Promise<T> {
@@ -15,7 +15,7 @@ export function promised<T>(
   })
 }
 
-/** The same for one without a result. */
+/** Like `promised`, for an operation without a result. */
 export const promisedVoid = (
   run: (done: (failure: Error | undefined) => void) => void,
 ): Promise<true> => promised((done) => run((failure) => done(failure, true)))

@@ -39,7 +39,9 @@ import { promisedVoid } from './promised.js'
 export interface RestoreOptions {
   readonly engine: KeyValueEngine
   readonly clusterId: ClusterId
-  /** The v2 tree of the snapshot that the log goes on from; undefined at the very beginning. */
+  /**
+   * The v2 store from the snapshot that the WAL continues from; undefined if there is no snapshot.
+   */
   readonly v2State: Uint8Array | undefined
   readonly settings: Pick<
     CompositionSettings,
@@ -53,10 +55,10 @@ export interface RestoreOptions {
   >
   /** Keeps clients from choosing keys that collide in the index. */
   readonly hashSeed: HashSeed
-  /** Runs a task in a later turn of the event loop. */
+  /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
   readonly onBackendFailure: (failure: Error) => void
-  /** Says when the store is opened without the index that is kept beside it. */
+  /** Gets a warning if the persisted key index cannot be used. */
   readonly log?: Pick<Log, 'warn'>
 }
 
@@ -68,7 +70,7 @@ const readBucket = (
     backend.readBucket(bucket, resolve, reject)
   })
 
-/** Buckets of membership as its own code names their keys. */
+/** Adapts the backend to the membership code, which uses strings as keys. */
 function membershipRowsOf(backend: Backend): MembershipRows {
   return {
     put: (bucket, key, value) => backend.put(bucket, bytesFromLatin1(key), value),
@@ -101,26 +103,26 @@ async function restoredAuth(backend: Backend): Promise<V3AuthState> {
 }
 
 /**
- * The storage version follows the cluster's version. A store that 0.2.0 wrote does not have it, and
- * `etcdutl migrate` may have set another one.
+ * Sets the storage version from the cluster version. A backend written by 0.2.0 has none, and
+ * `etcdutl migrate` may have set a different one.
  */
-function followVersion(backend: Backend, rows: MembershipRows, cluster: Version): void {
+function syncStorageVersion(backend: Backend, rows: MembershipRows, cluster: Version): void {
   const stored = backend.get('meta', bytesFromLatin1(STORAGE_VERSION_KEY))
   const text = stored === undefined ? undefined : latin1FromBytes(stored)
   if (text !== storageVersionText(cluster)) putStorageVersion(rows, cluster)
 }
 
-function refuseLater(cluster: Version): void {
+function assertSupportedVersion(cluster: Version): void {
   const problem = detectInvalidDowngrade({ cluster })
   if (problem === undefined) return
   const [ours, theirs] = [API_VERSION, shortVersion(cluster)]
-  const cure = `start ${theirs} again, and \`etcdctl downgrade enable ${ours}\` first`
-  throw new Error(`${problem} (${ours} is lower than ${theirs}; ${cure})`)
+  const hint = `start ${theirs} again, and \`etcdctl downgrade enable ${ours}\` first`
+  throw new Error(`${problem} (${ours} is lower than ${theirs}; ${hint})`)
 }
 
 /**
- * Membership is what the snapshot's tree says; a downgrade under way is known from the backend
- * only.
+ * The membership comes from the snapshot's v2 store; a downgrade in progress is only in the
+ * backend.
  */
 async function restoredMembership(
   { backend, membershipRows }: Pick<ReplicatedState, 'backend' | 'membershipRows'>,
@@ -138,8 +140,8 @@ async function restoredMembership(
   })
   const version = rows.kind === 'read' ? rows.stored.version : undefined
   if (version !== undefined) {
-    refuseLater(version)
-    followVersion(backend, membershipRows, version)
+    assertSupportedVersion(version)
+    syncStorageVersion(backend, membershipRows, version)
   }
   const idsIn = async (bucket: MembershipBucket): Promise<readonly MemberId[]> =>
     (await readBucket(backend, bucket))
@@ -157,19 +159,19 @@ async function restoredMembership(
 }
 
 /**
- * Members of etcd name the entry of a token in two ways, and know only tokens of their own way: 3.4
- * by its index, later ones by the index before it.
+ * etcd 3.4 identifies a token by the index of its entry, later versions by the preceding index.
+ * Each accepts only tokens of its own kind.
  */
 function isBefore35({ version }: Membership): boolean {
   return version !== undefined && version.major === 3 && version.minor < 5
 }
 
 /**
- * Builds everything that follows from the log out of the engine's content and the snapshot's v2
- * tree. `rows` are those of the engine, where they were read already.
+ * Restores the replicated state from the engine's content and the snapshot's v2 store. Pass `rows`
+ * if the engine's rows were already read.
  */
 export async function restoreState(
-  // The functions below keep `options` for as long as the state lives; the JSON may be large.
+  // Closures below retain `options` as long as the state lives, so the large JSON is split off.
   { v2State, ...options }: RestoreOptions,
   rows?: ReadRows,
 ): Promise<ReplicatedState> {
@@ -179,7 +181,7 @@ export async function restoreState(
     defer: options.defer,
     onFailure: options.onBackendFailure,
     onIndexPassedOver: (why: string) =>
-      options.log?.warn('reading all rows of the store, which takes longer', {
+      options.log?.warn('rebuilding the key index from all backend rows; this is slower', {
         'kept-index': why,
       }),
     batchChangesMax: settings.backendBatchChangesMax,

@@ -4,32 +4,34 @@ import type { MemoryStorage } from '../../core/raft/memory-storage.js'
 import type { Wal } from '../../store/wal/wal.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 
-/** Where a member starts from: who it is, its log, and what its state is restored from. */
+/** What a member starts from: its identity, its WAL and Raft log, and its last snapshot. */
 export interface StartPoint {
   readonly id: MemberId
   readonly clusterId: ClusterId
   readonly wal: Wal
   readonly storage: MemoryStorage
   /**
-   * The snapshot that the log goes on from. `composeMember` takes its data away once the state is
-   * restored: it may be large, and this object lives as long as the member.
+   * The snapshot that the WAL continues from. `composeMember` drops its data once the state is
+   * restored, because the data can be large and this object lives as long as the member.
    */
   snapshot: Snapshot | undefined
-  /** Whether a program that keeps a store is known to have saved that snapshot. Default false. */
+  /** Whether that snapshot is known to come from a program that has a backend. Default false. */
   readonly hadStore?: boolean
   /**
-   * Members of a running cluster that we join: they are needed before the log, which names them
-   * too, has arrived.
+   * Members of the running cluster that this member joins. They are needed as peers before the Raft
+   * log, which also lists them, has arrived.
    */
   readonly remotes: readonly ClusterMember[]
   readonly isNew: boolean
-  /** Whether this member is the whole cluster, as far as flags or log say. */
+  /** Whether this member is the whole cluster, according to the flags or the Raft log. */
   readonly isAlone: boolean
   /**
-   * The last entry before those that --force-new-cluster added; absent without it. Those are in
-   * `storage` only, until nothing can refuse the start any more.
+   * With `--force-new-cluster`, the last entry before those that it added. The added entries exist
+   * only in `storage` until all startup checks have passed.
    */
   readonly forcedAfter?: LogIndex
-  /** The name in the certificates of peers found by DNS; undefined = the host that is dialled. */
+  /**
+   * The name expected in the certificates of peers discovered by DNS; by default, the dialled host.
+   */
   readonly peerServerName?: string | undefined
 }

@@ -6,18 +6,18 @@ import { walErrorTexts } from '../../store/wal/wal-error.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import type { StartPoint } from './start-point.js'
 
-/** What of the restored state says how far it goes. */
+/** The parts of the restored state that the check needs. */
 interface StoreState {
   readonly backend: Pick<ReplicatedState['backend'], 'consistentIndex'>
   readonly membership: Pick<ReplicatedState['membership'], 'version'>
-  /** Whether a damaged end of the store was ever cut off. */
+  /** Whether a corrupt tail was ever truncated from the backend. */
   readonly wasCut?: boolean | undefined
 }
 
 /**
- * The store has at least what the log goes on from, and nothing that the log has not: otherwise one
- * of them was damaged, removed or exchanged, and entries would be lost or applied twice. A cluster
- * of etcd 2.x had no store. Throws with a text for the operator, which begins with etcd's.
+ * Checks that the backend is neither behind the snapshot nor ahead of the Raft log. Otherwise one
+ * of them was corrupted, removed or swapped, and entries would be lost or applied twice. A cluster
+ * of etcd 2.x had no backend. Throws a message for the operator that begins with etcd's text.
  */
 export function assertStoreFitsLog(
   start: Pick<StartPoint, 'snapshot' | 'storage' | 'hadStore' | 'forcedAfter'>,
@@ -26,7 +26,7 @@ export function assertStoreFitsLog(
   const { snapshot, storage, hadStore = false } = start
   const storeIndex = backend.consistentIndex
   const from = snapshot?.metadata.index ?? ZERO_INDEX
-  // The snapshot of a restore has no version either, nor has one from a cluster's first moments.
+  // A snapshot from a restore, or from just after bootstrap, has no cluster version either.
   const neverHadStore = storeIndex === 0 && !wasCut && !hadStore
   const isOfEtcd2 = membership.version === undefined ? neverHadStore : membership.version.major < 3
   if (storeIndex < from && !isOfEtcd2) {
@@ -35,7 +35,7 @@ export function assertStoreFitsLog(
         `files of the store are missing or damaged; ${REPLACE_MEMBER}`,
     )
   }
-  // Forced entries do not stand in for lost ones: the store would pass over them as applied.
+  // Forced entries cannot replace lost ones: they would be skipped as already applied.
   const last = start.forcedAfter ?? storage.lastIndex()
   if (storeIndex > last) {
     throw new Error(
@@ -47,9 +47,10 @@ export function assertStoreFitsLog(
 }
 
 /**
- * What etcd 2.x kept beside its snapshot, nothing or the store of its v3 demo, has all that the
- * snapshot stands for, but does not say so: from here on it does. Who leads may have to send its
- * state to another before it applies anything. Call it on a store that fits the log.
+ * Raises the consistent index of a backend from etcd 2.x to its snapshot's index. Such a backend
+ * (empty, or from the v3 demo) is complete as of the snapshot but does not record that, and a
+ * leader may have to send its state before it applies any entry. Call this after
+ * `assertBackendMatchesWal`.
  */
 export function raiseStoreToSnapshot(
   { snapshot }: Pick<StartPoint, 'snapshot'>,
@@ -60,24 +61,25 @@ export function raiseStoreToSnapshot(
 }
 
 /**
- * A member has its log before it has a store: a store alone means that the log was removed, or is
- * looked for in the wrong place, and beginning anew would forget what this member promised. The
- * same holds for etcd's database file, which also lies there alone when a restore was cut off.
- * Returns why the start must be refused, or undefined.
+ * Returns why a member without a WAL must not start, or undefined. The WAL is created before the
+ * backend, so a backend alone means that the WAL was removed or that its directory is wrong.
+ * Starting afresh would forget this member's votes and acknowledgements. The same holds for etcd's
+ * database file, which an interrupted restore also leaves behind.
  */
 export function problemWithoutLog(
   disk: Disk,
-  place: { readonly dataDir: string; readonly walDir: string },
+  paths: { readonly dataDir: string; readonly walDir: string },
 ): string | undefined {
-  const [own, etcds] = [`${place.dataDir}/member/${LIVE}`, `${place.dataDir}/member/snap/db`]
-  const store = [own, etcds, `${place.dataDir}/member/${IMPORTED_DATABASE}`].find(
+  const [own, etcds] = [`${paths.dataDir}/member/${LIVE}`, `${paths.dataDir}/member/snap/db`]
+  const store = [own, etcds, `${paths.dataDir}/member/${IMPORTED_DATABASE}`].find(
     (path) => disk.stat(path) !== undefined,
   )
   if (store === undefined) return undefined
-  const why = 'the log was removed, or is somewhere else (--wal-dir)'
-  const more = store !== etcds ? '' : ', or a restore was cut off: remove it and restore anew'
+  const why = 'the WAL was removed, or is in another directory (--wal-dir)'
+  const more =
+    store !== etcds ? '' : ', or a restore was interrupted: remove the file and restore again'
   return (
-    `${walErrorTexts.FILE_NOT_FOUND}: no log in ${place.walDir}, but there is a store in ` +
+    `${walErrorTexts.FILE_NOT_FOUND}: no log in ${paths.walDir}, but there is a store in ` +
     `${store}: ${why}${more}`
   )
 }

@@ -4,29 +4,29 @@ import { latin1FromBytes } from '../../base/latin1.js'
 import { prefixEnd } from '../../base/prefix-end.js'
 import type { Tenant } from '../../core/auth/tenant-role.js'
 
-/** What a tenant has used. It outlives a change of the tenant's limits. */
+/** A tenant's usage. It is kept when the tenant's limits change. */
 export interface TenantUsage {
-  /** Of living keys, as their rows take; of those below `countedTo`. */
+  /** Total row size of the live keys below `countedTo`. */
   bytes: number
-  /** Keys from here on are not counted yet; undefined = all are. */
+  /** Keys from this one on are not counted yet; undefined once all are. */
   countedTo: string | undefined
-  /** What requests of this member add that are not applied yet. */
-  underWay: { bytes: number; keys: number; writes: number }
-  /** Writes that are not paid off by time yet, as of `writesAtMs`. */
+  /** Reserved for this member's requests that are not applied yet. */
+  inFlight: { bytes: number; keys: number; writes: number }
+  /** Level of the leaky bucket that limits the write rate, as of `writesAtMs`. */
   writes: number
   writesAtMs: number
   /** The revision of the last deletion that was counted as a write. */
   deletedAt: number
-  /** Watches at this member. */
+  /** Watches on this member. */
   watches: number
-  /** Requests and watches that were refused. */
+  /** Number of rejected requests and watches. */
   refusals: number
 }
 
 const usageFrom = (start: string): TenantUsage => ({
   bytes: 0,
   countedTo: start,
-  underWay: { bytes: 0, keys: 0, writes: 0 },
+  inFlight: { bytes: 0, keys: 0, writes: 0 },
   writes: 0,
   writesAtMs: 0,
   deletedAt: 0,
@@ -34,13 +34,13 @@ const usageFrom = (start: string): TenantUsage => ({
   refusals: 0,
 })
 
-/** One tenant, with what it has used. */
+/** A tenant and its usage. */
 export interface TenantAccount {
   readonly tenant: Tenant
   /** The range of its keys, as latin1 strings; `end` as in a request. */
   readonly start: string
   readonly end: string
-  /** The tenant whose prefix this one's begins with: what is used here is used there too. */
+  /** The tenant with the longest enclosing prefix. Usage counts for that tenant too. */
   readonly parent: TenantAccount | undefined
   readonly usage: TenantUsage
 }
@@ -52,7 +52,7 @@ const isSame = (a: TenantAccount, b: Tenant): boolean =>
 export class TenantAccounts {
   readonly all: readonly TenantAccount[]
 
-  /** Accounts of `before` that go on keep their usage. */
+  /** Tenants that also exist in `before` keep their usage. */
   constructor(tenants: readonly Tenant[], before: readonly TenantAccount[] = []) {
     const ordered = tenants
       .map((tenant) => ({ tenant, start: latin1FromBytes(bytesFromText(tenant.prefix)) }))
@@ -68,7 +68,9 @@ export class TenantAccounts {
     this.all = accounts
   }
 
-  /** The tenant of a key with the longest prefix; the others are its parents. */
+  /**
+   * The tenant with the longest prefix of the key; the other matching tenants are its ancestors.
+   */
   of(key: string): TenantAccount | undefined {
     const { all } = this
     let low = 0
@@ -80,13 +82,13 @@ export class TenantAccounts {
       if (account.start <= key) low = middle + 1
       else high = middle
     }
-    // Whatever is between a prefix of the key and the key begins with that prefix.
+    // Every string that sorts between a prefix of the key and the key starts with that prefix.
     let account = all[low - 1]
     while (account !== undefined && !key.startsWith(account.start)) account = account.parent
     return account
   }
 
-  /** The same for a range: undefined when no tenant has all of it. */
+  /** The innermost tenant that contains the whole range, if any. */
   ofRange(key: string, end: string): TenantAccount | undefined {
     let account = this.of(key)
     const isInside = ({ end: last }: TenantAccount): boolean =>

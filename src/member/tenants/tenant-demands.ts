@@ -1,11 +1,11 @@
-/** What a request would add to the tenants whose keys it changes. */
+/** Estimates how much a request would add to the usage of each tenant whose keys it changes. */
 import { latin1FromBytes } from '../../base/latin1.js'
 import type { LiveBytes } from '../../core/mvcc/live-bytes.js'
 import type { OperationRequest } from '../../wire/raft-envelope.js'
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from '../../wire/rpc.js'
 import type { TenantAccount, TenantAccounts } from './tenant-accounts.js'
 
-/** Below 0 where a request frees more than it takes. */
+/** A value is negative if the request frees more than it adds. */
 export interface Demand {
   readonly bytes: number
   readonly keys: number
@@ -13,9 +13,9 @@ export interface Demand {
 }
 export type Demands = ReadonlyMap<TenantAccount, Demand>
 
-/** What a row has at most beside key and value. */
+/** Maximum size of a row apart from its key and value. */
 const ROW_OVERHEAD_BYTES = 50
-/** Keys that are looked at for what a deletion frees; the rest of them does not count. */
+/** Keys examined to estimate what a range deletion frees; the remaining ones are ignored. */
 const FREED_KEYS_MAX = 10_000
 
 interface Keys {
@@ -62,7 +62,10 @@ function addDelete(
   charge(demands, account, { bytes: -freed.bytes, keys: -freed.keys, writes: 1 })
 }
 
-/** Which branch is taken is known when it is applied: each tenant has to have room for either. */
+/**
+ * The branch is chosen only when the transaction is applied, so each tenant needs capacity for
+ * either.
+ */
 function addTxn(demands: Map<TenantAccount, Demand>, keys: Keys, request: TxnRequest): void {
   const branches = [request.success, request.failure].map((operations) => {
     const branch = new Map<TenantAccount, Demand>()

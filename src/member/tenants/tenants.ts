@@ -12,7 +12,9 @@ import type { MemberOptions } from '../member-options.js'
 import { type TenantAccount, TenantAccounts } from './tenant-accounts.js'
 import { type Demand, type Demands, demandsOf } from './tenant-demands.js'
 
-/** Keys counted in one turn when a tenant is new, or the member: some milliseconds. */
+/**
+ * Keys per event-loop iteration in the initial count of a tenant's usage; takes a few milliseconds.
+ */
 const COUNTED_KEYS_MAX = 20_000
 
 const LIMIT_WORDS: Readonly<Record<TenantLimit, string>> = {
@@ -22,7 +24,7 @@ const LIMIT_WORDS: Readonly<Record<TenantLimit, string>> = {
   writesPerSecond: 'writes per second',
 }
 
-/** What a tenant may have, and has here. */
+/** A tenant's limits and its usage on this member. */
 export interface TenantFigures {
   readonly tenant: Tenant
   readonly bytes: number
@@ -33,12 +35,13 @@ export interface TenantFigures {
 
 export interface TenantsOptions extends Pick<MemberOptions, 'clock' | 'scheduler'> {
   readonly current: Pick<CurrentState, 'state'>
-  readonly intake: Pick<Intake, 'propose'>
+  readonly admission: Pick<Intake, 'propose'>
 }
 
 /**
- * Holds tenants to their limits before anything is proposed: what is in the log is applied by all
- * members alike, those of etcd too. What the tenants use is counted from what was applied.
+ * Enforces tenant limits before a request is proposed. They cannot be enforced later, because every
+ * member, including one that runs etcd, must apply an entry in the same way. Usage is counted from
+ * the applied entries.
  */
 export class Tenants {
   readonly #options: TenantsOptions
@@ -65,7 +68,7 @@ export class Tenants {
     this.#isRetired = true
   }
 
-  /** Proposes what leaves each tenant within its limits. */
+  /** Proposes the operation if it keeps every tenant within its limits. */
   propose(
     operation: Operation,
     encoded: Uint8Array,
@@ -74,10 +77,10 @@ export class Tenants {
     place?: CallerPlace,
     put?: PutRequest,
   ): void {
-    const { intake } = this.#options
+    const { admission } = this.#options
     const demands = this.#demandsOf(operation, encoded)
     if (demands === undefined || demands.size === 0) {
-      intake.propose(operation, encoded, done, caller, place, put)
+      admission.propose(operation, encoded, done, caller, place, put)
       return
     }
     const message = this.#refusalOf(demands)
@@ -90,10 +93,10 @@ export class Tenants {
       this.#reserve(demands, -1)
       done(outcome)
     }
-    intake.propose(operation, encoded, settled, caller, place, put)
+    admission.propose(operation, encoded, settled, caller, place, put)
   }
 
-  /** Keys were changed by one entry. Called before its proposal is settled. */
+  /** Accounts for the key changes of one entry. Called before its proposal completes. */
   changed(operation: Operation, events: StoreEvents): void {
     const { clock } = this.#options
     const { state } = this.#options.current
@@ -108,7 +111,7 @@ export class Tenants {
         const isCounted = usage.countedTo === undefined || event.key < usage.countedTo
         if (isCounted) usage.bytes += grown
         invariant(usage.bytes >= 0, 'a tenant has no fewer than no bytes', () => event.key)
-        // All deletions of a request are one write; the end of a lease is none.
+        // All deletions of one request count as one write; those of a lease revoke do not count.
         const isWrite =
           isPut || (operation !== 'leaseRevoke' && usage.deletedAt !== event.modRevision)
         if (!isPut) usage.deletedAt = event.modRevision
@@ -117,7 +120,7 @@ export class Tenants {
     }
   }
 
-  /** Why there may not be one more watch of a range; undefined = there may. */
+  /** Why another watch on this range must be rejected; undefined if it is allowed. */
   refusalOfWatch(key: string, end: string): string | undefined {
     for (let at = this.#accounts.ofRange(key, end); at !== undefined; at = at.parent) {
       const { maxWatches = Number.POSITIVE_INFINITY } = at.tenant.limits
@@ -127,7 +130,7 @@ export class Tenants {
     return undefined
   }
 
-  /** There is one watch more or less. */
+  /** Counts a watch that was created (1) or closed (-1). */
   countWatch(key: string, end: string, by: 1 | -1): void {
     for (let at = this.#accounts.ofRange(key, end); at !== undefined; at = at.parent) {
       at.usage.watches += by
@@ -149,26 +152,31 @@ export class Tenants {
     return undefined
   }
 
-  /** The limit that a demand would go beyond. What takes nothing more is always allowed. */
+  /**
+   * The limit that a demand would exceed. The size limits never block a request that adds nothing.
+   */
   #exceeded(account: TenantAccount, { bytes, keys }: Demand): TenantLimit | undefined {
     const { maxBytes, maxKeys, writesPerSecond } = account.tenant.limits
     const { usage } = account
-    const { underWay } = usage
-    if (maxBytes !== undefined && bytes > 0 && usage.bytes + underWay.bytes + bytes > maxBytes)
+    const { inFlight } = usage
+    if (maxBytes !== undefined && bytes > 0 && usage.bytes + inFlight.bytes + bytes > maxBytes)
       return 'maxBytes'
     const isMoreKeys = maxKeys !== undefined && keys > 0
-    if (isMoreKeys && this.#keysOf(account) + underWay.keys + keys > maxKeys) return 'maxKeys'
+    if (isMoreKeys && this.#keysOf(account) + inFlight.keys + keys > maxKeys) return 'maxKeys'
     if (writesPerSecond === undefined) return undefined
-    const writes = writesAt(account, this.#options.clock.monotonicMs()) + underWay.writes
+    const writes = writesAt(account, this.#options.clock.monotonicMs()) + inFlight.writes
     return writes >= writesPerSecond ? 'writesPerSecond' : undefined
   }
 
-  /** What frees something is not counted before it has. */
+  /**
+   * Reserves (1) or releases (-1) a demand. Space that a request frees counts only once it is
+   * applied.
+   */
   #reserve(demands: Demands, sign: 1 | -1): void {
     for (const [{ usage }, { bytes, keys, writes }] of demands) {
-      usage.underWay.bytes += sign * Math.max(bytes, 0)
-      usage.underWay.keys += sign * Math.max(keys, 0)
-      usage.underWay.writes += sign * writes
+      usage.inFlight.bytes += sign * Math.max(bytes, 0)
+      usage.inFlight.keys += sign * Math.max(keys, 0)
+      usage.inFlight.writes += sign * writes
     }
   }
 
@@ -180,7 +188,9 @@ export class Tenants {
     return this.#accounts.all.find(({ usage }) => usage.countedTo !== undefined)
   }
 
-  /** Counts what was there before the tenant, or the member, a piece at a time. */
+  /**
+   * Counts the keys that existed before the tenant was defined or the member started, in chunks.
+   */
   #countSome(): void {
     const account = this.#isRetired ? undefined : this.#next()
     if (account?.usage.countedTo === undefined) return
@@ -193,17 +203,19 @@ export class Tenants {
   }
 }
 
-/** Writes that time has not paid off: so many a second go. */
+/** Updates and returns the level of the leaky bucket, which drains at `writesPerSecond`. */
 function writesAt({ tenant, usage }: TenantAccount, nowMs: number): number {
   const { writesPerSecond } = tenant.limits
   if (writesPerSecond === undefined) return 0
-  const paid = ((nowMs - usage.writesAtMs) / 1000) * writesPerSecond
-  usage.writes = Math.max(usage.writes - paid, 0)
+  const drained = ((nowMs - usage.writesAtMs) / 1000) * writesPerSecond
+  usage.writes = Math.max(usage.writes - drained, 0)
   usage.writesAtMs = nowMs
   return usage.writes
 }
 
-/** etcd's words for a full database, with who and what. Counts the refusal. */
+/**
+ * Counts a rejection and returns its message: etcd's quota error, with the tenant and the limit.
+ */
 function refusal({ tenant, usage }: TenantAccount, limit: TenantLimit): string {
   usage.refusals++
   const { message } = errors.TENANT_LIMIT

@@ -3,14 +3,14 @@ import { IntervalMap } from '../../core/mvcc/interval-map.js'
 import type { SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
-/** Watchers that are behind by the same and want the same: what they get is put together once. */
+/** Unsynced watchers with the same position, range and settings. They share one response body. */
 export class CatchUpGroup {
   readonly watchers: Watcher[]
   /** Events as fields of a response, in order. */
   readonly fields: Uint8Array[] = []
-  /** Where the watchers are. */
+  /** The watchers' next revision when the batch began. */
   readonly from: number
-  /** The first revision that did not fit any more; 0 = they go on where the batch ends. */
+  /** The first revision that did not fit; 0 if the watchers continue where the batch ends. */
   nextRevision = 0
   revisionCount = 0
   lastRevision = 0
@@ -22,18 +22,17 @@ export class CatchUpGroup {
 }
 
 export interface CatchUpBatchOptions {
-  /** Distinct revisions in one response. */
+  /** Maximum number of distinct revisions in one response. */
   readonly revisionsMax: number
-  /** Bytes of all events taken, each counted once; a single revision may exceed it. */
+  /** Maximum total size of the events, each counted once. A single revision may exceed it. */
   readonly bytesMax: number
   readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => Uint8Array
 }
 
 /**
- * One response for each of some watchers that are behind, as big as etcd makes it: everything up to
- * the present, or 1,000 revisions that the watcher wants. Events come in steps; those that no
- * watcher wants are not kept. Beyond `bytesMax` the responses end early, so that memory stays
- * bounded.
+ * Builds one response for each of a set of unsynced watchers, as large as etcd makes it: all events
+ * up to the current revision, or 1,000 matching revisions. Events are added in chunks, and those
+ * that no watcher wants are discarded. The responses end early at `bytesMax`, which bounds memory.
  */
 export class CatchUpBatch {
   readonly #options: CatchUpBatchOptions
@@ -44,9 +43,9 @@ export class CatchUpBatch {
   #lastRevision = 0
   #nextRevision = 0
   #current: SharedEvent | undefined = undefined
-  /** Of the larger of its forms, as far as anyone wants it. */
+  /** Size of the largest encoding of the current event that any watcher needs. */
   #currentBytes = 0
-  /** One function for all events: a closure for each would cost as much as the rest. */
+  /** Shared by all events: allocating a closure per event would double the cost. */
   readonly #collect = (group: CatchUpGroup): void => {
     const shared = this.#current as SharedEvent
     const { event } = shared
@@ -84,19 +83,19 @@ export class CatchUpBatch {
     }
   }
 
-  /** Each watcher is in exactly one of them. */
+  /** Each watcher is in exactly one group. */
   get groups(): Iterable<CatchUpGroup> {
     return this.#groups.values()
   }
 
-  /** Everything below it was taken; 0 = nothing yet. */
+  /** All revisions below this one have been added; 0 before the first `take`. */
   get nextRevision(): number {
     return this.#nextRevision
   }
 
   /**
-   * Takes all events from where the batch is to below `nextRevision`, in order and whole revisions.
-   * False when no watcher can take more.
+   * Adds the events from the batch's position up to, but excluding, `nextRevision`. They must be in
+   * order and comprise whole revisions. Returns false when no watcher can take more.
    */
   take(events: readonly SharedEvent[], nextRevision: number): boolean {
     invariant(nextRevision >= this.#nextRevision, 'a batch goes on from where it is')
@@ -116,7 +115,7 @@ export class CatchUpBatch {
     return this.#bytes < this.#options.bytesMax && this.#fullCount < this.#groups.size
   }
 
-  /** Where the watchers of the group go on. */
+  /** The revision at which the group's watchers continue. */
   nextOf(group: CatchUpGroup): number {
     return Math.max(group.nextRevision === 0 ? this.#nextRevision : group.nextRevision, group.from)
   }
@@ -129,10 +128,12 @@ export class CatchUpBatch {
   }
 }
 
-/** Equal for watchers with the same place, range and settings; lengths keep key and end apart. */
+/**
+ * Equal for watchers with the same position, range and settings. The length separates key and end.
+ */
 function groupName(watcher: Watcher): string {
   const { noPut, noDelete, wantsPrevious, wantsFragments } = watcher.settings
-  const wishes =
+  const flags =
     Number(noPut) + 2 * Number(noDelete) + 4 * Number(wantsPrevious) + 8 * Number(wantsFragments)
-  return `${watcher.nextRevision} ${wishes} ${watcher.key.length} ${watcher.key}${watcher.end}`
+  return `${watcher.nextRevision} ${flags} ${watcher.key.length} ${watcher.key}${watcher.end}`
 }

@@ -21,75 +21,75 @@ export interface CatchUpOptions {
   readonly places: WatcherPlaces
   readonly delivery: EventDelivery
   readonly rights: Pick<RightsCheck, 'maySee'>
-  /** Distinct revisions in one response. */
+  /** Maximum number of distinct revisions in one response. */
   readonly revisionsMax: number
-  /** The newest revision whose events went to watchers. */
+  /** The newest revision that was delivered to the synced watchers. */
   readonly revision: () => number
-  /** Bytes that wait for clients which do not read. */
+  /** Total bytes queued on blocked streams. */
   readonly waitingBytes: () => number
-  /** Called when a read has ended and `pass` has more to do. */
+  /** Called when a read has finished and `pass` has more to do. */
   readonly onWork: () => void
 }
 
 /**
- * Brings watchers that are behind to the present: from the newest events in memory when these reach
- * back far enough, else by reading the store, one read at a time for all that are behind.
+ * Catches up unsynced watchers: from the recent events in memory if those reach back far enough,
+ * otherwise from the MVCC store. One read at a time is in flight, shared by the watchers of a pass.
  */
 export class CatchUp {
   readonly #history: WatchHistory
-  readonly #places: WatcherPlaces
+  readonly #watchers: WatcherPlaces
   readonly #delivery: EventDelivery
-  readonly #rights: Pick<RightsCheck, 'maySee'>
+  readonly #permissions: Pick<RightsCheck, 'maySee'>
   readonly #revisionsMax: number
   readonly #revisionNow: () => number
   readonly #waitingBytes: () => number
   readonly #onWork: () => void
   #isReading = false
-  /** Counts replacements of the store: what was read of the store before is thrown away. */
+  /** Incremented when the MVCC store is replaced, so that reads of the old one are discarded. */
   #generation = 0
 
   constructor(options: CatchUpOptions) {
     this.#history = options.history
-    this.#places = options.places
+    this.#watchers = options.places
     this.#delivery = options.delivery
-    this.#rights = options.rights
+    this.#permissions = options.rights
     this.#revisionsMax = options.revisionsMax
     this.#revisionNow = options.revision
     this.#waitingBytes = options.waitingBytes
     this.#onWork = options.onWork
   }
 
-  /** A read of the store is under way. */
+  /** Whether a read of the MVCC store is in flight. */
   get isReading(): boolean {
     return this.#isReading
   }
 
   /** Whether `pass` should be called at once. */
   get hasWork(): boolean {
-    return this.#places.behind.size > 0 && !this.#isReading
+    return this.#watchers.behind.size > 0 && !this.#isReading
   }
 
-  /** Forgets the read that is under way. */
+  /** Abandons the read in flight. */
   restart(): void {
     this.#generation++
     this.#isReading = false
   }
 
   /**
-   * Serves up to WATCHERS_PER_PASS_MAX watchers that are behind; those far behind wait for one read
-   * of the store.
+   * Serves up to WATCHERS_PER_PASS_MAX unsynced watchers. Those that are not covered by the events
+   * in memory share one read of the MVCC store.
    */
   pass(): void {
     const near: Watcher[] = []
     const far: Watcher[] = []
     const { compactedRevision } = this.#history
     const watchersMax = buggify('watch/one-watcher') ? 1 : WATCHERS_PER_PASS_MAX
-    for (const watcher of this.#places.behind) {
+    for (const watcher of this.#watchers.behind) {
       if (near.length + far.length >= watchersMax) break
-      if (watcher.stream.isBlocked) this.#places.park(watcher)
+      if (watcher.stream.isBlocked) this.#watchers.park(watcher)
       else if (watcher.nextRevision < compactedRevision) {
         watcher.stream.cancelCompacted(watcher, compactedRevision)
-      } else if (watcher.nextRevision >= this.#places.recent.coversFrom) near.push(watcher)
+      } else if (watcher.nextRevision >= this.#watchers.recent.coversFrom) near.push(watcher)
       else if (!this.#isReading) far.push(watcher)
     }
     this.#serveFromMemory(near)
@@ -100,27 +100,29 @@ export class CatchUp {
     if (watchers.length === 0) return
     mark('watch/from-memory')
     const batch = this.#begin(watchers)
-    batch.take(this.#places.recent.since(lowestRevision(watchers)), this.#revisionNow() + 1)
+    batch.take(this.#watchers.recent.since(lowestRevision(watchers)), this.#revisionNow() + 1)
     this.#serve(batch)
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {
-    const room = Math.min(RESPONSE_BYTES_MAX, WAITING_BYTES_MAX - this.#waitingBytes())
+    const budget = Math.min(RESPONSE_BYTES_MAX, WAITING_BYTES_MAX - this.#waitingBytes())
     return new CatchUpBatch(watchers, {
       revisionsMax: this.#revisionsMax,
-      bytesMax: Math.max(RESPONSE_BYTES_MIN, room),
+      bytesMax: Math.max(RESPONSE_BYTES_MIN, budget),
       fieldOf: (shared, wantsPrevious) => this.#delivery.fieldOf(shared, wantsPrevious),
     })
   }
 
-  /** Reads the store for all of them, from where the last of them stands. */
+  /**
+   * Reads the MVCC store for all these watchers, from the lowest revision that any of them needs.
+   */
   #readFor(watchers: readonly Watcher[]): void {
     mark('watch/from-store')
     this.#isReading = true
-    this.#readOn(this.#begin(watchers), lowestRevision(watchers), READS_PER_RESPONSE_MAX)
+    this.#readFrom(this.#begin(watchers), lowestRevision(watchers), READS_PER_RESPONSE_MAX)
   }
 
-  #readOn(batch: CatchUpBatch, from: number, readsLeft: number): void {
+  #readFrom(batch: CatchUpBatch, from: number, readsLeft: number): void {
     const generation = this.#generation
     this.#history.eventsSince(
       {
@@ -133,7 +135,7 @@ export class CatchUp {
         if (generation !== this.#generation) return
         const hasRoom = this.#takeRead(batch, from, outcome)
         if (hasRoom && readsLeft > 1) {
-          this.#readOn(batch, batch.nextRevision, readsLeft - 1)
+          this.#readFrom(batch, batch.nextRevision, readsLeft - 1)
           return
         }
         this.#isReading = false
@@ -143,20 +145,24 @@ export class CatchUp {
     )
   }
 
-  /** True when the batch wants what comes behind, and that is not in memory. */
+  /**
+   * Adds the result of a read to the batch. Returns true if another read of the MVCC store is
+   * needed.
+   */
   #takeRead(batch: CatchUpBatch, from: number, outcome: EventsOutcome): boolean {
     // The watchers keep their positions and continue in the store that replaces the closed one.
     if (outcome.kind === 'failed') return false
     if (outcome.kind === 'compacted') {
-      // What was read before is whole. Who goes on below the compaction is cancelled then.
+      // Earlier reads are complete and can be sent. A watcher still below the compaction is
+      // cancelled later.
       if (batch.nextRevision === 0) this.#cancelBelow(batch, from, outcome.compactRevision)
       return false
     }
     invariant(outcome.nextRevision > from, 'a read of the store gets ahead')
     const events = outcome.events.map((event) => new SharedEvent(event))
     if (!batch.take(events, outcome.nextRevision)) return false
-    const { recent } = this.#places
-    // Those who waited have ended meanwhile: there may be nothing behind what was read.
+    const { recent } = this.#watchers
+    // The unsynced watchers have closed meanwhile, so there may be no events after those read.
     if (!recent.isKeeping) return false
     if (batch.nextRevision < recent.coversFrom) return true
     batch.take(recent.since(batch.nextRevision), this.#revisionNow() + 1)
@@ -173,18 +179,18 @@ export class CatchUp {
     }
   }
 
-  /** Gives the watchers of the batch what it has for them; some may have ended, or be full. */
+  /** Sends the batch to its watchers. Some may have closed or become blocked in the meantime. */
   #serve(batch: CatchUpBatch): void {
     const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
     for (const group of batch.groups) {
       const nextRevision = batch.nextOf(group)
       const content = group.fields.length === 0 ? undefined : contentOfFields(group.fields)
       for (const watcher of group.watchers) {
-        if (watcher.state !== 'behind' || !this.#rights.maySee(watcher)) continue
+        if (watcher.state !== 'behind' || !this.#permissions.maySee(watcher)) continue
         invariant(watcher.nextRevision === group.from, 'a watcher waits for its batch')
         if (content !== undefined) {
           if (watcher.stream.isBlocked) {
-            this.#places.park(watcher)
+            this.#watchers.park(watcher)
             continue
           }
           this.#delivery.sendMany(watcher, content, revision)
@@ -196,8 +202,8 @@ export class CatchUp {
 
   #advance(watcher: Watcher, nextRevision: number): void {
     watcher.nextRevision = nextRevision
-    if (nextRevision > this.#revisionNow()) this.#places.sync(watcher)
-    else this.#places.moveToBack(watcher)
+    if (nextRevision > this.#revisionNow()) this.#watchers.sync(watcher)
+    else this.#watchers.moveToBack(watcher)
   }
 }
 

@@ -3,20 +3,24 @@ import type { ResponseEncoder } from './response-encoder.js'
 import type { SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
-/** Watch ids below this share whole responses: most streams number their few watches from 0. */
+/**
+ * Responses are shared for watch ids below this. Most streams have few watches, numbered from 0.
+ */
 const SHARED_IDS = 64
 
-/** Fields up to so many bytes together are sent as one part; more are not copied again. */
+/**
+ * Fields up to this total size are concatenated into one part; larger ones are sent without a copy.
+ */
 const JOINED_BYTES_MAX = 1024 * 1024
 
-/** Events as fields of a response: one by one for cutting, and in fewer parts for sending. */
+/** Encoded events: as single `fields` for fragmenting, and as fewer `parts` for sending. */
 export interface EventContent {
   readonly fields: readonly Uint8Array[]
   readonly parts: readonly Uint8Array[]
   readonly bytes: number
 }
 
-/** Gives events to watchers as responses, sharing between them all bytes that are equal. */
+/** Sends events to watchers, sharing the encoded bytes wherever they are identical. */
 export class EventDelivery {
   readonly #encoder: ResponseEncoder
   readonly #prevKv: (event: StoreEvent) => Uint8Array | undefined
@@ -41,17 +45,17 @@ export class EventDelivery {
     this.#fragmentBytes = options.fragmentBytes
   }
 
-  /** Events given to streams so far. */
+  /** Number of events sent so far. */
   get eventsSent(): number {
     return this.#eventsSent
   }
 
-  /** Responses that were made of them; the fragments of one count once. */
+  /** Number of responses sent so far; a fragmented response counts once. */
   get responsesSent(): number {
     return this.#responsesSent
   }
 
-  /** One event of its own revision to one watcher. A single event is never cut. */
+  /** Sends a revision's only event to one watcher. A single event is never fragmented. */
   sendOne(watcher: Watcher, shared: SharedEvent, revision: number): void {
     watcher.isQuiet = false
     this.#eventsSent++
@@ -59,14 +63,14 @@ export class EventDelivery {
     watcher.stream.send(this.#partsFor(watcher, shared, revision), 1)
   }
 
-  /** Ends the sharing that `sendOne` began, so that nothing of an event is kept. */
+  /** Clears the responses that `sendOne` cached, so that the event can be garbage-collected. */
   forget(): void {
     if (this.#sharedFor === undefined) return
     this.#sharedFor = undefined
     this.#shared.fill(undefined)
   }
 
-  /** The events as watchers get them that want the same form of them. */
+  /** Encodes events for all watchers with the same `wantsPrevious`. */
   contentOf(events: readonly SharedEvent[], wantsPrevious: boolean): EventContent {
     return contentOfFields(events.map((shared) => this.fieldOf(shared, wantsPrevious)))
   }
@@ -77,8 +81,8 @@ export class EventDelivery {
   }
 
   /**
-   * Several events to one watcher: one response, or fragments of it if it wants them and they are
-   * big.
+   * Sends several events to one watcher, in fragments if the response is large and it requested
+   * them.
    */
   sendMany(watcher: Watcher, content: EventContent, revision: number): void {
     watcher.isQuiet = false
@@ -95,8 +99,8 @@ export class EventDelivery {
   }
 
   /**
-   * As etcd cuts them: as many events as stay below the size, at least one; all but the last say
-   * `fragment`.
+   * Fragments as etcd does: each holds as many events as stay below the size limit, but at least
+   * one. All but the last have `fragment` set.
    */
   #sendFragments(watcher: Watcher, fields: readonly Uint8Array[], revision: number): void {
     const head = this.#encoder.head(revision, watcher.id, true)
@@ -124,11 +128,11 @@ export class EventDelivery {
       this.forget()
       this.#sharedFor = shared
     }
-    const place = wantsPrevious ? id + SHARED_IDS : id
-    let parts = this.#shared[place]
+    const slot = wantsPrevious ? id + SHARED_IDS : id
+    let parts = this.#shared[slot]
     if (parts === undefined) {
       parts = this.#compose(watcher, shared, revision)
-      this.#shared[place] = parts
+      this.#shared[slot] = parts
     }
     return parts
   }
@@ -139,7 +143,7 @@ export class EventDelivery {
   }
 }
 
-/** Fields that are encoded already, as watchers get them. */
+/** Wraps events that are already encoded. */
 export function contentOfFields(fields: readonly Uint8Array[]): EventContent {
   let bytes = 0
   for (const field of fields) bytes += field.length

@@ -3,19 +3,19 @@ import type { Entropy } from '../../ports/clock.js'
 import { PROGRESS_INTERVAL_MS_MIN } from './watch-limits.js'
 import type { WatcherStream } from './watcher.js'
 
-/** Not before the next run, because a stream has no time yet. */
+/** Forces the next run, in which a new stream gets its period. */
 const AT_ONCE = Number.NEGATIVE_INFINITY
 const NEVER = Number.POSITIVE_INFINITY
 
 /**
- * When streams tell their idle watchers how far they are. Each stream has a period of its own, the
- * interval and up to a tenth more, so that streams opened together do not speak together.
+ * Schedules progress notifications for idle watchers. Each stream's period is the interval plus up
+ * to 10% jitter, so that streams that were opened together do not notify together.
  */
 export class ProgressSchedule {
   readonly #intervalMs: number
   readonly #entropy: Entropy
   readonly #streams = new Set<WatcherStream>()
-  /** No stream is due before. */
+  /** No stream is due before this time. */
   #dueMs = NEVER
 
   constructor(options: Readonly<{ intervalMs: number; entropy: Entropy }>) {
@@ -23,7 +23,7 @@ export class ProgressSchedule {
     this.#entropy = options.entropy
   }
 
-  /** Counts one more watcher of the stream that wants progress notifications. */
+  /** Registers one more watcher of the stream that wants progress notifications. */
   add(stream: WatcherStream): void {
     stream.progressCount++
     if (stream.progressCount > 1) return
@@ -32,7 +32,7 @@ export class ProgressSchedule {
     else this.#dueMs = Math.min(this.#dueMs, stream.progressDueMs)
   }
 
-  /** Counts one less. */
+  /** Unregisters one such watcher. */
   remove(stream: WatcherStream): void {
     stream.progressCount--
     invariant(stream.progressCount >= 0, 'a watcher that wants progress is counted')
@@ -40,14 +40,15 @@ export class ProgressSchedule {
     if (this.#streams.size === 0) this.#dueMs = NEVER
   }
 
-  /** In how many milliseconds `run` has something to do. */
+  /** Milliseconds until `run` has work. */
   nextInMs(nowMs: number): number {
     return this.#dueMs === NEVER ? NEVER : Math.max(this.#dueMs - nowMs, 0)
   }
 
   /**
-   * Notifies the watchers of all streams that are due that they have everything up to `revision`.
-   * False when none was due. Cost: one step a stream, only when one is due.
+   * On every stream that is due, notifies the watchers that they have all events up to `revision`.
+   * Returns false if none was due. Linear in the number of streams if one is due, otherwise
+   * constant.
    */
   run(nowMs: number, revision: number): boolean {
     if (this.#dueMs > nowMs) return false
@@ -59,7 +60,7 @@ export class ProgressSchedule {
         stream.progressDueMs = nowMs + stream.progressPeriodMs
       } else if (stream.progressDueMs <= nowMs) {
         stream.progressDueMs = nowMs + stream.progressPeriodMs
-        tell(stream, revision)
+        notifyIdleWatchers(stream, revision)
       }
       this.#dueMs = Math.min(this.#dueMs, stream.progressDueMs)
     }
@@ -67,8 +68,8 @@ export class ProgressSchedule {
   }
 }
 
-/** A watcher that got an event since the last time is passed over once, as etcd does. */
-function tell(stream: WatcherStream, revision: number): void {
+/** As in etcd, a watcher that received an event during the last period is skipped once. */
+function notifyIdleWatchers(stream: WatcherStream, revision: number): void {
   for (const watcher of stream.watchers()) {
     if (!watcher.settings.wantsProgress) continue
     if (watcher.isQuiet && watcher.isInStep(revision) && !stream.isBlocked) {

@@ -1,7 +1,7 @@
 import type { SharedEvent } from './shared-event.js'
 import { CATCH_UP_BYTES_MAX } from './watch-limits.js'
 
-/** Dropped places at the front are given back once there are so many. */
+/** The array is compacted once this many dropped slots have accumulated at its front. */
 const SLACK_MAX = 1_024
 
 interface Transaction {
@@ -11,10 +11,10 @@ interface Transaction {
 }
 
 /**
- * The newest transactions, kept while some watcher is behind. A watcher that has read the store up
- * to here takes the rest from memory in one step; otherwise it would chase a store that changes
- * during each read. Holds at most what fits in one response: what is older is dropped and read from
- * the store.
+ * The newest transactions, buffered while any watcher is unsynced. A watcher that has read the MVCC
+ * store up to this buffer takes the rest from memory in one step; otherwise it would chase a store
+ * that advances during each read. Holds at most what fits in one response; older events are
+ * dropped.
  */
 export class RecentEvents {
   readonly #revisionsMax: number
@@ -27,7 +27,7 @@ export class RecentEvents {
     this.#revisionsMax = revisionsMax
   }
 
-  /** Every transaction from this revision on is here; Infinity while nothing is kept. */
+  /** Every transaction from this revision on is buffered; Infinity while buffering is off. */
   get coversFrom(): number {
     return this.#coversFrom
   }
@@ -36,12 +36,12 @@ export class RecentEvents {
     return this.#coversFrom !== Number.POSITIVE_INFINITY
   }
 
-  /** Begins to keep what comes from `revision` on. */
+  /** Starts buffering at `revision`, unless buffering is already on. */
   start(revision: number): void {
     if (!this.isKeeping) this.#coversFrom = revision
   }
 
-  /** Forgets everything and keeps nothing more. */
+  /** Clears the buffer and stops buffering. */
   stop(): void {
     this.#transactions = []
     this.#first = 0
@@ -49,13 +49,13 @@ export class RecentEvents {
     this.#coversFrom = Number.POSITIVE_INFINITY
   }
 
-  /** Adds the newest transaction; drops the oldest ones while there is too much. */
+  /** Adds the newest transaction, and drops the oldest ones while a limit is exceeded. */
   add(revision: number, events: readonly SharedEvent[]): void {
     let bytes = 0
     for (const shared of events) bytes += shared.event.kv.length
     this.#transactions.push({ revision, events, bytes })
     this.#bytes += bytes
-    while (this.#isTooMuch()) this.#dropOldest()
+    while (this.#isOverLimit()) this.#dropOldest()
   }
 
   /** All events from the revision on, in order. */
@@ -69,7 +69,7 @@ export class RecentEvents {
     return events
   }
 
-  #isTooMuch(): boolean {
+  #isOverLimit(): boolean {
     const count = this.#transactions.length - this.#first
     if (count > this.#revisionsMax) return true
     return this.#bytes > CATCH_UP_BYTES_MAX && count > 0

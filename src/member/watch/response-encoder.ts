@@ -11,7 +11,7 @@ const WATCH_ID_TAG = 0x10
 const FRAGMENT_TAG = 0x38
 const REVISION_TAG = 0x18
 
-/** Stands for "the whole stream" and for a watch that was never made. */
+/** The watch id of a response to the whole stream, or to a create request that was rejected. */
 export const NO_WATCH_ID = -1
 
 export interface ResponseOrigin {
@@ -21,12 +21,12 @@ export interface ResponseOrigin {
   readonly term: () => Term
 }
 
-/** What a response without events says, beside its header. */
+/** The fields of a response without events, apart from its header. */
 export type ControlResponse = Omit<Encodable<typeof WatchResponse>, 'header' | 'events'>
 
 /**
- * Encodes the parts of WatchResponse that differ between watchers. What seldom changes is encoded
- * once.
+ * Encodes the parts of a WatchResponse that differ between watchers, and caches those that rarely
+ * change.
  */
 export class ResponseEncoder {
   readonly #term: () => Term
@@ -44,8 +44,8 @@ export class ResponseEncoder {
   }
 
   /**
-   * The beginning of a response that continues with events. `revision` is that of the store.
-   * For watch id 0 and no fragment all callers with one revision get the same bytes.
+   * Encodes the fields that precede the events. `revision` is the MVCC store's revision. For watch
+   * id 0 without `isFragment`, all callers get the same buffer for one revision.
    */
   head(revision: number, watchId: number, isFragment: boolean): Uint8Array {
     const header = this.#headerAt(revision)
@@ -64,7 +64,7 @@ export class ResponseEncoder {
     return writer.take()
   }
 
-  /** A whole response without events. `revision` 0 leaves it out of the header. */
+  /** Encodes a complete response without events. A `revision` of 0 is omitted from the header. */
   control(revision: number, response: ControlResponse): Uint8Array {
     const header = this.#headerAt(revision)
     const length = header[1] as number

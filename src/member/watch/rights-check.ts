@@ -2,39 +2,43 @@ import { RIGHTS_PER_PASS_MAX } from './watch-limits.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
 /**
- * Looks again at the rights of all watches after some were taken away, a slice at a time: there may
- * be 100,000 of them. Until a watch had its turn, `maySee` has to be asked before it gets an event.
+ * Re-authorizes all watches after permissions were revoked. There may be 100,000, so it works in
+ * batches. Callers must check `maySee` before they send an event, since a watch may not have been
+ * reached yet.
  */
 export class RightsCheck {
   readonly #streams: Iterable<WatcherStream>
-  /** Counts the times that rights were taken away; each watcher has that of its last check. */
+  /** Incremented on each revocation. A watcher records the round of its last check. */
   #round = 0
   /** The round in which `#left` began. */
   #begunRound = 0
   #left: Iterator<Watcher> | undefined = undefined
 
-  /** `streams` may change while it is gone through. */
+  /** `streams` may change during the iteration. */
   constructor(streams: Iterable<WatcherStream>) {
     this.#streams = streams
   }
 
-  /** Whether there are watches whose rights may have gone. */
+  /** Whether some watches have yet to be checked. */
   get isRunning(): boolean {
     return this.#left !== undefined
   }
 
-  /** A new watch was checked when it was made. */
+  /** Marks a new watch as checked; it was authorized when it was created. */
   admit(watcher: Watcher): void {
     watcher.checkedRound = this.#round
   }
 
-  /** Rights were taken away. What is under way goes on, so that no watch waits for ever. */
+  /**
+   * Permissions were revoked. A running scan continues rather than restarts, so that no watch
+   * starves.
+   */
   begin(): void {
     this.#round++
     if (this.#left === undefined) this.#beginRound()
   }
 
-  /** Checks the next watches, and ends those without a right. */
+  /** Checks the next batch of watches, and cancels those that are no longer permitted. */
   pass(): void {
     for (let count = 0; count < RIGHTS_PER_PASS_MAX && this.#left !== undefined; count++) {
       const { value: watcher } = this.#left.next()
@@ -44,7 +48,7 @@ export class RightsCheck {
     }
   }
 
-  /** Whether the watch still has its right; one without ends here, with the reason. */
+  /** Whether the watch is still permitted. If not, it is cancelled with the reason. */
   maySee(watcher: Watcher): boolean {
     if (watcher.checkedRound === this.#round) return true
     watcher.checkedRound = this.#round

@@ -12,8 +12,7 @@ const PREV_KV_TAG = 0x1a
 const writer = new Writer(4096)
 
 /**
- * An event encoded at most once for each of the two forms that watchers ask for, however many they
- * are.
+ * An event that is encoded at most once with prev_kv and once without, for any number of watchers.
  */
 export class SharedEvent {
   readonly event: StoreEvent
@@ -30,7 +29,7 @@ export class SharedEvent {
     return this.#plain
   }
 
-  /** The same with prev_kv, if there is one. */
+  /** The event as a field of WatchResponse, with prev_kv if there is one. */
   withPrevious(prevKv: (event: StoreEvent) => Uint8Array | undefined): Uint8Array {
     if (this.#withPrevious !== undefined) return this.#withPrevious
     const previous = this.event.isCreate ? undefined : prevKv(this.event)

@@ -6,24 +6,26 @@ import type { StoreEvent } from '../../core/mvcc/store-event.js'
 export type EventsOutcome =
   | Readonly<{
       kind: 'events'
-      /** In revision order; the events of one revision are never cut apart. */
+      /** In revision order; a revision is never split. */
       events: readonly StoreEvent[]
-      /** Everything below it, from where the read began, is in `events`. */
+      /**
+       * `events` holds everything from the start of the read up to, but excluding, this revision.
+       */
       nextRevision: Revision
     }>
   | Readonly<{ kind: 'compacted'; compactRevision: Revision }>
   | StoreClosed
 
-/** What watching needs of the store; `MvccStore` is one. */
+/** The part of `MvccStore` that watches need. */
 export interface WatchHistory {
-  /** Of the newest change. */
+  /** The revision of the newest change. */
   readonly currentRevision: Revision
   /** Events below it are gone; -1 when nothing was ever compacted. */
   readonly compactedRevision: Revision
   /**
-   * Events of `from` to `to` (both included): whole revisions in order, at least one, and
-   * `nextRevision`, below which nothing is left out. `done` is called once, at once or later.
-   * `compacted` when `from` cannot be read.
+   * Reads the events from `from` to `to` inclusive, in order: at least one revision, only whole
+   * ones, and without gaps below `nextRevision`. `done` is called once, synchronously or later. The
+   * outcome is `compacted` if `from` is no longer available.
    */
   eventsSince(
     wanted: Readonly<{ from: number; to: number; revisionsMax: number; bytesMax?: number }>,

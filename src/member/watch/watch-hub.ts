@@ -22,9 +22,9 @@ import { type WatchHost, WatchStream, type WatchStreamOptions } from './watch-st
 import type { Watcher } from './watcher.js'
 import { WatcherPlaces } from './watcher-places.js'
 
-/** Who limits how many watches there are. */
+/** Limits the number of watches. */
 export interface WatchLimits {
-  /** Why there may not be one more of a range, as its cancel_reason; undefined = there may. */
+  /** The cancel_reason if another watch on this range must be rejected; otherwise undefined. */
   refusalOfWatch(key: string, end: string): string | undefined
   countWatch(key: string, end: string, by: 1 | -1): void
 }
@@ -43,21 +43,21 @@ export interface WatchHubOptions extends ResponseOrigin {
   readonly streamResponsesMax?: number
   /** Default REVISIONS_PER_RESPONSE_MAX. */
   readonly revisionsPerResponseMax?: number
-  /** Gets how long the hub was busy, by this clock. Default: nothing is measured. */
+  /** The clock and the observer for latency metrics. By default nothing is measured. */
   readonly times?: { readonly clock: Pick<Clock, 'monotonicMs'>; readonly observer: WatchObserver }
-  /** Called when `syncSome` has got something to do at once; must not call it from inside. */
+  /** Called when `syncSome` has work. It must not call `syncSome` synchronously. */
   readonly onWork?: () => void
 }
 
 /**
- * Gives the changes of the store to all who watch them.
+ * Delivers the changes of the MVCC store to all watchers.
  *
- * Synced watchers are found by key when a transaction happens. A watcher that starts in the past,
- * or whose client does not read, is behind: it remembers only where it stopped, and catches up from
- * memory or from the store. So nothing is lost, repeated, or kept for it.
+ * Synced watchers are looked up by key when a transaction is applied. A watcher that starts at a
+ * past revision, or whose client does not read, is unsynced: it remembers only its position, and
+ * catches up from memory or from the MVCC store. No event is lost, repeated or queued per watcher.
  *
- * What a watcher gets is in order, each event once, the events of one revision together, and a
- * progress notification never runs ahead of an event.
+ * A watcher receives each event once and in order, with the events of one revision together. A
+ * progress notification never overtakes an event.
  */
 export class WatchHub {
   readonly #history: WatchHistory
@@ -68,13 +68,13 @@ export class WatchHub {
   readonly #onWork: () => void
   readonly #progress: ProgressSchedule
   readonly #streams = new Set<WatchStream>()
-  readonly #places: WatcherPlaces
-  readonly #rights = new RightsCheck(this.#streams)
+  readonly #watchers: WatcherPlaces
+  readonly #permissions = new RightsCheck(this.#streams)
   readonly #blocked = new Set<WatchStream>()
   #limits: WatchLimits | undefined = undefined
   /** The newest revision that `notify` was called with. */
   #revision: number
-  /** Watchers that the transaction in `notify` concerns, in order. */
+  /** The watchers that match the transaction in `notify`, in order. */
   readonly #touched: Watcher[] = []
   #current: SharedEvent | undefined = undefined
   readonly #touch = (watcher: Watcher): void => {
@@ -99,7 +99,7 @@ export class WatchHub {
     const revisionsMax = options.revisionsPerResponseMax ?? REVISIONS_PER_RESPONSE_MAX
     this.#onWork = options.onWork ?? (() => {})
     this.#times = options.times
-    this.#places = new WatcherPlaces({
+    this.#watchers = new WatcherPlaces({
       recent: new RecentEvents(revisionsMax),
       onFirstBehind: () => {
         if (!this.#catchUp.isReading) this.#onWork()
@@ -112,9 +112,9 @@ export class WatchHub {
     })
     this.#catchUp = new CatchUp({
       history,
-      places: this.#places,
+      places: this.#watchers,
       delivery: this.#delivery,
-      rights: this.#rights,
+      rights: this.#permissions,
       revisionsMax,
       revision: () => this.#revision,
       waitingBytes: () => {
@@ -141,7 +141,7 @@ export class WatchHub {
       onBlocked: (stream) => this.#blocked.add(stream),
       onUnblocked: (stream) => {
         this.#blocked.delete(stream)
-        this.#places.unpark(stream)
+        this.#watchers.unpark(stream)
       },
       onClosed: (stream) => {
         this.#streams.delete(stream)
@@ -150,39 +150,39 @@ export class WatchHub {
     }
   }
 
-  /** Streams that are open. */
+  /** Number of open streams. */
   get streamCount(): number {
     return this.#streams.size
   }
 
-  /** Watchers of all streams. */
+  /** Number of watchers on all streams. */
   get watcherCount(): number {
-    return this.#places.count
+    return this.#watchers.count
   }
 
-  /** Watchers that have not seen everything. */
+  /** Number of unsynced watchers. */
   get slowWatcherCount(): number {
-    return this.#places.unsyncedCount
+    return this.#watchers.unsyncedCount
   }
 
-  /** Events in responses that wait for their clients, approximately. Cost: one step a stream. */
+  /** Approximate number of events queued for clients. Linear in the number of streams. */
   get pendingEventCount(): number {
     let count = 0
     for (const stream of this.#streams) count += stream.pendingEventCount
     return count
   }
 
-  /** Events given to streams since the start of the process. */
+  /** Number of events sent since the process started. */
   get eventsSent(): number {
     return this.#delivery.eventsSent
   }
 
-  /** The newest revision whose events went to watchers. */
+  /** The newest revision that was delivered to the synced watchers. */
   get revision(): number {
     return this.#revision
   }
 
-  /** Sets what limits watches, and counts those that there are; undefined = no limit. */
+  /** Sets or removes the limits, and counts the existing watches against them. */
   limitWatches(limits: WatchLimits | undefined): void {
     this.#limits = limits
     if (limits === undefined) return
@@ -190,7 +190,7 @@ export class WatchHub {
       for (const { key, end } of stream.watchers()) limits.countWatch(key, end, 1)
   }
 
-  /** Begins a stream; its owner gives it requests and closes it. */
+  /** Opens a stream. The caller passes requests to it and closes it. */
   open(options: WatchStreamOptions): WatchStream {
     const stream = new WatchStream(this.#host, options)
     this.#streams.add(stream)
@@ -198,14 +198,14 @@ export class WatchHub {
   }
 
   /**
-   * Reports a transaction that changed the store: once each, in order, right after it became
-   * visible. The events are all of its revision.
+   * Reports the events of one transaction. Call it once per revision, in order, right after the
+   * revision became visible.
    */
   notify(revision: number, events: StoreEvents): void {
     invariant(revision > this.#revision, 'transactions are told in the order of their revisions')
     invariant(events.length > 0, 'a transaction that changes nothing has no revision')
     this.#revision = revision
-    if (this.#places.synced.count === 0 && !this.#places.recent.isKeeping) return
+    if (this.#watchers.synced.count === 0 && !this.#watchers.recent.isKeeping) return
     const [first] = events
     this.#timeDelivery(() => {
       if (events.length === 1 && first !== undefined) this.#notifyOne(revision, first)
@@ -214,9 +214,9 @@ export class WatchHub {
   }
 
   /**
-   * One step of everything that takes time: looks whether full streams have room again, sends the
-   * progress notifications that are due, serves up to WATCHERS_PER_PASS_MAX watchers that are
-   * behind, and checks the rights of as many. True when there is more to do at once.
+   * Runs one bounded pass of background work: unblocks drained streams, sends due progress
+   * notifications, rechecks the permissions of a batch of watchers, and serves up to
+   * WATCHERS_PER_PASS_MAX unsynced ones. Returns true if more work is ready.
    */
   syncSome(nowMs: number): boolean {
     for (const stream of this.#blocked) stream.maybeUnblock()
@@ -224,12 +224,12 @@ export class WatchHub {
     if (this.#progress.run(nowMs, this.#revision)) {
       this.#times?.observer.progressTold(this.#nowMs() - startedMs)
     }
-    this.#rights.pass()
+    this.#permissions.pass()
     this.#timeDelivery(() => this.#catchUp.pass())
     return this.#hasWork
   }
 
-  /** In how many milliseconds `syncSome` should be called; Infinity = not before `onWork`. */
+  /** Milliseconds until `syncSome` should be called; Infinity means not before `onWork`. */
   nextPassInMs(nowMs: number): number {
     if (this.#hasWork) return 0
     const progressInMs = this.#progress.nextInMs(nowMs)
@@ -237,47 +237,47 @@ export class WatchHub {
   }
 
   /**
-   * Rights were taken away: watches that have none any more get no further event, and end. Most of
-   * many are looked at later, by `syncSome`.
+   * Permissions were revoked: watches that are no longer permitted get no further event and are
+   * cancelled. The first batch is checked now, the rest by `syncSome`.
    */
   recheck(): void {
-    const wasRunning = this.#rights.isRunning
-    this.#rights.begin()
+    const wasRunning = this.#permissions.isRunning
+    this.#permissions.begin()
     if (wasRunning) return
-    this.#rights.pass()
-    if (this.#rights.isRunning) this.#onWork()
+    this.#permissions.pass()
+    if (this.#permissions.isRunning) this.#onWork()
   }
 
   /**
-   * The store was replaced by a snapshot of another member. Watchers did not get the events in
-   * between, so every watcher catches up from where it was.
+   * A received snapshot replaced the MVCC store. Watchers missed the events in between, so each one
+   * catches up from its position.
    */
   resync(): void {
     const seen = this.#revision
     this.#catchUp.restart()
-    this.#places.recent.stop()
+    this.#watchers.recent.stop()
     this.#revision = this.#history.currentRevision
     for (const stream of this.#streams) {
       for (const watcher of stream.watchers()) {
         if (watcher.state !== 'synced') continue
         watcher.nextRevision = Math.max(watcher.nextRevision, seen + 1)
         if (watcher.nextRevision > this.#revision) continue
-        this.#places.fallBehind(watcher, this.#revision + 1)
+        this.#watchers.fallBehind(watcher, this.#revision + 1)
       }
     }
-    if (this.#places.unsyncedCount > 0) this.#places.recent.start(this.#revision + 1)
+    if (this.#watchers.unsyncedCount > 0) this.#watchers.recent.start(this.#revision + 1)
     if (this.#catchUp.hasWork) this.#onWork()
   }
 
   get #hasWork(): boolean {
-    return this.#catchUp.hasWork || this.#rights.isRunning
+    return this.#catchUp.hasWork || this.#permissions.isRunning
   }
 
   #nowMs(): number {
     return this.#times?.clock.monotonicMs() ?? 0
   }
 
-  /** Gives events to watchers, and reports how long that took. */
+  /** Runs `deliver` and reports its duration to the observer. */
   #timeDelivery(deliver: () => void): void {
     const { eventsSent, responsesSent } = this.#delivery
     const startedMs = this.#nowMs()
@@ -290,14 +290,14 @@ export class WatchHub {
 
   #notifyOne(revision: number, event: StoreEvent): void {
     const touched = this.#touched
-    const { recent, synced } = this.#places
+    const { recent, synced } = this.#watchers
     synced.forEachMatch(event.key, this.#touch)
     if (touched.length === 0 && !recent.isKeeping) return
     const shared = new SharedEvent(event)
     if (recent.isKeeping) recent.add(revision, [shared])
     for (const watcher of touched) {
       if (watcher.nextRevision > revision || !watcher.accepts(event)) continue
-      if (!this.#rights.maySee(watcher)) continue
+      if (!this.#permissions.maySee(watcher)) continue
       if (watcher.stream.isBlocked) {
         this.#missed(watcher, revision, [shared])
         continue
@@ -311,52 +311,52 @@ export class WatchHub {
 
   #notifySeveral(revision: number, events: StoreEvents): void {
     const all = Array.from(events, (event) => new SharedEvent(event))
-    if (this.#places.recent.isKeeping) this.#places.recent.add(revision, all)
+    if (this.#watchers.recent.isKeeping) this.#watchers.recent.add(revision, all)
     for (const shared of all) {
       this.#current = shared
-      this.#places.synced.forEachMatch(shared.event.key, this.#collect)
+      this.#watchers.synced.forEachMatch(shared.event.key, this.#collect)
     }
     this.#current = undefined
     const touched = this.#touched
-    /** What watchers of all of the events get, without and with prev_kv. */
+    /** The content for watchers that match every event, without and with prev_kv. */
     const whole: (EventContent | undefined)[] = [undefined, undefined]
     for (const watcher of touched) {
       const matched = watcher.matched as SharedEvent[]
       watcher.matched = undefined
-      if (watcher.nextRevision > revision || !this.#rights.maySee(watcher)) continue
+      if (watcher.nextRevision > revision || !this.#permissions.maySee(watcher)) continue
       if (watcher.stream.isBlocked) {
         this.#missed(watcher, revision, all)
         continue
       }
       watcher.nextRevision = revision + 1
       const { wantsPrevious } = watcher.settings
-      const place = wantsPrevious ? 1 : 0
+      const slot = wantsPrevious ? 1 : 0
       const isWhole = matched.length === all.length
       const content =
-        (isWhole ? whole[place] : undefined) ?? this.#delivery.contentOf(matched, wantsPrevious)
-      if (isWhole) whole[place] = content
+        (isWhole ? whole[slot] : undefined) ?? this.#delivery.contentOf(matched, wantsPrevious)
+      if (isWhole) whole[slot] = content
       this.#delivery.sendMany(watcher, content, revision)
     }
     touched.length = 0
   }
 
-  /** The client of a synced watcher is full: from this transaction on the watcher is behind. */
+  /** A synced watcher's stream is blocked, so the watcher is unsynced from this transaction on. */
   #missed(watcher: Watcher, revision: number, events: readonly SharedEvent[]): void {
     watcher.nextRevision = revision
-    const wasKept = this.#places.recent.isKeeping
-    this.#places.fallBehind(watcher, revision)
-    if (!wasKept) this.#places.recent.add(revision, events)
+    const wasKept = this.#watchers.recent.isKeeping
+    this.#watchers.fallBehind(watcher, revision)
+    if (!wasKept) this.#watchers.recent.add(revision, events)
   }
 
   #add(watcher: Watcher): void {
     this.#limits?.countWatch(watcher.key, watcher.end, 1)
-    this.#rights.admit(watcher)
+    this.#permissions.admit(watcher)
     if (watcher.settings.wantsProgress) this.#progress.add(watcher.stream)
-    this.#places.add(watcher, this.#revision)
+    this.#watchers.add(watcher, this.#revision)
   }
 
   #remove(watcher: Watcher): void {
-    if (!this.#places.maybeRemove(watcher)) return
+    if (!this.#watchers.maybeRemove(watcher)) return
     this.#limits?.countWatch(watcher.key, watcher.end, -1)
     if (watcher.settings.wantsProgress) this.#progress.remove(watcher.stream)
   }

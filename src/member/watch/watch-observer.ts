@@ -1,8 +1,8 @@
-/** Gets how long the hub was busy with its clients, for metrics. */
+/** Receives the time that the watch hub spends on its clients, for metrics. */
 export interface WatchObserver {
-  /** Watchers got so many responses with so many events in one go. */
+  /** A batch of responses with events was sent. */
   watchersServed(responses: number, events: number, tookMs: number): void
-  /** What a client asked about its watches was answered. */
+  /** A create, cancel or progress request was handled. */
   watchAnswered(tookMs: number): void
   /** Idle watchers got a progress notification. */
   progressTold(tookMs: number): void

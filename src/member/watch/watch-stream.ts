@@ -8,21 +8,21 @@ import { CONTROL_BYTES_MAX, WATCHES_PER_STREAM_MAX } from './watch-limits.js'
 import type { WatchSink } from './watch-sink.js'
 import { internSettings, Watcher } from './watcher.js'
 
-/** What a stream needs of its hub. */
+/** What a stream needs from its hub. */
 export interface WatchHost {
   readonly encoder: ResponseEncoder
-  /** Bytes and responses that may wait for one client. */
+  /** Limits on the bytes and the responses that are queued for one client. */
   readonly streamBytesMax: number
   readonly streamResponsesMax: number
-  /** The newest revision whose events went to watchers. */
+  /** The newest revision that was delivered to the synced watchers. */
   revision(): number
-  /** The clock of `answered`, ms. */
+  /** The clock for `answered`, ms. */
   nowMs(): number
-  /** A request that came at `startedMs` was answered. */
+  /** A request that arrived at `startedMs` was handled. */
   answered(startedMs: number): void
   add(watcher: Watcher): void
   remove(watcher: Watcher): void
-  /** Why there may not be one more watch of a range; undefined = there may. */
+  /** Why another watch on this range must be rejected; undefined if it is allowed. */
   refusalOf(key: string, end: string): string | undefined
   onBlocked(stream: WatchStream): void
   onUnblocked(stream: WatchStream): void
@@ -32,11 +32,11 @@ export interface WatchHost {
 export interface WatchStreamOptions {
   readonly sink: WatchSink
   /**
-   * Asked for each watch before it is made; the text it returns is sent as cancel_reason. `end` as
-   * in Watcher. Default: every watch is allowed.
+   * Authorizes a new watch; a returned string rejects it and is sent as cancel_reason. `end` is as
+   * in `Watcher`. By default every watch is allowed.
    */
   readonly mayWatch?: ((key: string, end: string) => string | undefined) | undefined
-  /** Asked again by `recheck`. Default: every watch goes on. */
+  /** Authorizes an existing watch again, for `recheck`. By default every watch continues. */
   readonly mayGoOn?: ((key: string, end: string) => string | undefined) | undefined
 }
 
@@ -44,7 +44,7 @@ const EMPTY_RANGE = 'mvcc: watcher range is empty'
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream'
 const TOO_MANY = `etcdserver: a stream holds at most ${WATCHES_PER_STREAM_MAX} watches`
 
-/** The watches of one gRPC stream: takes its requests, gives its responses to the sink. */
+/** The watches of one gRPC stream. Handles its requests and writes the responses to the sink. */
 export class WatchStream {
   readonly #host: WatchHost
   readonly #sink: WatchSink
@@ -52,11 +52,12 @@ export class WatchStream {
   readonly #mayGoOn: WatchStreamOptions['mayGoOn']
   readonly #watchers = new Map<number, Watcher>()
   /**
-   * Ids of watches that ended by compaction, until the client cancels them too. As on etcd they
-   * stay taken, and while there are any the stream gets no progress notification.
+   * Ids of watches that were cancelled by a compaction, until the client cancels them too. As in
+   * etcd they stay reserved, and while there are any, the stream's progress requests get no
+   * response.
    */
   readonly #compactedIds = new Set<number>()
-  /** Watchers that wait for the client to read; made when first needed. */
+  /** Watchers that wait for the client to read; allocated on first use. */
   #parked: Set<Watcher> | undefined = undefined
   #nextId = 0
   #queuedResponses = 0
@@ -64,11 +65,11 @@ export class WatchStream {
   #controlBytes = 0
   #isBlocked = false
   #isClosed = false
-  /** Watchers that are not synced; kept by the hub. */
+  /** Number of unsynced watchers; maintained by the hub. */
   unsyncedCount = 0
-  /** Watchers that want progress notifications; kept by the hub. */
+  /** Number of watchers that want progress notifications; maintained by the hub. */
   progressCount = 0
-  /** When the next one is due, and how far apart they are; 0 = not yet set. Kept by the hub. */
+  /** Time and period of the next progress notification; 0 until the hub sets them. */
   progressDueMs = 0
   progressPeriodMs = 0
 
@@ -84,17 +85,17 @@ export class WatchStream {
     return this.#watchers.size
   }
 
-  /** The client has more waiting than it may: its watchers are not served until it has read. */
+  /** Too much is queued for the client; its watchers are not served until it has read. */
   get isBlocked(): boolean {
     return this.#isBlocked
   }
 
-  /** Bytes that wait for the client. */
+  /** Bytes queued for the client. */
   get queuedBytes(): number {
     return this.#sink.queuedBytes
   }
 
-  /** Events in responses that wait for the client, approximately. */
+  /** Approximate number of events queued for the client. */
   get pendingEventCount(): number {
     return this.#sink.queuedBytes === 0 ? 0 : this.#queuedEvents
   }
@@ -104,8 +105,9 @@ export class WatchStream {
   }
 
   /**
-   * Takes one request. 'overflow' when the client sends requests and does not read the answers: the
-   * owner then closes the stream and fails its call. Requests after `close` are ignored.
+   * Handles one request. Returns 'overflow' if the client keeps sending requests without reading
+   * the responses; the owner must then close the stream and fail the call. Ignores requests after
+   * `close`.
    */
   onRequest(request: WatchRequest): 'taken' | 'overflow' {
     if (this.#isClosed) return 'taken'
@@ -118,7 +120,7 @@ export class WatchStream {
     return this.#controlBytes > CONTROL_BYTES_MAX ? 'overflow' : 'taken'
   }
 
-  /** Ends all watches without a response and frees what they hold. May be called twice. */
+  /** Removes all watches without a response. Idempotent. */
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -129,7 +131,8 @@ export class WatchStream {
   }
 
   /**
-   * Rights were taken away: false when the watch has none any more. It ended then, with the reason.
+   * Re-authorizes a watch. If it is no longer permitted, cancels it with the reason and returns
+   * false.
    */
   recheck(watcher: Watcher): boolean {
     const cancelReason = this.#mayGoOn?.(watcher.key, watcher.end)
@@ -140,12 +143,12 @@ export class WatchStream {
     return false
   }
 
-  /** Ends one watch because what it asked for was compacted. */
+  /** Cancels a watch whose next revision was compacted. */
   cancelCompacted(watcher: Watcher, compactRevision: number): void {
     mark('watch/cancelled-compacted')
     this.#drop(watcher)
     if (this.#compactedIds.size < WATCHES_PER_STREAM_MAX) this.#compactedIds.add(watcher.id)
-    // etcd leaves the revision out of this header: the answer is about no state of the store.
+    // etcd omits the revision from this header.
     this.#sendControl(0, {
       watchId: watcher.id,
       canceled: true,
@@ -153,16 +156,12 @@ export class WatchStream {
     })
   }
 
-  /**
-   * Notifies one watcher, or with NO_WATCH_ID all of them, that they have everything up to now.
-   */
+  /** Notifies one watcher, or all with NO_WATCH_ID, that they have every event up to now. */
   sendProgress(watchId: number): void {
     this.#sendControl(this.#host.revision(), { watchId })
   }
 
-  /**
-   * Queues one response with events; `isBlocked` says afterwards whether there is room for more.
-   */
+  /** Queues one response with events. Check `isBlocked` before sending more. */
   send(parts: readonly Uint8Array[], eventCount: number): void {
     if (this.#isClosed) return
     this.#noteDrained()
@@ -193,7 +192,7 @@ export class WatchStream {
     this.#parked?.delete(watcher)
   }
 
-  /** Hands out the parked watchers; none are parked afterwards. */
+  /** Removes and returns the parked watchers. */
   takeParked(): Iterable<Watcher> {
     const parked = this.#parked
     this.#parked = undefined
@@ -201,8 +200,7 @@ export class WatchStream {
   }
 
   /**
-   * Looks whether the client has read everything; the sink's own sign comes only when the sink was
-   * full.
+   * Unblocks the stream if its queue is empty. The sink reports a drain only if it was full itself.
    */
   maybeUnblock(): void {
     if (this.#sink.queuedBytes === 0) this.#unblock()
@@ -265,7 +263,7 @@ export class WatchStream {
     this.#host.add(watcher)
   }
 
-  /** Why the watch cannot be made, in the order in which etcd finds out. */
+  /** Why the watch must be rejected, checked in the same order as in etcd. */
   #refusalOf(request: WatchCreateRequest, key: string, end: string): string | undefined {
     if (request.startRevision < 0) return errors.COMPACTED.message
     const forbidden = this.#mayWatch?.(key, end)
@@ -297,7 +295,7 @@ export class WatchStream {
     this.#host.remove(watcher)
   }
 
-  /** As etcd 3.5.8 on: silence unless every watcher of the stream has seen everything. */
+  /** As in etcd since 3.5.8, there is no response unless every watcher of the stream is synced. */
   #answerProgress(): void {
     passFailpoint('beforeProgressIfSync', () => this.#answerProgressNow())
   }

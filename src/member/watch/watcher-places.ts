@@ -4,9 +4,8 @@ import type { RecentEvents } from './recent-events.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
 /**
- * Which watchers have seen everything, which are behind, and which of those wait for their clients.
- * The state of a watcher says in which collection it is; both change here only. While any watcher
- * is not synced, the newest events are kept in memory for it.
+ * Holds each watcher in the collection for its state: synced, behind or parked. Only this class
+ * changes a watcher's state. While any watcher is unsynced, recent events are buffered for it.
  */
 export class WatcherPlaces {
   readonly #synced = new IntervalMap<Watcher>()
@@ -16,7 +15,7 @@ export class WatcherPlaces {
   #count = 0
   #parkedCount = 0
 
-  /** `onFirstBehind` is called when a watcher is behind and none was before. */
+  /** `onFirstBehind` is called when the set of watchers that are behind becomes non-empty. */
   constructor(options: Readonly<{ recent: RecentEvents; onFirstBehind: () => void }>) {
     this.recent = options.recent
     this.#onFirstBehind = options.onFirstBehind
@@ -32,25 +31,25 @@ export class WatcherPlaces {
     return this.#behind.size + this.#parkedCount
   }
 
-  /** Synced watchers by what they watch. */
+  /** Synced watchers by key range. */
   get synced(): IntervalMap<Watcher> {
     return this.#synced
   }
 
-  /** Watchers that are behind and whose clients read, those served longest ago in front. */
+  /** Watchers that are behind and not blocked, least recently served first. */
   get behind(): ReadonlySet<Watcher> {
     return this.#behind
   }
 
-  /** Takes in a new watcher; `revision` is the newest whose events went to watchers. */
+  /** Adds a new watcher; `revision` is the newest one that was delivered to the synced watchers. */
   add(watcher: Watcher, revision: number): void {
     this.#count++
     watcher.stream.unsyncedCount++
     if (watcher.nextRevision > revision) this.sync(watcher)
-    else this.#wait(watcher, revision + 1)
+    else this.#addUnsynced(watcher, revision + 1)
   }
 
-  /** Closes the watcher; returns false when it was closed before. */
+  /** Closes the watcher; returns false if it was already closed. */
   maybeRemove(watcher: Watcher): boolean {
     if (watcher.state === 'closed') return false
     this.#leave(watcher)
@@ -61,7 +60,7 @@ export class WatcherPlaces {
     return true
   }
 
-  /** The watcher has seen everything. */
+  /** Marks the watcher as caught up. */
   sync(watcher: Watcher): void {
     this.#leave(watcher)
     watcher.state = 'synced'
@@ -70,37 +69,40 @@ export class WatcherPlaces {
     this.#stopKeepingWhenAllSynced()
   }
 
-  /** The watcher has not seen `watcher.nextRevision`; events from `keepFrom` on are kept for it. */
+  /**
+   * Marks the watcher as unsynced from `watcher.nextRevision`, and buffers events from `keepFrom`
+   * on.
+   */
   fallBehind(watcher: Watcher, keepFrom: number): void {
     invariant(watcher.state === 'synced', 'only a synced watcher falls behind')
     this.#leave(watcher)
     watcher.stream.unsyncedCount++
-    this.#wait(watcher, keepFrom)
+    this.#addUnsynced(watcher, keepFrom)
   }
 
-  /** The watcher got something and is still behind: others come first now. */
+  /** The watcher was served but is still behind, so the others go first. */
   moveToBack(watcher: Watcher): void {
     invariant(watcher.state === 'behind', 'only a watcher that is behind moves among them')
     this.#behind.delete(watcher)
     this.#behind.add(watcher)
   }
 
-  /** The watcher is behind and its client is found to be full. */
+  /** Parks a watcher that is behind and whose stream is blocked. */
   park(watcher: Watcher): void {
     invariant(watcher.stream.isBlocked, 'watchers are parked only while their client is full')
     this.#behind.delete(watcher)
-    this.#place(watcher)
+    this.#parkOrQueue(watcher)
   }
 
-  /** The client has read: its watchers may be served again. */
+  /** The stream was unblocked, so its watchers can be served again. */
   unpark(stream: WatcherStream): void {
     for (const watcher of stream.takeParked()) {
       this.#parkedCount--
-      this.#place(watcher)
+      this.#parkOrQueue(watcher)
     }
   }
 
-  /** Takes the watcher out of the collection that its state stands for. */
+  /** Removes the watcher from the collection for its state. */
   #leave(watcher: Watcher): void {
     if (watcher.state === 'synced') {
       const wasThere = this.#synced.remove(watcher.key, watcher.end, watcher)
@@ -113,13 +115,13 @@ export class WatcherPlaces {
     }
   }
 
-  #wait(watcher: Watcher, keepFrom: number): void {
+  #addUnsynced(watcher: Watcher, keepFrom: number): void {
     this.recent.start(keepFrom)
-    this.#place(watcher)
+    this.#parkOrQueue(watcher)
   }
 
-  /** Puts an unsynced watcher that is in no collection where it belongs. */
-  #place(watcher: Watcher): void {
+  /** Parks or queues an unsynced watcher that is in no collection. */
+  #parkOrQueue(watcher: Watcher): void {
     if (watcher.stream.isBlocked) {
       watcher.state = 'parked'
       watcher.stream.park(watcher)

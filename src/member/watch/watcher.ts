@@ -2,32 +2,35 @@ import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import type { SharedEvent } from './shared-event.js'
 
 /**
- * - `synced`: has seen all events so far; is served when they happen.
- * - `behind`: has to catch up, from memory or from the store.
- * - `parked`: the same, and its client has to read first.
- * - `closed`: gone; queues that still have it skip it.
+ * - `synced`: has received all events so far, and gets new ones as they happen.
+ * - `behind`: has to catch up, from memory or from the MVCC store.
+ * - `parked`: is behind, and its stream is blocked until the client reads.
+ * - `closed`: was removed; queues that still hold it skip it.
  *
- * synced -> parked (its client is full) -> behind (the client has read) -> synced; behind ->
- * parked; any -> closed.
+ * synced -> parked (stream blocked) -> behind (stream drained) -> synced; behind -> parked; any ->
+ * closed.
  */
 export type WatcherState = 'synced' | 'behind' | 'parked' | 'closed'
 
 export interface WatcherSettings {
   readonly noPut: boolean
   readonly noDelete: boolean
-  /** Events carry the value before them. */
+  /** Events include the previous key-value (prev_kv). */
   readonly wantsPrevious: boolean
   readonly wantsFragments: boolean
   readonly wantsProgress: boolean
 }
 
-/** The stream of a watcher, as those see it who serve all watchers. */
+/** A watcher's stream, as the hub and its helpers see it. */
 export interface WatcherStream {
-  /** The client has to read before there is room for more. */
+  /** The client has to read before more is sent. */
   readonly isBlocked: boolean
-  /** Its watchers that have not seen all events; kept by WatcherPlaces. */
+  /** Number of unsynced watchers; maintained by `WatcherSets`. */
   unsyncedCount: number
-  /** Its watchers that want notices of progress; kept by ProgressSchedule, as is their time. */
+  /**
+   * Number of watchers that want progress notifications. `ProgressSchedule` maintains these three
+   * fields.
+   */
   progressCount: number
   progressPeriodMs: number
   progressDueMs: number
@@ -50,19 +53,19 @@ export class Watcher {
   /** latin1; '' = the key alone, '\0' = all keys from it on, else exclusive. */
   readonly end: string
   readonly settings: WatcherSettings
-  /** As the client asked for; 0 = from now on. */
+  /** The start revision in the request; 0 means the next revision. */
   readonly startRevision: number
-  /** The first revision that it has not been given; for a synced one at least that. */
+  /** The first revision not yet delivered. For a synced watcher this is a lower bound. */
   nextRevision: number
   state: WatcherState = 'behind'
-  /** When its right was last looked at; kept by RightsCheck. */
+  /** The round of its last permission check; maintained by `PermissionRecheck`. */
   checkedRound = 0
   /** No event was sent since the last progress notification was due. */
   isQuiet = true
-  /** The events of the transaction that is being delivered, when they are several. */
+  /** Its matching events, while a transaction with several events is being delivered. */
   matched: SharedEvent[] | undefined = undefined
 
-  /** `startRevision` 0 = from `nextRevision` on, which is then the one behind the newest. */
+  /** If `startRevision` is 0, `nextRevision` must be the current revision plus one. */
   constructor(
     at: Readonly<{
       stream: WatcherStream
@@ -84,9 +87,8 @@ export class Watcher {
   }
 
   /**
-   * Whether a progress notification may say that it has everything up to the revision. Not when it
-   * begins later: its client would take the revision for a place to go on from, and get events that
-   * it did not ask for.
+   * Whether a progress notification may report this revision. Not if the watch starts later: the
+   * client would resume from that revision and receive events that it did not ask for.
    */
   isInStep(revision: number): boolean {
     return this.state === 'synced' && revision >= this.startRevision
@@ -100,7 +102,9 @@ export class Watcher {
 
 const interned = new Map<number, WatcherSettings>()
 
-/** One frozen object for each of the 32 combinations, so that a watcher holds a pointer only. */
+/**
+ * Returns one frozen object for each of the 32 combinations, so that watchers share their settings.
+ */
 export function internSettings(settings: WatcherSettings): WatcherSettings {
   const { noPut, noDelete, wantsPrevious, wantsFragments, wantsProgress } = settings
   const number =

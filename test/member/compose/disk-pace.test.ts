@@ -16,8 +16,8 @@ test.each([
   ['six slow writes', times(6, 9), true],
   ['seven slow writes', times(7, 9), false],
   ['seven slow writes and a quick one', [...times(7, 9), 0], true],
-])('after %s', (_, timesMs, isQuick) => {
-  expect(after(...timesMs).isQuick()).toBe(isQuick)
+])('after %s', (_, timesMs, isFast) => {
+  expect(after(...timesMs).isFast()).toBe(isFast)
 })
 
 test.each([
@@ -25,18 +25,18 @@ test.each([
   [2, 2, true],
   [2, 1.9, false],
   [2.1, 100, false],
-])('writes of %d ms after pauses of %d ms are quick: %s', (tookMs, pauseMs, isQuick) => {
+])('writes of %d ms after pauses of %d ms are quick: %s', (tookMs, pauseMs, isFast) => {
   const pace = new DiskPace(1, 2)
   for (let count = 0; count < 10; count++) pace.onWritten(tookMs, pauseMs)
-  expect(pace.isQuick()).toBe(isQuick)
+  expect(pace.isFast()).toBe(isFast)
 })
 
 test('each thousandth write tries a slow disk, and one quick write brings it back', () => {
   const pace = after(...times(100, 9))
   for (const tookMs of [9, 0]) {
-    expect(times(2000, 0).findIndex(() => pace.isQuick())).toBe(999)
-    expect(pace.isQuick()).toBe(true)
+    expect(times(2000, 0).findIndex(() => pace.isFast())).toBe(999)
+    expect(pace.isFast()).toBe(true)
     pace.onWritten(tookMs, 0)
   }
-  expect(pace.isQuick()).toBe(true)
+  expect(pace.isFast()).toBe(true)
 })

@@ -65,7 +65,7 @@ test('a snapshot stays while the log has no record of the next one', async () =>
 
 test('a disk that takes milliseconds is waited for on the thread only while others are busy', async () => {
   const { wal, disk } = createWal()
-  let [nowMs, isCrowded, index] = [0, false, 0]
+  let [nowMs, areThreadsBusy, index] = [0, false, 0]
   const log = new DurableLog({
     wal,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
@@ -75,7 +75,7 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
     walFilesMax: 5,
     snapshotFilesMax: 5,
     beforeSmallWrite: () => undefined,
-    isCrowded: () => isCrowded,
+    areThreadsBusy: () => areThreadsBusy,
   })
   /** How many of so many writes are done when the call returns. */
   const waitedFor = async (writes: number): Promise<number> => {
@@ -95,9 +95,9 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
   }
   expect(await waitedFor(20)).toBeLessThan(10)
   expect(await waitedFor(20)).toBe(0)
-  isCrowded = true
+  areThreadsBusy = true
   expect(await waitedFor(20)).toBe(20)
-  isCrowded = false
+  areThreadsBusy = false
   expect(await waitedFor(20)).toBe(0)
 })
 

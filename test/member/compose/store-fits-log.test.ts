@@ -108,13 +108,13 @@ test('a store without a log is a problem, and none without either', () => {
   disk.makeDirectory('/data/member/snap/db')
   expect(problemWithoutLog(disk, place)).toBe(
     'wal: file not found: no log in /elsewhere, but there is a store in /data/member/snap/db: ' +
-      'the log was removed, or is somewhere else (--wal-dir), ' +
-      'or a restore was cut off: remove it and restore anew',
+      'the WAL was removed, or is in another directory (--wal-dir), ' +
+      'or a restore was interrupted: remove the file and restore again',
   )
   disk.makeDirectory('/data/member/leveldb')
   expect(problemWithoutLog(disk, place)).toBe(
     'wal: file not found: no log in /elsewhere, but there is a store in /data/member/leveldb: ' +
-      'the log was removed, or is somewhere else (--wal-dir)',
+      'the WAL was removed, or is in another directory (--wal-dir)',
   )
 })
 

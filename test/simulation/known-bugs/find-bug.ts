@@ -9,10 +9,10 @@ import type { KnownBug } from './known-bug.js'
  * such a leader has entries that the others lack. Returns what undoes it.
  */
 function believeLeaders(): () => void {
-  const before = Object.getOwnPropertyDescriptor(LeaderDoubts.prototype, 'isAny')
+  const before = Object.getOwnPropertyDescriptor(LeaderDoubts.prototype, 'isSuspected')
   if (before === undefined) throw new Error('members have doubts')
-  Object.defineProperty(LeaderDoubts.prototype, 'isAny', { ...before, get: () => false })
-  return () => Object.defineProperty(LeaderDoubts.prototype, 'isAny', before)
+  Object.defineProperty(LeaderDoubts.prototype, 'isSuspected', { ...before, get: () => false })
+  return () => Object.defineProperty(LeaderDoubts.prototype, 'isSuspected', before)
 }
 
 /** Runs one seed with the bug in it. */
