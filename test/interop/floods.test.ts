@@ -11,7 +11,7 @@ const PUTS = 600
 const VALUE = 'v'.repeat(32 * 1024)
 const STOPPED = '14 UNAVAILABLE: etcdserver: server stopped'
 const WAITING = { timeout: 20_000 }
-const SLOWED = 'slowing down a client with many large writes under way'
+const SLOWED = 'throttling a client with many large writes in flight'
 
 describeWith(['daemon'], 'a flood of large puts', () => {
   let cluster: Cluster | undefined

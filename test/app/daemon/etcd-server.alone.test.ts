@@ -198,7 +198,7 @@ test('a disk that is full when the server stops, which the log says', async () =
     disarmFailpoint('diskNoSpace')
   }
   const reason = expect.stringMatching(/^wal: write failed: write .*: ENOSPC: no space left/)
-  expect(error.mock.calls).toEqual([['failed to write the end of the log', { error: reason }]])
+  expect(error.mock.calls).toEqual([['failed to flush and close the WAL', { error: reason }]])
   await expectNothingOpen(before.filter((kind) => !kind.includes('TCP')))
   await expectStarts(ANY)
 })
