@@ -2,22 +2,22 @@ import { readFileSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import type { ClockMark } from './set-clock.js'
 
-/** How far a member's archive has come, as its data directory knows it. */
+/** The progress of a member's WAL archive, as recorded in its data directory. */
 export interface ArchivePosition {
   readonly chain: string
-  /** The newest entry that is in the archive. */
+  /** Index of the last archived entry. */
   readonly last: number
-  /** Undefined in the note of an earlier version. */
+  /** Undefined if an earlier version wrote the file. */
   readonly clock: ClockMark | undefined
 }
 
-/** Whatever this loses in a crash is archived once more. */
+/** Saves the position. If a crash loses the update, some entries are archived a second time. */
 export async function notePosition(path: string, position: ArchivePosition): Promise<void> {
   await writeFile(`${path}.tmp`, JSON.stringify(position), { mode: 0o600, flush: true })
   await rename(`${path}.tmp`, path)
 }
 
-/** Undefined where there is none yet, or half of one: a new chain begins. */
+/** Returns undefined if the file is missing or incomplete. The archive then starts a new chain. */
 export function readPosition(path: string): ArchivePosition | undefined {
   try {
     const { chain, last, clock } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>
@@ -29,8 +29,8 @@ export function readPosition(path: string): ArchivePosition | undefined {
   }
 }
 
-function clockOf(noted: unknown): ClockMark | undefined {
-  const { boot, bootMs, setMs } = (noted ?? {}) as Record<string, unknown>
+function clockOf(saved: unknown): ClockMark | undefined {
+  const { boot, bootMs, setMs } = (saved ?? {}) as Record<string, unknown>
   if (typeof boot !== 'string' || typeof bootMs !== 'number' || typeof setMs !== 'number') {
     return undefined
   }

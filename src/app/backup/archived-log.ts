@@ -2,15 +2,15 @@ import type { ClusterId } from '../../base/ids.js'
 import { Entry } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'
 
-/** `etcdlog` and the version of the format. */
+/** `etcdlog` followed by the format version. */
 const MAGIC = Buffer.from('etcdlog\u0001', 'latin1')
 const HEADER_BYTES = MAGIC.length + 8
-/** Length of the entry, and when it was applied. */
+/** Size of an entry's header: its length and the time at which it was applied. */
 const FRAME_BYTES = 12
 
 export interface ArchivedEntry {
   readonly entry: Entry
-  /** By the clock of the member that archived it. */
+  /** When the entry was applied, by the wall clock of the member that archived it. */
   readonly timeMs: number
 }
 
@@ -32,26 +32,26 @@ export function encodeArchivedEntry({ entry, timeMs }: ArchivedEntry): Uint8Arra
 }
 
 /**
- * Reads the entries of a log file from its content without the checksum. Throws an Error that names
- * the file for what is none; `cluster` is the one that the entries must be of.
+ * Decodes a WAL archive file, given its content without the checksum. Throws an Error that names
+ * the file if the content is invalid or belongs to a cluster other than `cluster`.
  */
 export function decodeLogFile(
   content: Buffer,
   { name, cluster }: { readonly name: string; readonly cluster: ClusterId | undefined },
 ): { readonly cluster: ClusterId; readonly entries: readonly ArchivedEntry[] } {
   if (content.length < HEADER_BYTES || !content.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new Error(`${name} is no log of a backup, or one of a later version`)
+    throw new Error(`${name} is not a WAL archive file, or a later version wrote it`)
   }
   const found = content.readBigUInt64LE(MAGIC.length) as ClusterId
   if (cluster !== undefined && found !== cluster) {
-    throw new Error(`${name} is of cluster ${found.toString(16)}, not ${cluster.toString(16)}`)
+    throw new Error(`${name} belongs to cluster ${found.toString(16)}, not ${cluster.toString(16)}`)
   }
   const entries: ArchivedEntry[] = []
   let at = HEADER_BYTES
   while (at < content.length) {
     const start = at + FRAME_BYTES
     const end = start <= content.length ? start + content.readUInt32LE(at) : start
-    if (end > content.length) throw new Error(`${name} ends within an entry`)
+    if (end > content.length) throw new Error(`${name} is truncated within an entry`)
     const timeMs = content.readUInt32LE(at + 4) + content.readUInt32LE(at + 8) * 2 ** 32
     entries.push({ entry: decoded(content.subarray(start, end), name), timeMs })
     at = end

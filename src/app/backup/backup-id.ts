@@ -13,24 +13,25 @@ import {
 const CONTENT = /^([0-9a-f]{8}) (\d+)$/
 
 /**
- * The id of this data directory in the names of its backups. Ids of members are not enough: two
- * clusters that were started with the same flags have the same ones. It is kept in the file at
- * `path`, which is made when it is absent, together with the file's inode. A copy of the directory
- * has another inode, and so gets an id of its own.
+ * Returns the id of this data directory, which is part of its backups' file names. The member id is
+ * not enough: two clusters started with the same flags have the same member ids.
+ *
+ * The id is stored at `path` together with the inode of that file, which is created if missing. A
+ * copy of the directory has a different inode and therefore gets a new id.
  */
 export function backupIdOf(path: string): string {
-  const kept = readId(path)
-  if (kept !== undefined) return kept
-  const made = randomBytes(4).toString('hex')
+  const stored = readId(path)
+  if (stored !== undefined) return stored
+  const id = randomBytes(4).toString('hex')
   const file = openSync(`${path}.tmp`, 'w', 0o600)
   try {
-    writeSync(file, `${made} ${fstatSync(file, { bigint: true }).ino}`)
+    writeSync(file, `${id} ${fstatSync(file, { bigint: true }).ino}`)
     fsyncSync(file)
   } finally {
     closeSync(file)
   }
   renameSync(`${path}.tmp`, path)
-  return made
+  return id
 }
 
 function readId(path: string): string | undefined {

@@ -1,41 +1,42 @@
 /**
- * What the files of a member's backups are called. The names alone say which files belong together
- * and what is missing, so that a list of them is enough (docs/formats/backups.md).
+ * File names of backups. The names alone show which files belong together and which are missing, so
+ * a directory listing is enough to plan a restore (docs/formats/backups.md).
  */
 
-/** `etcd-MEMBER-TIME.db`: the store, as `etcdctl snapshot save` writes it. */
+/** `etcd-MEMBER-TIME.db`: a backend snapshot, in the format of `etcdctl snapshot save`. */
 export interface StoreName {
   readonly kind: 'store'
   readonly name: string
   /**
-   * Whose it is: the id of the member and, behind a dot, that of its data directory, without which
-   * two clusters with the same flags would use one name. Older files have the first part only.
+   * The member id, a dot, and the id of the data directory. Without the second part, two clusters
+   * with the same flags would use the same names. Older files have only the first part.
    */
   readonly member: string
-  /** When the store was frozen: it has all that was applied until then, and nothing later. */
+  /** When the snapshot was taken: it holds everything applied until then, and nothing later. */
   readonly timeMs: number
 }
 
 /**
- * `etcd-MEMBER-TIME-CHAIN-INDEX-REVISION.snap`: where in the log the store of that time stands.
- * Where the member's clock was ever set, `-f` or `-b` and by how much follow.
+ * `etcd-MEMBER-TIME-CHAIN-INDEX-REVISION.snap`: the Raft log position of the backend snapshot taken
+ * at TIME. If the member's clock was ever stepped, `-f` (forward) or `-b` (backward) and the total
+ * in ms follow.
  */
 export interface PlaceName {
-  readonly kind: 'place'
+  readonly kind: 'position'
   readonly name: string
   readonly member: string
   readonly timeMs: number
   readonly chain: string
-  /** The last entry that the store has. */
+  /** Index of the last entry in the backend snapshot. */
   readonly index: number
   readonly revision: number
-  /** By how much the clock had been set in all, ms; forward counts up. */
+  /** Sum of all clock steps until then, ms; positive means forward. */
   readonly setMs: number
 }
 
 /**
- * `etcd-MEMBER-CHAIN-FIRST-LAST.log`: the entries of the log from the first to the last. The
- * setting of the clock follows as above.
+ * `etcd-MEMBER-CHAIN-FIRST-LAST.log`: the archived Raft log entries FIRST to LAST. The sum of clock
+ * steps follows as in a position file.
  */
 export interface LogName {
   readonly kind: 'log'
@@ -48,9 +49,9 @@ export interface LogName {
 }
 
 /**
- * `etcd-MEMBER-CHAIN-PARENT-LAST.start`: behind which entry of which chain this one goes on; where
- * entries are missing between them, `-gap` follows. Without such a file a chain is the first, or of
- * an earlier version.
+ * `etcd-MEMBER-CHAIN-PARENT-LAST.start`: CHAIN continues after entry LAST of chain PARENT. `-gap`
+ * follows if entries are missing between the two. A chain without a start file is the first one, or
+ * was written by an earlier version.
  */
 export interface StartName {
   readonly kind: 'start'
@@ -68,18 +69,20 @@ const TIME = '\\d{8}T\\d{6}\\.\\d{3}Z'
 const MEMBER = '[0-9a-f]+(?:\\.[0-9a-f]{8})?'
 const STORE = new RegExp(`^etcd-(${MEMBER})-(${TIME})\\.db$`)
 const CHAIN = '[0-9a-f]{8}'
-const SET = '(?:-([fb]\\d+))?'
-const PLACE = new RegExp(`^etcd-(${MEMBER})-(${TIME})-(${CHAIN})-(\\d+)-(\\d+)${SET}\\.snap$`)
-const LOG = new RegExp(`^etcd-(${MEMBER})-(${CHAIN})-(\\d+)-(\\d+)${SET}\\.log$`)
+const CLOCK_STEP = '(?:-([fb]\\d+))?'
+const POSITION = new RegExp(
+  `^etcd-(${MEMBER})-(${TIME})-(${CHAIN})-(\\d+)-(\\d+)${CLOCK_STEP}\\.snap$`,
+)
+const LOG = new RegExp(`^etcd-(${MEMBER})-(${CHAIN})-(\\d+)-(\\d+)${CLOCK_STEP}\\.log$`)
 const START = new RegExp(`^etcd-(${MEMBER})-(${CHAIN})-(${CHAIN})-(\\d+)(-gap)?\\.start$`)
-/** A date alone, which a folder may be named after, has fewer digits than a member's id. */
-const ALL_OF_ONE = /^etcd-([0-9a-f]{13,16}|[0-9a-f]+\.[0-9a-f]{8})(?:-([0-9a-f]{8}))?$/
+/** Does not match a directory named after a date, which has fewer digits than a member id. */
+const NAME_PREFIX = /^etcd-([0-9a-f]{13,16}|[0-9a-f]+\.[0-9a-f]{8})(?:-([0-9a-f]{8}))?$/
 
-/** A time as names of files have it: `20260301T120000.000Z`. */
+/** Formats a time for a file name: `20260301T120000.000Z`. */
 export const timeText = (timeMs: number): string =>
   new Date(timeMs).toISOString().replace(/[-:]/g, '')
 
-/** Reads what `timeText` gives. */
+/** Parses the result of `timeText`. */
 export function timeOf(text: string): number {
   const [, year, month, day, hour, minute, second] =
     /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(.*)$/.exec(text) ?? []
@@ -89,76 +92,76 @@ export function timeOf(text: string): number {
 export const storeName = (member: string, timeMs: number): string =>
   `etcd-${member}-${timeText(timeMs)}.db`
 
-const setText = (setMs: number): string =>
+const formatClockStep = (setMs: number): string =>
   setMs === 0 ? '' : `-${setMs > 0 ? 'f' : 'b'}${Math.abs(setMs)}`
 
-const setOf = (text: string | undefined): number =>
+const parseClockStep = (text: string | undefined): number =>
   text === undefined ? 0 : Number(text.slice(1)) * (text.startsWith('f') ? 1 : -1)
 
-export const placeName = (place: Omit<PlaceName, 'kind' | 'name'>): string =>
-  `etcd-${place.member}-${timeText(place.timeMs)}-${place.chain}-${place.index}-${place.revision}` +
-  `${setText(place.setMs)}.snap`
+export const placeName = (position: Omit<PlaceName, 'kind' | 'name'>): string =>
+  `etcd-${position.member}-${timeText(position.timeMs)}-${position.chain}` +
+  `-${position.index}-${position.revision}${formatClockStep(position.setMs)}.snap`
 
 export const logName = (log: Omit<LogName, 'kind' | 'name'>): string =>
-  `etcd-${log.member}-${log.chain}-${log.first}-${log.last}${setText(log.setMs)}.log`
+  `etcd-${log.member}-${log.chain}-${log.first}-${log.last}${formatClockStep(log.setMs)}.log`
 
 export const startName = (start: Omit<StartName, 'kind' | 'name'>): string =>
   `etcd-${start.member}-${start.chain}-${start.parent}-${start.last}` +
   `${start.hasGap ? '-gap' : ''}.start`
 
-/** The files of one member's data directory, or those of one of its chains. */
+/** Selects the files of one data directory of a member, or of one of its chains. */
 export interface SharedName {
   readonly member: string
   readonly chain: string | undefined
 }
 
-/** What names the files of a member or chain in place of one file: what all of them begin with. */
+/** The name that stands for all files of a member or chain: their common prefix. */
 export const sharedName = ({ member, chain }: SharedName): string =>
   chain === undefined ? `etcd-${member}` : `etcd-${member}-${chain}`
 
-/** Reads what `sharedName` gives; undefined for anything else. */
+/** Parses the result of `formatNamePrefix`; undefined for any other name. */
 export function parseSharedName(name: string): SharedName | undefined {
-  const [, member, chain] = ALL_OF_ONE.exec(name) ?? []
+  const [, member, chain] = NAME_PREFIX.exec(name) ?? []
   return member === undefined ? undefined : { member, chain }
 }
 
-/** Reads a name; undefined for a file that is none of a member's backups. */
+/** Parses a file name; undefined if the file is not part of a backup. */
 export function parseBackupName(name: string): BackupName | undefined {
   const store = STORE.exec(name)
   if (store !== null) {
     const [, member = '', time = ''] = store
     return { kind: 'store', name, member, timeMs: timeOf(time) }
   }
-  const place = PLACE.exec(name)
-  if (place !== null) {
-    const [, member = '', time = '', chain = '', index, revision, set] = place
-    const at = { index: Number(index), revision: Number(revision), setMs: setOf(set) }
-    return { kind: 'place', name, member, timeMs: timeOf(time), chain, ...at }
+  const position = POSITION.exec(name)
+  if (position !== null) {
+    const [, member = '', time = '', chain = '', index, revision, set] = position
+    const at = { index: Number(index), revision: Number(revision), setMs: parseClockStep(set) }
+    return { kind: 'position', name, member, timeMs: timeOf(time), chain, ...at }
   }
   const start = START.exec(name)
   if (start !== null) {
     const [, member = '', chain = '', parent = '', last, gap] = start
-    const behind = { parent, last: Number(last), hasGap: gap !== undefined }
-    return { kind: 'start', name, member, chain, ...behind }
+    const origin = { parent, last: Number(last), hasGap: gap !== undefined }
+    return { kind: 'start', name, member, chain, ...origin }
   }
   const log = LOG.exec(name)
   if (log === null) return undefined
   const [, member = '', chain = '', first, last, set] = log
   const between = { first: Number(first), last: Number(last) }
-  return { kind: 'log', name, member, chain, ...between, setMs: setOf(set) }
+  return { kind: 'log', name, member, chain, ...between, setMs: parseClockStep(set) }
 }
 
-/** The files of backups, by their kinds. */
+/** Backup files, grouped by kind. */
 export interface BackupFiles {
-  /** The oldest first. */
+  /** Oldest first. */
   readonly stores: readonly StoreName[]
   readonly places: readonly PlaceName[]
-  /** The earliest entries first. */
+  /** Ordered by entry index. */
   readonly logs: readonly LogName[]
   readonly starts: readonly StartName[]
 }
 
-/** The backups among the names of files. */
+/** Parses and groups the backup files among `names`, and ignores all others. */
 export function backupsAmong(names: readonly string[]): BackupFiles {
   const stores: StoreName[] = []
   const places: PlaceName[] = []
@@ -167,7 +170,7 @@ export function backupsAmong(names: readonly string[]): BackupFiles {
   for (const name of names) {
     const parsed = parseBackupName(name)
     if (parsed?.kind === 'store') stores.push(parsed)
-    else if (parsed?.kind === 'place') places.push(parsed)
+    else if (parsed?.kind === 'position') places.push(parsed)
     else if (parsed?.kind === 'log') logs.push(parsed)
     else if (parsed?.kind === 'start') starts.push(parsed)
   }

@@ -1,20 +1,20 @@
-/** Gives the next part of a file; undefined at the end. One call at a time. */
+/** Returns the next chunk of a file; undefined at the end. Calls must not overlap. */
 export type NextPart = () => Promise<Uint8Array | undefined>
 
-/** Where backups are kept: a folder, or a bucket of an object store. */
+/** Where backups are stored: a directory, or a bucket of an object store. */
 export interface BackupTarget {
-  /** As log lines and errors name it; no credentials are in it. */
+  /** The location for log lines and errors. It contains no credentials. */
   readonly shown: string
-  /** All names, those of other programs too. */
+  /** Lists file names, including those that other programs wrote. */
   list(signal?: AbortSignal): Promise<readonly string[]>
   /**
-   * Writes a file with its SHA-256 behind it, and reads it back. It appears under its name whole
-   * or not at all. Gives the bytes that were written, without the checksum.
+   * Writes a file followed by its SHA-256, and verifies it by reading it back. The file appears
+   * atomically. Returns the number of bytes written, excluding the checksum.
    */
   write(name: string, next: NextPart, signal: AbortSignal): Promise<number>
-  /** The file as it lies there, checksum included. */
+  /** Reads the stored file, including the checksum. */
   read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>
-  /** Removes a file; one that is gone already is no failure. */
+  /** Removes a file. A missing file is not an error. */
   remove(name: string): Promise<void>
   close(): void
 }

@@ -23,36 +23,38 @@ import type { LogArchive } from './log-archive.js'
 import { lastRestoreMs } from './restore-note.js'
 import { firstNeeded, superfluous } from './retention.js'
 
-/** Between two looks whether a backup is due, ms. */
-const LOOK_MS = 60_000
-/** How long a failed one is not tried again, ms: a large store on a full disk costs much. */
-const AFTER_FAILURE_MS = 300_000
+/** Interval of the check whether a backup is due, ms. */
+const POLL_INTERVAL_MS = 60_000
+/**
+ * Delay before a failed backup is retried, ms. Writing a large backend to a full disk is costly.
+ */
+const RETRY_DELAY_MS = 300_000
 
-/** What backups need of a member. */
+/** What the scheduler needs from a member. */
 export interface SavedMember {
   readonly appliedIndex: LogIndex
   readonly currentRevision: Revision
   readonly backend: Pick<Backend, 'consistentIndex'> & {
     readonly whole: Pick<WholeStore, 'openSnapshot'>
   }
-  /** Membership and v2 keys as of the entry that was applied last. */
+  /** Membership and v2 keys as of the last applied entry. */
   snapshot(): Snapshot
 }
 
-interface Surroundings {
+interface Dependencies {
   readonly member: SavedMember
-  /** Whose files these are (`StoreName.member`): several members may share a folder. */
+  /** The owner of the files (`StoreName.member`). Several members may share a directory. */
   readonly memberId: string
   readonly target: BackupTarget
-  /** What keeps the log behind the backups; undefined when it is not kept. */
+  /** Undefined if the WAL archive is disabled. */
   readonly archive: LogArchive | undefined
   readonly log: Log
   readonly metrics: Metrics
   readonly wallMs: () => number
 }
 
-/** The place in the log of a store that is being saved. */
-interface Place {
+/** The Raft log position of a backend snapshot that is being saved. */
+interface LogPosition {
   readonly chain: string
   readonly revision: number
   readonly setMs: number
@@ -60,34 +62,34 @@ interface Place {
 }
 
 /**
- * Saves the store of this member every so often, and keeps the newest files. The files themselves
- * say when the last backup was, so a restart neither skips one nor makes one too many.
+ * Saves a backend snapshot periodically and deletes old backups. The time of the last backup comes
+ * from the file names, so a restart neither skips nor repeats a backup.
  */
 export class Backups {
   readonly #config: BackupConfig
-  readonly #surroundings: Surroundings
-  readonly #ending = new AbortController()
+  readonly #dependencies: Dependencies
+  readonly #shutdown = new AbortController()
   #running: Promise<void> | undefined
   #newestMs = 0
   #restoredMs = 0
   #failedMs = Number.NEGATIVE_INFINITY
 
-  constructor(config: BackupConfig, surroundings: Surroundings) {
+  constructor(config: BackupConfig, dependencies: Dependencies) {
     this.#config = config
-    this.#surroundings = surroundings
-    const { metrics } = surroundings
+    this.#dependencies = dependencies
+    const { metrics } = dependencies
     metrics.onScrape(() => {
       metrics.set('etcd_server_backup_last_success_timestamp_seconds', this.#newestMs / 1000)
       metrics.set('etcd_server_backup_last_restore_timestamp_seconds', this.#restoredMs / 1000)
     })
   }
 
-  /** How often `look` is to be called. */
+  /** How often to call `poll`. */
   get lookMs(): number {
-    return Math.min(this.#config.intervalMs, LOOK_MS)
+    return Math.min(this.#config.intervalMs, POLL_INTERVAL_MS)
   }
 
-  /** Makes a backup if one is due and none is under way. */
+  /** Makes a backup if one is due and none is in progress. */
   look(): Promise<void> {
     this.#running ??= this.#maybeSave().finally(() => {
       this.#running = undefined
@@ -95,30 +97,31 @@ export class Backups {
     return this.#running
   }
 
-  /** Gives up one that is under way; its file is removed. */
+  /** Aborts a backup in progress and removes its file. */
   async stop(): Promise<void> {
-    this.#ending.abort()
+    this.#shutdown.abort()
     await this.#running
   }
 
   async #maybeSave(): Promise<void> {
-    const { archive, log, metrics, member, target, wallMs } = this.#surroundings
+    const { archive, log, metrics, member, target, wallMs } = this.#dependencies
     const nowMs = wallMs()
-    if (Math.abs(nowMs - this.#failedMs) < this.#pauseMs) return
-    // A restart applies again what the store has: until then its place in the log is not known.
+    if (Math.abs(nowMs - this.#failedMs) < this.#retryDelayMs) return
+    // A restart replays entries that the backend already has. Until the replay ends, the log
+    // position of the backend is unknown.
     const known = Math.max(member.backend.consistentIndex, archive?.last ?? 0)
     if (known > member.appliedIndex) return
     try {
       await archive?.begin()
       if (!(await this.#isDue(nowMs))) return
-      this.#ending.signal.throwIfAborted()
+      this.#shutdown.signal.throwIfAborted()
       const { timeMs, ...saved } = await this.#save()
       this.#newestMs = timeMs
       metrics.add('etcd_server_backups_total', 1, { outcome: 'success' })
       log.info('saved a backup', saved)
       await this.#removeOld(timeMs)
     } catch (error) {
-      if (this.#ending.signal.aborted) return
+      if (this.#shutdown.signal.aborted) return
       this.#failedMs = nowMs
       metrics.add('etcd_server_backups_total', 1, { outcome: 'failure' })
       const fields = { directory: target.shown, error: failureWithOwner(error) }
@@ -126,21 +129,21 @@ export class Backups {
     }
   }
 
-  get #pauseMs(): number {
-    return Math.min(this.#config.intervalMs, AFTER_FAILURE_MS)
+  get #retryDelayMs(): number {
+    return Math.min(this.#config.intervalMs, RETRY_DELAY_MS)
   }
 
   async #isDue(nowMs: number): Promise<boolean> {
-    const { memberId } = this.#surroundings
+    const { memberId } = this.#dependencies
     const files = await this.#files()
     const stores = files.stores.filter(({ member }) => member === memberId)
-    // A clock that was set back must neither end the backups nor make one at each look.
+    // A clock that was set back must neither stop backups nor trigger one at every poll.
     this.#newestMs = stores.findLast(({ timeMs }) => timeMs <= nowMs)?.timeMs ?? 0
     const ageMs = nowMs - this.#newestMs
     if (ageMs >= this.#config.intervalMs) return true
-    const { archive } = this.#surroundings
-    if (archive === undefined || ageMs < this.#pauseMs) return false
-    // Log without a store that it goes on from is of no use.
+    const { archive } = this.#dependencies
+    if (archive === undefined || ageMs < this.#retryDelayMs) return false
+    // Archived entries are useless without a snapshot to replay them onto.
     const isSaved = new Set(stores.map(({ timeMs }) => timeMs))
     const saved = files.places.filter(
       ({ member, timeMs }) => member === memberId && isSaved.has(timeMs),
@@ -149,23 +152,24 @@ export class Backups {
   }
 
   async #save(): Promise<{ readonly timeMs: number; readonly [field: string]: unknown }> {
-    const { target, memberId, member, wallMs } = this.#surroundings
-    const { signal } = this.#ending
-    let place: Place | undefined
+    const { target, memberId, member, wallMs } = this.#dependencies
+    const { signal } = this.#shutdown
+    let position: LogPosition | undefined
     let revision = 0
     let timeMs = 0
     const onCut = (): void => {
-      // Not earlier: a restore to a time must not begin with what was written after it.
+      // Read at the cut, not earlier: a point-in-time restore must not start from a snapshot that
+      // contains later writes.
       timeMs = wallMs()
       revision = member.currentRevision
-      place = this.#placeNow()
+      position = this.#currentPosition()
     }
     const store = await promised<StoreSnapshot>((done) =>
       member.backend.whole.openSnapshot(done, onCut, 'etcd'),
     )
     const name = storeName(memberId, timeMs)
     try {
-      if (place !== undefined) await this.#savePlace(timeMs, store.index, place)
+      if (position !== undefined) await this.#savePosition(timeMs, store.index, position)
       const bytes = await target.write(name, () => store.body.next(), signal)
       const path = `${target.shown.replace(/\/$/, '')}/${name}`
       return { timeMs, path, revision, 'size-bytes': bytes }
@@ -174,30 +178,33 @@ export class Backups {
     }
   }
 
-  #placeNow(): Place | undefined {
-    const { archive, member } = this.#surroundings
+  #currentPosition(): LogPosition | undefined {
+    const { archive, member } = this.#dependencies
     if (archive === undefined) return undefined
     const { appliedIndex, currentRevision: revision } = member
     const chain = archive.chainBehind(appliedIndex)
     return { chain, revision, setMs: archive.setMs, snapshot: member.snapshot() }
   }
 
-  /** In front of the store: once that is there, everything is. */
-  async #savePlace(timeMs: number, index: LogIndex, place: Place): Promise<void> {
-    const { chain, revision, setMs, snapshot } = place
-    invariant(snapshot.metadata.index === index, 'a store and its place are of one entry')
-    const { archive, memberId: member, target } = this.#surroundings
+  /** Written before the backend snapshot, so that a snapshot file implies a complete backup. */
+  async #savePosition(timeMs: number, index: LogIndex, position: LogPosition): Promise<void> {
+    const { chain, revision, setMs, snapshot } = position
+    invariant(
+      snapshot.metadata.index === index,
+      'a backend snapshot and its log position have the same index',
+    )
+    const { archive, memberId: member, target } = this.#dependencies
     await archive?.begin()
     const name = placeName({ member, timeMs, chain, index, revision, setMs })
     const parts = [...snapshotFileParts(snapshot)]
-    await target.write(name, async () => parts.shift(), this.#ending.signal)
+    await target.write(name, async () => parts.shift(), this.#shutdown.signal)
     await archive?.noteStore({ chain, index })
   }
 
-  /** The files of this member, and of other copies of its data directory. */
+  /** The files of this member, including those from other copies of its data directory. */
   async #files(): Promise<BackupFiles> {
-    const { target, memberId } = this.#surroundings
-    const names = await target.list(this.#ending.signal)
+    const { target, memberId } = this.#dependencies
+    const names = await target.list(this.#shutdown.signal)
     this.#restoredMs = lastRestoreMs(names)
     const isOfMember = (name: string): boolean => {
       const member = parseBackupName(name)?.member
@@ -207,7 +214,7 @@ export class Backups {
   }
 
   async #removeOld(nowMs: number): Promise<void> {
-    const { archive, memberId: member, target } = this.#surroundings
+    const { archive, memberId: member, target } = this.#dependencies
     const names = superfluous(await this.#files(), {
       member,
       retention: this.#config.retention,

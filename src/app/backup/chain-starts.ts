@@ -4,24 +4,25 @@ import type { ArchivePosition } from './archive-position.js'
 import { type BackupFiles, backupsAmong, startName } from './backup-names.js'
 import type { BackupTarget } from './backup-target.js'
 
-/** A run of entries in the archive, by one life of a data directory. */
+/** A contiguous run of archived entries, written by one incarnation of a data directory. */
 export interface Chain {
   id: string
-  /** What it goes on from; undefined = nothing that is in the archive. */
+  /** The chain that this one continues; undefined if the archive has none. */
   parent: ChainParent | undefined
   /**
-   * `resumed`: an earlier run wrote it, and others may have gone on from there too; `new`: no file
-   * says what it follows; `started`: its files may be written.
+   * - `resumed`: an earlier process wrote it, and a copy of the directory may have continued it.
+   * - `new`: its start file has not been written yet.
+   * - `started`: its files may be written.
    */
   state: 'resumed' | 'new' | 'started'
-  /** Set while `startChain` is at work. */
+  /** Set while `startChain` runs. */
   starting: Promise<void> | undefined
 }
 
 export interface ChainParent {
   readonly chain: Chain
   readonly last: number
-  /** Whether entries are missing between the two. */
+  /** Whether entries are missing between the two chains. */
   readonly hasGap: boolean
 }
 
@@ -32,7 +33,7 @@ export const newChain = (parent?: ChainParent): Chain => ({
   starting: undefined,
 })
 
-/** The chain that an earlier run wrote. */
+/** A chain that an earlier process wrote. */
 export const knownChain = (id: string, state: 'resumed' | 'started'): Chain => ({
   id,
   state,
@@ -40,24 +41,22 @@ export const knownChain = (id: string, state: 'resumed' | 'started'): Chain => (
   starting: undefined,
 })
 
-/** A member has the same id in all copies of its data directory. */
+/** Compares member ids only, which are the same in all copies of a data directory. */
 export const isSameMember = (one: string, other: string): boolean =>
   one.split('.', 1)[0] === other.split('.', 1)[0]
 
-/** How far the chains of a member and of its copies go, by `MEMBER-CHAIN`. */
-export function chainEnds(
-  { logs, places }: Pick<BackupFiles, 'logs' | 'places'>,
-  member: string,
-): Readonly<Record<string, number>> {
+/** The last index of each chain of a member and of its copies, keyed by `MEMBER-CHAIN`. */
+export function chainEnds(files: BackupFiles, member: string): Readonly<Record<string, number>> {
   const ends: Record<string, number> = {}
   const add = (key: string, end: number): void => {
     ends[key] = Math.max(ends[key] ?? 0, end)
   }
-  for (const log of logs) {
+  for (const log of files.logs) {
     if (isSameMember(log.member, member)) add(`${log.member}-${log.chain}`, log.last)
   }
-  for (const place of places) {
-    if (isSameMember(place.member, member)) add(`${place.member}-${place.chain}`, place.index)
+  for (const position of files.places) {
+    if (isSameMember(position.member, member))
+      add(`${position.member}-${position.chain}`, position.index)
   }
   return ends
 }
@@ -65,16 +64,16 @@ export function chainEnds(
 export interface ChainOwner {
   readonly target: BackupTarget
   readonly memberId: string
-  /** Where the earlier run came to, by its own note. */
-  readonly noted: ArchivePosition | undefined
-  /** The last entry that the member's own log had at its start. */
+  /** The archive position that the previous process saved. */
+  readonly saved: ArchivePosition | undefined
+  /** The last index in the member's WAL at startup. */
   readonly logEnd: LogIndex
 }
 
 /**
- * Sees to it that the archive says what a chain follows. One of an earlier run goes on, unless the
- * archive has entries of it that this data directory lacks, or has it from another one: then the
- * directory was put back to an earlier state or copied, and another history begins here.
+ * Ensures that the archive records the parent of a chain. A resumed chain is continued, unless the
+ * archive has entries of it that this data directory lacks or that another directory wrote. In that
+ * case the directory was rolled back or copied, and a new timeline starts here.
  */
 export function startChain(chain: Chain, owner: ChainOwner, signal: AbortSignal): Promise<void> {
   if (chain.state === 'started') return Promise.resolve()
@@ -85,11 +84,11 @@ export function startChain(chain: Chain, owner: ChainOwner, signal: AbortSignal)
 }
 
 async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Promise<void> {
-  const { memberId, noted, target } = owner
+  const { memberId, saved, target } = owner
   const files = backupsAmong(await target.list(signal))
-  if (chain.state === 'resumed' && noted !== undefined && isContinued(files, noted, owner)) {
-    const before = knownChain(noted.chain, 'started')
-    const { id, parent, state } = newChain({ chain: before, last: noted.last, hasGap: false })
+  if (chain.state === 'resumed' && saved !== undefined && hasDiverged(files, saved, owner)) {
+    const before = knownChain(saved.chain, 'started')
+    const { id, parent, state } = newChain({ chain: before, last: saved.last, hasGap: false })
     Object.assign(chain, { id, parent, state })
   }
   const { id, parent } = chain
@@ -103,18 +102,21 @@ async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Prom
   chain.state = 'started'
 }
 
-function isContinued(
-  { logs, places, starts }: BackupFiles,
-  noted: ArchivePosition,
+function hasDiverged(
+  files: BackupFiles,
+  saved: ArchivePosition,
   { memberId, logEnd }: ChainOwner,
 ): boolean {
   const isOfChain = ({ chain, member }: { readonly chain: string; readonly member: string }) =>
-    chain === noted.chain && isSameMember(member, memberId)
+    chain === saved.chain && isSameMember(member, memberId)
   return (
-    // Another one went on from this chain, from a copy of this directory perhaps.
-    starts.some(({ member, parent }) => parent === noted.chain && isSameMember(member, memberId)) ||
-    // A crash may have come between a file and its note, or a store and the log in front of it.
-    logs.some((log) => isOfChain(log) && (log.last > logEnd || log.member !== memberId)) ||
-    places.some((one) => isOfChain(one) && (one.index > logEnd || one.member !== memberId))
+    // Another chain continues this one, perhaps from a copy of this directory.
+    files.starts.some(
+      ({ member, parent }) => parent === saved.chain && isSameMember(member, memberId),
+    ) ||
+    // Compares with the WAL, not with the saved position: a crash may have come between a file and
+    // the position update, or between a snapshot and the entries before it.
+    files.logs.some((log) => isOfChain(log) && (log.last > logEnd || log.member !== memberId)) ||
+    files.places.some((one) => isOfChain(one) && (one.index > logEnd || one.member !== memberId))
   )
 }

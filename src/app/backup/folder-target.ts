@@ -6,31 +6,31 @@ import type { BackupTarget, NextPart } from './backup-target.js'
 import { assertRoom, type OwnDisk } from './own-disk.js'
 import { assertSummed, SUM_BYTES, withSum } from './summed.js'
 
-/** Bytes that are read at once. */
+/** Size of one read, bytes. */
 const READ_BYTES = 1024 * 1024
 const UNFINISHED = '.part'
 
-/** Backups in a folder of this machine. Without a member it is only read. */
+/** Backups in a local directory. Without a member it is read-only. */
 export class FolderTarget implements BackupTarget {
   readonly shown: string
-  /** Whose unfinished files are removed; others may be writing theirs. */
+  /** Only this member's incomplete files are removed: other members may be writing theirs. */
   readonly #member: string | undefined
-  readonly #ownDisk: OwnDisk | undefined
+  readonly #dataDisk: OwnDisk | undefined
   #cleaned: Promise<void> | undefined
 
-  /** `ownDisk` = where the member itself must not run out of space. */
-  constructor(folder: string, member?: string, ownDisk?: OwnDisk) {
-    this.shown = folder
+  /** `dataDisk` is the disk on which the member itself must not run out of space. */
+  constructor(directory: string, member?: string, dataDisk?: OwnDisk) {
+    this.shown = directory
     this.#member = member
-    this.#ownDisk = ownDisk
+    this.#dataDisk = dataDisk
   }
 
-  /** Makes the folder where it is absent, and removes once what a crash cut off. */
+  /** Creates the directory if it is missing, and removes once the incomplete files of a crash. */
   async #prepare(): Promise<void> {
     if (this.#member === undefined) return
     await mkdir(this.shown, { recursive: true, mode: 0o700 })
     this.#cleaned ??= this.#removeUnfinished().catch((error: unknown) => {
-      // A folder that cannot be read now may be repaired while we run.
+      // An unreadable directory may be repaired while the member runs.
       this.#cleaned = undefined
       throw error
     })
@@ -59,7 +59,7 @@ export class FolderTarget implements BackupTarget {
       const file = await open(unfinished, 'w', 0o600)
       try {
         for await (const block of withSum(next, signal)) {
-          if (this.#ownDisk !== undefined) await assertRoom(this.shown, this.#ownDisk)
+          if (this.#dataDisk !== undefined) await assertRoom(this.shown, this.#dataDisk)
           await file.appendFile(block)
           bytes += block.length
         }
@@ -67,10 +67,10 @@ export class FolderTarget implements BackupTarget {
       } finally {
         await file.close()
       }
-      // What the disk has is what counts.
+      // Verify what was written by reading it back.
       await assertSummed(this.read(name + UNFINISHED, signal), path)
       await rename(unfinished, path)
-      await syncFolder(this.shown)
+      await syncDirectory(this.shown)
     } catch (error) {
       await rm(unfinished, { force: true })
       throw error
@@ -90,15 +90,15 @@ export class FolderTarget implements BackupTarget {
   }
 
   close(): void {
-    // Nothing is open between two calls.
+    // No file stays open between calls.
   }
 }
 
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r')
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r')
   try {
-    await folder.sync()
+    await directory.sync()
   } finally {
-    await folder.close()
+    await directory.close()
   }
 }

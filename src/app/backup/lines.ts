@@ -1,62 +1,62 @@
 import { type BackupFiles, type LogName, type PlaceName, storeName } from './backup-names.js'
 import { isSameMember } from './chain-starts.js'
 
-/** A file of the log as far as a line goes through it. */
+/** The part of a WAL archive file that belongs to a timeline. */
 export interface LineLog extends LogName {
-  /** Entries behind this one are of another branch. */
+  /** Entries after this index belong to another timeline. */
   readonly to: number
 }
 
-/** One history: a chain with all that it goes on from. */
+/** One history of a member: a chain together with all its ancestors. */
 export interface Line {
-  /** Of its last chain. */
+  /** The owner of its last chain. */
   readonly member: string
   readonly chain: string
-  /** Where it begins; lines with the same one were one history once. */
+  /** Its first chain. Timelines with the same root forked from one history. */
   readonly root: string
-  /** Those whose store is there, in the order of the log. */
+  /** The positions whose backend snapshot exists, in log order. */
   readonly places: readonly PlaceName[]
   readonly logs: readonly LineLog[]
-  /** By how much the clock had been set in all at its end, ms. */
+  /** Sum of all clock steps at its end, ms. */
   readonly setMs: number
 }
 
-/** What a chain's start file says: how far each chain had come then, by `MEMBER-CHAIN`. */
+/** The content of a start file: the last index of each chain at that time, by `MEMBER-CHAIN`. */
 export type Seen = Readonly<Record<string, number>>
 
-interface Node {
+interface ChainNode {
   readonly key: string
   readonly member: string
   readonly chain: string
   readonly logs: readonly LogName[]
-  readonly places: readonly PlaceName[]
-  /** The first entry behind what it goes on from, and its last one. */
+  readonly positions: readonly PlaceName[]
+  /** The first entry after its starting point. `end` is its last entry. */
   readonly first: number
   readonly end: number
-  parent: { readonly node: Node; readonly last: number } | undefined
-  /** Undefined for a chain of an earlier version. */
+  parent: { readonly node: ChainNode; readonly last: number } | undefined
+  /** Undefined for a chain that an earlier version wrote. */
   seen: Seen | undefined
 }
 
-function nodesAmong({ logs, places }: BackupFiles): readonly Node[] {
-  const chains = new Map<string, { logs: LogName[]; places: PlaceName[] }>()
+function chainNodes(all: BackupFiles): readonly ChainNode[] {
+  const chains = new Map<string, { logs: LogName[]; positions: PlaceName[] }>()
   const filesOf = (file: LogName | PlaceName) => {
     const key = `${file.member}-${file.chain}`
-    const files = chains.get(key) ?? { logs: [], places: [] }
+    const files = chains.get(key) ?? { logs: [], positions: [] }
     chains.set(key, files)
     return files
   }
-  for (const log of logs) filesOf(log).logs.push(log)
-  for (const place of places) filesOf(place).places.push(place)
+  for (const log of all.logs) filesOf(log).logs.push(log)
+  for (const position of all.places) filesOf(position).positions.push(position)
   return [...chains].map(([key, files]) => {
     const at = key.lastIndexOf('-')
-    const inOrder = files.places.sort((a, b) => a.index - b.index || a.timeMs - b.timeMs)
+    const inOrder = files.positions.sort((a, b) => a.index - b.index || a.timeMs - b.timeMs)
     return {
       key,
       member: key.slice(0, at),
       chain: key.slice(at + 1),
       logs: files.logs,
-      places: inOrder,
+      positions: inOrder,
       parent: undefined,
       seen: undefined,
       first: Math.min(files.logs[0]?.first ?? Infinity, (inOrder[0]?.index ?? Infinity) + 1),
@@ -66,12 +66,11 @@ function nodesAmong({ logs, places }: BackupFiles): readonly Node[] {
 }
 
 /**
- * What a chain goes on from that has no start file: earlier versions wrote none. One directory had
- * one chain after another, with a gap between them. Where others have the same entries too, the
- * directory was put back to an earlier state, and from where on they differ is not known: then it
- * stands alone.
+ * Infers the parent of a chain without a start file, which earlier versions did not write. A data
+ * directory had consecutive chains with gaps between them. If other chains overlap this one, the
+ * directory was rolled back and the fork point is unknown, so the chain gets no parent.
  */
-function guessedParent(node: Node, nodes: readonly Node[]): Node['parent'] {
+function guessedParent(node: ChainNode, nodes: readonly ChainNode[]): ChainNode['parent'] {
   const last = node.first - 1
   const others = nodes.filter((other) => other !== node && other.member === node.member)
   if (others.some(({ first, end }) => first <= last && end > last)) return undefined
@@ -79,7 +78,11 @@ function guessedParent(node: Node, nodes: readonly Node[]): Node['parent'] {
   return before && { node: before, last }
 }
 
-function link(nodes: readonly Node[], files: BackupFiles, seen: ReadonlyMap<string, Seen>): void {
+function link(
+  nodes: readonly ChainNode[],
+  files: BackupFiles,
+  seen: ReadonlyMap<string, Seen>,
+): void {
   for (const node of nodes) {
     const start = files.starts.find(
       ({ member, chain }) => member === node.member && chain === node.chain,
@@ -91,7 +94,8 @@ function link(nodes: readonly Node[], files: BackupFiles, seen: ReadonlyMap<stri
     const parents = nodes.filter(
       (other) => other.chain === start.parent && isSameMember(other.member, node.member),
     )
-    // Copies that earlier versions ran went on with the same chain: then it may be any of them.
+    // Under earlier versions, copies of a directory continued the same chain, so the parent may be
+    // ambiguous.
     const only = parents.length === 1 ? parents[0] : undefined
     const found = parents.find((other) => other.member === node.member) ?? only
     node.parent = found && { node: found, last: start.last }
@@ -99,18 +103,18 @@ function link(nodes: readonly Node[], files: BackupFiles, seen: ReadonlyMap<stri
   }
 }
 
-/** From the first chain to this one. */
-function pathTo(node: Node): readonly Node[] {
-  const path: Node[] = []
-  for (let at: Node | undefined = node; at !== undefined; at = at.parent?.node) {
+/** The ancestors of a chain from the root, followed by the chain itself. */
+function pathTo(node: ChainNode): readonly ChainNode[] {
+  const path: ChainNode[] = []
+  for (let at: ChainNode | undefined = node; at !== undefined; at = at.parent?.node) {
     if (path.includes(at)) break
     path.unshift(at)
   }
   return path
 }
 
-/** Whether a history ended before another one began behind a part of it. */
-function isLeft(node: Node, other: Node): boolean {
+/** Whether a timeline had ended before another one forked from it. */
+function isAbandoned(node: ChainNode, other: ChainNode): boolean {
   const [path, others] = [pathTo(node), pathTo(other)]
   if (path[0] !== others[0]) return false
   return others.some((one) => {
@@ -119,19 +123,20 @@ function isLeft(node: Node, other: Node): boolean {
   })
 }
 
-function lineTo(node: Node, saved: ReadonlySet<string>): Line {
+function timelineTo(node: ChainNode, saved: ReadonlySet<string>): Line {
   const path = pathTo(node)
   const places: PlaceName[] = []
   const logs: LineLog[] = []
   let setMs = 0
-  for (const [at, { logs: own, places: ownPlaces }] of path.entries()) {
+  for (const [at, { logs: own, positions: ownPositions }] of path.entries()) {
     const to = path[at + 1]?.parent?.last ?? Number.POSITIVE_INFINITY
     for (const log of own) if (log.first <= to) logs.push({ ...log, to })
-    for (const place of ownPlaces) {
-      if (place.index <= to && saved.has(storeName(place.member, place.timeMs))) places.push(place)
+    for (const position of ownPositions) {
+      if (position.index <= to && saved.has(storeName(position.member, position.timeMs)))
+        places.push(position)
     }
     const last = own.findLast(({ first }) => first <= to)
-    const newest = ownPlaces.findLast(({ index }) => index <= to)
+    const newest = ownPositions.findLast(({ index }) => index <= to)
     if (newest !== undefined && newest.index >= (last?.last ?? 0)) setMs = newest.setMs
     else if (last !== undefined) setMs = last.setMs
   }
@@ -140,16 +145,16 @@ function lineTo(node: Node, saved: ReadonlySet<string>): Line {
 }
 
 /**
- * The histories that files of backups have: one for each member that saved them, and more where a
- * data directory was copied and both went on. What was left when a directory was put back to an
- * earlier state is none, unless `only` names it.
+ * Finds the timelines in backup files: one per member, and more if a data directory was copied and
+ * both copies kept running. A timeline that was abandoned by rolling a directory back is omitted,
+ * unless `only` selects it.
  */
 export function linesAmong(
   files: BackupFiles,
   seen: ReadonlyMap<string, Seen>,
   only?: { readonly member: string; readonly chain: string | undefined },
 ): readonly Line[] {
-  const nodes = nodesAmong(files)
+  const nodes = chainNodes(files)
   link(nodes, files, seen)
   const named = nodes.filter(
     ({ member, chain }) =>
@@ -161,7 +166,7 @@ export function linesAmong(
   )
   const saved = new Set(files.stores.map(({ name }) => name))
   return ends
-    .filter((node) => !ends.some((other) => other !== node && isLeft(node, other)))
-    .map((node) => lineTo(node, saved))
-    .filter(({ places }) => places.length > 0)
+    .filter((node) => !ends.some((other) => other !== node && isAbandoned(node, other)))
+    .map((node) => timelineTo(node, saved))
+    .filter((timeline) => timeline.places.length > 0)
 }

@@ -12,99 +12,101 @@ import type { BackupTarget } from './backup-target.js'
 import { type Chain, type ChainOwner, knownChain, newChain, startChain } from './chain-starts.js'
 import { type ClockSources, SetClock } from './set-clock.js'
 
-/** A file is ended when it has so many bytes, however short the interval. */
+/** A file is closed at this size, even before the interval ends. */
 const FILE_BYTES = 16 * 1024 * 1024
-/** What may wait for a target that is slow or away; beyond it the archive has a gap. */
-const WAITING_BYTES_MAX = 64 * 1024 * 1024
-/** What a stop waits for the last file, ms. */
+/** Limit of the data queued for a slow or unreachable target. Exceeding it leaves a gap. */
+const QUEUED_BYTES_MAX = 64 * 1024 * 1024
+/** How long shutdown waits for the last file, ms. */
 const STOP_MS = 5000
 
 export interface LogArchiveOptions {
   readonly target: BackupTarget
-  /** Whose files these are, as their names say it. */
+  /** The owner of the files, as it appears in their names. */
   readonly memberId: string
   readonly clusterId: ClusterId
-  /** The file in the data directory that says how far the archive has come. */
+  /** The file in the data directory that records the archive position. */
   readonly positionPath: string
-  /** The last entry that the member's own log had at its start. */
+  /** The last index in the member's WAL at startup. */
   readonly logEnd: LogIndex
   readonly log: Log
   readonly metrics: Metrics
   readonly clock: ClockSources
 }
 
-/** Entries that become one file. */
+/** The entries of one archive file. */
 interface LogPart {
   readonly chain: Chain
-  /** By how much the clock had been set when they were applied. */
+  /** Sum of all clock steps when the entries were applied, ms. */
   readonly setMs: number
   readonly first: number
   last: number
   readonly frames: Uint8Array[]
   bytes: number
-  /** When its first entry was applied. */
+  /** When the first entry was applied. */
   readonly sinceMs: number
 }
 
 /**
- * Keeps the entries that a member applies behind its backups, in files of some seconds each. A run
- * of entries by one life of the data directory is a chain. Another one begins where the directory
- * was put back to an earlier state or copied, and also where entries are missing: then a store has
- * to be saved that it goes on from. Each chain says which one it follows.
+ * Archives the entries that a member applies, in files of a few seconds each, for point-in-time
+ * restore.
+ *
+ * A contiguous run of entries from one incarnation of the data directory is a chain. A new chain
+ * starts when the directory was rolled back or copied, and after a gap. After a gap, a new backend
+ * snapshot is needed to replay onto. Each chain records its parent.
  */
 export class LogArchive {
   readonly #options: LogArchiveOptions
-  readonly #ending = new AbortController()
+  readonly #shutdown = new AbortController()
   #chain: Chain
-  /** The newest entry of the chain; 0 = it has none yet. */
+  /** The last index of the chain; 0 if it is empty. */
   #last = 0
   #open: LogPart | undefined
-  readonly #waiting: LogPart[] = []
+  readonly #queue: LogPart[] = []
   #writing: Promise<void> | undefined
-  /** Whether the chain at hand goes on from a store, so that its entries are of use. */
-  #hasStore: boolean
-  /** Notes of the position follow each other. */
-  #noting: Promise<void> = Promise.resolve()
+  /** Whether the current chain has a base snapshot, without which its entries are useless. */
+  #hasBaseSnapshot: boolean
+  /** Serializes the writes of the position file. */
+  #savingPosition: Promise<void> = Promise.resolve()
   readonly #owner: ChainOwner
   readonly #clock: SetClock
 
   constructor(options: LogArchiveOptions) {
     this.#options = options
-    const noted = readPosition(options.positionPath)
-    // The log was cut since, as --force-new-cluster does: other entries take those places.
-    const position = noted !== undefined && noted.last <= options.logEnd ? noted : undefined
+    const saved = readPosition(options.positionPath)
+    // If the WAL was truncated since, as by --force-new-cluster, new entries reuse those indexes.
+    const position = saved !== undefined && saved.last <= options.logEnd ? saved : undefined
     const { target, memberId, logEnd } = options
-    this.#owner = { target, memberId, logEnd, noted: position }
-    this.#clock = new SetClock(options.clock, noted?.clock)
+    this.#owner = { target, memberId, logEnd, saved: position }
+    this.#clock = new SetClock(options.clock, saved?.clock)
     this.#chain = position === undefined ? newChain() : knownChain(position.chain, 'resumed')
     this.#last = position?.last ?? 0
-    this.#hasStore = position !== undefined
+    this.#hasBaseSnapshot = position !== undefined
     const { metrics } = options
     metrics.onScrape(() => metrics.set('etcd_server_backup_log_lag_seconds', this.lagMs / 1000))
   }
 
-  /** Names the chain that the next entry belongs to. */
+  /** The id of the chain that the next entry belongs to. */
   get chain(): string {
     return this.#chain.id
   }
 
-  /** The newest entry that is in the archive or on its way; 0 without one. */
+  /** The last index that is archived or queued; 0 if there is none. */
   get last(): number {
     return this.#last
   }
 
-  /** How old the oldest entry is that is not in the archive yet, ms. */
+  /** Age of the oldest entry that is not archived yet, ms. */
   get lagMs(): number {
-    const sinceMs = (this.#waiting[0] ?? this.#open)?.sinceMs
+    const sinceMs = (this.#queue[0] ?? this.#open)?.sinceMs
     return sinceMs === undefined ? 0 : Math.max(0, this.#options.clock.wallMs() - sinceMs)
   }
 
-  /** By how much the clock of this machine has been set in all, ms. */
+  /** Sum of all steps of this machine's clock, ms. */
   get setMs(): number {
     return this.#clock.now().setMs
   }
 
-  /** Takes the next entry. A restart applies some again that are here already. */
+  /** Adds the next entry. Ignores entries that a restart replays and the archive already has. */
   append(entry: Entry): void {
     if (entry.index <= this.#last) return
     if (this.#last !== 0 && entry.index !== this.#last + 1) this.#beginChain(entry.index - 1)
@@ -127,38 +129,40 @@ export class LogArchive {
     if (this.#open.bytes >= FILE_BYTES) void this.flush()
   }
 
-  /** The chain that goes on from a store with all entries up to this one. */
+  /** Returns the chain that continues from a backend snapshot taken at `index`. */
   chainBehind(index: LogIndex): string {
     if (this.#last === 0) this.#last = index
     if (this.#last !== index) this.#beginChain(index)
     return this.#chain.id
   }
 
-  /** Call it before a file of the chain at hand is written: it may get another name here. */
+  /** Call this before writing a file of the current chain. It may change the id of the chain. */
   begin(): Promise<void> {
-    return startChain(this.#chain, this.#owner, this.#ending.signal)
+    return startChain(this.#chain, this.#owner, this.#shutdown.signal)
   }
 
   /**
-   * Call it when the place of a store was saved. Entries in front of the first store are of no use:
-   * a run that comes behind a crash goes on from there, and not with a chain of its own.
+   * Call this after saving the position of a backend snapshot. Entries before the first snapshot
+   * are not needed, so a process that starts after a crash resumes this chain from there.
    */
   async noteStore({ chain, index }: { readonly chain: string; readonly index: number }) {
-    if (this.#hasStore || chain !== this.#chain.id) return
-    this.#hasStore = true
-    await this.#note(this.#chain, index)
+    if (this.#hasBaseSnapshot || chain !== this.#chain.id) return
+    this.#hasBaseSnapshot = true
+    await this.#savePosition(this.#chain, index)
   }
 
-  #note(chain: Chain, last: number): Promise<void> {
+  #savePosition(chain: Chain, last: number): Promise<void> {
     const { positionPath } = this.#options
-    const noted = this.#noting.then(() =>
+    const saved = this.#savingPosition.then(() =>
       notePosition(positionPath, { chain: chain.id, last, clock: this.#clock.mark }),
     )
-    this.#noting = noted.catch(() => undefined)
-    return noted
+    this.#savingPosition = saved.catch(() => undefined)
+    return saved
   }
 
-  /** Ends the file at hand; resolves when all files are written, or one could not be. */
+  /**
+   * Closes the current file. Resolves when all queued files are written or one write has failed.
+   */
   flush(): Promise<void> {
     this.#endPart()
     this.#writing ??= this.#write().finally(() => {
@@ -169,17 +173,17 @@ export class LogArchive {
 
   #endPart(): void {
     if (this.#open === undefined) return
-    if (!this.#maybeJoin(this.#open)) this.#waiting.push(this.#open)
+    if (!this.#maybeMerge(this.#open)) this.#queue.push(this.#open)
     this.#open = undefined
-    this.#limitWaiting()
+    this.#limitQueue()
   }
 
   /**
-   * Adds entries to a file that waits, so that a slow target gets few files and a stop has little
-   * left to write. The first one may be being written.
+   * Merges entries into the last queued file, so that a slow target gets fewer files and shutdown
+   * has little left to write. The first queued file is left alone: it may be in flight.
    */
-  #maybeJoin(part: LogPart): boolean {
-    const before = this.#waiting.length > 1 ? this.#waiting.at(-1) : undefined
+  #maybeMerge(part: LogPart): boolean {
+    const before = this.#queue.length > 1 ? this.#queue.at(-1) : undefined
     if (before === undefined || before.chain !== part.chain) return false
     if (before.setMs !== part.setMs) return false
     if (before.bytes + part.bytes > FILE_BYTES) return false
@@ -190,62 +194,62 @@ export class LogArchive {
     return true
   }
 
-  /** Writes what is left, if that takes not too long. */
+  /** Writes the remaining entries, for at most `STOP_MS`. */
   async stop(): Promise<void> {
-    const timer = setTimeout(() => this.#ending.abort(), STOP_MS)
-    // The first call may wait for a file that was under way.
+    const timer = setTimeout(() => this.#shutdown.abort(), STOP_MS)
+    // The first flush may only wait for a write that was already in flight.
     await this.flush()
-    if (this.#waiting.length > 0) await this.flush()
+    if (this.#queue.length > 0) await this.flush()
     clearTimeout(timer)
-    this.#ending.abort()
+    this.#shutdown.abort()
   }
 
-  #beginChain(behind: number): void {
-    this.#options.log.warn('the log behind the backups has a gap; the next backup closes it', {
+  #beginChain(afterIndex: number): void {
+    this.#options.log.warn('the WAL archive has a gap; the next backup closes it', {
       directory: this.#options.target.shown,
       'last-entry': this.#last,
-      'next-entry': behind + 1,
+      'next-entry': afterIndex + 1,
     })
-    if (this.#open !== undefined) this.#waiting.push(this.#open)
+    if (this.#open !== undefined) this.#queue.push(this.#open)
     this.#open = undefined
     const last = this.#last
     this.#chain = newChain(last === 0 ? undefined : { chain: this.#chain, last, hasGap: true })
-    this.#last = behind
-    this.#hasStore = false
+    this.#last = afterIndex
+    this.#hasBaseSnapshot = false
   }
 
-  #limitWaiting(): void {
-    const bytes = this.#waiting.reduce((sum, part) => sum + part.bytes, 0)
-    if (bytes <= WAITING_BYTES_MAX) return
-    // The first one may be being written.
-    this.#waiting.splice(1)
+  #limitQueue(): void {
+    const bytes = this.#queue.reduce((sum, part) => sum + part.bytes, 0)
+    if (bytes <= QUEUED_BYTES_MAX) return
+    // Keep the first file: it may be in flight.
+    this.#queue.splice(1)
     this.#beginChain(this.#last)
   }
 
   async #write(): Promise<void> {
     const { target, memberId: member, log, metrics } = this.#options
     const nameOf = (part: LogPart): string => logName({ ...part, chain: part.chain.id, member })
-    for (let part = this.#waiting[0]; part !== undefined; part = this.#waiting[0]) {
+    for (let part = this.#queue[0]; part !== undefined; part = this.#queue[0]) {
       const { chain, last } = part
       try {
-        await startChain(chain, this.#owner, this.#ending.signal)
-        await target.write(nameOf(part), this.#partsOf(part), this.#ending.signal)
-        if (chain === this.#chain) this.#hasStore = true
-        await this.#note(chain, last)
+        await startChain(chain, this.#owner, this.#shutdown.signal)
+        await target.write(nameOf(part), this.#partsOf(part), this.#shutdown.signal)
+        if (chain === this.#chain) this.#hasBaseSnapshot = true
+        await this.#savePosition(chain, last)
         metrics.add('etcd_server_backup_log_files_total', 1, { outcome: 'success' })
       } catch (error) {
-        if (this.#ending.signal.aborted) return
+        if (this.#shutdown.signal.aborted) return
         metrics.add('etcd_server_backup_log_files_total', 1, { outcome: 'failure' })
         const fields = {
           directory: target.shown,
           file: nameOf(part),
           error: failureWithOwner(error),
         }
-        log.error('failed to archive the log', fields)
+        log.error('failed to archive the WAL', fields)
         return
       }
-      invariant(this.#waiting[0] === part, 'files are written in order')
-      this.#waiting.shift()
+      invariant(this.#queue[0] === part, 'files are written in order')
+      this.#queue.shift()
     }
   }
 

@@ -5,9 +5,9 @@ import { WalError } from '../../store/wal/wal-error.js'
 import type { Entry } from '../../wire/raftpb.js'
 
 /**
- * The entries behind `last` up to `through`, which a start does not apply again. They were applied
- * before a crash and not archived, and mostly are in the write-ahead log still. Empty when they are
- * not: then the archive has a gap. Reads the log only where entries are missing.
+ * Returns the entries after `last` up to `through`, which startup does not replay. They were
+ * applied but not archived before a crash, and are usually still in the WAL. If they are not, the
+ * result is empty and the archive gets a gap. Reads the WAL only if entries are missing.
  */
 export function missedEntries(
   log: { readonly disk: Disk; readonly directory: string },

@@ -2,20 +2,20 @@ import type { BackupTarget } from './backup-target.js'
 import { FolderTarget } from './folder-target.js'
 import type { OwnDisk } from './own-disk.js'
 
-/** Whether backups are kept in an object store, not in a folder. */
+/** Whether the location is in an object store rather than a directory. */
 export const isObjectStore = (location: string): boolean => location.startsWith('s3://')
 
 /**
- * Opens the place that `--backup-dir` names. `member` is the one that writes there, and `ownDisk`
- * where it keeps its data; without it the backups are only read. Throws an Error that says what is
- * wrong with the location.
+ * Opens the location of `--backup-dir`. `member` is the member that writes to it, and `dataDisk`
+ * the disk of that member's data. Without a member the target is read-only. Throws if the location
+ * is invalid.
  */
 export async function openTarget(
   location: string,
   member?: string,
-  ownDisk?: OwnDisk,
+  dataDisk?: OwnDisk,
 ): Promise<BackupTarget> {
-  if (!isObjectStore(location)) return new FolderTarget(location, member, ownDisk)
+  if (!isObjectStore(location)) return new FolderTarget(location, member, dataDisk)
   const { openS3Target } = await import('./s3-target.js')
   return openS3Target(location, member)
 }

@@ -1,12 +1,12 @@
 import { stat, statfs } from 'node:fs/promises'
 
-/** What backups leave free on the disk of the member's data: room for two segments of its log, */
+/** Space that backups leave free on the member's data disk: enough for two WAL segments. */
 const RESERVED_BYTES = 128 * 1024 * 1024
-/** but of a small disk only this part. */
+/** On a small disk, at most this fraction is reserved. */
 const RESERVED_PART = 0.1
 const MEBIBYTE = 1024 * 1024
 
-/** Where a member keeps its data, and what is to stay free there. */
+/** The disk of a member's data directory, and the space to keep free on it. */
 export interface OwnDisk {
   readonly path: string
   /** Default 128 MiB, or a tenth of a smaller disk. */
@@ -14,19 +14,22 @@ export interface OwnDisk {
 }
 
 /**
- * Throws when a folder is on the disk of the member's data and that has little room left. A backup
- * can be made again, but a member that finds its disk full ends.
+ * Throws if `directory` is on the member's data disk and that disk is nearly full. A backup can be
+ * retried, but a member exits when its disk is full.
  */
-export async function assertRoom(folder: string, { path, reservedBytes }: OwnDisk): Promise<void> {
-  const [own, other] = await Promise.all([stat(path), stat(folder)])
+export async function assertRoom(
+  directory: string,
+  { path, reservedBytes }: OwnDisk,
+): Promise<void> {
+  const [own, other] = await Promise.all([stat(path), stat(directory)])
   if (own.dev !== other.dev) return
-  const { bavail, blocks, bsize } = await statfs(folder)
+  const { bavail, blocks, bsize } = await statfs(directory)
   const freeBytes = bavail * bsize
   const neededBytes = reservedBytes ?? Math.min(RESERVED_BYTES, blocks * bsize * RESERVED_PART)
   if (freeBytes >= neededBytes) return
   const [free, reserved] = [freeBytes, neededBytes].map((bytes) => Math.floor(bytes / MEBIBYTE))
   throw new Error(
     `only ${free} MiB are free on the disk of the member's data, which needs ${reserved} itself: ` +
-      'make room, or save to another disk',
+      'free some space, or save backups to another disk',
   )
 }

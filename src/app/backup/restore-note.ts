@@ -1,20 +1,20 @@
-/** Notes beside the backups of a folder when one of them was restored last. */
+/** A marker file among the backups that records when one of them was last restored. */
 import { timeOf, timeText } from './backup-names.js'
 import type { BackupTarget } from './backup-target.js'
 
-const NOTE = /^restored-(\d{8}T\d{6}\.\d{3}Z)$/
+const MARKER = /^restored-(\d{8}T\d{6}\.\d{3}Z)$/
 
 const timesIn = (names: readonly string[]): readonly (readonly [name: string, timeMs: number])[] =>
   names.flatMap((name) => {
-    const time = NOTE.exec(name)?.[1]
+    const time = MARKER.exec(name)?.[1]
     return time === undefined ? [] : [[name, timeOf(time)] as const]
   })
 
-/** When a backup was restored last; 0 = none was. `names` are those of the folder's files. */
+/** The time of the last restore, given the file names of the directory; 0 if there was none. */
 export const lastRestoreMs = (names: readonly string[]): number =>
   Math.max(0, ...timesIn(names).map(([, timeMs]) => timeMs))
 
-/** Notes a restore that has ended well, in place of the notes before it. */
+/** Records a successful restore and removes the older markers. */
 export async function noteRestore(target: BackupTarget, nowMs: number): Promise<void> {
   const earlier = timesIn(await target.list())
   const parts = [new TextEncoder().encode('a backup of this folder was restored\n')]

@@ -7,16 +7,16 @@ import {
   storeName,
 } from './backup-names.js'
 
-/** The stores, the newest last. One from the future is older: the clock was set back since. */
+/** Orders snapshots, newest last. Those dated in the future come first: the clock was set back. */
 export function byAge(stores: readonly StoreName[], nowMs: number): readonly StoreName[] {
   const isAhead = ({ timeMs }: StoreName): boolean => timeMs > nowMs
   return [...stores.filter(isAhead), ...stores.filter((store) => !isAhead(store))]
 }
 
 export interface Retention {
-  /** Whose files may be removed. */
+  /** Only this member's files may be removed. */
   readonly member: string
-  /** How many stores are kept. */
+  /** Number of backend snapshots to keep. */
   readonly retention: number
   /** The chain that is being written. */
   readonly chain: string | undefined
@@ -24,54 +24,58 @@ export interface Retention {
 }
 
 /**
- * Which files of one member need not be kept: all but the newest stores, and the log that none of
- * these needs. Files of other copies of its data directory may be given too: a history may begin in
- * them, for as long as they are among the newest.
+ * Returns the files of one member that can be deleted: all but the newest snapshots, and the WAL
+ * archive files that none of those needs. `all` may include files from other copies of the data
+ * directory: a timeline may start at their snapshots while those are among the newest.
  */
 export function superfluous(all: BackupFiles, options: Retention): readonly string[] {
   const { member, retention, chain, nowMs } = options
   const isOwn = (file: { readonly member: string }): boolean => file.member === member
-  const [stores, places, logs, starts] = [
+  const [stores, positions, logs, starts] = [
     ...[all.stores.filter(isOwn), all.places.filter(isOwn)],
     ...[all.logs.filter(isOwn), all.starts.filter(isOwn)],
   ] as const
   const newestOf = (some: readonly StoreName[]) => byAge(some, nowMs).slice(-retention)
   const kept = new Set(newestOf(stores).map(({ timeMs }) => timeMs))
-  const keptPlaces = places.filter(({ timeMs }) => kept.has(timeMs))
+  const keptPositions = positions.filter(({ timeMs }) => kept.has(timeMs))
   const newestOfAll = new Set(newestOf(all.stores).map(({ name }) => name))
   const before = all.places.filter(
-    (place) => !isOwn(place) && newestOfAll.has(storeName(place.member, place.timeMs)),
+    (position) => !isOwn(position) && newestOfAll.has(storeName(position.member, position.timeMs)),
   )
   const newest = new Map(logs.map((log) => [log.chain, log]))
   const firstOf = new Map(
     [...newest.keys()].map((one) => [
       one,
-      firstNeeded(one, [...keptPlaces, ...before], all.starts),
+      firstNeeded(one, [...keptPositions, ...before], all.starts),
     ]),
   )
   const isNeeded = (log: LogName): boolean => {
     const first = firstOf.get(log.chain)
     if (first === undefined) return log.chain === chain
-    // The newest one stays where nothing was written since: a restore knows the cluster by it.
+    // Keep the newest file even if nothing was written since: a restore reads the cluster id from
+    // it.
     return log.last > first || log === newest.get(log.chain)
   }
   const neededLogs = new Set(logs.filter(isNeeded))
-  const living = new Set([chain, ...[...neededLogs, ...keptPlaces].map((file) => file.chain)])
+  const liveChains = new Set([
+    chain,
+    ...[...neededLogs, ...keptPositions].map((file) => file.chain),
+  ])
   return [
     ...stores.filter(({ timeMs }) => !kept.has(timeMs)),
-    ...places.filter(({ timeMs }) => !kept.has(timeMs)),
+    ...positions.filter(({ timeMs }) => !kept.has(timeMs)),
     ...logs.filter((log) => !neededLogs.has(log)),
-    ...starts.filter((start) => !living.has(start.chain)),
+    ...starts.filter((start) => !liveChains.has(start.chain)),
   ].map(({ name }) => name)
 }
 
 /**
- * The entry behind which a chain is needed: that of the oldest of these stores in it, or in those
- * that it goes on from without a gap. Undefined when there is none.
+ * The index after which the entries of a chain are needed: that of the oldest given snapshot in the
+ * chain, or in an ancestor that it continues without a gap. Undefined if there is none.
  */
 export function firstNeeded(
   chain: string,
-  places: readonly PlaceName[],
+  positions: readonly PlaceName[],
   starts: readonly StartName[],
 ): number | undefined {
   const parents = new Map(starts.map((start) => [start.chain, start]))
@@ -79,9 +83,9 @@ export function firstNeeded(
   let [at, last]: [string | undefined, number] = [chain, Number.POSITIVE_INFINITY]
   for (const seen = new Set<string>(); at !== undefined && !seen.has(at); ) {
     seen.add(at)
-    for (const place of places) {
-      if (place.chain !== at || place.index > last) continue
-      first = Math.min(first ?? place.index, place.index)
+    for (const position of positions) {
+      if (position.chain !== at || position.index > last) continue
+      first = Math.min(first ?? position.index, position.index)
     }
     const before = parents.get(at)
     last = Math.min(last, before?.last ?? last)

@@ -1,20 +1,20 @@
-/** Where in an object store backups are, from `s3://bucket/prefix?endpoint=URL&region=NAME`. */
+/** A backup location in an object store: `s3://bucket/prefix?endpoint=URL&region=NAME`. */
 export interface S3Location {
   readonly bucket: string
-  /** In front of the names of the files; '' or ends in a slash. */
+  /** Prefix of the object keys; empty, or ends in a slash. */
   readonly prefix: string
-  /** undefined = as AWS's variables and files say, or that of AWS. */
+  /** Undefined means the endpoint from AWS's variables and files, or else AWS itself. */
   readonly endpoint: string | undefined
   readonly region: string | undefined
-  /** Whether the bucket is in the path of the URLs, not in their host name. */
+  /** Whether URLs have the bucket in their path rather than in their host name. */
   readonly isPathStyle: boolean
 }
 
 const PARAMETERS = ['endpoint', 'region', 'path-style']
 
 /**
- * Reads a location. `configured` is the endpoint that AWS's own settings name. Throws an Error that
- * says what is wrong with the location.
+ * Parses a location. `configured` is the endpoint from AWS's own settings. Throws if the location
+ * is invalid.
  */
 export function parseS3Location(text: string, configured: string | undefined): S3Location {
   const fail = (reason: string): Error => new Error(`backup location: ${reason}`)
@@ -23,7 +23,7 @@ export function parseS3Location(text: string, configured: string | undefined): S
     throw fail('expected s3://bucket/prefix?endpoint=URL&region=NAME&path-style=true')
   }
   if (`${parsed.username}${parsed.password}` !== '') {
-    throw fail('credentials belong into AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, not into it')
+    throw fail('credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, not in the URL')
   }
   const unknown = [...parsed.searchParams.keys()].find((name) => !PARAMETERS.includes(name))
   if (unknown !== undefined) {
@@ -38,13 +38,13 @@ export function parseS3Location(text: string, configured: string | undefined): S
     throw fail('its path-style must be true or false')
   }
   const path = decodeURIComponent(parsed.pathname).replace(/^\/+|\/+$/g, '')
-  // Servers other than AWS seldom have a host name for each bucket.
-  const isElsewhere = (endpoint ?? configured) !== undefined
+  // Servers other than AWS rarely have a host name per bucket.
+  const hasCustomEndpoint = (endpoint ?? configured) !== undefined
   return {
     bucket: parsed.host,
     prefix: path === '' ? '' : `${path}/`,
     endpoint,
     region: parsed.searchParams.get('region') ?? undefined,
-    isPathStyle: pathStyle === null ? isElsewhere : pathStyle === 'true',
+    isPathStyle: pathStyle === null ? hasCustomEndpoint : pathStyle === 'true',
   }
 }

@@ -2,28 +2,28 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 
 /**
- * What is used of `@aws-sdk/client-s3`. The package is large and few need it, so it is not
- * installed with this one, and nothing here may need it to be compiled.
+ * The part of `@aws-sdk/client-s3` that backups use. The package is large and rarely needed, so it
+ * is an optional peer dependency, and this code must compile without it.
  */
 
-/** A request whose answer has these fields. */
-export interface S3Command<Answer> {
-  readonly answer?: Answer
+/** A request, typed by its response. */
+export interface S3Command<Response> {
+  readonly response?: Response
 }
 
-/** Makes a request of its parameters, which are named as in S3's API. */
-type Request<Answer = unknown> = new (
+/** Creates a request from parameters that are named as in the S3 API. */
+type Request<Response = unknown> = new (
   parameters: Readonly<Record<string, unknown>>,
-) => S3Command<Answer>
+) => S3Command<Response>
 
 export interface S3Client {
-  send<Answer>(
-    command: S3Command<Answer>,
+  send<Response>(
+    command: S3Command<Response>,
     options?: { readonly abortSignal?: AbortSignal },
-  ): Promise<Answer>
+  ): Promise<Response>
   destroy(): void
   readonly config?: {
-    /** The endpoint of AWS's variables and files. */
+    /** The endpoint from AWS's environment variables and configuration files. */
     readonly serviceConfiguredEndpoint?: () => Promise<string | undefined>
   }
 }
@@ -54,23 +54,23 @@ export interface S3Sdk {
 const PACKAGE = '@aws-sdk/client-s3'
 
 /**
- * Where `npm install --global` puts packages. That of a system, such as Debian's package, finds
- * none beside itself.
+ * Where `npm install --global` puts packages. A system installation, such as the Debian package,
+ * has no node_modules directory in which to find the SDK.
  */
-const GLOBAL_FOLDERS = [join(dirname(process.execPath), '../lib'), '/usr/local/lib', '/usr/lib']
+const GLOBAL_DIRECTORIES = [join(dirname(process.execPath), '../lib'), '/usr/local/lib', '/usr/lib']
 
 /** Loads the package. Throws an Error that says how to install it when it is missing. */
 export function loadS3Sdk(
-  folders: readonly string[] = [import.meta.dirname, ...GLOBAL_FOLDERS],
+  directories: readonly string[] = [import.meta.dirname, ...GLOBAL_DIRECTORIES],
 ): S3Sdk {
   const require = createRequire(import.meta.url)
   try {
-    return require(require.resolve(PACKAGE, { paths: [...folders] })) as S3Sdk
+    return require(require.resolve(PACKAGE, { paths: [...directories] })) as S3Sdk
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error
     throw new Error(
       `backups in S3 need the package ${PACKAGE}: npm install --global ${PACKAGE}, or without ` +
-        '--global beside a package of npm',
+        '--global in the project that has etcd-server installed',
     )
   }
 }

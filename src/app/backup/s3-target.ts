@@ -7,18 +7,18 @@ import { parseS3Location, type S3Location } from './s3-location.js'
 import { loadS3Sdk, type S3Client, type S3Sdk } from './s3-sdk.js'
 import { assertSummed, SUM_BYTES, withSum } from './summed.js'
 
-/** Bytes of one part of an upload, and what an upload keeps in memory. S3 takes 10,000 parts. */
+/** Size of one part of a multipart upload, which is buffered in memory. S3 allows 10,000 parts. */
 const PART_BYTES = 8 * 1024 * 1024
 
-/** How long a connection may take, ms. */
-const CONNECT_MS = 5000
-/** How long a server may be silent, ms. */
-const SILENT_MS = 30_000
+/** Connect timeout, ms. */
+const CONNECT_TIMEOUT_MS = 5000
+/** Socket inactivity timeout, ms. */
+const SOCKET_TIMEOUT_MS = 30_000
 
-/** How often a download that broke off goes on where it was. */
+/** How many times an interrupted download is resumed. */
 const RESUMES_MAX = 5
 
-/** Opens `s3://bucket/prefix`; `member` is the one that writes there. */
+/** Opens `s3://bucket/prefix`. `member` is the member that writes to it. */
 export async function openS3Target(location: string, member?: string): Promise<BackupTarget> {
   const sdk = loadS3Sdk()
   setMissingHome()
@@ -27,21 +27,21 @@ export async function openS3Target(location: string, member?: string): Promise<B
     forcePathStyle: parsed.isPathStyle,
     ...(parsed.endpoint !== undefined && { endpoint: parsed.endpoint }),
     ...(parsed.region !== undefined && { region: parsed.region }),
-    // Many servers know only MD5, and each file has a SHA-256 of its own.
+    // Many servers support only MD5, and each file carries its own SHA-256.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    // Without these a call to a server that went silent would never end, nor would a stop.
-    requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENT_MS },
+    // Without timeouts, an unresponsive server would block the request, and shutdown, forever.
+    requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SOCKET_TIMEOUT_MS },
   })
   return new S3Target({ sdk, client, location: parsed, member })
 }
 
-/** The endpoint that AWS's variables and configuration file name, as the package reads them. */
+/** The endpoint from AWS's variables and configuration file, as the SDK resolves it. */
 async function configuredEndpoint(sdk: S3Sdk): Promise<string | undefined> {
   const client = new sdk.S3Client({})
   try {
     const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = process.env
-    // Versions of the package before 2025 read it later, and do not say it.
+    // SDK versions before 2025 resolve it later and do not expose it.
     const { serviceConfiguredEndpoint: ask } = client.config ?? {}
     return ask === undefined ? (AWS_ENDPOINT_URL_S3 ?? AWS_ENDPOINT_URL) : await ask()
   } finally {
@@ -49,7 +49,7 @@ async function configuredEndpoint(sdk: S3Sdk): Promise<string | undefined> {
   }
 }
 
-/** The package looks for AWS's files in the home, and fails where a user has none. */
+/** The SDK looks for AWS's files in the home directory, and fails if the user has none. */
 function setMissingHome(): void {
   try {
     homedir()
@@ -101,7 +101,7 @@ class S3Target implements BackupTarget {
     try {
       await assertSummed(this.read(name, signal), this.shown + name)
     } catch (error) {
-      // A stop ends only the reading: the server has compared each part with its MD5.
+      // A shutdown aborts only the verification: the server has checked the MD5 of each part.
       if (!signal.aborted) await this.remove(name)
       throw error
     }
@@ -118,20 +118,20 @@ class S3Target implements BackupTarget {
         }
         return
       } catch (error) {
-        // What never began has a reason that another try does not change.
+        // A download that never started is not retried: the cause would be the same.
         if (bytes === 0 || signal?.aborted === true) throw error
         resumes += 1
         if (resumes <= RESUMES_MAX) continue
         throw new Error(
           `the download of ${this.shown}${name} broke off after ${bytes} bytes, ${resumes} times ` +
-            `in all (${failureText(error)}): see to the connection, and run the command again`,
+            `in all (${failureText(error)}): check the connection and run the command again`,
           { cause: error },
         )
       }
     }
   }
 
-  /** The content of a file from a place on. */
+  /** The content of a file from byte offset `start`. */
   async #body(
     name: string,
     start: number,
@@ -159,7 +159,7 @@ class S3Target implements BackupTarget {
     return { Bucket: bucket, Key: prefix + name }
   }
 
-  /** A small file in one request, a larger one in parts of which one is in memory. */
+  /** Uploads a small file in one request, and a larger one in parts, buffering one at a time. */
   async #upload(
     name: string,
     blocks: AsyncIterable<Buffer>,
@@ -176,21 +176,21 @@ class S3Target implements BackupTarget {
       }
       const PartNumber = etags.length + 1
       const { ETag } = await client.send(
-        new sdk.UploadPartCommand({ ...at, ...summed(Body), PartNumber, UploadId: uploadId }),
+        new sdk.UploadPartCommand({ ...at, ...withMd5(Body), PartNumber, UploadId: uploadId }),
         { abortSignal },
       )
       etags.push({ ETag, PartNumber })
     }
     let total = 0
     try {
-      // All parts but the last have one size: some servers refuse others.
+      // All parts except the last have the same size, which some servers require.
       let rest: Buffer[] = []
       let bytes = 0
       for await (const block of blocks) {
         rest.push(block)
         bytes += block.length
         total += block.length
-        // What is left over goes into the next one, so that the last is never empty.
+        // The remainder goes into the next part, so that the last part is never empty.
         if (bytes <= PART_BYTES) continue
         const whole = Buffer.concat(rest)
         await sendPart(whole.subarray(0, PART_BYTES))
@@ -199,7 +199,7 @@ class S3Target implements BackupTarget {
       }
       const last = Buffer.concat(rest)
       if (etags.length === 0) {
-        await client.send(new sdk.PutObjectCommand({ ...at, ...summed(last) }), { abortSignal })
+        await client.send(new sdk.PutObjectCommand({ ...at, ...withMd5(last) }), { abortSignal })
         return total
       }
       await sendPart(last)
@@ -218,11 +218,11 @@ class S3Target implements BackupTarget {
     return total
   }
 
-  /** Parts of an upload that a crash cut off would be paid for until they are given up. */
+  /** The parts of an upload that a crash interrupted are billed until the upload is aborted. */
   async #abortUnfinished(abortSignal: AbortSignal): Promise<void> {
     const { sdk, client, location, member } = this.#parts
     const own = { Bucket: location.bucket, Prefix: `${location.prefix}etcd-${member}-` }
-    // Some servers do not list them: backups go on without.
+    // Some servers cannot list uploads. Backups work without this cleanup.
     const listed = await client
       .send(new sdk.ListMultipartUploadsCommand(own), { abortSignal })
       .catch(() => undefined)
@@ -235,15 +235,15 @@ class S3Target implements BackupTarget {
   async #abort(Key: string, UploadId: string): Promise<void> {
     const { sdk, client, location } = this.#parts
     const upload = { Bucket: location.bucket, Key, UploadId }
-    // The server may be away: then the next start does it.
-    const abortSignal = AbortSignal.timeout(CONNECT_MS)
+    // If the server is unreachable, the next start aborts the upload.
+    const abortSignal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
     await client
       .send(new sdk.AbortMultipartUploadCommand(upload), { abortSignal })
       .catch(() => undefined)
   }
 }
 
-const summed = (Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: string } => ({
+const withMd5 = (Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: string } => ({
   Body,
   ContentMD5: createHash('md5').update(Body).digest('base64'),
 })

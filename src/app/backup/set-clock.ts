@@ -1,51 +1,51 @@
 import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 
-/** Clocks are corrected by less all the time, ms. */
+/** Smaller corrections of the clock are routine and do not count as steps, ms. */
 const TOLERATED_MS = 1000
 
-/** How far a clock had been set when a run of the member noted it. */
+/** The sum of clock steps as a process of the member saved it. */
 export interface ClockMark {
-  /** The run of the machine; '' = unknown. */
+  /** The boot id of the machine; empty if unknown. */
   readonly boot: string
-  /** When the machine began to run, by this clock. */
+  /** When the machine booted, by the wall clock. */
   readonly bootMs: number
   readonly setMs: number
 }
 
 export interface ClockSources {
   readonly wallMs: () => number
-  /** Never goes back, and counts from anywhere; it may stand still while the machine sleeps. */
+  /** A monotonic clock with an arbitrary origin. It may stop while the machine is suspended. */
   readonly steadyMs: () => number
-  /** Which run of the machine this is, and for how long it has run, sleep included. */
+  /** The machine's boot id and its uptime, including time spent suspended. */
   readonly machine?: () => { readonly boot: string; readonly upMs: number }
 }
 
 /**
- * A wall clock that knows by how much it was set. Times that it gave before and after cannot be
- * compared without that: where a slow clock was put right, an hour may be in them twice, or never.
+ * A wall clock that tracks by how much it has been stepped. Timestamps from before and after a step
+ * cannot be compared without that: after a correction, an hour may occur twice or not at all.
  */
 export class SetClock {
   readonly #sources: Required<ClockSources>
   #offsetMs: number
   #mark: ClockMark
 
-  /** `noted` is the mark of an earlier run: the clock may have been set since. */
-  constructor(sources: ClockSources, noted?: ClockMark) {
+  /** `saved` is the mark of the previous process. The clock may have been stepped since. */
+  constructor(sources: ClockSources, saved?: ClockMark) {
     this.#sources = { machine: thisMachine, ...sources }
     this.#offsetMs = sources.wallMs() - sources.steadyMs()
     const now = this.#boot()
-    const isSameRun = noted !== undefined && noted.boot !== '' && noted.boot === now.boot
-    const stepMs = isSameRun ? stepOf(now.bootMs - noted.bootMs) : 0
-    this.#mark = { ...now, setMs: stepOf((noted?.setMs ?? 0) + stepMs) }
+    const isSameBoot = saved !== undefined && saved.boot !== '' && saved.boot === now.boot
+    const stepMs = isSameBoot ? stepOf(now.bootMs - saved.bootMs) : 0
+    this.#mark = { ...now, setMs: stepOf((saved?.setMs ?? 0) + stepMs) }
   }
 
-  /** What to note for the next run. */
+  /** The state to save for the next process. */
   get mark(): ClockMark {
     return this.#mark
   }
 
-  /** The time, and by how much the clock has been set in all, forward counted up. */
+  /** The current time, and the sum of all clock steps (positive means forward). */
   now(): { readonly timeMs: number; readonly setMs: number } {
     const { steadyMs, wallMs } = this.#sources
     const timeMs = wallMs()
@@ -54,9 +54,9 @@ export class SetClock {
     this.#offsetMs = offsetMs
     if (seenMs !== 0) {
       const now = this.#boot()
-      // A machine that slept has another time too, and its clock was not set.
+      // A suspend also changes the offset between the two clocks, but is not a step.
       const stepMs = now.boot === '' ? seenMs : stepOf(now.bootMs - this.#mark.bootMs)
-      // What is left when a clock was put right is no setting.
+      // A small remainder after a step was undone counts as zero.
       this.#mark = { ...now, setMs: stepOf(this.#mark.setMs + stepMs) }
     }
     return { timeMs, setMs: this.#mark.setMs }
@@ -75,7 +75,7 @@ function thisMachine(): { readonly boot: string; readonly upMs: number } {
   try {
     boot = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()
   } catch {
-    // Only Linux has it.
+    // Only Linux has a boot id.
   }
   return { boot, upMs: uptime() * 1000 }
 }

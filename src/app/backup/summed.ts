@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { NextPart } from './backup-target.js'
 
-/** SHA-256 behind every file of a backup. */
+/** Size of the SHA-256 that ends every backup file. */
 export const SUM_BYTES = 32
-/** Bytes that are handled at once: so many are hashed within a millisecond or two. */
+/** Block size, bytes. Hashing one block takes a millisecond or two. */
 const BLOCK_BYTES = 1024 * 1024
 
-/** The parts in larger blocks, and their SHA-256 at last. */
+/** Yields the chunks regrouped into blocks, followed by their SHA-256. */
 export async function* withSum(next: NextPart, signal: AbortSignal): AsyncGenerator<Buffer> {
   const hash = createHash('sha256')
   let parts: Uint8Array[] = []
@@ -32,7 +32,7 @@ export async function* withSum(next: NextPart, signal: AbortSignal): AsyncGenera
   yield hash.digest()
 }
 
-/** The content of a file in front of its SHA-256. Throws at the end when that does not fit. */
+/** Yields the content of a file without its SHA-256. Throws at the end on a checksum mismatch. */
 export async function* summedContent(
   parts: AsyncIterable<Uint8Array>,
   name: string,
@@ -51,23 +51,23 @@ export async function* summedContent(
   if (last.length !== SUM_BYTES || !hash.digest().equals(last)) throw new DamagedBackup(name)
 }
 
-/** The whole content of a small file in front of its SHA-256. Throws when that does not fit. */
+/** Reads a small file and returns its content without the SHA-256. Throws on a mismatch. */
 export async function readSummed(parts: AsyncIterable<Uint8Array>, name: string): Promise<Buffer> {
   const content: Buffer[] = []
   for await (const part of summedContent(parts, name)) content.push(part)
   return Buffer.concat(content)
 }
 
-/** A file of a backup is not what was written. */
+/** A backup file does not match its checksum. */
 export class DamagedBackup extends Error {
-  override readonly name = 'DamagedBackup'
+  override readonly name = 'CorruptBackupError'
 
   constructor(file: string) {
-    super(`${file} is damaged: its content does not fit its checksum`)
+    super(`${file} is corrupt: its content does not match its checksum`)
   }
 }
 
-/** Reads a file to its end. Throws when it is not whole. */
+/** Reads a file to its end. Throws on a checksum mismatch. */
 export async function assertSummed(parts: AsyncIterable<Uint8Array>, name: string): Promise<void> {
   const content = summedContent(parts, name)
   while ((await content.next()).done !== true);

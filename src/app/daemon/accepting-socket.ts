@@ -7,9 +7,9 @@ import type { Log } from '../../ports/log.js'
 import { bind, type ListenAddress } from './bind.js'
 import type { ConnectionLimit, Gate } from './connection-limit.js'
 
-/** Between two TCP keep-alive probes of an idle connection, as Go's, ms. */
+/** TCP keep-alive interval of an idle connection, as in Go, ms. */
 const KEEP_ALIVE_MS = 30_000
-/** Between two attempts to get a lost port back, ms. */
+/** Delay between attempts to bind a lost port again, ms. */
 const REBIND_PAUSE_MS = 1000
 
 export interface AcceptingSocketOptions {
@@ -17,15 +17,15 @@ export interface AcceptingSocketOptions {
   readonly log: Log
   /** Default none. */
   readonly limit?: ConnectionLimit | undefined
-  /** Whether others may listen on the same port. Default false. */
+  /** Sets SO_REUSEPORT. Default: false. */
   readonly reusePort?: boolean | undefined
-  /** Takes a connection, of which nothing was read. */
+  /** Receives a new connection, from which nothing has been read. */
   readonly onConnection: (socket: Socket) => void
 }
 
 /**
- * A listening socket that accepts while there is room for another connection; clients beyond that
- * wait in the system's queue. States: bound → accepting ↔ paused → closed.
+ * A listening socket that stops accepting at the connection limit. Further clients wait in the
+ * kernel's accept queue. States: bound → accepting ↔ paused → closed.
  */
 export class AcceptingSocket implements Gate {
   readonly #options: AcceptingSocketOptions
@@ -43,7 +43,9 @@ export class AcceptingSocket implements Gate {
     this.#server = createServer({ ...kept, pauseOnConnect: true }, (socket) => this.#accept(socket))
   }
 
-  /** Binds the address and accepts. Rejects with the system's reason, e.g. address in use. */
+  /**
+   * Binds the address and accepts. Rejects with the system error, such as "address already in use".
+   */
   async listen(): Promise<void> {
     const { log, limit } = this.#options
     await bind(this.#server, this.#address, this.#options.reusePort)
@@ -52,13 +54,13 @@ export class AcceptingSocket implements Gate {
     limit?.join(this)
   }
 
-  /** `host:port` actually bound (the port may have been 0), or the socket's path. */
+  /** The bound `host:port` (with the actual port in place of 0), or the socket's path. */
   get boundAddress(): string {
     return this.#boundAddress
   }
 
   pause(): void {
-    // Closing a unix socket removes its file, so no one could wait there.
+    // Closing a unix socket removes its file, so clients could not wait on it.
     if (this.#isClosed || this.#keeper !== undefined || this.#address.kind === 'unix') return
     this.#keeper = BacklogKeeper.hold(this.#server)
   }
@@ -74,7 +76,7 @@ export class AcceptingSocket implements Gate {
       .finally(() => {
         this.#isResuming = false
         this.#keeper = undefined
-        // Those who waited may have taken all the room.
+        // The queued connections may have reached the limit again.
         if (this.#options.limit?.isFull === true) this.pause()
       })
   }
@@ -91,7 +93,7 @@ export class AcceptingSocket implements Gate {
     else if (!isBack) await this.#bindAgain()
   }
 
-  /** Another program may have taken the port meanwhile: tries until it is free. */
+  /** Retries until the port is free: another program may have bound it meanwhile. */
   async #bindAgain(): Promise<void> {
     while (!this.#isClosed) {
       try {
@@ -110,7 +112,7 @@ export class AcceptingSocket implements Gate {
     const { limit, onConnection } = this.#options
     socket.on('error', () => socket.destroy())
     if (limit !== undefined) {
-      // Where no one can wait there is no room for more.
+      // If clients cannot wait in the accept queue, excess connections are closed.
       if (limit.isFull && this.#keeper === undefined) {
         socket.destroy()
         return

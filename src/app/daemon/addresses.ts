@@ -1,7 +1,7 @@
 import { isSocket, type ServerUrl } from '../config/server-url.js'
 import type { ListenAddress } from './bind.js'
 
-/** Where a URL says to listen. */
+/** The address to listen on for a URL. */
 export function listenAddressOf(url: ServerUrl): ListenAddress {
   if (isSocket(url)) return { kind: 'unix', path: url.host + url.path }
   const colon = url.host.lastIndexOf(':')
@@ -9,7 +9,7 @@ export function listenAddressOf(url: ServerUrl): ListenAddress {
   return { kind: 'tcp', host, port: Number(url.host.slice(colon + 1)) }
 }
 
-/** Host names and addresses in URLs, each once: what a self-signed certificate is made for. */
+/** The distinct hosts of `urls`, which a self-signed certificate must cover. */
 export function hostsOf(urls: readonly ServerUrl[]): readonly string[] {
   const hosts = urls
     .filter((url) => !isSocket(url))

@@ -2,7 +2,7 @@ import { AppendRate, FollowerStatistics, type TrafficStatistics } from '../../ap
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { Clock } from '../../ports/clock.js'
 
-/** MsgApp traffic of this member as `/v2/stats` shows it; fed by the peer transport. */
+/** This member's MsgApp traffic for `/v2/stats`. The peer transport reports it. */
 export class AppendTraffic {
   readonly #clock: Clock
   readonly #sent = new AppendRate()
@@ -36,7 +36,7 @@ export class AppendTraffic {
     }
   }
 
-  /** By member id as etcd prints it. */
+  /** Keyed by member id in hex. */
   get followers(): ReadonlyMap<string, FollowerStatistics> {
     return new Map([...this.#followers].map(([id, statistics]) => [idToHex(id), statistics]))
   }

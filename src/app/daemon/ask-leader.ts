@@ -11,7 +11,9 @@ import {
 } from '../../net/peer/leader-calls.js'
 import type { Log } from '../../ports/log.js'
 
-/** Narrows what went wrong to the codes that a caller can act on; anything else is a time-out. */
+/**
+ * Maps an error to one of the codes that the caller handles. Any other error counts as a timeout.
+ */
 function codeAmong<Code extends ErrorCode>(
   error: unknown,
   known: readonly Code[],
@@ -29,8 +31,8 @@ const PROMOTE_CODES = [
 ] as const
 
 /**
- * The member's calls to its leader and peers, over HTTP on their peer ports. `knownVersion` spares
- * the question for the version of a member whose streams have named it.
+ * The member's HTTP calls to the peer ports of its leader and peers. `knownVersion` avoids a
+ * version request to a member whose Raft streams have already reported it.
  */
 export function createLeaderCalls(
   options: () => CallOptions,
@@ -46,12 +48,12 @@ export function createLeaderCalls(
     },
     timeToLive(urls, { id, keys }, done) {
       postLeaseTimeToLive(urls, { ID: leaseId(id), keys }, options()).then(
-        (answer) =>
+        (response) =>
           done({
             kind: 'found',
-            ttlSeconds: answer.TTL,
-            grantedTtlSeconds: answer.grantedTTL,
-            keys: answer.keys.map(latin1FromBytes),
+            ttlSeconds: response.TTL,
+            grantedTtlSeconds: response.grantedTTL,
+            keys: response.keys.map(latin1FromBytes),
           }),
         (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
       )
@@ -63,7 +65,7 @@ export function createLeaderCalls(
       )
     },
     versions(members, done) {
-      const asked = members.map(async ({ id, peerUrls }) => {
+      const requests = members.map(async ({ id, peerUrls }) => {
         const known = knownVersion(id)
         if (known !== undefined) return known
         const remote = { 'remote-member-id': idToHex(id) }
@@ -75,11 +77,11 @@ export function createLeaderCalls(
         if (versions === undefined) log.warn('failed to get version', { ...remote, error: last })
         return versions?.etcdserver
       })
-      void Promise.all(asked).then(done)
+      void Promise.all(requests).then(done)
     },
     silences(members, done) {
-      const asked = members.map(({ peerUrls }) => getSilences(peerUrls, options()))
-      void Promise.all(asked).then(done)
+      const requests = members.map(({ peerUrls }) => getSilences(peerUrls, options()))
+      void Promise.all(requests).then(done)
     },
   }
 }

@@ -22,11 +22,11 @@ export interface TokenParts {
   readonly log: Log
   readonly clock: Clock
   readonly entropy: Entropy
-  /** Of the member that the tokens are for. */
+  /** The applied index of the member that issues the tokens. */
   readonly appliedIndex: () => number
 }
 
-/** The tokens that `--auth-token` asks for. Throws with etcd's words when they cannot be made. */
+/** Creates the token provider of `--auth-token`. Throws with etcd's message if it is invalid. */
 export function createTokens(parts: TokenParts): TokenProvider {
   const { config, log, clock, entropy, appliedIndex } = parts
   const { kind } = config.authToken
@@ -64,7 +64,7 @@ interface ReadOptions {
   readonly files: KeyFiles
 }
 
-/** The log has the reason, as with etcd: the start ends with the same words for all of them. */
+/** As in etcd, the cause is logged, and startup fails with the same message for every cause. */
 function readOptions(options: ReadonlyMap<string, string>, log: Log): ReadOptions {
   const get = (name: string): string => options.get(name) ?? ''
   const fileOf = (name: string): Buffer =>
@@ -72,7 +72,7 @@ function readOptions(options: ReadonlyMap<string, string>, log: Log): ReadOption
   try {
     const ttl = parseDurationMs(get('ttl') || JWT_TTL_DEFAULT)
     if (ttl.kind === 'refused') throw new Error(ttl.reason)
-    if (ttl.value <= 0) throw new Error(`a token would end before it is used: ttl=${get('ttl')}`)
+    if (ttl.value <= 0) throw new Error(`a token would expire immediately: ttl=${get('ttl')}`)
     const files = { publicKey: fileOf('pub-key'), privateKey: fileOf('priv-key') }
     const method = findJwtMethod(get('sign-method'))
     if (method === undefined) throw new Error('auth: invalid auth signature method')
@@ -98,14 +98,14 @@ function keysOf(method: JwtMethod, { publicKey, privateKey }: KeyFiles, log: Log
   }
   const signingKey = keyFrom(createPrivateKey, privateKey, method)
   const verifyingKey = createPublicKey(signingKey)
-  // As with etcd 3.5 the private key counts; other members may have another one.
+  // As in etcd 3.5, the private key takes precedence. Other members may have a different key.
   if (given !== undefined && !given.equals(verifyingKey)) {
     log.warn("auth: public and private keys don't match; the private one is used")
   }
   return { verifyingKey, signingKey }
 }
 
-/** Throws when the key is of another kind than the method signs with. */
+/** Throws if the key type does not match the signing method. */
 function keyFrom(
   read: (pem: Buffer) => KeyObject,
   pem: Buffer,
@@ -125,6 +125,6 @@ function readKey(read: (pem: Buffer) => KeyObject, pem: Buffer, method: string):
   try {
     return read(pem)
   } catch (cause) {
-    throw new Error(`auth: the key for ${method} is not one in PEM`, { cause })
+    throw new Error(`auth: the key for ${method} is not a PEM key`, { cause })
   }
 }

@@ -12,7 +12,7 @@ const SAMPLES_PER_INTERVAL = 10
 const REVISION_INTERVAL_MS = 300_000
 
 /**
- * Compacts without being asked, on the leader only: by age, or by number of revisions.
+ * Compacts the MVCC store automatically, by age or by number of revisions. Only the leader acts.
  */
 export class AutoCompactor {
   readonly #member: Member

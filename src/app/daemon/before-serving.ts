@@ -1,4 +1,4 @@
-/** What a restored member is checked for, and done to it, before it serves clients. */
+/** The part of a restored member that the checks and the defragmentation at startup need. */
 import { applyV2Request } from '../../core/v2store/apply-request.js'
 import type { V2Store } from '../../core/v2store/store.js'
 import type { Member } from '../../member/member.js'
@@ -6,7 +6,7 @@ import type { Log } from '../../ports/log.js'
 import { openEntry } from '../../wire/raft-envelope.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { ServerConfig } from '../config/server-config.js'
-import { BootstrapError } from './find-start.js'
+import { BootstrapError } from './bootstrap-error.js'
 
 interface PreparedMember extends Pick<Member, 'defragment'> {
   readonly backend: Pick<Member['backend'], 'sizeBytes' | 'inUseBytes'>
@@ -16,9 +16,9 @@ interface PreparedMember extends Pick<Member, 'defragment'> {
 type PrepareConfig = Pick<ServerConfig, 'v2Deprecation' | 'bootstrapDefragmentationBytes'>
 
 /**
- * Throws a BootstrapError when the member has keys that the v2 API can no longer reach: they are
- * refused rather than forgotten. To be asked once the log is applied, which brings those keys. As
- * in etcd, the text says where they were found: without a snapshot it can only be the log.
+ * Throws a BootstrapError if the member has v2 keys although the v2 API is deprecated, so that they
+ * are not dropped silently. Call it after the Raft log is applied, which creates those keys. As in
+ * etcd, the message says where they were found: without a snapshot, that can only be the WAL.
  */
 export function checkV2Content(
   member: Pick<PreparedMember, 'state'>,
@@ -40,8 +40,8 @@ export function checkV2Content(
 }
 
 /**
- * The same refusal before the log is applied, for a start that takes all of its log for committed.
- * Cost: a copy of the v2 tree and a look at each entry, in the stages that refuse.
+ * The same check before the Raft log is applied, for a start that treats the whole log as
+ * committed. In the stages that reject v2 content, it copies the v2 store and decodes every entry.
  */
 export function checkV2ContentAhead(
   member: { readonly state: { readonly v2: V2Store }; readonly entries: readonly Entry[] },
@@ -54,13 +54,13 @@ export function checkV2ContentAhead(
   const v2 = member.state.v2.clone()
   for (const { type, data } of member.entries) {
     const opened = type === 'EntryNormal' ? openEntry(data) : undefined
-    // Keys expire by entries of the log: the time only gives answers their TTL.
+    // Keys expire through log entries. The time only affects the TTL in responses.
     if (opened?.kind === 'v2') applyV2Request(v2, opened.request, 0)
   }
   checkV2Content({ state: { v2 } }, config, log, hasSnapshot)
 }
 
-/** Rewrites the store when that frees as many bytes as the operator asks for. */
+/** Defragments the backend if that frees at least the configured number of bytes. */
 export async function maybeDefragment(
   member: PreparedMember,
   config: PrepareConfig,

@@ -8,10 +8,10 @@ export type ListenAddress =
   | { readonly kind: 'tcp'; readonly host: string; readonly port: number }
   | { readonly kind: 'unix'; readonly path: string }
 
-/** Connections that the system may keep until we accept them; it has a limit of its own. */
+/** Length of the kernel's accept queue. The kernel may cap it. */
 const BACKLOG = 4096
 
-/** The system's reasons in the words that operators of etcd know. */
+/** Bind errors in Go's wording, which etcd operators know. */
 const BIND_REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'bind: address already in use',
   EADDRNOTAVAIL: 'bind: cannot assign requested address',
@@ -27,8 +27,8 @@ export function bindError(address: ListenAddress, cause: NodeJS.ErrnoException):
 }
 
 /**
- * Lets a server listen on an address; with `reusePort` others may do so too, where Node.js can.
- * Rejects with the system's reason.
+ * Makes `server` listen on `address`. `reusePort` sets SO_REUSEPORT if Node.js supports it. Rejects
+ * with the system error.
  */
 export async function bind(
   server: Server,
@@ -36,20 +36,20 @@ export async function bind(
   reusePort = false,
 ): Promise<void> {
   if (address.kind === 'unix') removeStaleSocket(address.path)
-  // As Go: all addresses are those of IPv6 too, where the machine has it.
+  // As in Go, the wildcard address includes IPv6 if the machine has it.
   const isAny = address.kind === 'tcp' && (address.host === '' || address.host === '0.0.0.0')
   const host = address.kind === 'unix' || isAny ? undefined : await addressOf(address.host)
   await new Promise<void>((resolve, reject) => {
-    const refuse = (error: NodeJS.ErrnoException): void => reject(bindError(address, error))
-    server.once('error', refuse)
+    const onError = (error: NodeJS.ErrnoException): void => reject(bindError(address, error))
+    server.once('error', onError)
     const done = (): void => {
-      server.off('error', refuse)
+      server.off('error', onError)
       resolve()
     }
     if (address.kind === 'unix') server.listen(address.path, done)
     else {
       const { port } = address
-      // Node.js 20 does not know it, and its types neither.
+      // Node.js 20 and its types do not have this option.
       const shared = reusePort ? { reusePort } : {}
       const where = host === undefined ? {} : { host }
       server.listen({ port, backlog: BACKLOG, ...shared, ...where }, done)
@@ -59,8 +59,8 @@ export async function bind(
 }
 
 /**
- * The socket file that a killed process leaves would make listen fail. As in etcd, a file in use is
- * replaced too.
+ * A socket file left by a killed process would make listen fail. As in etcd, a socket that is in
+ * use is replaced too.
  */
 function removeStaleSocket(path: string): void {
   try {

@@ -4,7 +4,7 @@ import { isSocket, type ServerUrl, splitHostPort } from '../config/server-url.js
 
 const isAnyPort = (url: ServerUrl): boolean => !isSocket(url) && url.host.endsWith(':0')
 
-/** The same URL with the port that the system chose for it, when its own is 0. */
+/** Replaces port 0 in a URL with the port that was bound. */
 export function withPortOf(url: ServerUrl, boundAddress: string): ServerUrl {
   const bound = splitHostPort(boundAddress)
   if (!isAnyPort(url) || bound.kind === 'refused') return url
@@ -12,12 +12,12 @@ export function withPortOf(url: ServerUrl, boundAddress: string): ServerUrl {
   return { ...url, host, text: url.text.replace(url.host, () => host) }
 }
 
-/** Where port 0 is advertised, that of the listener in the same place of the list is meant. */
+/** An advertised port 0 stands for the port of the listener at the same position in the list. */
 function advertised(urls: readonly ServerUrl[], bound: readonly ServerUrl[]): readonly ServerUrl[] {
   return urls.map((url, at) => withPortOf(url, (bound[at] ?? bound[0])?.host ?? ''))
 }
 
-/** The configuration whose advertised URLs have the ports that were bound in place of port 0. */
+/** Returns the configuration with port 0 in its advertised URLs replaced by the bound ports. */
 export function withBoundPorts(
   config: ServerConfig,
   bound: Readonly<{ clients: readonly ServerUrl[]; peers: readonly ServerUrl[] }>,

@@ -4,10 +4,10 @@ import type { Log } from '../../ports/log.js'
 import type { Identities } from './daemon-tls.js'
 
 const HOUR_MS = 3_600_000
-/** How long before its end a certificate is warned of. */
+/** How long before a certificate expires the warning is logged. */
 const WARNING_MS = 24 * HOUR_MS
 
-interface Surroundings {
+interface Dependencies {
   readonly metrics: Metrics
   readonly log: Log
   readonly every: (intervalMs: number, work: () => void) => void
@@ -15,23 +15,23 @@ interface Surroundings {
 }
 
 /**
- * Shows when this member's certificates end, and warns once of each that has less than a day left:
- * files that were renewed in time are taken up by themselves.
+ * Exports the expiry time of this member's certificates as a metric, and warns once about each that
+ * expires within a day. Renewed files are reloaded automatically.
  */
 export function watchCertificateEnds(
   identities: Identities,
-  { metrics, log, every, wallMs }: Surroundings,
+  { metrics, log, every, wallMs }: Dependencies,
 ): void {
   const sides = Object.entries(identities) as [keyof Identities, TlsIdentity | undefined][]
   const warnedOf = new Map<string, number>()
-  const look = (): void => {
+  const check = (): void => {
     for (const [side, identity] of sides) {
       if (identity === undefined) continue
       const { file, endMs } = identity.firstEnd()
       const leftMs = endMs - wallMs()
       if (leftMs > WARNING_MS || warnedOf.get(side) === endMs) continue
       warnedOf.set(side, endMs)
-      log.warn(leftMs > 0 ? 'certificate ends soon' : 'certificate has ended', {
+      log.warn(leftMs > 0 ? 'certificate expires soon' : 'certificate has expired', {
         side,
         'cert-file': file,
         'not-after': new Date(endMs).toISOString(),
@@ -45,6 +45,6 @@ export function watchCertificateEnds(
       metrics.set('etcd_server_certificate_end_timestamp_seconds', seconds, { side })
     }
   })
-  look()
-  every(HOUR_MS, look)
+  check()
+  every(HOUR_MS, check)
 }

@@ -25,9 +25,9 @@ export interface ClientPagesOptions {
     'corsOrigins' | 'hostWhitelist' | 'enableConsole' | 'enablePprof'
   >
   readonly source: OpsSource
-  /** undefined = the API is off. */
+  /** Undefined if the v2 API is disabled. */
   readonly v2: V2Handler | undefined
-  /** undefined = the API is off. */
+  /** Undefined if the gateway is disabled. */
   readonly gateway: Gateway | undefined
   readonly openAnswers: OpenAnswers
   readonly log: Log
@@ -35,15 +35,16 @@ export interface ClientPagesOptions {
 
 export interface ClientPages {
   readonly app: FastifyInstance
-  /** Takes a connection that speaks HTTP/1. */
+  /** Serves an HTTP/1 connection. */
   readonly http1: (socket: Socket) => void
 }
 
 /**
- * Everything that clients get by HTTP/1. A request goes to the first of these that takes it:
- * 1. the fast lane, for plain requests of v2 keys and for quick calls of the gateway;
- * 2. the door to web sockets, for streams of the gateway;
- * 3. the other requests of v2, in front of a router that would refuse some of them;
+ * Creates everything that clients reach over HTTP/1. A request goes to the first of these that
+ * accepts it:
+ * 1. the fast path, for simple v2 key requests and short gateway calls;
+ * 2. the WebSocket upgrade, for gateway streams;
+ * 3. the other v2 requests, ahead of the router, which would reject some of them;
  * 4. the routes: front page, health, version, metrics, profiles, the gateway and the console.
  */
 export async function createClientPages(options: ClientPagesOptions): Promise<ClientPages> {

@@ -50,12 +50,12 @@ import { keyFigures } from './v2-figures.js'
 import { v3Methods } from './v3-methods.js'
 import { verifiedNames } from './verified-names.js'
 
-/** What bcrypt costs in etcd's v2 API, whatever --bcrypt-cost says. */
+/** The bcrypt cost of etcd's v2 API, which ignores --bcrypt-cost. */
 const V2_PASSWORD_COST = 10
-/** How long clients may take for answers that were begun when the server stops, ms. */
-const ARRIVAL_GRACE_MS = 5000
-/** What large answers may take of the memory before they are read as they are sent. */
-const ANSWERS_SHARE = 1 / 16
+/** How long clients may take at shutdown to receive responses that are in flight, ms. */
+const DELIVERY_GRACE_MS = 5000
+/** Fraction of memory that large responses may occupy before further ones are streamed. */
+const RESPONSE_MEMORY_SHARE = 1 / 16
 
 export interface ClientPortOptions {
   readonly config: ServerConfig
@@ -66,7 +66,7 @@ export interface ClientPortOptions {
   readonly clock: Clock
 }
 
-/** What the port serves from, once it is there. */
+/** What the client port needs to serve requests. It exists once the member has started. */
 export interface ClientService {
   readonly member: Member
   readonly guard: LeaderGuard
@@ -75,13 +75,13 @@ export interface ClientService {
   readonly audit: AuditLog | undefined
   readonly tracing: Tracing | undefined
   readonly overview: OverviewSource
-  /** Calls the API before any client can. */
-  readonly beforeOpening: (channel: MemoryChannel) => Promise<void>
-  /** undefined = memory has no limit. */
+  /** Runs before any client is served, with access to the API. */
+  readonly beforeServing: (channel: MemoryChannel) => Promise<void>
+  /** Undefined if there is no memory limit. */
   readonly memory: MemoryGuard | undefined
 }
 
-/** Everything that clients connect to: gRPC and pages, pages alone, and metrics. */
+/** The listeners for clients: the main port (gRPC and HTTP), HTTP-only ports and metrics ports. */
 export class ClientPort {
   readonly #options: ClientPortOptions
   /** By default all protocols share one port. */
@@ -92,12 +92,12 @@ export class ClientPort {
   readonly #apps: FastifyInstance[] = []
   readonly #openAnswers = new OpenAnswers()
   readonly #clientRequests = new ClientRequests()
-  #answers = new AnswerRoom(totalmem() * ANSWERS_SHARE)
+  #responseBudget = new AnswerRoom(totalmem() * RESPONSE_MEMORY_SHARE)
   readonly #onCallError = (error: unknown): void =>
     this.#options.log.error('a call failed', { error: DaemonError.from(error).cause ?? error })
   readonly #startedMs: number
   #limits: ConnectionLimits | undefined
-  /** undefined = this thread serves all connections. */
+  /** Undefined if the main thread serves all connections. */
   #threads: ClientThreads | undefined
   #member: Member | undefined
   #grpc: GrpcServer | undefined
@@ -109,11 +109,11 @@ export class ClientPort {
     this.#options = options
     const { bcryptCost: cost, memoryLimitBytes } = options.config
     const hasMemory = memoryBudget(memoryLimit(memoryLimitBytes)) === undefined
-    this.#passwords = new PasswordThreads({ cost, isKept: () => hasMemory && this.#hasUsers })
+    this.#passwords = new PasswordThreads({ cost, isKept: () => hasMemory && this.#isAuthEnabled })
     this.#startedMs = options.clock.wallMs()
   }
 
-  /** Binds all addresses; who connects waits for `serve`. Rejects with the system's reason. */
+  /** Binds all addresses. Connections wait until `serve`. Rejects with the system error. */
   async bind(limits: ConnectionLimits): Promise<void> {
     const { config, log } = this.#options
     this.#limits = limits
@@ -129,12 +129,12 @@ export class ClientPort {
     await this.#metricsOnly.bind(config.listenMetricsUrls, { ...options, limit })
   }
 
-  /** Serves the gRPC API, on other ports too; undefined before `serve`. */
+  /** The gRPC server, which the peer port uses too; undefined before `serve`. */
   get grpc(): GrpcServer | undefined {
     return this.#grpc
   }
 
-  /** The same API without a socket; undefined before `serve`. */
+  /** An in-process channel to the same API; undefined before `serve`. */
   get channel(): MemoryChannel | undefined {
     return this.#channel
   }
@@ -144,12 +144,12 @@ export class ClientPort {
     return this.#main.boundUrls
   }
 
-  /** As bound: ports that were 0 have their number. */
+  /** The bound addresses, with the actual port in place of port 0. */
   get boundAddresses(): readonly string[] {
     return this.#all.flatMap(({ boundAddresses }) => boundAddresses)
   }
 
-  /** Whether the v2 API is served, and asks no caller who they are. */
+  /** Whether the v2 API is served without authentication. */
   get isV2Open(): boolean {
     return this.#v2?.isOpen === true
   }
@@ -158,12 +158,12 @@ export class ClientPort {
     return [this.#main, this.#httpOnly, this.#metricsOnly]
   }
 
-  /** Whether clients have to log in, to either API. */
-  get #hasUsers(): boolean {
+  /** Whether authentication is enabled for either API. */
+  get #isAuthEnabled(): boolean {
     return this.#member?.auth.isEnabled === true || this.#v2?.isOpen === false
   }
 
-  /** Clients may log in soon: see `PasswordThreads.prepare`. */
+  /** Call this when clients may authenticate soon: see `PasswordThreads.prepare`. */
   preparePasswords(): void {
     this.#passwords.prepare()
   }
@@ -173,13 +173,13 @@ export class ClientPort {
     this.#member = service.member
     const { memory } = service
     if (memory !== undefined) {
-      const onTurnOver = memory.isSmall ? (bytes: number) => memory.turnOver(bytes) : undefined
-      this.#answers = new AnswerRoom(memory.limitBytes * ANSWERS_SHARE, onTurnOver)
+      const onTraffic = memory.isSmall ? (bytes: number) => memory.turnOver(bytes) : undefined
+      this.#responseBudget = new AnswerRoom(memory.limitBytes * RESPONSE_MEMORY_SHARE, onTraffic)
     }
     const { grpc, channel, atThreads, counts } = this.#createGrpc(service)
-    await service.beforeOpening(channel)
+    await service.beforeServing(channel)
     this.#grpc = grpc
-    const { http1, app } = await this.#createPages(service)
+    const { http1, app } = await this.#createHttp(service)
     const isSplit = config.listenClientHttpUrls.length > 0
     const threads = this.#threads
     if (threads !== undefined) {
@@ -193,7 +193,7 @@ export class ClientPort {
       if (threads === undefined) serveHere()
       else threads.take({ socket, head, protocol: PROTOCOL.HTTP2, serveHere })
     }
-    // As etcd: over TLS everything but gRPC is for the HTTP handlers, in plain text nothing is.
+    // As in etcd, non-gRPC HTTP/2 requests reach the HTTP handlers over TLS, but not in plaintext.
     const secureHttp2 = (socket: Socket, head: Uint8Array): void => {
       const serve = (duplex: Duplex): boolean => app.server.emit('connection', duplex)
       const exchanges = new HttpExchanges({ origin: socket, serve })
@@ -293,7 +293,7 @@ export class ClientPort {
       ...service,
       passwords: this.#passwords,
       clientRequests: this.#clientRequests,
-      answers: this.#answers,
+      answers: this.#responseBudget,
       onError: this.#onCallError,
     })
     const plain = [...api, ...health.methods]
@@ -301,8 +301,8 @@ export class ClientPort {
     return [...methods, ...reflectionMethods({ methods })]
   }
 
-  /** The pages of the main port. */
-  async #createPages(service: ClientService): Promise<ClientPages> {
+  /** Creates the HTTP endpoints of the main port. */
+  async #createHttp(service: ClientService): Promise<ClientPages> {
     const { config, log, metrics } = this.#options
     this.#v2 = config.enableV2 ? this.#createV2(service) : undefined
     const pages = await createClientPages({
@@ -318,8 +318,8 @@ export class ClientPort {
   }
 
   /**
-   * Answers on the ports for metrics alone. As on etcd they say how the member is before it has
-   * found a quorum: who watches it must not end it for that.
+   * Starts serving the metrics ports. As in etcd, they respond before the member has a quorum, so
+   * that a liveness probe does not kill a member that is waiting for one.
    */
   async serveMetrics(service: Pick<ClientService, 'member' | 'identities'>): Promise<void> {
     const { config, log, metrics } = this.#options
@@ -362,26 +362,26 @@ export class ClientPort {
   }
 
   /**
-   * Has clients make new calls to other members; those under way go on. Resolves when large answers
-   * have arrived, some of which need the store until then.
+   * Stops accepting connections and calls, so that clients fail over. Calls in flight continue.
+   * Resolves when large responses have been delivered, since some still read from the backend.
    */
   async sendElsewhere(): Promise<void> {
     for (const listeners of this.#all) listeners.stopAccepting()
     this.#grpc?.refuseNew()
     this.#threads?.refuseNew()
-    await this.#answers.settle(ARRIVAL_GRACE_MS)
+    await this.#responseBudget.settle(DELIVERY_GRACE_MS)
   }
 
-  /** Ends the calls under way, after `graceMs` at the latest. Answers may take longer to arrive. */
+  /** Ends the calls in flight within `graceMs`. Delivering their responses may take longer. */
   async drain(graceMs: number): Promise<void> {
     this.#gateway?.stop()
     this.#v2?.close()
     await Promise.all([
       this.#grpc?.drain(graceMs),
-      this.#threads?.drain(graceMs, ARRIVAL_GRACE_MS),
-      this.#openAnswers.settle(ARRIVAL_GRACE_MS),
+      this.#threads?.drain(graceMs, DELIVERY_GRACE_MS),
+      this.#openAnswers.settle(DELIVERY_GRACE_MS),
     ])
-    const all = this.#all.map((listeners) => listeners.finishWriting(ARRIVAL_GRACE_MS))
+    const all = this.#all.map((listeners) => listeners.finishWriting(DELIVERY_GRACE_MS))
     await Promise.all(all)
   }
 

@@ -4,8 +4,8 @@ import type { Log } from '../../ports/log.js'
 type Close = () => void | Promise<void>
 
 /**
- * What a start has opened so far. It is closed in the opposite order: when the daemon stops, and
- * when a later phase of the start fails.
+ * The resources that startup has opened so far. They are closed in reverse order at shutdown, or
+ * when a later startup phase fails.
  */
 export class Closers {
   readonly #log: Pick<Log, 'warn'>
@@ -16,13 +16,13 @@ export class Closers {
     this.#log = log
   }
 
-  /** `name` is for the log. What is added after the end is closed at once. */
+  /** `name` appears in log messages. A resource added after `close` is closed right away. */
   add(name: string, close: Close): void {
     if (this.#closing === undefined) this.#open.push({ name, close })
     else this.#closing = this.#closing.then(() => this.#close(name, close))
   }
 
-  /** Resolves when all is closed. One that fails does not keep the others open. */
+  /** Resolves when everything is closed. A failure is logged and does not stop the rest. */
   async close(): Promise<void> {
     this.#closing ??= this.#closeAll()
     await this.#closing

@@ -40,7 +40,7 @@ export class ClusterHistory implements LocalHistory {
   readonly #directory: string
   readonly #path: string
   #id = UNKNOWN_HISTORY
-  /** The next index while the log is followed from its beginning up to the first request. */
+  /** The next expected index while the Raft log is followed from its start to the first request. */
   #nextIndex: number | undefined
   #listener: (() => void) | undefined
   #reportedAtMs = Number.NEGATIVE_INFINITY

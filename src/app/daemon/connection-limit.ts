@@ -1,21 +1,21 @@
 import { invariant } from '../../base/invariant.js'
 import type { Log } from '../../ports/log.js'
 
-/** A listening socket as its limit sees it. */
+/** A listening socket that a limit can pause. */
 export interface Gate {
-  /** Lets new clients wait from now on. */
+  /** Stops accepting, so that new clients wait. */
   pause(): void
   resume(): void
 }
 
-/** What has to be free before clients are accepted again: one part of the maximum in so many. */
-const ROOM_PARTS = 16
-/** Between two lines that say that clients wait, ms. */
-const QUIET_MS = 60_000
+/** Accepting resumes when the maximum divided by this number is free. */
+const HEADROOM_DIVISOR = 16
+/** Minimum interval between warnings about the limit, ms. */
+const WARNING_INTERVAL_MS = 60_000
 
 /**
- * How many connections may be open at once, over all listeners that share the limit. At the limit
- * they stop to accept, and go on once there is room again.
+ * Limits the open connections of all listeners that share it. At the limit they stop accepting, and
+ * they resume once enough connections have closed.
  */
 export class ConnectionLimit {
   #max: number
@@ -23,7 +23,7 @@ export class ConnectionLimit {
   readonly #gates = new Set<Gate>()
   #count = 0
   #isFull = false
-  #toldMs = Number.NEGATIVE_INFINITY
+  #warnedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(max: number, log: Log) {
     this.#max = max
@@ -39,7 +39,7 @@ export class ConnectionLimit {
     return this.#max
   }
 
-  /** Sets descriptors aside for another use. Call it before any connection is accepted. */
+  /** Reserves descriptors for another use. Call it before any connection is accepted. */
   reserve(count: number): void {
     invariant(count < this.#max, 'a reservation leaves a descriptor for connections')
     this.#max -= count
@@ -55,8 +55,8 @@ export class ConnectionLimit {
     this.#isFull = true
     for (const gate of this.#gates) gate.pause()
     const nowMs = performance.now()
-    if (nowMs - this.#toldMs < QUIET_MS) return
-    this.#toldMs = nowMs
+    if (nowMs - this.#warnedAtMs < WARNING_INTERVAL_MS) return
+    this.#warnedAtMs = nowMs
     this.#log.warn('no file descriptors left for more connections; clients wait', {
       connections: this.#count,
     })
@@ -64,7 +64,7 @@ export class ConnectionLimit {
 
   remove(): void {
     this.#count--
-    if (!this.#isFull || this.#count > this.#max - Math.ceil(this.#max / ROOM_PARTS)) return
+    if (!this.#isFull || this.#count > this.#max - Math.ceil(this.#max / HEADROOM_DIVISOR)) return
     this.#isFull = false
     for (const gate of this.#gates) gate.resume()
   }

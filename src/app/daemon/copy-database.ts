@@ -17,27 +17,27 @@ import type { ReadRows } from '../../store/backend/read-rows.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { assertRevisionFits, markedRevision } from './revision-limit.js'
 
-/** Bytes after which a batch goes to the engine. */
+/** Size at which a batch is written to the engine, bytes. */
 const BATCH_BYTES = 1024 * 1024
-/** Rows that are read before others get their turn. */
-const ROWS_PER_TURN = 1000
+/** Rows to read before yielding to the event loop. */
+const ROWS_PER_YIELD = 1000
 
 export interface DatabaseCopy {
   readonly engines: LevelEngines
-  /** The engine's name once it is whole and synced; it must be absent. */
+  /** The name that the engine gets once it is complete and synced. It must not exist yet. */
   readonly to: string
-  /** The entry that the store is of, from the one in the file. */
+  /** Maps the consistent index in the file to that of the new backend. */
   readonly indexOf: (found: LogIndex) => LogIndex
-  /** Gets a line for a file whose keys are not in order. */
+  /** Receives a warning if the keys in the file are out of order. */
   readonly log?: Log
-  /** Takes the rows while they are copied, where that saves time. */
+  /** Collects the rows during the copy, if that saves reading them again. */
   readonly rows?: ReadRows
 }
 
 export interface CopiedDatabase {
-  /** How many the engine has. */
+  /** Number of entries in the engine. */
   readonly entries: number
-  /** `DatabaseCopy.rows`, when it has all of them. */
+  /** `DatabaseCopy.rows`, if it received all rows. */
   readonly rows: ReadRows | undefined
 }
 
@@ -45,9 +45,9 @@ export const engineNames = (engines: KeyValueEngines): Promise<readonly string[]
   promised((done) => engines.list(done))
 
 /**
- * Copies etcd's database file into a new engine; the file stays as it is. A crash meanwhile leaves
- * nothing behind that would be taken for a whole store. Throws BoltFileError for a file that cannot
- * be read.
+ * Copies etcd's database file into a new engine, leaving the file unchanged. A crash during the
+ * copy leaves nothing that could be mistaken for a complete backend. Throws a BoltFileError if the
+ * file cannot be read.
  */
 export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<CopiedDatabase> {
   const { engines, to, indexOf } = copy
@@ -65,11 +65,11 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<Co
       built?.catch(() => undefined),
       built && copy.rows && readRows(from, copy.rows, built),
     ])
-    const entries = inThread ?? (await buildHere(copy, path, () => databaseEntries(from, index)))
+    const entries = inThread ?? (await buildInline(copy, path, () => databaseEntries(from, index)))
     await promisedVoid((done) => engines.rename(RECEIVING, to, done))
     return { entries, rows: inThread === undefined ? undefined : rows }
   } catch (error) {
-    // The disk may be full: what is of no use must not stay on it.
+    // Remove the partial copy: the disk may be full.
     await promisedVoid((done) => engines.destroy(RECEIVING, done))
     throw error
   } finally {
@@ -77,8 +77,8 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<Co
   }
 }
 
-/** Makes the engine on the thread at hand; resolves with the number of entries. */
-async function buildHere(
+/** Builds the engine on the current thread. Resolves to the number of entries. */
+async function buildInline(
   { engines, log }: DatabaseCopy,
   path: string,
   entries: () => Iterable<EngineEntry>,
@@ -86,14 +86,16 @@ async function buildHere(
   await promisedVoid((done) => engines.destroy(RECEIVING, done))
   return engines.build(RECEIVING, entries()).catch((error) => {
     if (!(error instanceof KeysNotInOrder)) throw error
-    log?.warn('keys of the database are not in order, which its copy puts right', { path })
+    log?.warn('the keys in the database file are out of order; sorting them during the copy', {
+      path,
+    })
     return sortInto(engines, entries())
   })
 }
 
 /**
- * The slow way, which takes keys in any order: etcd runs on files that have them so. Resolves with
- * the number of entries once all of them are durable.
+ * The slow path, which accepts keys in any order, as etcd does. Resolves to the number of entries
+ * once all are durable.
  */
 async function sortInto(engines: LevelEngines, entries: Iterable<EngineEntry>): Promise<number> {
   await promisedVoid((done) => engines.destroy(RECEIVING, done))
@@ -123,30 +125,30 @@ async function sortInto(engines: LevelEngines, entries: Iterable<EngineEntry>): 
 }
 
 /**
- * Reads the rows of the file until all are read, or `built`, which makes a store of it meanwhile,
- * fails. Undefined when they cannot be read this way.
+ * Reads the rows of the file while `built` builds the engine, and stops early if that fails.
+ * Returns undefined if the rows cannot be read this way.
  */
 async function readRows(
   from: BoltFile,
   rows: ReadRows,
   built: Promise<number>,
 ): Promise<ReadRows | undefined> {
-  let isOver = false
+  let hasFailed = false
   built.catch(() => {
-    isOver = true
+    hasFailed = true
   })
   try {
     let count = 0
     for (const entry of from.entries('key')) {
       rows.add(entry)
-      if (++count % ROWS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve))
-      if (isOver) return undefined
+      if (++count % ROWS_PER_YIELD === 0) await new Promise((resolve) => setImmediate(resolve))
+      if (hasFailed) return undefined
     }
     rows.end()
     return rows
   } catch {
-    // Out of order or damaged: making the store puts the first right, and reports the second. The
-    // start reads the rows from there then, with the same checks.
+    // The file is out of order or corrupt. Building the engine fixes the former and reports the
+    // latter. Startup then reads the rows from the engine, with the same checks.
     return undefined
   }
 }

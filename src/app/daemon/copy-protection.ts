@@ -17,7 +17,7 @@ export interface CopyProtection {
   /** For the WAL and the snapshot files. */
   readonly disk: Disk
   readonly backendPolicy: RetentionPolicy
-  /** Call it when the member has started: a start lists the data directory itself. */
+  /** Call this after startup, which itself lists the data directory. */
   start(): void
 }
 
@@ -37,7 +37,7 @@ export function createCopyProtection(
     start: () => {
       detector.start()
       timers.every(RELEASE_INTERVAL_MS, () => {
-        // A listing counts from the poll that sees it, also on an idle member.
+        // Poll on an idle member too: a listing is timed from the poll that detects it.
         detector.poll()
         disk.maybeRelease()
       })

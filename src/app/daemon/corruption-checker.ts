@@ -10,7 +10,7 @@ import { setTimeout } from '../../platform/timers.js'
 import type { Log, LogFields } from '../../ports/log.js'
 import { AlarmRequest } from '../../wire/rpc.js'
 import type { CorruptionCheckConfig } from '../config/server-config.js'
-import { BootstrapError } from './find-start.js'
+import { BootstrapError } from './bootstrap-error.js'
 import { type Suspicion, suspicionsOf } from './hash-comparison.js'
 import { type HashVerdict, judgeHashes } from './hash-verdict.js'
 import type { OwnTimers } from './own-timers.js'
@@ -23,30 +23,30 @@ import {
   storedMembers,
 } from './peer-hashes.js'
 
-/** Before a suspicion is looked at again, ms: a compaction under way may explain it. */
-const SECOND_LOOK_MS = 1000
+/** Delay before a mismatch is checked again, ms. A compaction in progress may explain it. */
+const RECHECK_DELAY_MS = 1000
 
 export interface CorruptionCheckerOptions {
   readonly member: HashedMember
   readonly calls: CallOptions
   readonly log: Log
-  /** Default SECOND_LOOK_MS. */
-  readonly secondLookMs?: number
+  /** Default: RECHECK_DELAY_MS. */
+  readonly recheckDelayMs?: number
   /** Default: over HTTP, with `calls`. */
   readonly askHash?: AskHash
-  /** Runs work after a delay in ms. Default: by the machine's timers. */
+  /** Runs `work` after a delay in ms. Default: setTimeout. */
   readonly later?: (delayMs: number, work: () => void) => unknown
 }
 
 /**
- * Compares this member's keys with those of the others, as etcd does, by their hashes. A member is
- * accused only when a second look shows the same: a sound one must never stop a cluster.
+ * Detects corruption by comparing KV hashes with the other members, as etcd does. The CORRUPT alarm
+ * is raised only if a second check confirms the mismatch: a false alarm would stop the cluster.
  */
 export class CorruptionChecker {
   readonly #options: CorruptionCheckerOptions
   readonly #member: HashedMember
   readonly #log: Log
-  /** Up to here the hashes of compactions were equal on all members. */
+  /** Compaction hashes up to this revision matched on all members. */
   #checkedRevision = 0
 
   constructor(options: CorruptionCheckerOptions) {
@@ -55,7 +55,7 @@ export class CorruptionChecker {
     this.#log = options.log
   }
 
-  /** Repeats the checks of a leader as often as the configuration says. */
+  /** Schedules the leader's periodic checks. */
   run(config: CorruptionCheckConfig, timers: Pick<OwnTimers, 'every'>): void {
     const { intervalMs, compactionIntervalMs } = config
     if (intervalMs > 0) {
@@ -74,7 +74,7 @@ export class CorruptionChecker {
     let checked: HashedMember['store'] | undefined
     timers.every(intervalMs, () => {
       const { store, isLeader } = this.#member
-      // A check whose store was replaced by a snapshot does not end.
+      // A check never completes if a snapshot replaces its store, so it blocks only that store.
       if (!isLeader || checked === store) return
       checked = store
       const onFailed = (error: unknown): void =>
@@ -88,8 +88,8 @@ export class CorruptionChecker {
   }
 
   /**
-   * Before this member serves anybody: throws a BootstrapError when a peer with the same history
-   * has other data. Peers that do not answer, or cannot be compared, are passed over.
+   * The check at startup: throws a BootstrapError if a peer with the same history has different
+   * data. Peers that do not respond or cannot be compared are skipped.
    */
   async checkAtStart(): Promise<void> {
     const id = idToHex(this.#member.id)
@@ -104,7 +104,7 @@ export class CorruptionChecker {
     this.#log.info('initial corruption checking passed; no corruption', own)
   }
 
-  #differsAtStart(local: HashKvResult, { id, peerUrls, answer, code }: PeerHash): boolean {
+  #differsAtStart(local: HashKvResult, { id, peerUrls, response, code }: PeerHash): boolean {
     const fields = {
       'local-member-id': idToHex(this.#member.id),
       'local-member-revision': local.revision,
@@ -113,7 +113,7 @@ export class CorruptionChecker {
       'remote-peer-id': idToHex(id),
       'remote-peer-endpoints': peerUrls,
     }
-    if (answer === undefined) {
+    if (response === undefined) {
       const reasons: Partial<Record<NonNullable<PeerHash['code']>, string>> = {
         FUTURE_REVISION: 'cannot fetch hash from slow remote peer',
         COMPACTED: 'cannot fetch hash from remote peer; local member is behind',
@@ -123,19 +123,19 @@ export class CorruptionChecker {
       if (reason !== undefined) this.#log.warn(reason, fields)
       return false
     }
-    if (answer.hash === local.hash) return false
-    const isComparable = answer.compactRevision === local.compactRevision
+    if (response.hash === local.hash) return false
+    const isComparable = response.compactRevision === local.compactRevision
     const what = isComparable ? 'hash' : 'compact revision'
     this.#log.warn(`found different ${what} values from remote peer`, {
       ...fields,
-      'remote-peer-revision': answer.revision,
-      'remote-peer-compact-revision': answer.compactRevision,
-      'remote-peer-hash': answer.hash,
+      'remote-peer-revision': response.revision,
+      'remote-peer-compact-revision': response.compactRevision,
+      'remote-peer-hash': response.hash,
     })
     return isComparable
   }
 
-  /** The leader compares all that every member stores, and raises the alarm for who differs. */
+  /** On the leader: compares the full KV hashes, and raises the alarm for members that differ. */
   async compareAll(): Promise<void> {
     let round = await this.#round()
     if (round.suspicions.length > 0) {
@@ -145,7 +145,7 @@ export class CorruptionChecker {
       for (const { id, message, fields } of round.suspicions) {
         if (!first.has(id)) continue
         this.#log.warn(message, fields)
-        this.#accuse(id)
+        this.#raiseAlarm(id)
       }
     }
     this.#log.info('finished peer corruption check', {
@@ -159,12 +159,15 @@ export class CorruptionChecker {
     await this.#linearized()
     const second = await this.#hashNow()
     const suspicions = suspicionsOf({ leaderId: this.#member.id, first, second, peers })
-    return { suspicions, checkedCount: peers.filter(({ answer }) => answer !== undefined).length }
+    return {
+      suspicions,
+      checkedCount: peers.filter(({ response }) => response !== undefined).length,
+    }
   }
 
   /**
-   * The leader compares the hashes that compactions left behind, the newest first, until one was
-   * compared on the whole cluster. That reads no rows.
+   * On the leader: compares the hashes recorded by compactions, newest first, until one has been
+   * compared on all members. This reads no rows.
    */
   async compareCompactions(): Promise<void> {
     this.#log.info('starting compact hash check', {
@@ -214,8 +217,9 @@ export class CorruptionChecker {
   ): Promise<{ verdict: HashVerdict; checkedCount: number; peerCount: number }> {
     const peers = await this.#askPeers(local.revision)
     const hashes = [{ id: this.#member.id, hash: local.hash }]
-    for (const { id, answer } of peers) {
-      if (answer?.compactRevision === local.compactRevision) hashes.push({ id, hash: answer.hash })
+    for (const { id, response } of peers) {
+      if (response?.compactRevision === local.compactRevision)
+        hashes.push({ id, hash: response.hash })
     }
     const verdict = judgeHashes(hashes, peers.length + 1)
     return { verdict, checkedCount: hashes.length - 1, peerCount: peers.length }
@@ -237,17 +241,17 @@ export class CorruptionChecker {
           'so intentionally set the memberID as 0',
         leader,
       )
-      this.#accuse(NO_MEMBER)
+      this.#raiseAlarm(NO_MEMBER)
     }
     for (const { id, hash } of members) {
-      if (kind === 'minority') this.#accuse(id)
+      if (kind === 'minority') this.#raiseAlarm(id)
       const peer = { 'peer-hash': hash, 'peer-ids': idToHex(id) }
       const fields = { ...leader, ...peer, 'quorum-exist': kind === 'minority' }
       this.#log.error('Detected compaction hash mismatch', fields)
     }
   }
 
-  #accuse(id: MemberId): void {
+  #raiseAlarm(id: MemberId): void {
     const isKnown = this.#member.alarms
       .list(NO_MEMBER, 'CORRUPT')
       .some(({ memberId }) => memberId === id)
@@ -263,7 +267,7 @@ export class CorruptionChecker {
     return askPeerHashes(this.#member, revision, { ...this.#options, members })
   }
 
-  /** All that is stored, up to now. */
+  /** The hash of all keys at the current revision. */
   #hashNow(): Promise<HashKvResult> {
     return new Promise((resolve, reject) => {
       const refused = this.#member.store.hashKv(0, resolve)
@@ -280,10 +284,10 @@ export class CorruptionChecker {
   }
 
   #pause(): Promise<void> {
-    const { secondLookMs = SECOND_LOOK_MS, later } = this.#options
+    const { recheckDelayMs = RECHECK_DELAY_MS, later } = this.#options
     return new Promise((resolve) => {
-      if (later === undefined) setTimeout(resolve, secondLookMs)
-      else later(secondLookMs, resolve)
+      if (later === undefined) setTimeout(resolve, recheckDelayMs)
+      else later(recheckDelayMs, resolve)
     })
   }
 }

@@ -9,27 +9,27 @@ import type { ServerConfig, TlsConfig } from '../config/server-config.js'
 import { isSecure, type ServerUrl } from '../config/server-url.js'
 import { hostsOf } from './addresses.js'
 
-/** The certificates of both sides; undefined where nothing is listened to, or dialled, over TLS. */
+/** The TLS identities for clients and peers; undefined for a side that does not use TLS. */
 export interface Identities {
   readonly client: TlsIdentity | undefined
   readonly peer: TlsIdentity | undefined
 }
 
-/** One side of the process that may speak TLS. */
+/** The TLS settings of one side: client or peer. */
 export interface TlsSide {
   readonly tls: TlsConfig
-  /** Where a certificate of its own making is kept. */
+  /** Where a self-signed certificate is stored. */
   readonly directory: string
   /**
-   * What is listened on, or dialled; without a secure one the side has no identity. Nor has it one
-   * without a certificate: something in front of the member speaks TLS for it then.
+   * The URLs that are listened on or dialed. The side has no identity if none is secure, or if it
+   * has no certificate because a proxy terminates TLS for it.
    */
   readonly urls: readonly ServerUrl[]
-  /** What clients call it by: more names for a certificate of its own making. */
+  /** Advertised URLs, whose hosts a self-signed certificate also covers. */
   readonly advertised: readonly ServerUrl[]
 }
 
-/** One side's options, with a certificate made now when it is to make its own. */
+/** Creates the identity of one side, generating a self-signed certificate for auto-TLS. */
 export async function identityOf(
   config: ServerConfig,
   side: TlsSide,
@@ -40,14 +40,14 @@ export async function identityOf(
   let { certFile, keyFile } = tls
   if (!tls.isAuto && certFile === '' && keyFile === '') return undefined
   if (tls.isAuto) {
-    const made = await selfSignedCertificate({
+    const generated = await selfSignedCertificate({
       directory: side.directory,
       hosts: hostsOf([...side.urls, ...side.advertised]),
       validityYears: config.selfSignedCertValidityYears,
       nowMs: Date.now(),
     })
-    certFile = made.certFile
-    keyFile = made.keyFile
+    certFile = generated.certFile
+    keyFile = generated.keyFile
   }
   const options: TlsOptions = {
     certFile,
@@ -87,8 +87,8 @@ export async function createIdentities(config: ServerConfig, log: Log): Promise<
 }
 
 /**
- * Whether a peer with a good certificate may stay; a text says why not. As etcd does, a certificate
- * with alternative names must be for the address that it comes from.
+ * Returns a check of peers with a valid certificate, which yields the reason for a rejection. As in
+ * etcd, a certificate with subject alternative names must match the peer's address.
  */
 export function peerAdmission(
   tls: TlsConfig,
@@ -96,14 +96,14 @@ export function peerAdmission(
   if (tls.skipClientSanVerification || tls.isAuto) return undefined
   return async (socket) => {
     const names = namesOf(socket.getPeerCertificate())
-    // A member that was not asked for a certificate has shown none.
+    // A peer that was not asked for a certificate has presented none.
     return names && addressProblem(names, socket.remoteAddress ?? '')
   }
 }
 
 /**
- * The options of each connection to another member; undefined = no TLS of its own. A member without
- * a certificate, as behind a proxy that speaks TLS for it, still trusts `--peer-trusted-ca-file`.
+ * The TLS options for connections to peers; undefined if none are configured. A member without a
+ * certificate, as behind a TLS-terminating proxy, still trusts `--peer-trusted-ca-file`.
  */
 export function diallingOf(
   config: ServerConfig,

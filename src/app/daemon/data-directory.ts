@@ -12,15 +12,15 @@ import { isSetAside } from '../join/set-aside.js'
 import { problemOfHalfMade } from './half-made.js'
 import { STORE_FORMAT_NAME } from './store-format.js'
 
-/** What is in the place of a data directory cannot be listed. */
+/** The data directory path cannot be listed. */
 export class NoDirectory extends Error {
   override readonly name = 'NoDirectory'
 }
 
-/** What a data directory belongs to. */
+/** Whose data a data directory holds. */
 export type DataDirectoryKind = 'empty' | 'member' | 'proxy'
 
-/** What is in the directory; nothing where there is none. */
+/** The names in a directory; empty if it does not exist. */
 function listDirectory(disk: Disk, path: string): readonly string[] {
   try {
     if (disk.stat(path)?.kind !== 'file') return disk.list(path)
@@ -34,12 +34,12 @@ function listDirectory(disk: Disk, path: string): readonly string[] {
   throw new NoDirectory(`readdirent ${path}: not a directory`)
 }
 
-/** What members of etcd 0.4 and 2.0 had directly in their data directory, and what to do then. */
+/** The top-level names in data directories of etcd 0.4 and 2.0, and how to migrate each. */
 const OLD_LAYOUTS = [
   {
     version: '2.0',
     names: ['snap', 'wal'],
-    remedy: 'start etcd 2.3 on it once, or move snap and wal into a new folder member in it',
+    remedy: 'start etcd 2.3 on it once, or move snap and wal into a new subdirectory named member',
   },
   {
     version: '0.4',
@@ -49,9 +49,9 @@ const OLD_LAYOUTS = [
 ] as const
 
 /**
- * Looks at what is in a data directory: the life that began there goes on, whatever the flags say.
- * Throws when it belongs to a member and to a proxy, or to a member of an etcd so old that a new
- * member would begin beside its data.
+ * Identifies a data directory by its content, which takes precedence over the flags. Throws if it
+ * holds both member and proxy data, or data of an etcd so old that a new member would be created
+ * next to it.
  */
 export function identifyDataDirectory(disk: Disk, path: string, log: Log): DataDirectoryKind {
   const names = listDirectory(disk, path)
@@ -72,7 +72,7 @@ export function identifyDataDirectory(disk: Disk, path: string, log: Log): DataD
     if (old === undefined) return 'empty'
     throw new Error(
       `data directory ${path} has the layout of etcd ${old.version} ` +
-        `(${old.names.join(', ')}), which is not taken over: ${old.remedy}`,
+        `(${old.names.join(', ')}), which cannot be imported: ${old.remedy}`,
     )
   }
   const kind = isMember ? 'member' : 'proxy'
@@ -88,15 +88,15 @@ function accessError(operation: string, path: string, cause: unknown): Error {
   return new Error(`cannot access data directory: ${operation} ${path}: ${reason}`, { cause })
 }
 
-/** As `ls` shows it, without the kind. */
+/** Formats permission bits as `ls` does, without the file type. */
 function modeText(mode: number): string {
   const letters = 'rwxrwxrwx'
   return [...letters].map((letter, at) => ((mode >> (8 - at)) & 1 ? letter : '-')).join('')
 }
 
 /**
- * Makes the data directory, or sees whether it can be written in. Throws with etcd's words when
- * not; warns when others than the owner may look into it.
+ * Creates the data directory if necessary and checks that it is writable. Throws with etcd's
+ * message if it is not. Warns if its mode is not 0700.
  */
 export function touchDataDirectory(path: string, log: Log): void {
   const found = statPath(path)
@@ -124,10 +124,10 @@ export function touchDataDirectory(path: string, log: Log): void {
 }
 
 /**
- * Removes the folders of a member that never began, so that the directory can be a proxy's.
- * Throws when there is data in them.
+ * Removes the directories of a member that never started, so that a proxy can use the data
+ * directory. Throws if they contain data.
  */
 export function forgetMember(path: string): void {
   rmSync(join(path, 'member', STORE_FORMAT_NAME), { force: true })
-  for (const folder of [join('member', 'snap'), 'member']) rmdirSync(join(path, folder))
+  for (const directory of [join('member', 'snap'), 'member']) rmdirSync(join(path, directory))
 }

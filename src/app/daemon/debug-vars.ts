@@ -24,7 +24,7 @@ function stateName(state: ProgressStatus['state']): string {
   }
 }
 
-/** What `/debug/vars` shows beside the command line, under the names that etcd has for it. */
+/** The content of `/debug/vars` other than the command line, with etcd's field names. */
 export function debugVars(
   member: Pick<Member, 'id' | 'raftStatus'>,
 ): Readonly<Record<string, unknown>> {

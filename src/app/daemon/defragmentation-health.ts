@@ -9,8 +9,8 @@ interface Parts {
 }
 
 /**
- * Has the gRPC health service say NOT_SERVING while a client has the store defragmented, so that
- * clients that look at it go elsewhere. A member that stops stays NOT_SERVING.
+ * Sets the gRPC health status to NOT_SERVING during a requested defragmentation, so that
+ * health-checking clients fail over. A member that is shutting down stays NOT_SERVING.
  */
 export function defragmentationHealth({ member, health, log }: Parts) {
   return (isRunning: boolean): void => {

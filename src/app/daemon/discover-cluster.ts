@@ -1,4 +1,4 @@
-/** The members of a first start, when they do not come from `--initial-cluster`. */
+/** Finds the initial members by DNS or a discovery service instead of `--initial-cluster`. */
 import { idToHex, type MemberId } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
 import type { Log } from '../../ports/log.js'
@@ -11,16 +11,16 @@ import {
 } from '../config/initial-cluster.js'
 import type { InitialCluster, ServerConfig } from '../config/server-config.js'
 
-/** What is known of the cluster before a discovery service was asked. */
+/** What is known about the cluster before a discovery service is contacted. */
 export interface LocatedCluster {
   readonly initialCluster: InitialCluster
-  /** Goes into cluster and member ids. */
+  /** An input to the cluster id and the member ids. */
   readonly token: string
-  /** The name that peers' certificates must carry in place of their host; undefined = the host. */
+  /** The name to verify in peer certificates instead of the host; undefined means the host. */
   readonly peerServerName: string | undefined
 }
 
-function ownAlone(config: ServerConfig): InitialCluster {
+function singleMemberCluster(config: ServerConfig): InitialCluster {
   const urls = config.initialAdvertisePeerUrls
   return {
     text: formatUrlsByName(new Map([[config.name, urls]])),
@@ -30,8 +30,8 @@ function ownAlone(config: ServerConfig): InitialCluster {
 }
 
 /**
- * The members by flags or DNS; with a discovery service this member alone, which is what its id is
- * made from. Rejects with the reason when DNS has no members, or not this one.
+ * Returns the members from the flags or from DNS. With a discovery service it returns only this
+ * member, from which its id is computed. Rejects if DNS has no members or lacks this one.
  */
 export async function locateCluster(config: ServerConfig, log: Log): Promise<LocatedCluster> {
   const { discovery, initialCluster, initialClusterToken } = config
@@ -42,16 +42,20 @@ export async function locateCluster(config: ServerConfig, log: Log): Promise<Loc
       return locateByDns(config, discovery, log)
     case 'v3': {
       const { token } = discovery.service
-      return { initialCluster: ownAlone(config), token, peerServerName: undefined }
+      return { initialCluster: singleMemberCluster(config), token, peerServerName: undefined }
     }
     case 'v2':
-      return { initialCluster: ownAlone(config), token: discovery.url, peerServerName: undefined }
+      return {
+        initialCluster: singleMemberCluster(config),
+        token: discovery.url,
+        peerServerName: undefined,
+      }
     default:
       return exhaustive(discovery)
   }
 }
 
-/** The members by DNS, this one among them or not. */
+/** The members in DNS, whether or not this member is among them. */
 async function findByDns(
   config: ServerConfig,
   { domain, service }: Readonly<{ domain: string; service: string }>,
@@ -89,14 +93,14 @@ async function locateByDns(
   return {
     initialCluster,
     token: config.initialClusterToken,
-    // Without an authority of the cluster's own, the certificates speak for the domain.
+    // Without a dedicated peer CA, certificates must be valid for the discovery domain.
     peerServerName: isSecure && config.peerTls.trustedCaFile === '' ? where.domain : undefined,
   }
 }
 
 /**
- * The whole cluster from the discovery service, this member registered there; `undefined` when no
- * service is set. Waits until all members have come. Rejects with a DiscoveryError.
+ * Registers this member with the discovery service and waits for all other members. Returns
+ * undefined if no service is configured. Rejects with a DiscoveryError.
  */
 export async function joinDiscoveredCluster(
   config: ServerConfig,
@@ -140,8 +144,8 @@ async function discoveredText(
 }
 
 /**
- * The cluster for one that is no member of it and does not register. Waits until a discovery
- * service knows all members. Rejects with the reason, which is a DiscoveryError from a service.
+ * Finds the cluster without registering, for a process that is not a member. Waits until the
+ * discovery service knows all members. A failure of the service rejects with a DiscoveryError.
  */
 export async function findCluster(config: ServerConfig, log: Log): Promise<InitialCluster> {
   const { discovery } = config

@@ -6,19 +6,19 @@ import type { ServerConfig } from '../config/server-config.js'
 import { memoryBudget, memoryLimit } from './memory-budget.js'
 
 /**
- * Begins to verify the store while the rest of the program is being loaded: that takes as long as
- * the start of a thread. Undefined where no thread is worth it.
+ * Starts verifying the backend's files in threads while the rest of the program loads, which takes
+ * about as long as starting a thread. Returns undefined if threads are not worthwhile.
  */
 export function beginChecks({
   dataDir,
   memoryLimitBytes,
 }: Pick<ServerConfig, 'dataDir' | 'memoryLimitBytes'>): TableThreads | undefined {
-  // A thread takes as much memory as a small store.
+  // A thread uses as much memory as a small backend.
   if (memoryBudget(memoryLimit(memoryLimitBytes)) !== undefined) return undefined
   try {
     return threadsAhead(join(dataDir, 'member', LIVE))
   } catch {
-    // The start meets the same, and says what is wrong with the directory.
+    // Startup will hit the same error and report it.
     return undefined
   }
 }

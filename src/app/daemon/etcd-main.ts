@@ -12,7 +12,7 @@ const FAILED_EXIT_CODE = 1
 const readBytes = (path: string): Uint8Array => readFileSync(path)
 const readText = (path: string): string => readFileSync(path, 'utf8')
 
-/** Runs the daemon with the arguments of its command line, without the program's name. */
+/** The entry point of the `etcd` command. `argv` excludes the program name. */
 export async function main(argv: readonly string[]): Promise<void> {
   sizeThreadPool(process.env)
   installNativeLatin1()
@@ -40,7 +40,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     process.exitCode = outcome.exitCode
     return
   }
-  // The version, a wrong flag and the sub-commands do not wait for what only a member needs.
+  // Loaded lazily, so that `--version`, flag errors and subcommands do not pay for the server.
   const { beginChecks } = await import('./early-checks.js')
   const checks = beginChecks(outcome.config)
   const { runDaemon } = await import('./run-daemon.js')

@@ -67,40 +67,44 @@ import { assertStateCanRun } from './state-checks.js'
 import { checkStoreFormat } from './store-format.js'
 import type { Tracing } from './tracing/start-tracing.js'
 
-/** How long connections may take to end when the server stops, ms. */
+/** How long calls in flight may take to finish at shutdown, ms. */
 const DRAIN_GRACE_MS = 1000
-/** How long a member that has just started looks for a peer, and how often, ms. */
+/**
+ * How long a member that has just started waits for a peer connection, and the poll interval, ms.
+ */
 const PEER_WAIT_MS = 5000
-const PEER_LOOK_MS = 50
+const PEER_POLL_MS = 50
 
-/** Between two looks how much memory is used, ms. */
-const MEMORY_LOOK_MS = 250
+/** Interval at which memory use is sampled, ms. */
+const MEMORY_SAMPLE_MS = 250
 
 export interface ServerOptions {
   readonly config: ServerConfig
   readonly log: Log
   /**
-   * The member cannot go on: its disk failed, its state is in doubt, or it was removed. Called
-   * once, before the server stops by itself.
+   * Called once, before the server stops itself, if the member cannot continue: its disk failed,
+   * its state is unreliable, or it was removed.
    */
   readonly onEnd: (reason: 'failed' | 'removed', message: string) => void
-  /** For the user root, where authentication is off: it is turned on before clients can connect. */
+  /**
+   * If authentication is disabled, it is enabled with this root password before clients are served.
+   */
   readonly rootPassword?: string | undefined
-  /** Whether nothing else runs in the process: its memory is then the member's to give back. */
+  /** Whether the server has the process to itself, and may therefore tune and trim the heap. */
   readonly isAlone?: boolean | undefined
-  /** Threads that verify the store already (`beginChecks`); a server can use them once. */
-  readonly begunChecks?: TableThreads | undefined
-  /** Default: figures of its own. */
+  /** Threads that are already verifying the backend (`verifyBackendEarly`). Usable only once. */
+  readonly earlyVerification?: TableThreads | undefined
+  /** Default: a new instance. */
   readonly metrics?: Metrics | undefined
-  /** Default: the system's. */
+  /** Default: the system clock and entropy. */
   readonly clock?: Clock | undefined
   readonly entropy?: Entropy | undefined
 }
 
 /**
- * The whole daemon: a member, its peers, and everything clients talk to. A start goes through named
- * phases. Each says how to close what it opened; that runs backwards at the stop, and when a later
- * phase fails.
+ * The server: a member with its peer port and client port. Startup runs in phases, each of which
+ * registers how to close what it opened. Those steps run in reverse order at shutdown, or when a
+ * later phase fails.
  */
 export class EtcdServer {
   #config: ServerConfig
@@ -118,12 +122,12 @@ export class EtcdServer {
   readonly #clientPort: ClientPort
   readonly #peerPort: PeerPort
   #member: Member | undefined
-  /** undefined = memory has no limit. */
+  /** Undefined if there is no memory limit. */
   #memory: MemoryGuard | undefined
-  #isEnding = false
+  #isShuttingDown = false
   #stopping: Promise<void> | undefined
-  /** Ends the start, or the server, when the member cannot go on. */
-  #giveUp: (reason: Error) => void = () => undefined
+  /** Aborts startup, or stops the running server, when the member cannot continue. */
+  #abort: (reason: Error) => void = () => undefined
 
   private constructor(options: ServerOptions) {
     const { config, log } = options
@@ -148,22 +152,22 @@ export class EtcdServer {
   }
 
   /**
-   * Starts everything; resolves once this member is part of its cluster and serves clients. When it
+   * Starts the server. Resolves once this member is part of its cluster and serves clients. If it
    * rejects, nothing stays open.
    */
   static async start(options: ServerOptions): Promise<EtcdServer> {
     const server = new EtcdServer(options)
-    const lost = new Promise<never>((_resolve, reject) => {
-      server.#giveUp = reject
+    const aborted = new Promise<never>((_resolve, reject) => {
+      server.#abort = reject
     })
     try {
-      await Promise.race([server.#start(options.begunChecks), lost])
+      await Promise.race([server.#start(options.earlyVerification), aborted])
     } catch (error) {
-      server.#isEnding = true
+      server.#isShuttingDown = true
       await server.#closers.close()
       throw error
     }
-    server.#giveUp = () => void server.stop()
+    server.#abort = () => void server.stop()
     return server
   }
 
@@ -172,7 +176,7 @@ export class EtcdServer {
     return this.#member
   }
 
-  /** The API of this member without a socket. */
+  /** An in-process channel to this member's API. */
   get channel(): ClientChannel {
     const { channel } = this.#clientPort
     invariant(channel !== undefined, 'a server that started serves its API')
@@ -184,24 +188,26 @@ export class EtcdServer {
     return urlTexts(this.#config.advertiseClientUrls)
   }
 
-  /** Addresses that other members can reach, as bound. */
+  /** The bound peer addresses. */
   get peerAddresses(): readonly string[] {
     return this.#peerPort.boundAddresses
   }
 
-  /** Addresses that clients can reach, as bound: ports that were 0 have their number. */
+  /** The bound client addresses, with the actual port in place of port 0. */
   get clientAddresses(): readonly string[] {
     return this.#clientPort.boundAddresses
   }
 
-  /** Hands leadership over, finishes what is under way, and ends. */
+  /**
+   * Shuts down gracefully: transfers leadership, drains in-flight requests and closes everything.
+   */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop()
     return this.#stopping
   }
 
   async #stop(): Promise<void> {
-    this.#isEnding = true
+    this.#isShuttingDown = true
     const { name, dataDir, initialAdvertisePeerUrls, advertiseClientUrls } = this.#config
     const fields = {
       name,
@@ -215,10 +221,10 @@ export class EtcdServer {
     this.#log.info('closed etcd server', fields)
   }
 
-  async #start(begunChecks: TableThreads | undefined): Promise<void> {
-    // Before there are keys: what is allocated from now on can be seen.
+  async #start(earlyVerification: TableThreads | undefined): Promise<void> {
+    // Start before the keys are loaded, so that the heap profile includes them.
     if (this.#config.enablePprof) startProfiling()
-    // Bad options end the start before anything is touched.
+    // Invalid options fail startup before anything is modified.
     const tokens = createTokens({
       config: this.#config,
       log: this.#log,
@@ -229,7 +235,7 @@ export class EtcdServer {
     const audit = openAuditLog(this.#config.audit, { log: this.#log, metrics: this.#metrics })
     this.#closers.add('audit log', async () => audit?.flush())
     const tracing = await this.#startTracing()
-    // First, so that a taken port ends the start before anything is written or published.
+    // Bind first, so that a port in use fails startup before anything is written or published.
     await this.#bindPorts()
     const config = withBoundPorts(this.#config, {
       clients: this.#clientPort.boundUrls,
@@ -242,7 +248,7 @@ export class EtcdServer {
     const snapshots = this.#prepareDirectories(copyProtection.disk)
     const identities = await createIdentities(config, this.#log)
     this.#peerPort.open(identities.peer)
-    const phases: MemberPhases = {
+    const context: MemberPhases = {
       config,
       log: this.#log,
       metrics: this.#metrics,
@@ -260,15 +266,15 @@ export class EtcdServer {
         this.#maybeWarnOfV2()
       }),
       onEnd: (reason, message, cause) => this.#end(reason, message, cause),
-      showFounder: (note) => this.#peerPort.showFounder(note),
+      publishBootstrapStatus: (status) => this.#peerPort.publishBootstrapStatus(status),
       peerCallers: () => this.#peerPort.callers.all,
       ...this.#watchMemory(),
     }
-    const engines = prepareStore(phases, begunChecks)
-    const { start, store } = await openData(phases, engines)
-    const backups = await openMemberBackups(phases, start)
+    const engines = prepareStore(context, earlyVerification)
+    const { start, store } = await openData(context, engines)
+    const backups = await openMemberBackups(context, start)
     const slowRequests = new SlowestRequests(() => this.#clock.monotonicMs())
-    const { member, transport, calls } = await restoreMember(phases, start, store, {
+    const { member, transport, calls } = await restoreMember(context, start, store, {
       onEntryApplied: backups?.onEntryApplied,
       slowest: slowRequests,
     }).catch((error: unknown) => {
@@ -288,7 +294,7 @@ export class EtcdServer {
     const checker = new CorruptionChecker({ member, calls, log: this.#log })
     if (config.corruptionChecks.atStart && !start.isNew) await checker.checkAtStart()
     if (start.forcedAfter !== undefined) await this.#leaveOldCluster(member, start)
-    // After the refusals: until here etcd can still run on the directory.
+    // Only after all checks: until this point, etcd can still run on the directory.
     const lastIndex = start.forcedAfter ?? start.storage.lastIndex()
     retireDatabase({ disk: nodeDisk, ...config }, lastIndex, this.#log)
     copyProtection.start()
@@ -303,12 +309,12 @@ export class EtcdServer {
     })
     this.#peerPort.serve(member, transport, this.#metrics, overview)
     const guard = this.#run(member, transport, start)
-    // The log may have members that the store has not.
-    const look = (): void => {
+    // Checked after a delay: the Raft log may add members that the backend does not have yet.
+    const check = (): void => {
       warnOfForeignDirectory(member, config, this.#log)
       warnOfPlainUrls(member, config, this.#log)
     }
-    if (!start.isNew) this.#timers.later(member.settings.electionTimeoutMs, look)
+    if (!start.isNew) this.#timers.later(member.settings.electionTimeoutMs, check)
     backups?.run(member)
     checker.run(config.corruptionChecks, this.#timers)
     await this.#clientPort.serveMetrics({ member, identities })
@@ -317,15 +323,20 @@ export class EtcdServer {
       name: nameToPublish(known, config, this.#log),
       clientUrls: this.clientUrls,
       log: this.#log,
-      isEnding: () => this.#isEnding,
+      isEnding: () => this.#isShuttingDown,
     }
     await publishMember(publication)
     if (config.join !== undefined) {
-      void promoteWhenInStep({ member, log: this.#log, isEnding: () => this.#isEnding, sleep })
+      void promoteWhenInStep({
+        member,
+        log: this.#log,
+        isEnding: () => this.#isShuttingDown,
+        sleep,
+      })
     }
     checkV2Content(member, config, this.#log, start.snapshot !== undefined)
     const password = this.#rootPassword
-    const beforeOpening = async (channel: ClientChannel): Promise<void> => {
+    const beforeServing = async (channel: ClientChannel): Promise<void> => {
       if (password === undefined) return
       await closeStore({
         channel,
@@ -334,7 +345,7 @@ export class EtcdServer {
         log: this.#log,
       })
     }
-    const parts = { member, guard, identities, tokens, audit, tracing, overview, beforeOpening }
+    const parts = { member, guard, identities, tokens, audit, tracing, overview, beforeServing }
     await this.#clientPort.serve({ ...parts, memory: this.#memory })
     if (member.auth.isEnabled) this.#maybeWarnOfV2()
     if (this.#isAlone) {
@@ -345,14 +356,14 @@ export class EtcdServer {
     this.#log.info('ready to serve client requests')
   }
 
-  /** The last step of `--force-new-cluster`: whatever may refuse a start comes before it. */
+  /** The last step of `--force-new-cluster`. Every check that can fail startup comes before it. */
   async #leaveOldCluster({ state }: Member, start: StartPoint): Promise<void> {
     const entries = entriesFrom(start.storage, start.storage.firstIndex())
     checkV2ContentAhead({ state, entries }, this.#config, this.#log, start.snapshot !== undefined)
     await saveForced(start, this.#log)
   }
 
-  /** Loads what makes traces only when they are on. */
+  /** Loads the tracing code only if tracing is enabled. */
   async #startTracing(): Promise<Tracing | undefined> {
     const { tracing } = this.#config
     if (tracing === undefined) return undefined
@@ -363,7 +374,7 @@ export class EtcdServer {
     return started
   }
 
-  /** While the log is replayed nothing is served, and nothing is open. */
+  /** Does not warn during WAL replay, when the v2 API is not served yet. */
   #maybeWarnOfV2(): void {
     if (this.#clientPort.isV2Open) warnOfOpenV2Keys(this.#log)
   }
@@ -373,7 +384,7 @@ export class EtcdServer {
     if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
     const guard = new MemoryGuard(limitBytes, this.#log)
     this.#memory = guard
-    this.#timers.every(MEMORY_LOOK_MS, () => guard.look())
+    this.#timers.every(MEMORY_SAMPLE_MS, () => guard.look())
     return {
       memory: memoryBudget(limitBytes),
       isShortOfMemory: (bytes) => guard.refuses(bytes),
@@ -400,7 +411,7 @@ export class EtcdServer {
     checkPlaceOfData(nodeDisk, this.#config, this.#log)
     touchDataDirectory(dataDir, this.#log)
     makeDurableDirectory(nodeDisk, join(dataDir, 'member'))
-    // First: a folder that has this and nothing else is no restore that was cut off.
+    // Write the format file first: it tells this directory from an interrupted restore.
     checkStoreFormat(nodeDisk, join(dataDir, 'member'))
     makeDurableDirectory(nodeDisk, directory)
     makeDurableDirectory(nodeDisk, dirname(walDir))
@@ -418,12 +429,12 @@ export class EtcdServer {
     return snapshots
   }
 
-  /** Lets the member take part in its cluster. */
+  /** Starts the member's Raft loop and timers. */
   #run(member: Member, transport: PeerTransport, start: StartPoint): LeaderGuard {
     const { settings } = member
     const { autoCompaction, initialElectionTickAdvance } = this.#config
     this.#member = member
-    // It needs its clock and its peers until it has handed leadership over.
+    // The member needs its timers and peer connections until it has transferred leadership.
     this.#closers.add('member', async () => {
       await this.#clientPort.sendElsewhere()
       await new Promise<void>((resolve) => member.life.stop(resolve))
@@ -442,26 +453,26 @@ export class EtcdServer {
     return guard
   }
 
-  /** A restarted member that reaches a peer waits for one heartbeat only before it may campaign. */
+  /** Once a restarted member reaches a peer, it waits only one heartbeat before it may campaign. */
   #advanceWhenConnected(member: Member, transport: PeerTransport): void {
     const untilMs = this.#clock.monotonicMs() + PEER_WAIT_MS
-    const look = (): void => {
-      if (this.#isEnding || this.#clock.monotonicMs() > untilMs) return
+    const check = (): void => {
+      if (this.#isShuttingDown || this.#clock.monotonicMs() > untilMs) return
       if (transport.activePeers > 0) member.life.advanceTicks(member.settings.electionTicks - 2)
-      else this.#timers.later(PEER_LOOK_MS, look)
+      else this.#timers.later(PEER_POLL_MS, check)
     }
-    look()
+    check()
   }
 
   #end(reason: 'failed' | 'removed', message: string, cause: unknown): void {
-    // Also what fails during a stop, which goes on.
+    // A failure during shutdown is logged too, and the shutdown continues.
     if (reason === 'failed') {
       this.#log.error(message, {
         error: cause instanceof Error ? cause.message : String(cause ?? ''),
       })
     }
-    if (this.#isEnding) return
+    if (this.#isShuttingDown) return
     this.#onEnd(reason, message)
-    this.#giveUp(new Error(message, { cause }))
+    this.#abort(new Error(message, { cause }))
   }
 }

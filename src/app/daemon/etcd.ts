@@ -16,19 +16,21 @@ import { settingsArgv } from '../config/settings-argv.js'
 import { identifyDataDirectory } from './data-directory.js'
 import { EtcdServer } from './etcd-server.js'
 
-/** The settings of a member, and what it takes from the program that it runs in. */
+/** The options of `Etcd.start`: the member's settings, and hooks for the embedding program. */
 export interface EtcdOptions extends EtcdSettings {
-  /** Default: nothing is logged. */
+  /** Receives the server log. Default: nothing is logged. */
   readonly log?: Log | undefined
-  /** Gets the member's metrics, of one member only. Default: a registry of its own. */
+  /**
+   * The registry for this member's metrics. Do not share it between members. Default: a new one.
+   */
   readonly registry?: Registry | undefined
-  /** Default: the system's. */
+  /** The source of time. Default: the system clock. */
   readonly clock?: Clock | undefined
-  /** Default: the system's. */
+  /** The source of randomness. Default: the system's. */
   readonly entropy?: Entropy | undefined
   /**
-   * The member cannot go on: its disk failed, or it was removed from its cluster. Called once. The
-   * member then stops by itself; `stop` resolves when it has.
+   * Called once if the member cannot continue, because its disk failed or it was removed from its
+   * cluster. The member then shuts down by itself; `stop()` resolves when it has finished.
    */
   readonly onEnd?: ((reason: 'failed' | 'removed', message: string) => void) | undefined
 }
@@ -44,7 +46,7 @@ const SILENT: Log = {
 const readText = (path: string): string => readFileSync(path, 'utf8')
 const detectHost = (): string | undefined => detectDefaultHost(readText)
 
-/** What is listened on is advertised, where nothing else is said. */
+/** Defaults the advertised URLs to the listen URLs. */
 function withAdvertised(settings: EtcdSettings): EtcdSettings {
   const reachable = (urls: readonly string[] | undefined): readonly string[] | undefined =>
     urls?.map((url) => url.replace('//0.0.0.0:', () => `//${detectHost() ?? 'localhost'}:`))
@@ -58,13 +60,13 @@ function withAdvertised(settings: EtcdSettings): EtcdSettings {
   }
 }
 
-/** The cluster of a member without a name: by default its address would be a fixed one. */
+/** The initial cluster of an unnamed member. The flag's default would have a fixed address. */
 function clusterOfOne(
   settings: EtcdSettings,
   peerUrls: readonly string[] | undefined,
 ): readonly string[] | undefined {
-  const isFoundElsewhere = Object.keys(settings).some((name) => name.startsWith('discovery'))
-  if (settings.name !== undefined || isFoundElsewhere) return undefined
+  const usesDiscovery = Object.keys(settings).some((name) => name.startsWith('discovery'))
+  if (settings.name !== undefined || usesDiscovery) return undefined
   return peerUrls?.map((url) => `default=${url}`)
 }
 
@@ -73,29 +75,29 @@ function logNotices(log: Log, notices: readonly Notice[]): void {
     log[level === 'fatal' ? 'error' : level](message, fields)
 }
 
-/** Why the settings were refused, in the words of the command. */
-function refusalOf(outcome: Exclude<ConfigOutcome, { kind: 'run' }>): string {
+/** Why the settings are invalid, in the wording of the `etcd` command. */
+function configErrorOf(outcome: Exclude<ConfigOutcome, { kind: 'run' }>): string {
   const { stderr = '' } = outcome
-  const said = outcome.kind === 'refuse' ? outcome.notices.at(-1)?.fields?.error : undefined
-  return typeof said === 'string' ? said : (stderr.split('\n')[0] ?? '')
+  const logged = outcome.kind === 'refuse' ? outcome.notices.at(-1)?.fields?.error : undefined
+  return typeof logged === 'string' ? logged : (stderr.split('\n')[0] ?? '')
 }
 
-/** Reads the settings as the command reads its flags. Throws when they are refused. */
+/** Parses the settings as the `etcd` command parses its flags. Throws if they are invalid. */
 function configOf(settings: EtcdSettings, log: Log): ServerConfig {
   const argv = settingsArgv(withAdvertised(settings))
   const outcome = parseServerConfig(argv, {}, (path) => readFileSync(path), detectHost)
-  if (outcome.kind !== 'run') throw new Error(refusalOf(outcome))
+  if (outcome.kind !== 'run') throw new Error(configErrorOf(outcome))
   logNotices(log, outcome.notices)
   return outcome.config
 }
 
 /**
- * A member of an etcd cluster inside this process. It installs no signal handler, never ends the
- * process, and several can run beside each other.
+ * An etcd member embedded in this process. It installs no signal handlers and never exits the
+ * process. Several members can run in one process.
  */
 export class Etcd {
   readonly #server: EtcdServer
-  /** Closes the clients that were made here. */
+  /** Aborted on stop, to close the clients that `client()` created. */
   readonly #ended = new AbortController()
 
   private constructor(server: EtcdServer) {
@@ -104,8 +106,8 @@ export class Etcd {
   }
 
   /**
-   * Starts a member; resolves once it is part of its cluster and serves clients. When it rejects,
-   * nothing stays open, and the same can be started again.
+   * Starts a member. Resolves once it is part of its cluster and serves clients. If it rejects,
+   * nothing stays open, and you can call it again with the same options.
    */
   static async start(options: EtcdOptions = {}): Promise<Etcd> {
     const { log = SILENT, registry, clock, entropy, onEnd, ...settings } = options
@@ -125,15 +127,15 @@ export class Etcd {
   }
 
   /**
-   * A client of this member that needs no network. It ends with the member. `user` and `password`
-   * where the cluster asks for them.
+   * Creates an in-process client of this member, which uses no socket. The client is closed when
+   * the member stops. Pass `user` and `password` if authentication is enabled.
    */
   client(options: Pick<SimpleClientOptions, 'user' | 'password' | 'timeoutMs'> = {}): SimpleClient {
     const { signal } = this.#ended
     return new SimpleClient({ ...options, signal, transport: this.#server.channel })
   }
 
-  /** Where clients reach this member: what it advertises, with the ports that it really has. */
+  /** The advertised client URLs, with the actual port in place of port 0. */
   get clientUrls(): readonly string[] {
     return this.#server.clientUrls
   }
@@ -143,17 +145,19 @@ export class Etcd {
     return this.clientUrls[0] ?? ''
   }
 
-  /** `host:port` of every socket that clients connect to, as bound. */
+  /** The bound `host:port` of every client listener. */
   get clientAddresses(): readonly string[] {
     return this.#server.clientAddresses
   }
 
-  /** `host:port` of every socket that other members connect to, as bound. */
+  /** The bound `host:port` of every peer listener. */
   get peerAddresses(): readonly string[] {
     return this.#server.peerAddresses
   }
 
-  /** Hands leadership over, finishes what is under way, and frees everything. */
+  /**
+   * Shuts down gracefully: transfers leadership, drains in-flight requests and frees all resources.
+   */
   async stop(): Promise<void> {
     await this.#server.stop()
     this.#ended.abort()

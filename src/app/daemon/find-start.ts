@@ -41,19 +41,20 @@ import {
 import type { JoinConfig, ServerConfig } from '../config/server-config.js'
 import { removeNotes } from '../join/join-note.js'
 import type { PeerCaller } from '../join/peer-callers.js'
+import { BootstrapError } from './bootstrap-error.js'
 import { joinDiscoveredCluster, type LocatedCluster, locateCluster } from './discover-cluster.js'
 import { forceNewCluster } from './force-new-cluster.js'
 import { mayJoin } from './may-join.js'
 import { type Planned, REPLACE, refusalToFound } from './refuse-founding.js'
 import { reservedPathProblem } from './reserved-paths.js'
 
-/** Where a member's log and snapshots are. */
+/** The location of a member's WAL and snapshot files. */
 export interface LogPlace {
   readonly disk: Disk
   readonly walOptions: WalOptions
   readonly snapshots: SnapshotFiles
   readonly log: Log
-  /** Gets the log as soon as it is open, so that a start that fails can close it. */
+  /** Receives the WAL as soon as it is open, so that a failed start can close it. */
   readonly onOpened?: (wal: Wal) => void
 }
 
@@ -61,18 +62,13 @@ export interface BootstrapOptions extends LogPlace {
   readonly config: ServerConfig
   readonly calls: CallOptions
   readonly resolveHost: ResolveHost
-  /** Lets members that found a cluster with this one read a note on its peer port. */
-  readonly showFounder: (note: string) => void
+  /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
+  readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
   readonly peerCallers: () => readonly PeerCaller[]
 }
 
-/** The start is refused; the text is etcd's. */
-export class BootstrapError extends Error {
-  override readonly name = 'BootstrapError'
-}
-
-/** How long another member may take to say who its cluster is, ms. */
+/** Timeout for fetching the member list from another member, ms. */
 const REMOTE_CLUSTER_TIMEOUT_MS = 10_000
 const ALREADY_BOOTSTRAPPED_TIMEOUT_MS = 1000
 
@@ -80,22 +76,23 @@ const urlTextsOf = (members: UrlsByName): ReadonlyMap<string, readonly string[]>
   new Map([...members].map(([name, urls]) => [name, urls.map(({ text }) => text)]))
 
 /**
- * Finds out where to start: from the log if there is one, else as a new cluster or by joining one.
+ * Determines the start point: restarts from the WAL if there is one, and otherwise bootstraps a new
+ * cluster or joins an existing one.
  */
 export async function findStart(options: BootstrapOptions): Promise<StartPoint> {
   const { config, disk, walOptions } = options
   const known = hasLog(disk, walOptions.directory) ? restart(options) : undefined
-  // With a log, the place that was made in the cluster counts as used.
+  // Once a WAL exists, this member's entry in the member list counts as used.
   if (known !== undefined) removeNotes(disk, config.dataDir)
-  const mayBeginAnew = config.initialClusterState === 'new' || config.join?.hasFounders === true
-  const isBegun = known !== undefined && !(isBlank(known) && mayBeginAnew)
-  if (isBegun) {
+  const mayBootstrap = config.initialClusterState === 'new' || config.join?.hasFounders === true
+  const hasState = known !== undefined && !(isBlank(known) && mayBootstrap)
+  if (hasState) {
     return config.forceNewCluster ? forceNewCluster(known, options) : known
   }
-  const place = { dataDir: config.dataDir, walDir: walOptions.directory }
-  const problem = reservedPathProblem(place) ?? problemWithoutLog(disk, place)
+  const location = { dataDir: config.dataDir, walDir: walOptions.directory }
+  const problem = reservedPathProblem(location) ?? problemWithoutLog(disk, location)
   if (problem !== undefined) throw new BootstrapError(problem)
-  if (config.join !== undefined) return foundOrJoin(options, config.join, known)
+  if (config.join !== undefined) return bootstrapOrJoin(options, config.join, known)
   const located = await locateCluster(config, options.log)
   const start = await firstStart(
     { ...options, ...withServerName(options, located) },
@@ -106,15 +103,15 @@ export async function findStart(options: BootstrapOptions): Promise<StartPoint> 
 }
 
 /**
- * Begins as `--join` says: the cluster is there, or this member and others found it. `blank` is the
- * log of a start that was cut off before its first entry.
+ * Starts with `--join`: joins the cluster if it exists, or bootstraps it with the other initial
+ * members. `blank` is the WAL of a start that was interrupted before its first entry.
  */
-async function foundOrJoin(
+async function bootstrapOrJoin(
   options: BootstrapOptions,
   join: JoinConfig,
   blank: StartPoint | undefined,
 ): Promise<StartPoint> {
-  const { config, disk, calls, log, showFounder, peerCallers } = options
+  const { config, disk, calls, log, publishBootstrapStatus, peerCallers } = options
   const { decideBootstrap, startByJoining } = await import('../join/start-by-joining.js')
   const joining = {
     config,
@@ -122,7 +119,7 @@ async function foundOrJoin(
     disk,
     calls,
     log,
-    showFounder,
+    publishBootstrapStatus,
     peerCallers,
     mayJoin: (others: readonly ClusterMember[]) => mayJoin(others, calls, log),
   }
@@ -132,25 +129,25 @@ async function foundOrJoin(
     if (checked.kind === 'refused') throw new BootstrapError(checked.error)
     const initial = membershipOf(config, checked.members, config.initialClusterToken)
     const own = ownMember(initial, config.name)
-    // Who has made its log as a founder was ready to, and has voted for none.
+    // An initial member with a blank WAL had already agreed to bootstrap, and has not voted.
     const agreedId =
       blank?.id === own.id ? blank.clusterId : await decideBootstrap(joining, initial, own)
     if (agreedId !== undefined) {
       const stored = { members: initial.members(), removed: [], version: undefined }
       const agreed = new Membership({ clusterId: agreedId, stored })
-      const start = await found(options, agreed, config.initialClusterToken, blank?.wal)
+      const start = await bootstrap(options, agreed, config.initialClusterToken, blank?.wal)
       removeNotes(disk, config.dataDir)
       return start
     }
   }
   if (blank !== undefined) return blank
-  const place = await startByJoining(joining)
-  const start = joinCluster(options, place)
+  const slot = await startByJoining(joining)
+  const start = joinCluster(options, slot)
   removeNotes(disk, config.dataDir)
   return start
 }
 
-/** Dials peers by the name that their certificates carry. */
+/** Sets the server name that peer certificates are verified against. */
 function withServerName(
   { calls }: BootstrapOptions,
   { peerServerName: servername }: LocatedCluster,
@@ -176,7 +173,7 @@ async function firstStart(
       'discovery URL should not be set when joining existing initial cluster',
     )
   }
-  return isNew ? found(options, initial, token, known?.wal) : join(options, initial)
+  return isNew ? bootstrap(options, initial, token, known?.wal) : join(options, initial)
 }
 
 function membershipOf(config: ServerConfig, members: UrlsByName, token: string): Membership {
@@ -190,9 +187,9 @@ function membershipOf(config: ServerConfig, members: UrlsByName, token: string):
 }
 
 /**
- * A power loss may come between the creation of the log and its first entries. Such a member has
- * voted for none and acknowledged nothing: it may begin its cluster as if for the first time, and
- * would wait for ever otherwise.
+ * Whether the WAL is empty, as after a power loss between its creation and its first entries. Such
+ * a member has not voted or acknowledged anything, so it may bootstrap again. Otherwise it would
+ * wait forever.
  */
 export const isBlank = ({ snapshot, storage }: StartPoint): boolean =>
   snapshot === undefined && storage.lastIndex() === 0 && storage.initialState().hardState.term === 0
@@ -221,8 +218,8 @@ function createWal(options: LogPlace, id: MemberId, cluster: ClusterId): Wal {
   return wal
 }
 
-/** A new cluster, if no other member says that it has begun already. */
-async function found(
+/** Bootstraps a new cluster, unless another member reports that it is already running. */
+async function bootstrap(
   options: BootstrapOptions,
   membership: Membership,
   token: string,
@@ -230,7 +227,7 @@ async function found(
 ): Promise<StartPoint> {
   const { config, log } = options
   const own = ownMember(membership, config.name)
-  await refuseIfBootstrapped(options, { membership, own, token })
+  await assertNotBootstrapped(options, { membership, own, token })
   const text = formatUrlsByName(new Map([[config.name, config.initialAdvertisePeerUrls]]))
   const discovered = await joinDiscoveredCluster(config, { id: own.id, text }, log)
   if (discovered === undefined) return beginCluster(options, membership, own.id, wal)
@@ -238,9 +235,9 @@ async function found(
   return beginCluster(options, whole, ownMember(whole, config.name).id, wal)
 }
 
-/** The log of a new cluster begins with one change of membership per member, committed already. */
+/** Writes the initial log of a new cluster: one committed configuration change per member. */
 export async function beginCluster(
-  place: LogPlace,
+  location: LogPlace,
   membership: Membership,
   own: MemberId,
   blank?: Wal,
@@ -251,7 +248,7 @@ export async function beginCluster(
     vote: NO_MEMBER,
     commit: logIndex(entries.length),
   }
-  const wal = blank ?? createWal(place, own, membership.clusterId)
+  const wal = blank ?? createWal(location, own, membership.clusterId)
   await new Promise<void>((resolve, reject) => {
     wal.save({ hardState, entries, mustSync: true }, (failure) =>
       failure === undefined ? resolve() : reject(failure),
@@ -272,11 +269,8 @@ export async function beginCluster(
   }
 }
 
-/**
- * Another member that already knows us as started means that our data was lost: starting anew would
- * be wrong.
- */
-async function refuseIfBootstrapped(options: BootstrapOptions, planned: Planned): Promise<void> {
+/** If a peer knows this member as started, its data was lost, and it must not bootstrap again. */
+async function assertNotBootstrapped(options: BootstrapOptions, planned: Planned): Promise<void> {
   const { membership, own } = planned
   const urls = membership
     .members()
@@ -289,7 +283,7 @@ async function refuseIfBootstrapped(options: BootstrapOptions, planned: Planned)
   const refusal = refusalToFound(planned, remote)
   if (refusal !== undefined) throw new BootstrapError(refusal)
   if (remote.clusterId === membership.clusterId) return
-  options.log.warn('beginning a new cluster where another one runs', {
+  options.log.warn('bootstrapping a new cluster although another cluster runs at its peer URLs', {
     'cluster-id': idToHex(membership.clusterId),
     'local-member-id': idToHex(own.id),
     'running-cluster-id': idToHex(remote.clusterId),
@@ -298,8 +292,8 @@ async function refuseIfBootstrapped(options: BootstrapOptions, planned: Planned)
 }
 
 /**
- * Joins a running cluster to which MemberAdd has added this member. The cluster gives the ids, and
- * its leader sends the log.
+ * Joins a running cluster to which MemberAdd has added this member. The cluster assigns the ids,
+ * and its leader sends the Raft log.
  */
 async function join(options: BootstrapOptions, local: Membership): Promise<StartPoint> {
   const { config, log } = options
@@ -339,9 +333,9 @@ async function join(options: BootstrapOptions, local: Membership): Promise<Start
   }
   const me = assigned.members.find(({ name }) => name === config.name)
   invariant(me !== undefined, 'the local member was assigned an id')
-  // Allowed, as with etcd: where a majority has lost its disks, this is a way back.
+  // Allowed, as in etcd: this is a way to recover when a majority has lost its disks.
   if (existing.some(({ id, clientUrls }) => id === me.id && clientUrls.length > 0)) {
-    log.warn('this member ran before, and has lost its data and how it voted', {
+    log.warn('this member ran before and has lost its data, including its vote', {
       'local-member-id': idToHex(me.id),
       advice: REPLACE,
     })
@@ -353,14 +347,14 @@ async function join(options: BootstrapOptions, local: Membership): Promise<Start
   })
 }
 
-/** A member that the cluster knows already begins with an empty log, which the leader fills. */
+/** Creates the empty WAL of a member that the cluster already knows. The leader fills it. */
 export function joinCluster(
-  place: LogPlace,
+  location: LogPlace,
   joined: Pick<StartPoint, 'id' | 'clusterId' | 'remotes'>,
 ): StartPoint {
   return {
     ...joined,
-    wal: createWal(place, joined.id, joined.clusterId),
+    wal: createWal(location, joined.id, joined.clusterId),
     storage: new MemoryStorage(),
     snapshot: undefined,
     isNew: true,
@@ -368,17 +362,15 @@ export function joinCluster(
   }
 }
 
-/**
- * Goes on from the newest snapshot that the log backs; flags of the first start are not looked at.
- */
-export function restart(place: LogPlace): StartPoint {
-  const { walOptions, snapshots, log } = place
+/** Restarts from the newest snapshot that the WAL records. Bootstrap flags are ignored. */
+export function restart(location: LogPlace): StartPoint {
+  const { walOptions, snapshots, log } = location
   const { opened, snapshot } = openAtNewest(walOptions, (accepts) => snapshots.loadNewest(accepts))
   const { wal, metadata, hardState, entries } = opened
-  // Records have the configuration from etcd 3.5 on, and in all logs of this program.
+  // Snapshot records have a ConfState since etcd 3.5, and always in this server's WALs.
   const hadStore = snapshot !== undefined && opened.snapshot.confState !== undefined
   const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
-  place.onOpened?.(wal)
+  location.onOpened?.(wal)
   invariant(metadata !== undefined, 'a log has metadata')
   const ids = WalMetadata.decode(metadata)
   const storage = new MemoryStorage()
@@ -391,11 +383,11 @@ export function restart(place: LogPlace): StartPoint {
   const id = memberId(ids.NodeID)
   const last = storage.lastIndex()
   if (commit > last) {
-    // A damaged snapshot makes way for the one before it, but the entries between them are gone.
+    // A corrupt snapshot falls back to the previous one, but the entries between them are gone.
     throw new WalError('COMMIT_OUT_OF_RANGE', {
       message:
         `${idToHex(id)} state.commit ${commit} is out of range [${from.index}, ${last}]: ` +
-        `the end of the log or a snapshot is missing or damaged; ${REPLACE_MEMBER}`,
+        `the end of the WAL or a snapshot is missing or corrupt; ${REPLACE_MEMBER}`,
     })
   }
   log.info('restarting local member', {

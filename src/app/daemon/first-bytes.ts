@@ -4,13 +4,13 @@ import { setTimeout } from '../../platform/timers.js'
 
 /** The first bytes of every HTTP/2 connection (RFC 9113 3.4). */
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
-/** The first byte of every TLS connection: a record of the handshake (RFC 8446 5.1). */
+/** The first byte of every TLS connection: a handshake record (RFC 8446 5.1). */
 export const TLS_HANDSHAKE = 0x16
 /** How long a connection may stay silent, or a TLS handshake last, before it is closed. */
 const FIRST_BYTES_TIMEOUT_MS = 60_000
 export const HANDSHAKE_TIMEOUT_MS = 10_000
 
-/** Who takes a connection once its protocol is known. A missing one refuses the protocol. */
+/** The handler for each protocol. A connection whose protocol has no handler is closed. */
 export interface ConnectionTargets {
   readonly http2?: (socket: Socket, head: Uint8Array) => void
   readonly http1?: (socket: Socket) => void
@@ -23,7 +23,9 @@ export interface FirstBytesTimeouts {
   readonly handshakeTimeoutMs?: number
 }
 
-/** Finds out by its first bytes what a connection speaks, and gives it to who serves that. */
+/**
+ * Detects a connection's protocol from its first bytes, and passes it to that protocol's handler.
+ */
 export class FirstBytes {
   readonly #timeouts: FirstBytesTimeouts
 
@@ -31,7 +33,9 @@ export class FirstBytes {
     this.#timeouts = timeouts
   }
 
-  /** Waits until the first bytes show whether it is gRPC, and gives the socket to its server. */
+  /**
+   * Waits until the first bytes show whether the protocol is HTTP/2, then hands the socket over.
+   */
   sniff(socket: Socket, targets: ConnectionTargets, onTls?: (socket: Socket) => void): void {
     const isPreface = (head: Buffer): boolean => {
       const known = Math.min(head.length, PREFACE.length)
@@ -46,9 +50,9 @@ export class FirstBytes {
   }
 
   /**
-   * Reads until it is enough; the socket is paused then. Who is too slow is cut off. `onNothing`
-   * is called for those from which not a byte has come, and has them wait no longer than in a
-   * handshake.
+   * Reads until `isEnough`, then pauses the socket. A connection that is silent for too long is
+   * closed. If `onNothing` is given, the handshake timeout applies, and it is called for a
+   * connection that ends or times out first.
    */
   readHead(
     socket: Socket,
@@ -62,7 +66,7 @@ export class FirstBytes {
       : (firstBytesTimeoutMs ?? FIRST_BYTES_TIMEOUT_MS)
     const onEnd = (): void => onNothing?.(socket, HUNG_UP)
     let head: Buffer = Buffer.alloc(0)
-    // A socket that ever had a timer of its own looks after it at each read and write.
+    // Not `socket.setTimeout`: a socket that ever had a timeout updates it on every read and write.
     const timer = setTimeout(() => {
       onNothing?.(socket, TIMED_OUT)
       socket.off('end', onEnd)
@@ -101,7 +105,7 @@ export class FirstBytes {
       return
     }
     socket.unshift(head)
-    // A client may close its side once it has asked; the server behind decides what that means.
+    // A client may half-close after its request. The HTTP server decides what that means.
     socket.allowHalfOpen = true
     http1(socket)
     socket.resume()

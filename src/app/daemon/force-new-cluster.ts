@@ -30,7 +30,7 @@ type Role = 'voter' | 'learner'
 /** Stands in for this member's peer URL while another member has it. Nothing listens on port 0. */
 const TEMPORARY_PEER_URL = 'http://localhost:0'
 
-/** The entries from this one to the end of the log. */
+/** The entries from index `first` to the end of the Raft log. */
 export function entriesFrom(storage: MemoryStorage, first: LogIndex): readonly Entry[] {
   const end = nextIndex(storage.lastIndex())
   const found = first < end ? storage.entries(first, end, Number.POSITIVE_INFINITY) : []
@@ -38,7 +38,7 @@ export function entriesFrom(storage: MemoryStorage, first: LogIndex): readonly E
   return found
 }
 
-/** Who is in the configuration after the whole log, and as what. */
+/** The members and their roles after the whole Raft log. */
 function membersAfter(start: StartPoint, entries: readonly Entry[]): Map<MemberId, Role> {
   const confState = start.snapshot?.metadata.confState
   const members = new Map<MemberId, Role>()
@@ -78,7 +78,7 @@ function removedMemberError(id: MemberId, config: RescueConfig): Error {
   )
 }
 
-/** The peer URLs that the log gives this member, for a configuration that has lost it. */
+/** This member's peer URLs according to the Raft log, for a configuration that lacks the member. */
 function ownUrls(start: StartPoint, entries: readonly Entry[]): readonly string[] {
   let urls: readonly string[] = ['http://localhost:2380']
   for (const entry of entries) {
@@ -92,16 +92,16 @@ function ownUrls(start: StartPoint, entries: readonly Entry[]): readonly string[
 }
 
 /**
- * Makes this member the only one of its cluster, with its data: changes of
- * membership are appended that add it when it is unknown, promote it when it is a learner, and
- * remove all others, and all of it counts as committed.
+ * Makes this member the only member of its cluster, keeping its data. Appends configuration changes
+ * that add the member if it is unknown, promote it if it is a learner, and remove all others. The
+ * whole log then counts as committed.
  *
- * Unlike in etcd the whole log stays, as it would if this member were elected. A commit index of
- * ours is written with the next entries only (ARCHITECTURE.md, rules of durability 3), so the
- * newest entries may have been acknowledged although the log does not say so.
+ * Unlike etcd, this keeps uncommitted entries, as an election of this member would. This server
+ * persists the commit index only together with the next entries (ARCHITECTURE.md, rules of
+ * durability 3), so the newest entries may have been acknowledged although the WAL does not say so.
  *
- * Nothing is written: the start may still be refused. Call `saveForced` before the member runs.
- * Throws for a member that was removed from its cluster.
+ * Nothing is written, because startup may still fail. Call `persistForcedCluster` before the member
+ * runs. Throws if the member was removed from its cluster.
  */
 export function forceNewCluster(
   start: StartPoint,
@@ -111,7 +111,7 @@ export function forceNewCluster(
   const { hardState } = storage.initialState()
   const last = storage.lastIndex()
   const known = entriesFrom(storage, storage.firstIndex())
-  // A torn write may have kept entries of a term, and lost the hard state that names it.
+  // A torn write may have kept the entries of a term but lost the hard state with that term.
   const lastTerm = term(Math.max(hardState.term, known.at(-1)?.term ?? 0))
   if (last > hardState.commit) {
     options.log.info('keeping WAL entries that are not known to be committed', {
@@ -128,7 +128,7 @@ export function forceNewCluster(
     })
   }
   const members = membersAfter(start, known)
-  // A voter first: a configuration without voters is none. A backup has another id.
+  // Add this voter first, since a configuration needs at least one. A backup has a different id.
   const appendOwn = (type: ConfChange['type'], peerUrls: readonly string[]): void => {
     const member = { id: start.id, peerUrls, isLearner: false, name: '', clientUrls: [] }
     const context = new TextEncoder().encode(encodeMember(member))
@@ -162,7 +162,9 @@ export function forceNewCluster(
   return { ...start, storage: kept, isAlone: true, forcedAfter: last }
 }
 
-/** Writes what `forceNewCluster` added. From here on there is no way back to the old cluster. */
+/**
+ * Writes the entries that `forceNewCluster` added. After this, the old cluster cannot be rejoined.
+ */
 export async function saveForced(
   { storage, wal, forcedAfter }: StartPoint,
   log: Pick<Log, 'info'>,

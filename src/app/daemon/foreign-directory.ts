@@ -5,9 +5,9 @@ import type { ServerConfig } from '../config/server-config.js'
 import { memberOfFlags } from './known-identity.js'
 
 /**
- * Warns when the flags name one member and the data directory is that of another: a wrong
- * `--data-dir`, or a copy. The start refuses that where the store has both members already; here
- * are those that only the log has. The other members say only that ids do not match.
+ * Warns if the flags describe one member and the data directory belongs to another, as with a wrong
+ * `--data-dir` or a copy. Startup fails in that case if the backend has both members; this check
+ * covers members that are only in the Raft log. The peers report only an id mismatch.
  */
 export function warnOfForeignDirectory(
   { id, membership }: Pick<Member, 'id' | 'membership'>,
@@ -18,7 +18,7 @@ export function warnOfForeignDirectory(
   if (named === undefined) return
   const owner = membership.member(id)
   log.warn(
-    'the data directory is that of another member than the flags name; stop this member and ' +
+    'the data directory does not belong to the member in the flags; stop this member and ' +
       'check --data-dir, or replace the member if its own directory is lost',
     {
       'data-dir': config.dataDir,

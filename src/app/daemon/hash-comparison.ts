@@ -4,15 +4,15 @@ import type { LogFields } from '../../ports/log.js'
 import { judgeHashes } from './hash-verdict.js'
 import type { PeerHash } from './peer-hashes.js'
 
-/** Why a member's data seem damaged, in etcd's words. */
+/** Evidence that a member's data is corrupt, with etcd's log message. */
 export interface Suspicion {
-  /** NO_MEMBER = some member of the cluster, and it is not known which. */
+  /** NO_MEMBER if it is unknown which member is corrupt. */
   readonly id: MemberId
   readonly message: string
   readonly fields: LogFields
 }
 
-/** What the leader knows after one round: its own hash before and behind it, and the peers'. */
+/** The result of one round: the leader's hashes before and after it, and the peers' hashes. */
 export interface HashRound {
   readonly leaderId: MemberId
   readonly first: HashKvResult
@@ -20,7 +20,7 @@ export interface HashRound {
   readonly peers: readonly PeerHash[]
 }
 
-/** Which members the leader has to suspect after a round; usually none. */
+/** The members that appear corrupt after a round; usually none. */
 export function suspicionsOf(round: HashRound): readonly Suspicion[] {
   const { leaderId, first, second } = round
   const suspicions = aheadOfLeader(round)
@@ -46,22 +46,22 @@ export function suspicionsOf(round: HashRound): readonly Suspicion[] {
 /** No follower can have applied more than the leader has after a linearizable read. */
 function aheadOfLeader({ second, peers }: HashRound): Suspicion[] {
   const suspicions: Suspicion[] = []
-  for (const { id, answer } of peers) {
-    if (answer === undefined) continue
+  for (const { id, response } of peers) {
+    if (response === undefined) continue
     const peer = { 'follower-peer-id': idToHex(id) }
-    if (answer.revision > second.currentRevision) {
+    if (response.revision > second.currentRevision) {
       const message = "revision from follower must be less than or equal to leader's"
       const revisions = {
         'leader-revision': second.currentRevision,
-        'follower-revision': answer.revision,
+        'follower-revision': response.revision,
       }
       suspicions.push({ id, message, fields: { ...revisions, ...peer } })
     }
-    if (answer.compactRevision > second.compactRevision) {
+    if (response.compactRevision > second.compactRevision) {
       const message = "compact revision from follower must be less than or equal to leader's"
       const revisions = {
         'leader-compact-revision': second.compactRevision,
-        'follower-compact-revision': answer.compactRevision,
+        'follower-compact-revision': response.compactRevision,
       }
       suspicions.push({ id, message, fields: { ...revisions, ...peer } })
     }
@@ -69,11 +69,12 @@ function aheadOfLeader({ second, peers }: HashRound): Suspicion[] {
   return suspicions
 }
 
-/** Hashes made behind the same compaction must be equal. */
+/** Hashes with the same compact revision must be equal. */
 function differing({ leaderId, first, peers }: HashRound): readonly Suspicion[] {
   const hashes = [{ id: leaderId, hash: first.hash }]
-  for (const { id, answer } of peers) {
-    if (answer?.compactRevision === first.compactRevision) hashes.push({ id, hash: answer.hash })
+  for (const { id, response } of peers) {
+    if (response?.compactRevision === first.compactRevision)
+      hashes.push({ id, hash: response.hash })
   }
   const verdict = judgeHashes(hashes, peers.length + 1)
   if (verdict.kind === 'equal') return []

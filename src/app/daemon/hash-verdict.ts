@@ -1,22 +1,22 @@
 import type { MemberId } from '../../base/ids.js'
 
-/** One member's hash of the same rows that the others hashed. */
+/** One member's hash of the revision range that all members hashed. */
 export interface MemberHash {
   readonly id: MemberId
   readonly hash: number
 }
 
-/** What to make of hashes that should be equal. */
+/** The result of comparing hashes that should be equal. */
 export type HashVerdict =
   | Readonly<{ kind: 'equal' }>
-  /** A quorum of the members agrees; these do not. */
+  /** A quorum agrees on one hash, and `members` differ from it. */
   | Readonly<{ kind: 'minority'; members: readonly MemberHash[] }>
-  /** They differ, and no hash has a quorum: it is not known whose data is damaged. */
+  /** No hash has a quorum, so it is unknown whose data is corrupt. */
   | Readonly<{ kind: 'undecided'; members: readonly MemberHash[] }>
 
 /**
- * Judges the hashes of those members that could be compared, out of `memberCount`. The member that
- * asks counts like any other: its own data may be the damaged one.
+ * Compares the hashes of the comparable members of a cluster of `memberCount`. The local member
+ * counts like any other, since its own data may be the corrupt copy.
  */
 export function judgeHashes(hashes: readonly MemberHash[], memberCount: number): HashVerdict {
   const votes = new Map<number, number>()

@@ -1,8 +1,8 @@
 import type { ServerConfig } from '../config/server-config.js'
 
 /**
- * Serves health and metrics on the unix socket that HEALTH_SOCKET names, too. A container's health
- * check asks there: it needs neither TLS nor the addresses that the member was given.
+ * Also serves health and metrics on the unix socket named by HEALTH_SOCKET. A container's health
+ * check uses it, because it needs neither TLS nor the member's configured addresses.
  */
 export function withHealthSocket(
   config: ServerConfig,

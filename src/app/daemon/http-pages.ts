@@ -12,19 +12,22 @@ import { watchSlowRequests } from './slow-requests.js'
 
 export interface HttpPagesOptions {
   readonly source: OpsSource
-  /** Who may ask; undefined = everyone, and no header is added: as on etcd's port for metrics. */
+  /**
+   * The CORS and host rules. Undefined allows everyone and adds no headers, as on etcd's metrics
+   * port.
+   */
   readonly access:
     | Readonly<{ corsOrigins: readonly string[]; hostWhitelist: readonly string[] }>
     | undefined
   readonly addRoutes: (app: FastifyInstance) => void
-  /** Answers in front of the router; false = it did nothing. */
+  /** Handles a request before the router does. Returns false if it did not handle it. */
   readonly maybeHandleFirst?: (request: IncomingMessage, response: ServerResponse) => boolean
-  /** Counts what is on its way to clients. */
+  /** Tracks the responses in flight. */
   readonly openAnswers: OpenAnswers
   readonly log: Log
 }
 
-/** The pages of an HTTP port, without a socket of their own: connections are handed to them. */
+/** Creates the HTTP application of a port. It does not listen: connections are handed to it. */
 export async function createHttpPages(options: HttpPagesOptions): Promise<FastifyInstance> {
   const { source, access, addRoutes, maybeHandleFirst, openAnswers, log } = options
   const app = fastify({
@@ -36,13 +39,13 @@ export async function createHttpPages(options: HttpPagesOptions): Promise<Fastif
       createGoHttpServer((request, response) => {
         openAnswers.addResponse(response)
         if (maybeHandleFirst?.(request, response) === true) return
-        // The router refuses types that it cannot read, and no page wants to know them.
+        // The router rejects content types that it cannot parse, and no route needs this header.
         delete request.headers['content-type']
         handle(request, response)
       }),
     clientErrorHandler: answerUnreadable,
   })
-  // No page reads a body, so none is refused for its type or size: Node throws it away.
+  // No route has fastify parse a body, so none is rejected for its type or size.
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', (_request, _body, done) => done(null))
   if (access !== undefined) {

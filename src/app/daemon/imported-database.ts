@@ -1,4 +1,4 @@
-/** Where etcd's database file is, before and after its import into the backend. */
+/** Locates etcd's database file before and after its import into the backend. */
 import { closeSync, fstatSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogIndex } from '../../base/ids.js'
@@ -48,11 +48,11 @@ export function databaseIndex(path: string): LogIndex | undefined {
  * Finishes what etcd does at its next start when it stopped while it installed a snapshot from the
  * leader: the received database becomes `member/snap/db`. The WAL must be locked.
  */
-export function adoptReceivedDatabase(place: DataDirectory, snapshot: LogIndex, log: Log): void {
-  const { disk, dataDir } = place
+export function adoptReceivedDatabase(location: DataDirectory, snapshot: LogIndex, log: Log): void {
+  const { disk, dataDir } = location
   const directory = join(dataDir, 'member', 'snap')
   const received = join(directory, `${snapshot.toString(16).padStart(16, '0')}.snap.db`)
-  if (hasBackend(place) || disk.stat(received) === undefined) return
+  if (hasBackend(location) || disk.stat(received) === undefined) return
   const path = etcdDatabasePath(dataDir)
   if (disk.stat(path) !== undefined && (databaseIndex(path) ?? 0) >= snapshot) return
   log.info('Recovering from snapshot backend', { 'snapshot-index': snapshot, path: received })
@@ -61,15 +61,15 @@ export function adoptReceivedDatabase(place: DataDirectory, snapshot: LogIndex, 
 }
 
 /**
- * Moves `member/snap/db` away once the backend has replaced it: backup jobs copy that file, and
- * would get the data of the import for ever. Nothing is deleted or overwritten. The rename is
- * atomic, and a start finds the file under either name.
+ * Moves `member/snap/db` away once the backend has replaced it. Otherwise backup jobs that copy
+ * that file would forever get the data as of the import. Nothing is deleted or overwritten. The
+ * rename is atomic, and startup finds the file under either name.
  *
  * `lastIndex` is the last entry of the WAL before this start added any. A file that is ahead of it
- * counts entries differently (`etcdctl backup --with-v3`), so the WAL cannot be replayed onto it.
+ * numbers entries differently (`etcdctl backup --with-v3`), so the WAL cannot be replayed onto it.
  */
-export function retireDatabase(place: DataDirectory, lastIndex: LogIndex, log: Log): void {
-  const { disk, dataDir } = place
+export function retireDatabase(location: DataDirectory, lastIndex: LogIndex, log: Log): void {
+  const { disk, dataDir } = location
   const path = etcdDatabasePath(dataDir)
   if (disk.stat(path)?.kind !== 'file') return
   const base = importedPath(dataDir)

@@ -1,4 +1,4 @@
-/** Whether a data directory is that of the member that the flags describe, before it takes part. */
+/** Checks at startup that the data directory belongs to the member that the flags describe. */
 import { idToHex, type MemberId } from '../../base/ids.js'
 import { latin1FromBytes } from '../../base/latin1.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
@@ -10,10 +10,10 @@ import type { Log } from '../../ports/log.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { isSecure, urlTexts } from '../config/server-url.js'
 
-/** How long the member that a directory was copied from may take to answer, ms. */
+/** Timeout for contacting the member from which a directory may have been copied, ms. */
 const OWNER_TIMEOUT_MS = 1000
 
-/** A member, and all members that its store knows. */
+/** A member's id, and all members recorded in its backend. */
 export interface Known {
   readonly id: MemberId
   readonly members: readonly ClusterMember[]
@@ -21,8 +21,8 @@ export interface Known {
 type Flags = Pick<ServerConfig, 'name' | 'dataDir' | 'initialAdvertisePeerUrls'>
 
 /**
- * The store has the members before the log is replayed, as far as it was applied. With
- * `--force-new-cluster` the others are no longer members.
+ * Reads the members from the backend, as of its last applied entry and before WAL replay. With
+ * `--force-new-cluster` the other members are left out.
  */
 export async function knownByStore(
   { id, backend }: Pick<Member, 'id' | 'backend'>,
@@ -37,24 +37,25 @@ export async function knownByStore(
   return { id, members: forceNewCluster ? members.filter((one) => one.id === id) : members }
 }
 
-const shown = (name: string, id: MemberId): string => `${name} (${idToHex(id)})`
+const label = (name: string, id: MemberId): string => `${name} (${idToHex(id)})`
 const shareUrl = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((url) => b.includes(url))
 
-/** The other member that the flags name, with its name and one of its URLs; undefined = none. */
+/** Another member whose name and one of whose URLs match the flags; undefined if there is none. */
 export function memberOfFlags(
   { id, members }: Known,
   { name, initialAdvertisePeerUrls }: Flags,
 ): ClusterMember | undefined {
   const urls = urlTexts(initialAdvertisePeerUrls)
   const named = members.filter((one) => one.name === name && shareUrl(one.peerUrls, urls))
-  // A restore by etcd 3.4 leaves the rows of the old cluster, with the same names and URLs.
+  // A restore by etcd 3.4 keeps the rows of the old cluster, with the same names and URLs.
   return named.some((one) => one.id === id) ? undefined : named[0]
 }
 
 /**
- * Why a member must not start on this directory: it is that of another one by the flags, or a copy
- * whose owner runs. It would answer for the owner, and take its place in the list of members.
+ * Returns an error message if the directory belongs to a different member than the flags describe,
+ * or is a copy whose owner is running. This process would otherwise act as the owner and overwrite
+ * its entry in the member list.
  */
 export async function refusalOfDirectory(
   known: Known,
@@ -63,27 +64,30 @@ export async function refusalOfDirectory(
 ): Promise<string | undefined> {
   const { id, members } = known
   const owner = members.find((one) => one.id === id)
-  // A copy of a whole cluster of one takes nothing from its original.
+  // A copy of a single-member cluster cannot disturb the original.
   if (owner === undefined || members.length === 1) return undefined
-  const directory = `the data directory ${config.dataDir} is that of member`
+  const directory = `the data directory ${config.dataDir} belongs to member`
   const other = memberOfFlags(known, config)
   if (other !== undefined) {
-    const named = shown(other.name, other.id)
-    return `${directory} ${shown(owner.name, owner.id)}, and the flags are those of ${named}: check --data-dir and --name`
+    const named = label(other.name, other.id)
+    return (
+      `${directory} ${label(owner.name, owner.id)}, but the flags describe ${named}: ` +
+      'check --data-dir and --name'
+    )
   }
-  // Asked only where the flags know other URLs than the cluster: nearly never.
+  // The owner is contacted only if the flags and the cluster disagree on its URLs, which is rare.
   if (shareUrl(owner.peerUrls, urlTexts(config.initialAdvertisePeerUrls))) return undefined
   const timeoutMs = Math.min(calls.timeoutMs, OWNER_TIMEOUT_MS)
   const running = await fetchMemberId(owner.peerUrls, { ...calls, timeoutMs })
   if (running !== id) return undefined
   return (
-    `${directory} ${shown(owner.name, owner.id)}, which runs at ${owner.peerUrls.join(', ')}: ` +
+    `${directory} ${label(owner.name, owner.id)}, which runs at ${owner.peerUrls.join(', ')}: ` +
     'start a copy only once its original has stopped; for another member use an empty directory and etcdctl member add'
   )
 }
 
 /**
- * The name to publish: a member that has one keeps it when another member has the one of the flags.
+ * The name to publish. If another member has the name in the flags, this one keeps its old name.
  */
 export function nameToPublish(
   { id, members }: Known,
@@ -93,7 +97,7 @@ export function nameToPublish(
   const known = members.find((one) => one.id === id)?.name ?? ''
   const other = members.find((one) => one.id !== id && one.name === name)
   if (known === '' || known === name || other === undefined) return name
-  log.warn('the name of the flags is that of another member; this one keeps its own', {
+  log.warn('--name is already used by another member; keeping the current name', {
     name,
     'member-of-name': idToHex(other.id),
     'local-member-id': idToHex(id),
@@ -103,8 +107,8 @@ export function nameToPublish(
 }
 
 /**
- * Warns when the others look for this member, or for others, without TLS and it speaks nothing
- * else: a cluster that went from http to https. Names the commands that repair it.
+ * Warns if this member accepts only TLS from peers while the cluster has http:// URLs for it, as
+ * after a switch from http to https. The warning lists the commands that fix the URLs.
  */
 export function warnOfPlainUrls(
   { id, membership }: Pick<Member, 'id' | 'membership'>,
@@ -120,7 +124,7 @@ export function warnOfPlainUrls(
     return `etcdctl member update ${idToHex(one.id)} --peer-urls=${urls.join(',')}`
   })
   log.warn(
-    'this member listens for peers with TLS, and the cluster knows it by a URL without; update ' +
+    'this member accepts only TLS from peers, but its registered peer URL is http://; update ' +
       'the URLs of all members. That needs a leader: without one, first start them as before',
     { 'local-member-id': idToHex(id), commands },
   )

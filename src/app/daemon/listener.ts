@@ -19,21 +19,21 @@ import {
 import { isPlainHttp, refusePlainHttp } from './plain-at-tls.js'
 import { RejectionLog, rejectedCaller } from './rejection-log.js'
 
-const TLS_AT_PLAIN = 'the client speaks TLS, and this port has none: use http://'
+const TLS_ON_PLAINTEXT_PORT = 'the client used TLS on a plaintext port: use http://'
 
 /** What is served over TLS. */
 export interface SecureService {
   readonly identity: TlsIdentity
   readonly targets: ConnectionTargets
-  /** Looks at an accepted TLS client; a text refuses it. */
+  /** Checks an accepted TLS client. Returns the reason to reject it, or undefined. */
   readonly admit?: ((socket: TLSSocket) => Promise<string | undefined>) | undefined
-  /** Takes a connection that begins a handshake, with its first bytes, or calls `serveHere`. */
+  /** Offers a new TLS connection and its first bytes to a worker thread, or calls `serveHere`. */
   readonly handOver?:
     | ((socket: Socket, head: Uint8Array, serveHere: () => void) => void)
     | undefined
 }
 
-/** What one address serves. With both, the first byte of a connection says which it wants. */
+/** What one address serves. If both are set, the first byte of a connection selects one. */
 export interface Services {
   readonly plain?: ConnectionTargets | undefined
   readonly secure?: SecureService | undefined
@@ -42,27 +42,27 @@ export interface Services {
 export interface ListenerOptions extends FirstBytesTimeouts {
   readonly address: ListenAddress
   readonly log: Log
-  /** What the log calls this side: `client` or `peer`. */
+  /** The side, for log messages. */
   readonly side: 'client' | 'peer'
   /** Default none. */
   readonly limit?: ConnectionLimit | undefined
-  /** Whether others may listen on the same port. Default false. */
+  /** Sets SO_REUSEPORT. Default: false. */
   readonly reusePort?: boolean | undefined
 }
 
 /**
- * One listening socket for both gRPC and HTTP/1. First bytes or ALPN show which a client speaks.
- * States: bound → serving → closed. While it is only bound, connections are accepted and wait, as
- * etcd's do until the member has joined.
+ * One listening socket for both gRPC and HTTP/1, told apart by ALPN or the first bytes. States:
+ * bound → serving → closed. While it is only bound, connections are accepted and wait, as in etcd
+ * before the member has joined.
  */
 export class Listener {
   readonly #options: ListenerOptions
   readonly #socket: AcceptingSocket
   readonly #firstBytes: FirstBytes
   readonly #open = new Set<Socket>()
-  /** Connections that came before there was anything to serve. */
+  /** Connections that arrived before `serve`. */
   #waiting: Socket[] = []
-  #begin: ((socket: Socket) => void) | undefined
+  #handle: ((socket: Socket) => void) | undefined
 
   constructor(options: ListenerOptions) {
     this.#options = options
@@ -70,28 +70,28 @@ export class Listener {
     const { address, log, limit, reusePort } = options
     const onConnection = (socket: Socket): void => {
       this.#track(socket)
-      if (this.#begin === undefined) this.#waiting.push(socket)
-      else this.#begin(socket)
+      if (this.#handle === undefined) this.#waiting.push(socket)
+      else this.#handle(socket)
     }
     this.#socket = new AcceptingSocket({ address, log, limit, reusePort, onConnection })
   }
 
-  /** Binds the address. Rejects with the system's reason, e.g. address in use. */
+  /** Binds the address. Rejects with the system error, such as "address already in use". */
   listen(): Promise<void> {
     return this.#socket.listen()
   }
 
-  /** Serves those who wait and all who come. Called once. */
+  /** Starts serving the waiting connections and all new ones. Call it once. */
   serve({ plain, secure }: Services): void {
-    invariant(this.#begin === undefined, 'a listener begins to serve once')
+    invariant(this.#handle === undefined, 'a listener begins to serve once')
     const rejections = new RejectionLog(this.#options.log, this.#options.side)
     const reject = (socket: Socket, reason: string): void => {
       const { remoteAddress: address = '', remotePort: port = 0 } = socket
       rejections.add({ address, port, reason })
     }
     if (secure === undefined) {
-      const onTls = (socket: Socket): void => reject(socket, TLS_AT_PLAIN)
-      this.#begin = (socket) => this.#firstBytes.sniff(socket, plain ?? {}, onTls)
+      const onTls = (socket: Socket): void => reject(socket, TLS_ON_PLAINTEXT_PORT)
+      this.#handle = (socket) => this.#firstBytes.sniff(socket, plain ?? {}, onTls)
     } else {
       const tls = this.#tlsServer(secure, rejections)
       const begin = (socket: Socket, head: Buffer): void => {
@@ -109,22 +109,22 @@ export class Listener {
         if (isTls && secure.handOver !== undefined) secure.handOver(socket, head, serveHere)
         else serveHere()
       }
-      this.#begin = (socket) => {
+      this.#handle = (socket) => {
         const isAny = (): boolean => true
         this.#firstBytes.readHead(socket, isAny, (head) => begin(socket, head), reject)
       }
     }
     const waiting = this.#waiting
     this.#waiting = []
-    for (const socket of waiting) if (!socket.destroyed) this.#begin(socket)
+    for (const socket of waiting) if (!socket.destroyed) this.#handle(socket)
   }
 
-  /** `host:port` actually bound (the port may have been 0), or the socket's path. */
+  /** The bound `host:port` (with the actual port in place of 0), or the socket's path. */
   get boundAddress(): string {
     return this.#socket.boundAddress
   }
 
-  /** Stops to accept; connections that are open stay. */
+  /** Stops accepting connections. Open connections stay open. */
   stopAccepting(): void {
     this.#socket.close()
   }
@@ -134,7 +134,7 @@ export class Listener {
     return finishWriting(this.#open, graceMs)
   }
 
-  /** Ends every connection that is still open. */
+  /** Destroys all open connections. */
   destroyConnections(): void {
     for (const socket of this.#open) socket.destroy()
   }
@@ -158,7 +158,7 @@ export class Listener {
   #track(socket: Socket): void {
     this.#open.add(socket)
     socket.once('close', () => this.#open.delete(socket))
-    // A peer that vanishes is no news; the owner of the connection sees its close.
+    // Socket errors are routine. The owner of the connection sees the close event.
     socket.on('error', () => socket.destroy())
   }
 }

@@ -11,19 +11,19 @@ import { WalError } from '../../store/wal/wal-error.js'
 import { importSource } from './imported-database.js'
 import { type RescueConfig, rescueHint } from './rescue-hint.js'
 
-/** The segment of the log that begins with the first entry. */
+/** The WAL segment that starts with the first entry. */
 const FIRST_SEGMENT = /-0{16}\.wal$/
-/** Beginnings of failures that are the store's: the log is whole. */
-const OF_THE_STORE = /^(?:store:|database file )/
-/** Beginnings of failures after which the backend has data that can be read. */
-const OF_A_MISMATCH = /^(?:wal: the log ends at entry |database file \(leveldb index [1-9])/
-/** Of the snapshot that a restore leaves. No member ever leads in it. */
+/** Matches errors of the backend, which leave the WAL intact. */
+const BACKEND_ERROR = /^(?:store:|database file )/
+/** Matches errors for a backend that is readable but does not match the WAL. */
+const MISMATCH_ERROR = /^(?:wal: the log ends at entry |database file \(leveldb index [1-9])/
+/** The term of the snapshot that a restore writes. No member is ever leader in it. */
 export const RESTORE_TERM = 1
-const BACKUP = 'no other member has the data: restore a backup (etcdutl snapshot restore)'
+const RESTORE_ADVICE = 'no other member has the data: restore a backup (etcdutl snapshot restore)'
 
-type DataPlace = Readonly<{ disk: Disk; dataDir: string; walDir: string }>
+type DataLocation = Readonly<{ disk: Disk; dataDir: string; walDir: string }>
 
-/** Whether no other member has the data, as far as the snapshot and the log know. */
+/** Whether this member is the only voter according to its snapshot and Raft log. */
 export function isOnlyVoter({
   id,
   snapshot,
@@ -42,7 +42,10 @@ export function isOnlyVoter({
   return voters.size === 1 && voters.has(id)
 }
 
-/** Not after a restore: what the backup held was never in the log. */
+/**
+ * Whether the WAL has every change. After a restore it does not: the restored keys were never in
+ * it.
+ */
 function hasEveryChange(disk: Disk, directory: string): boolean {
   if (!disk.list(directory).some((name) => FIRST_SEGMENT.test(name))) return false
   try {
@@ -54,37 +57,38 @@ function hasEveryChange(disk: Disk, directory: string): boolean {
 }
 
 /**
- * A start that fails says to replace the member. Where there is no other one, nothing can take it
- * out of the cluster or give it its data: the cure is another then. Where only the WAL and the
- * backend do not fit each other, the error also says how to use the data.
+ * Adapts the advice in a startup error. The usual advice is to replace the member, but a
+ * single-member cluster has no peer that could remove it or supply its data. If the WAL and the
+ * backend merely do not match, the error also says how to rescue the data.
  */
 export function withCureForOne(
   error: unknown,
   start: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>,
-  place: DataPlace & RescueConfig,
+  location: DataLocation & RescueConfig,
 ): unknown {
   const text = failureText(error)
   if (!text.includes(REPLACE_MEMBER)) return error
-  const hint = OF_A_MISMATCH.test(text) ? `; ${rescueHint(place)}` : ''
+  const hint = MISMATCH_ERROR.test(text) ? `; ${rescueHint(location)}` : ''
   if (!isOnlyVoter(start)) return hint === '' ? error : new Error(text + hint, { cause: error })
-  const cure = (OF_THE_STORE.test(text) ? wayToNewStore(start, place) : undefined) ?? BACKUP
-  return new Error(text.replace(REPLACE_MEMBER, cure) + hint, { cause: error })
+  const advice =
+    (BACKEND_ERROR.test(text) ? rebuildAdvice(start, location) : undefined) ?? RESTORE_ADVICE
+  return new Error(text.replace(REPLACE_MEMBER, advice) + hint, { cause: error })
 }
 
-/** How the operator has the store made anew without a loss; undefined = that is not possible. */
-function wayToNewStore(
+/** Advice for rebuilding the backend without data loss; undefined if that is impossible. */
+function rebuildAdvice(
   { snapshot }: Pick<StartPoint, 'snapshot'>,
-  { disk, dataDir, walDir }: DataPlace,
+  { disk, dataDir, walDir }: DataLocation,
 ): string | undefined {
-  const store = join(dataDir, 'member', LIVE)
+  const backend = join(dataDir, 'member', LIVE)
   const snaps = join(dataDir, 'member', 'snap')
   const isRestored = snapshot?.metadata.term === RESTORE_TERM
   const restored = isRestored ? importSource({ disk, dataDir }) : undefined
   if (restored !== undefined && disk.stat(restored) !== undefined)
-    return `move ${store} away and start again; it is made anew from ${restored} and the log`
+    return `move ${backend} away and start again; it is rebuilt from ${restored} and the WAL`
   if (!hasEveryChange(disk, walDir)) return undefined
   return (
-    `the log has every entry: move ${store} and the files in ${snaps} away and start ` +
-    'again; the store is made anew from the log'
+    `the WAL has every entry: move ${backend} and the files in ${snaps} away and start ` +
+    'again; the backend is rebuilt from the WAL'
   )
 }

@@ -17,15 +17,15 @@ import {
 import type { Log } from '../../ports/log.js'
 
 /**
- * Asks the members of a running cluster for its version: whether a member of ours may join it. Each
- * that is out of range is logged in etcd's words. Without any answer it may not.
+ * Whether the version of a running cluster allows this member to join. Logs each incompatible
+ * member with etcd's message. Returns false if no member responds.
  */
 export async function mayJoin(
   others: readonly ClusterMember[],
   calls: CallOptions,
   log: Log,
 ): Promise<boolean> {
-  const answers = await Promise.all(
+  const reported = await Promise.all(
     others.map(async ({ id, peerUrls }) => {
       const versions = await fetchVersion(peerUrls, calls)
       return { id, text: versions?.etcdcluster ?? '' }
@@ -38,12 +38,13 @@ export async function mayJoin(
     const version = parseVersion(text)
     return version !== undefined && compareVersions(version, server) > 0
   }
-  // The others confirm this answer with a quorum, which they may not have before this one runs. So
-  // they are asked only when it matters.
+  // Ask about a downgrade only if necessary: the response needs a quorum, which the others may lack
+  // until this member runs.
   const urls = others.flatMap(({ peerUrls }) => peerUrls)
-  const isDowngrading = answers.some(isAbove) && (await fetchDowngradeEnabled(urls, calls)) === true
+  const isDowngrading =
+    reported.some(isAbove) && (await fetchDowngradeEnabled(urls, calls)) === true
   const range = joinableRange({ server, minimum, isDowngrading })
-  for (const { id, text } of answers) {
+  for (const { id, text } of reported) {
     const version = parseVersion(text)
     if (version === undefined || isCompatibleWithCluster([text], range)) continue
     const isLow = compareVersions(version, range.lowest) < 0
@@ -56,7 +57,7 @@ export async function mayJoin(
     })
   }
   return isCompatibleWithCluster(
-    answers.map(({ text }) => text),
+    reported.map(({ text }) => text),
     range,
   )
 }

@@ -11,24 +11,24 @@ import { openTarget } from '../backup/open-target.js'
 import type { MemberPhases } from './member-phases.js'
 
 export interface MemberBackups {
-  /** Undefined when no log is kept behind the backups. */
+  /** Undefined if the WAL archive is disabled. */
   readonly onEntryApplied: ((entry: Entry) => void) | undefined
-  /** Begins to save the stores of this member. */
+  /** Starts the periodic backend snapshots of this member. */
   run(member: SavedMember): void
 }
 
-/** The backups that a member makes by itself; undefined when it makes none. */
+/** Sets up the member's scheduled backups; undefined if they are disabled. */
 export async function openMemberBackups(
-  phases: MemberPhases,
+  context: MemberPhases,
   start: StartPoint,
 ): Promise<MemberBackups | undefined> {
-  const { closers, clock, config, log, metrics, timers } = phases
+  const { closers, clock, config, log, metrics, timers } = context
   if (config.backups === undefined) return undefined
   const { location, logIntervalMs } = config.backups
   const data = join(config.dataDir, 'member')
   const memberId = `${idToHex(start.id)}.${backupIdOf(join(data, 'backup-id'))}`
   const target = await openTarget(location, memberId, { path: data })
-  closers.add('target of the backups', async () => target.close())
+  closers.add('backup target', async () => target.close())
   const wallMs = (): number => clock.wallMs()
   const shared = { target, memberId, log, metrics }
   const archive =
@@ -45,7 +45,7 @@ export async function openMemberBackups(
     const through = start.snapshot?.metadata.index ?? 0
     const wal = { disk: nodeDisk, directory: config.walDir }
     for (const entry of missedEntries(wal, { last: archive.last, through })) archive.append(entry)
-    closers.add('log of the backups', () => archive.stop())
+    closers.add('WAL archive', () => archive.stop())
     timers.every(logIntervalMs, () => void archive.flush())
   }
   const { backups: schedule } = config

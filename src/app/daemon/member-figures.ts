@@ -19,7 +19,7 @@ const LONG_WORK = {
   'received-snapshot-sync': 'etcd_snap_db_fsync_duration_seconds',
 } as const satisfies Record<LongWork, MetricName>
 
-/** What saving a snapshot's file took. It is written and synced by one call. */
+/** Records the duration of saving a snapshot file. One call both writes and syncs the file. */
 export const snapshotFileObserver = (metrics: Metrics, clock: Clock): SnapshotFileObserver => ({
   clock,
   saved: ({ encodingMs, writingMs }) => {
@@ -30,7 +30,7 @@ export const snapshotFileObserver = (metrics: Metrics, clock: Clock): SnapshotFi
   },
 })
 
-/** How long requests took that were answered or failed, by what they asked for. */
+/** Records the latency of requests by operation and outcome. */
 function requestTimes(
   metrics: Metrics,
 ): (operation: string, isSuccess: boolean, tookMs: number) => void {
@@ -47,24 +47,24 @@ function requestTimes(
   }
 }
 
-/** What watchers cost. The responses of one go count alike: a clock for each would cost more. */
+/** Records the cost of watches. A batch is averaged: timing each response would cost too much. */
 function watchObserver(metrics: Metrics): WatchObserver {
   const loop = 'etcd_debugging_server_watch_send_loop'
   const responseTimes = metrics.plainHistogram(`${loop}_watch_stream_duration_seconds`, {})
   const eventTimes = metrics.plainHistogram(`${loop}_watch_stream_duration_per_event_seconds`, {})
-  const answerTimes = metrics.plainHistogram(`${loop}_control_stream_duration_seconds`, {})
+  const controlTimes = metrics.plainHistogram(`${loop}_control_stream_duration_seconds`, {})
   const progressTimes = metrics.plainHistogram(`${loop}_progress_duration_seconds`, {})
   return {
     watchersServed: (responses, events, tookMs) => {
       responseTimes.observe(tookMs / 1000 / responses, responses)
       eventTimes.observe(tookMs / 1000 / events, responses)
     },
-    watchAnswered: (tookMs) => answerTimes.observe(tookMs / 1000),
+    watchAnswered: (tookMs) => controlTimes.observe(tookMs / 1000),
     progressTold: (tookMs) => progressTimes.observe(tookMs / 1000),
   }
 }
 
-/** What a member did, as etcd's metrics of applying, leases and compactions. */
+/** Feeds etcd's metrics of applies, leases and compactions. */
 export function memberObserver(metrics: Metrics): MemberObserver {
   const durations = { true: new Map<string, PlainHistogram>(), false: new Map() } as const
   const applied = (
@@ -92,14 +92,14 @@ export function memberObserver(metrics: Metrics): MemberObserver {
     readEnded: requests,
     proposalEnded: requests,
     ...watchObserver(metrics),
-    // Names of v2 are in capitals, those of v3 are not: they share a map without meeting.
+    // v2 names are uppercase and v3 names are not, so they can share one map.
     appliedV2: (method, isSuccess, tookMs) => applied('v2', method, isSuccess, tookMs),
     appliedV3: (operation, isSuccess, tookMs) => applied('v3', operation, isSuccess, tookMs),
     worked: (work, tookMs) => metrics.observe(LONG_WORK[work], tookMs / 1000),
     leaseGranted: (ttlSeconds) => metrics.observe('etcd_debugging_lease_ttl_total', ttlSeconds),
     compactionPaused: (tookMs, freedRows) => {
       metrics.add('etcd_debugging_mvcc_db_compaction_keys_total', freedRows)
-      // One slice frees rows and their places in the index.
+      // One compaction step frees both the rows and their index entries.
       metrics.observe('etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds', tookMs)
       metrics.observe('etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds', tookMs)
     },

@@ -1,4 +1,4 @@
-/** The phases of a start that make the member: where it goes on from, its store, the member. */
+/** The startup phases that create the member: open the WAL, open the backend, restore the state. */
 import { join } from 'node:path'
 import type { Metrics } from '../../api/ops/metrics.js'
 import { idToHex, type LogIndex } from '../../base/ids.js'
@@ -44,10 +44,10 @@ import { type OnEnd, restoreVerified } from './restore-verified.js'
 import { memberSettingsOf } from './settings-for-member.js'
 import { type TakeOverOptions, takeOverDb } from './take-over-db.js'
 
-/** How long a call to another member may take, ms. */
+/** Timeout of a call to another member, ms. */
 const PEER_CALL_TIMEOUT_MS = 5000
 
-/** What the phases share. */
+/** The services that all startup phases share. */
 export interface MemberPhases {
   readonly config: ServerConfig
   readonly log: Log
@@ -60,24 +60,24 @@ export interface MemberPhases {
   readonly identities: Identities
   readonly snapshots: SnapshotFiles
   readonly copyProtection: CopyProtection
-  /** Gets the users whose tokens begin and end. */
+  /** Is notified of logins and user changes, so that tokens are issued and invalidated. */
   readonly authObserver: AuthObserver
   readonly onEnd: OnEnd
-  /** Follows requests; undefined = there are no traces. */
+  /** Undefined if tracing is disabled. */
   readonly tracer: RequestTracer | undefined
-  /** What may be kept in memory; undefined = as usual. */
+  /** Reduced cache sizes for a small memory limit; undefined means the defaults. */
   readonly memory: MemoryBudget | undefined
   readonly isShortOfMemory: (bytes: number) => boolean
   readonly makeRoom?: (bytes: number) => void
-  /** Lets members that found a cluster with this one read a note on its peer port. */
-  readonly showFounder: (note: string) => void
+  /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
+  readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
   readonly peerCallers: () => readonly PeerCaller[]
 }
 
-/** What a member is made of beside what the phases share. */
+/** Callbacks that the member gets in addition to the startup context. */
 export interface MemberHooks {
-  /** Called behind each entry that the member applies. */
+  /** Called after each applied entry. */
   readonly onEntryApplied: ((entry: Entry) => void) | undefined
   readonly slowest: MemberObserver['slowest']
 }
@@ -94,17 +94,17 @@ function callOptions({ config, identities: { peer } }: MemberPhases, servername?
   }
 }
 
-/** Closes a log, unless the member that it was given to has done so. */
+/** Closes a WAL, unless the member that owns it already has. */
 export const closeLog = (wal: Wal): Promise<void> =>
   new Promise((resolve) => {
     if (wal.isClosing) resolve()
-    // What a failed disk did not take is lost already.
+    // Ignore errors: whatever a failed disk did not write is already lost.
     else wal.close(() => resolve())
   })
 
-/** Opens the log, or begins one, and finds out where to start. A failure closes the log. */
-export function openLog(phases: MemberPhases): Promise<StartPoint> {
-  const { config, log, metrics, clock, closers, snapshots } = phases
+/** Opens or creates the WAL and determines the start point. Closes the WAL on failure. */
+export function openLog(context: MemberPhases): Promise<StartPoint> {
+  const { config, log, metrics, clock, closers, snapshots } = context
   const syncTimes = metrics.plainHistogram('etcd_disk_wal_fsync_duration_seconds', {})
   const writeTimes = metrics.plainHistogram('etcd_disk_wal_write_duration_seconds', {})
   let writtenBytes = 0
@@ -112,20 +112,20 @@ export function openLog(phases: MemberPhases): Promise<StartPoint> {
   let opened: Wal | undefined
   return findStart({
     config,
-    showFounder: phases.showFounder,
-    peerCallers: phases.peerCallers,
+    publishBootstrapStatus: context.publishBootstrapStatus,
+    peerCallers: context.peerCallers,
     disk: nodeDisk,
     walOptions: {
-      disk: phases.copyProtection.disk,
+      disk: context.copyProtection.disk,
       directory: config.walDir,
-      ...(phases.memory && { segmentBytes: phases.memory.segmentBytes }),
+      ...(context.memory && { segmentBytes: context.memory.segmentBytes }),
       unsafeNoFsync: config.unsafeNoFsync,
       log,
       observer: {
         clock,
         onSync: (durationMs, bytes) => {
           syncTimes.observe(durationMs / 1000)
-          // A write to the log is its sync: both are one call.
+          // One call both writes and syncs the WAL.
           writeTimes.observe(durationMs / 1000)
           writtenBytes += bytes
         },
@@ -135,9 +135,9 @@ export function openLog(phases: MemberPhases): Promise<StartPoint> {
     log,
     onOpened: (wal) => {
       opened = wal
-      closers.add('log', () => closeLog(wal))
+      closers.add('WAL', () => closeLog(wal))
     },
-    calls: callOptions(phases),
+    calls: callOptions(context),
     resolveHost: dnsResolver(log),
   }).catch(async (error: unknown) => {
     if (opened !== undefined) await closeLog(opened)
@@ -150,7 +150,7 @@ export const hashSeedOf = (entropy: Entropy): HashSeed => ({
   high: entropy.below(2 ** 32),
 })
 
-/** Where the backend is; its engine and its rows where they were opened and read already. */
+/** The backend's engines, plus its engine and rows if they were already opened and read. */
 export interface OpenedStore {
   readonly engines: LevelEngines
   readonly engine?: KeyValueEngine
@@ -158,14 +158,14 @@ export interface OpenedStore {
 }
 
 /**
- * Where the store will be opened. Its files are verified from now on, which threads do while the
- * log is read; `begun` are at it already.
+ * Prepares the backend's engines and starts verifying their files in threads, concurrently with
+ * reading the WAL. `begun` are threads that have already started on that.
  */
-export function prepareStore(phases: MemberPhases, begun: TableThreads | undefined): LevelEngines {
-  const { config, log, metrics, closers } = phases
+export function prepareStore(context: MemberPhases, begun: TableThreads | undefined): LevelEngines {
+  const { config, log, metrics, closers } = context
   const commit = 'disk_backend_commit'
   const commitTimes = metrics.plainHistogram(`etcd_${commit}_duration_seconds`, {})
-  // A commit is one write to LevelDB and nothing else.
+  // A commit is a single LevelDB write.
   const writeTimes = metrics.plainHistogram(`etcd_debugging_${commit}_write_duration_seconds`, {})
   const onWritten = (tookMs: number): void => {
     commitTimes.observe(tookMs / 1000)
@@ -175,10 +175,10 @@ export function prepareStore(phases: MemberPhases, begun: TableThreads | undefin
     join(config.dataDir, 'member'),
     log,
     onWritten,
-    phases.memory?.engine,
-    phases.copyProtection.backendPolicy,
+    context.memory?.engine,
+    context.copyProtection.backendPolicy,
   )
-  closers.add('check of the store', () => engines.close())
+  closers.add('backend verification', () => engines.close())
   engines.verifyAhead(LIVE, begun)
   return engines
 }
@@ -198,15 +198,15 @@ export function importDatabase(
   return takeOverDb({ disk, engines, path, log, indexMax, hashSeed: hashSeedOf(entropy) })
 }
 
-/** Makes the member from its state; it does not run yet. */
+/** Creates the member from its persisted state, without starting it. */
 export async function restoreMember(
-  phases: MemberPhases,
+  context: MemberPhases,
   start: StartPoint,
   { engine, engines, rows }: OpenedStore,
   hooks: MemberHooks,
 ): Promise<{ member: Member; transport: PeerTransport; calls: CallOptions }> {
-  const { config, log, metrics, clock, entropy, timers, closers } = phases
-  const calls = callOptions(phases, start.peerServerName)
+  const { config, log, metrics, clock, entropy, timers, closers } = context
+  const calls = callOptions(context, start.peerServerName)
   closers.add('timers', () => timers.close())
   const passwords = new PasswordThreads({ cost: config.bcryptCost })
   closers.add('password threads', () => passwords.close())
@@ -216,17 +216,17 @@ export async function restoreMember(
     hooks.onEntryApplied?.(entry)
   }
   let connected: PeerTransport | undefined
-  // Nothing is served, sent or applied before the store is known to be whole.
-  const { member, network } = await restoreVerified(engines, phases.onEnd, (onEnd) =>
+  // Nothing is served, sent or applied until the backend's files are verified.
+  const { member, network } = await restoreVerified(engines, context.onEnd, (onEnd) =>
     composeMember(
       {
         start,
-        settings: memberSettingsOf(config, phases.memory),
+        settings: memberSettingsOf(config, context.memory),
         ports: {
-          isShortOfMemory: phases.isShortOfMemory,
-          makeRoom: phases.makeRoom,
+          isShortOfMemory: context.isShortOfMemory,
+          makeRoom: context.makeRoom,
           engines,
-          snapshotFiles: phases.snapshots,
+          snapshotFiles: context.snapshots,
           clock,
           scheduler: timers,
           entropy,
@@ -251,7 +251,7 @@ export async function restoreMember(
                 streamIdleMs: config.raftReadTimeoutMs,
                 streamStuckMs: config.raftWriteTimeoutMs,
               },
-              observer: peerObserver(metrics, idToHex(start.id), phases.traffic),
+              observer: peerObserver(metrics, idToHex(start.id), context.traffic),
               ...calls,
             })
             closers.add('connections to other members', () => transport.stop())
@@ -261,10 +261,10 @@ export async function restoreMember(
           every: (intervalMs, work) => timers.every(intervalMs, work),
           onEnd,
           observer: { ...memberObserver(metrics), slowest: hooks.slowest },
-          tracer: phases.tracer,
+          tracer: context.tracer,
           onEntryApplied,
           passwords,
-          authObserver: phases.authObserver,
+          authObserver: context.authObserver,
         },
       },
       rows,

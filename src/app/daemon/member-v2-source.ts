@@ -1,4 +1,4 @@
-/** The member of this process as the v2 API sees it. */
+/** Adapts the local member to the v2 API. */
 
 import type { V2MembershipOutcome, V2Outcome, V2Source } from '../../api/v2/source.js'
 import {
@@ -21,22 +21,22 @@ export interface MemberSourceOptions {
   readonly name: string
   /** When the process started; wall clock, unix milliseconds. */
   readonly startedMs: number
-  /** Since when there has been this leader; wall clock, unix milliseconds. */
+  /** When the current leader was elected; wall clock, unix milliseconds. */
   readonly leaderSinceMs: () => number
-  /** Append requests to and from peers; without it the figures are zero. */
+  /** Statistics of append requests to and from peers. Default: all zero. */
   readonly traffic?: () => TrafficStatistics
-  /** The followers' figures while this member leads; without it there are none. */
+  /** Statistics of the followers while this member is the leader. Default: none. */
   readonly followers?: () => ReadonlyMap<string, FollowerStatistics>
 }
 
-/** The text that etcd's v2 API has for a failed proposal. Two differ from those of the v3 API. */
+/** The message of etcd's v2 API for a failed proposal, where it differs from that of the v3 API. */
 function failureText(code: ErrorCode): string {
   return code === 'CANCELED' ? 'etcdserver: request cancelled' : errors[code].message
 }
 
 function v2Outcome(outcome: ProposalOutcome): V2Outcome {
   if (outcome.kind === 'failed') return { kind: 'failed', reason: failureText(outcome.code) }
-  // What a v2 entry gives is the result of applying it (src/core/v2store/apply-request.ts).
+  // The response of a v2 entry is always the result of `applyV2Request`.
   return { kind: 'applied', result: outcome.response as V2ApplyResult }
 }
 

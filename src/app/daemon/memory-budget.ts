@@ -5,29 +5,35 @@ import { anonymousBytes } from '../../platform/memory-use.js'
 import type { Log } from '../../ports/log.js'
 
 const MEBIBYTE = 1024 ** 2
-/** With so much memory or more, nothing has to be smaller than usual. */
+/** From this limit upward, the default cache sizes apply. */
 const ENOUGH_BYTES = 1024 * MEBIBYTE
-/** Shares of the limit: above the first, what adds data is refused; below the second, it is not. */
-const SHORT_SHARE = 0.85
-const RELIEVED_SHARE = 0.8
-/** The same of V8's heap, which may hold garbage: so many looks in a row have to say it. */
-const HEAP_SHORT_SHARE = 0.92
-const HEAP_LOOKS = 4
-/** Above this share of a small limit, garbage is collected sooner than V8 does. */
-const TIDY_SHARE = 0.5
-/** After data of this share of the limit the guard looks at once. */
-const LOOK_SHARE = 1 / 128
 /**
- * A request needs so many times its size for a moment: as it came, sealed, in the log and in the
- * store, and others like it are on their way. So large ones are refused sooner.
+ * Fractions of the limit: writes that add data are rejected above the first, until use falls below
+ * the second.
  */
-const ROOM_FACTOR = 24
-/** Looks between two collections of the whole heap, which hold the member up. */
-const LOOKS_BETWEEN_MAJOR = 40
+const PRESSURE_SHARE = 0.85
+const RELIEVED_SHARE = 0.8
+/**
+ * The same threshold for V8's heap. It may hold garbage, so several consecutive samples must agree.
+ */
+const HEAP_PRESSURE_SHARE = 0.92
+const HEAP_SAMPLES = 4
+/** Above this fraction of a small limit, garbage collection is forced. */
+const FORCED_GC_SHARE = 0.5
+/** Memory is sampled immediately after traffic of this fraction of the limit. */
+const SAMPLE_TRAFFIC_SHARE = 1 / 128
+/**
+ * A request briefly needs this multiple of its size: copies as received, in its Raft entry, in the
+ * WAL and in the backend, plus similar requests in flight. Large requests are therefore rejected
+ * first.
+ */
+const REQUEST_MEMORY_FACTOR = 24
+/** Minimum number of samples between two major collections, which pause the member. */
+const SAMPLES_BETWEEN_MAJOR = 40
 
-/** What the parts that keep something in memory may use, bytes. */
+/** The sizes of caches and buffers, bytes. */
 export interface MemoryBudget {
-  /** For the rows of the store. */
+  /** For the backend's rows. */
   readonly backend: {
     readonly batchBytesMax: number
     readonly pendingBytesMax: number
@@ -36,24 +42,24 @@ export interface MemoryBudget {
   }
   /** For LevelDB itself. */
   readonly engine: { readonly cacheBytes: number; readonly writeBufferBytes: number }
-  /** Entries of the log that are kept for slow followers; a start reads as much. */
+  /** For Raft log entries kept for slow followers. Startup reads as much. */
   readonly logBytesMax: number
-  /** A file of the log, which a repair reads as a whole. */
+  /** The size of a WAL segment, which a repair reads whole. */
   readonly segmentBytes: number
 }
 
-/** The operator's limit, else the container's; undefined = the machine's memory is the limit. */
+/** The configured limit, or else the container's. Undefined if only physical memory limits it. */
 export function memoryLimit(configuredBytes: number): number | undefined {
   if (configuredBytes > 0) return configuredBytes
   const constrained = process.constrainedMemory()
   return constrained > 0 && constrained < totalmem() ? constrained : undefined
 }
 
-/** What is cached follows the limit; undefined = as usual. */
+/** Scales the cache sizes down to a small limit; undefined means the defaults. */
 export function memoryBudget(limitBytes: number | undefined): MemoryBudget | undefined {
   if (limitBytes === undefined || limitBytes >= ENOUGH_BYTES) return undefined
-  const share = (usualMebibytes: number): number =>
-    Math.max(MEBIBYTE, Math.floor((usualMebibytes * MEBIBYTE * limitBytes) / ENOUGH_BYTES))
+  const share = (defaultMebibytes: number): number =>
+    Math.max(MEBIBYTE, Math.floor((defaultMebibytes * MEBIBYTE * limitBytes) / ENOUGH_BYTES))
   return {
     backend: {
       batchBytesMax: share(8),
@@ -67,22 +73,24 @@ export function memoryBudget(limitBytes: number | undefined): MemoryBudget | und
   }
 }
 
-/** Looks how much memory is used: near the limit a member takes nothing more, and goes on. */
+/**
+ * Samples memory use. Near the limit, the member rejects writes that add data and keeps running.
+ */
 export class MemoryGuard {
   readonly limitBytes: number
   readonly #log: Log
   #isShort = false
-  #fullHeapLooks = 0
-  #takenBytes = 0
+  #fullHeapSamples = 0
+  #trafficBytes = 0
   #lastBytes = 0
-  #looksSinceMajor = LOOKS_BETWEEN_MAJOR
+  #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
 
   constructor(limitBytes: number, log: Log) {
     this.limitBytes = limitBytes
     this.#log = log
   }
 
-  /** Whether it pays to collect garbage sooner than V8 does. */
+  /** Whether the limit is small enough that forced garbage collection pays off. */
   get isSmall(): boolean {
     return this.limitBytes < ENOUGH_BYTES
   }
@@ -91,55 +99,59 @@ export class MemoryGuard {
     return this.#isShort
   }
 
-  /** So many bytes come or go: near a small limit what they leave behind is collected. */
+  /**
+   * Records bytes received or sent. Enough traffic triggers a sample, which may collect garbage.
+   */
   turnOver(bytes: number): void {
-    this.#takenBytes += bytes
-    if (this.#takenBytes > this.limitBytes * LOOK_SHARE) this.look()
+    this.#trafficBytes += bytes
+    if (this.#trafficBytes > this.limitBytes * SAMPLE_TRAFFIC_SHARE) this.look()
   }
 
-  /** Whether a request that adds so many bytes has to be refused. */
+  /** Whether a request that adds `bytes` must be rejected. */
   refuses(bytes: number): boolean {
     this.turnOver(bytes)
-    const neededBytes = this.#lastBytes + bytes * ROOM_FACTOR
-    return this.#isShort || neededBytes > this.limitBytes * SHORT_SHARE
+    const neededBytes = this.#lastBytes + bytes * REQUEST_MEMORY_FACTOR
+    return this.#isShort || neededBytes > this.limitBytes * PRESSURE_SHARE
   }
 
-  /** So many bytes are about to be taken at once: near a small limit all garbage goes first. */
+  /** Call this before a large allocation. Near a small limit, it first collects all garbage. */
   makeRoom(bytes: number): void {
-    // They are garbage soon, of the kind that only a collection of the whole heap frees.
-    this.#looksSinceMajor = LOOKS_BETWEEN_MAJOR
-    // Filling them leaves garbage too.
-    if (!this.isSmall || anonymousBytes() + 2 * bytes <= this.limitBytes * SHORT_SHARE) return
+    // The allocation soon becomes garbage that only a major collection frees.
+    this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
+    // The factor 2 allows for the garbage that filling the allocation creates.
+    if (!this.isSmall || anonymousBytes() + 2 * bytes <= this.limitBytes * PRESSURE_SHARE) return
     collectGarbage('major')
-    // Other threads free the buffers; the next collection waits for them.
+    // Background threads free the buffers, and the next collection waits for them.
     collectGarbage('minor')
   }
 
   look(): void {
-    this.#takenBytes = 0
+    this.#trafficBytes = 0
     const usedBytes = this.#usedBytes()
     this.#lastBytes = usedBytes
     const { used_heap_size: heapBytes, heap_size_limit: heapMax } = getHeapStatistics()
-    this.#fullHeapLooks = heapBytes > heapMax * HEAP_SHORT_SHARE ? this.#fullHeapLooks + 1 : 0
-    const share = this.#isShort ? RELIEVED_SHARE : SHORT_SHARE
-    const isShort = usedBytes > this.limitBytes * share || this.#fullHeapLooks >= HEAP_LOOKS
+    this.#fullHeapSamples =
+      heapBytes > heapMax * HEAP_PRESSURE_SHARE ? this.#fullHeapSamples + 1 : 0
+    const share = this.#isShort ? RELIEVED_SHARE : PRESSURE_SHARE
+    const isShort = usedBytes > this.limitBytes * share || this.#fullHeapSamples >= HEAP_SAMPLES
     if (isShort === this.#isShort) return
     this.#isShort = isShort
     const fields = { 'used-bytes': usedBytes, 'limit-bytes': this.limitBytes }
-    if (isShort) this.#log.warn('memory is nearly used up; refusing what adds data', fields)
-    else this.#log.info('there is memory again; taking all requests', fields)
+    if (isShort)
+      this.#log.warn('memory use is near the limit; rejecting writes that add data', fields)
+    else this.#log.info('memory use has dropped; accepting all requests again', fields)
   }
 
-  /** What is used, bytes; with a small limit without the garbage, once that matters. */
+  /** Memory in use, bytes. Near a small limit, garbage is collected before measuring. */
   #usedBytes(): number {
-    this.#looksSinceMajor++
+    this.#samplesSinceMajor++
     const bytes = anonymousBytes()
-    if (!this.isSmall || bytes < this.limitBytes * TIDY_SHARE) return bytes
+    if (!this.isSmall || bytes < this.limitBytes * FORCED_GC_SHARE) return bytes
     collectGarbage('minor')
     const leftBytes = anonymousBytes()
-    const isRoomy = leftBytes <= this.limitBytes * SHORT_SHARE
-    if (isRoomy || this.#looksSinceMajor < LOOKS_BETWEEN_MAJOR) return leftBytes
-    this.#looksSinceMajor = 0
+    const hasHeadroom = leftBytes <= this.limitBytes * PRESSURE_SHARE
+    if (hasHeadroom || this.#samplesSinceMajor < SAMPLES_BETWEEN_MAJOR) return leftBytes
+    this.#samplesSinceMajor = 0
     collectGarbage('major')
     return anonymousBytes()
   }

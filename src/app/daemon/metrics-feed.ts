@@ -35,23 +35,23 @@ const TYPES = {
   'bidi-stream': 'bidi_stream',
 } as const
 
-/** Which unary calls are worth a line of the log. */
+/** Which unary calls are logged as slow. */
 interface SlowCalls {
   readonly aboveMs: number
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
 }
 
-/** Counts calls in plain numbers; the metrics take them over when they are scraped. */
+/** Counts calls in plain numbers, which are copied to the metrics at each scrape. */
 export class RpcCounts implements RpcObserver {
   readonly #methods = new Map<string, MethodCounts>()
   readonly #slowMs: number
   readonly #onSlow: SlowCalls['onSlow']
   #bytesReceived = 0
   #bytesSent = 0
-  /** What client threads count. */
-  #others: readonly SharedCounts[] = []
+  /** The counters of the client threads. */
+  #threadCounts: readonly SharedCounts[] = []
 
-  /** `extensive` takes a histogram of durations for each method. */
+  /** If `extensive` is given, it gets a latency histogram for each method. */
   constructor(methods: readonly RpcMethod[], slow: SlowCalls, extensive?: Metrics) {
     this.#slowMs = slow.aboveMs
     this.#onSlow = slow.onSlow
@@ -90,37 +90,39 @@ export class RpcCounts implements RpcObserver {
     counts.durations?.observe(tookMs / 1000)
   }
 
-  /** Upper bounds for durations, seconds; none where they are not counted. */
+  /** Bucket bounds of the latency histograms, seconds; empty if they are disabled. */
   get durationBounds(): readonly number[] {
     const [first] = this.#methods.values()
     return first?.durations?.bounds ?? []
   }
 
-  /** Calls that other threads count belong to these, too. */
+  /** Includes the calls that client threads count. */
   include(others: readonly SharedCounts[]): void {
-    this.#others = others
+    this.#threadCounts = others
   }
 
-  #takeOthers(): void {
-    for (const { bytesReceived, bytesSent, methods } of this.#others.map((one) => one.take())) {
+  #collectThreadCounts(): void {
+    for (const { bytesReceived, bytesSent, methods } of this.#threadCounts.map((one) =>
+      one.take(),
+    )) {
       this.#bytesReceived += bytesReceived
       this.#bytesSent += bytesSent
-      for (const figures of methods) {
-        const counts = this.#methods.get(figures.path)
+      for (const taken of methods) {
+        const counts = this.#methods.get(taken.path)
         if (counts === undefined) continue
-        counts.started += figures.started
-        counts.received += figures.received
-        counts.sent += figures.sent
-        figures.handled.forEach((count, status) => {
+        counts.started += taken.started
+        counts.received += taken.received
+        counts.sent += taken.sent
+        taken.handled.forEach((count, status) => {
           counts.handled[status] = (counts.handled[status] ?? 0) + count
         })
-        counts.durations?.add(figures.durations, figures.durationSeconds)
+        counts.durations?.add(taken.durations, taken.durationSeconds)
       }
     }
   }
 
   writeTo(metrics: Metrics): void {
-    this.#takeOthers()
+    this.#collectThreadCounts()
     metrics.set('etcd_network_client_grpc_received_bytes_total', this.#bytesReceived)
     metrics.set('etcd_network_client_grpc_sent_bytes_total', this.#bytesSent)
     for (const { labels, started, received, sent, handled } of this.#methods.values()) {
@@ -134,7 +136,7 @@ export class RpcCounts implements RpcObserver {
   }
 }
 
-/** What the peer transport reports, as etcd's network metrics. */
+/** Feeds etcd's network metrics from the peer transport. */
 export function peerObserver(
   metrics: Metrics,
   local: string,
@@ -142,7 +144,7 @@ export function peerObserver(
 ): PeerObserver {
   const to = (id: bigint): { To: string } => ({ To: idToHex(id) })
   const from = (id: bigint): { From: string } => ({ From: idToHex(id) })
-  // Counted for each message: the metrics take them over when they are scraped.
+  // Counted per message in plain maps, and copied to the metrics at each scrape.
   const sentBytes = new Map<bigint, number>()
   const receivedBytes = new Map<bigint, number>()
   metrics.onScrape(() => {
@@ -194,7 +196,7 @@ export function peerObserver(
   }
 }
 
-/** The members that this one knows, itself included; 0 for one that was removed. */
+/** Sets 1 for every known member, including this one, and 0 for removed members. */
 function writeKnownPeers(metrics: Metrics, { id, membership }: Member): void {
   const name = 'etcd_network_known_peers'
   const labels = (peer: bigint) => ({ Local: idToHex(id), Remote: idToHex(peer) })
@@ -202,7 +204,7 @@ function writeKnownPeers(metrics: Metrics, { id, membership }: Member): void {
   for (const peer of membership.members()) metrics.set(name, 1, labels(peer.id))
 }
 
-/** Brings everything that is read off the member up to date, at each scrape. */
+/** Registers the metrics that are read from the member at each scrape. */
 export function feedMetrics(
   metrics: Metrics,
   member: Member,
@@ -220,15 +222,15 @@ export function feedMetrics(
   const { settings } = member
   metrics.set('etcd_server_heartbeat_interval_seconds', settings.tickMs / 1000)
   metrics.set('etcd_server_election_timeout_seconds', settings.electionTimeoutMs / 1000)
-  let shownVersion = ''
+  let exportedVersion = ''
   metrics.onScrape(() => {
     const { store, hub, backend, counts, state } = member
     const version = member.membership.version
-    if (version !== undefined && shortVersion(version) !== shownVersion) {
-      if (shownVersion !== '')
-        metrics.set('etcd_cluster_version', 0, { cluster_version: shownVersion })
-      shownVersion = shortVersion(version)
-      metrics.set('etcd_cluster_version', 1, { cluster_version: shownVersion })
+    if (version !== undefined && shortVersion(version) !== exportedVersion) {
+      if (exportedVersion !== '')
+        metrics.set('etcd_cluster_version', 0, { cluster_version: exportedVersion })
+      exportedVersion = shortVersion(version)
+      metrics.set('etcd_cluster_version', 1, { cluster_version: exportedVersion })
     }
     metrics.set('etcd_server_has_leader', member.leaderId === 0n ? 0 : 1)
     metrics.set('etcd_server_is_leader', member.isLeader ? 1 : 0)

@@ -3,31 +3,31 @@ import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { ServerConfig } from '../config/server-config.js'
 
-/** Folders that are looked into: a data directory has few. */
-const FOLDERS_MAX = 100
+/** Limit of subdirectories to inspect. A data directory has few. */
+const SUBDIRECTORIES_MAX = 100
 
-/** The folders of a directory that have a member's data in them, as `cp -r` makes them. */
+/** The subdirectories that contain a member's data, as a misplaced `cp -r` creates them. */
 function dataBelow(disk: Disk, dataDir: string): readonly string[] {
   if (disk.stat(dataDir)?.kind !== 'directory') return []
   return disk
     .list(dataDir)
-    .slice(0, FOLDERS_MAX)
+    .slice(0, SUBDIRECTORIES_MAX)
     .map((name) => join(dataDir, name))
-    .filter((folder) => holdsData(disk, folder))
+    .filter((directory) => holdsData(disk, directory))
 }
 
-/** False also where this user may not look, such as the `lost+found` of a new volume. */
-function holdsData(disk: Disk, folder: string): boolean {
+/** Also false for an unreadable directory, such as the `lost+found` of a new volume. */
+function holdsData(disk: Disk, directory: string): boolean {
   try {
-    return disk.stat(join(folder, 'member', 'snap'))?.kind === 'directory'
+    return disk.stat(join(directory, 'member', 'snap'))?.kind === 'directory'
   } catch {
     return false
   }
 }
 
 /**
- * Warns when a member begins with nothing and data of one lie a level deeper. With
- * `--force-new-cluster`, which is for data that are there, it throws.
+ * Warns if a member starts without data although member data exists one level deeper. Throws
+ * instead with `--force-new-cluster`, which needs existing data.
  */
 export function checkPlaceOfData(
   disk: Disk,
@@ -37,8 +37,8 @@ export function checkPlaceOfData(
   if ([join(dataDir, 'member'), walDir].some((path) => disk.stat(path) !== undefined)) return
   const found = dataBelow(disk, dataDir)
   if (found.length === 0) return
-  const problem = `data directory ${dataDir} has no data of a member, but ${found.join(', ')} has`
-  const remedy = 'name that one with --data-dir, or move the folder member out of it'
+  const problem = `data directory ${dataDir} has no member data, but ${found.join(', ')} has`
+  const remedy = 'point --data-dir at that directory, or move its member subdirectory up'
   if (forceNewCluster) throw new Error(`${problem}: ${remedy}`)
-  log.warn(`${problem}; a new member begins here`, { advice: remedy })
+  log.warn(`${problem}; starting a new member`, { advice: remedy })
 }

@@ -1,4 +1,4 @@
-/** Opens the WAL and the backend of a start, and repairs them where they do not fit each other. */
+/** Opens the WAL and the backend at startup, and repairs them if they do not match. */
 import { ZERO_INDEX } from '../../base/ids.js'
 import { bytesFromLatin1 } from '../../base/latin1.js'
 import { metaCounter } from '../../member/compose/backend-position.js'
@@ -27,54 +27,57 @@ export interface OpenedData {
   readonly store: OpenedStore
 }
 
-/** Finds out where to start; a database of etcd is imported. */
-export async function openData(phases: MemberPhases, engines: LevelEngines): Promise<OpenedData> {
-  const { closers, config } = phases
-  let start = await openLog(phases).catch(async (failure: unknown) => {
-    const record = missingSnapshot(phases, failure)
+/** Determines the start point and opens the backend, importing an etcd database file if needed. */
+export async function openData(context: MemberPhases, engines: LevelEngines): Promise<OpenedData> {
+  const { closers, config } = context
+  let start = await openLog(context).catch(async (failure: unknown) => {
+    const record = missingSnapshot(context, failure)
     if (record === undefined) throw failure
-    await rebuildSnapshot(phases, engines, record)
-    return openLog(phases)
+    await rebuildSnapshot(context, engines, record)
+    return openLog(context)
   })
-  if (await maybeRebuildRestoreSnapshot(phases, start)) {
+  if (await maybeRebuildRestoreSnapshot(context, start)) {
     await closeLog(start.wal)
-    start = await openLog(phases)
+    start = await openLog(context)
   }
-  // Before the WAL is closed.
-  closers.add('store', () => engines.close())
+  // Added after the WAL, so that it is closed before the WAL.
+  closers.add('backend', () => engines.close())
   if (start.isNew) return { start, store: { engines } }
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
-  const rows = await importDatabase(phases, engines, { snapshotIndex, indexMax: start.forcedAfter })
-  return openBackend(phases, start, { engines, rows }).catch(async (error: unknown) => {
-    // A table that turns out to be corrupt explains the failure best.
+  const rows = await importDatabase(context, engines, {
+    snapshotIndex,
+    indexMax: start.forcedAfter,
+  })
+  return openBackend(context, start, { engines, rows }).catch(async (error: unknown) => {
+    // If verification finds a corrupt table, report that as the cause.
     const cause = await engines.verified().then(
       () => error,
-      (damage: unknown) => damage,
+      (corruption: unknown) => corruption,
     )
     throw withCureForOne(cause, start, { disk: nodeDisk, ...config })
   })
 }
 
 async function openBackend(
-  phases: MemberPhases,
+  context: MemberPhases,
   start: StartPoint,
   store: OpenedStore,
 ): Promise<OpenedData> {
   const { engines } = store
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
-  const engine = await openLive(engines, snapshotIndex, phases.log)
+  const engine = await openLive(engines, snapshotIndex, context.log)
   const index = readStored('its last entry', () => metaCounter(engine.get(CONSISTENT_INDEX)))
   const unchanged = { start, store: { ...store, engine } }
   if (index < snapshotIndex) {
     await engines.verified()
-    const isRepaired = await maybeRollBackendForward(phases, start, engine)
+    const isRepaired = await maybeRollBackendForward(context, start, engine)
     return isRepaired ? { start, store: { engines } } : unchanged
   }
   if (index <= (start.forcedAfter ?? start.storage.lastIndex())) return unchanged
   await engines.verified()
-  if (!(await maybeAdvanceWal(phases, start, engine))) return unchanged
+  if (!(await maybeAdvanceWal(context, start, engine))) return unchanged
   await closeLog(start.wal)
-  const advanced = await openLog(phases)
-  phases.closers.add('store', () => engines.close())
+  const advanced = await openLog(context)
+  context.closers.add('backend', () => engines.close())
   return { start: advanced, store: { engines } }
 }

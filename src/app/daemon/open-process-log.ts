@@ -2,12 +2,12 @@ import { failureText } from '../../base/failure-text.js'
 import { createLog, type LogOptions, type ProcessLog } from '../../platform/log.js'
 import type { Notice } from '../config/notice.js'
 
-/** Where the daemon logs before its configuration says more. */
+/** The log settings that apply until the configuration is parsed. */
 const EARLY_LOG: LogOptions = { level: 'info', format: 'json', outputs: ['stderr'] }
 
 /**
- * Opens the log that the configuration asks for. An output that cannot be opened ends the start as
- * other wrong flags do: standard error has etcd's line, and the result is undefined.
+ * Opens the configured server log. If an output cannot be opened, this writes etcd's message for
+ * invalid flags to standard error and returns undefined.
  */
 export function openLog(options: LogOptions = EARLY_LOG): ProcessLog | undefined {
   try {
@@ -18,7 +18,7 @@ export function openLog(options: LogOptions = EARLY_LOG): ProcessLog | undefined
   }
 }
 
-/** Logs what was noticed before there was a log. */
+/** Logs the notices that were collected before the log was open. */
 export function logNotices(log: ProcessLog, notices: readonly Notice[]): void {
   for (const { level, message, fields } of notices) log[level](message, fields)
 }

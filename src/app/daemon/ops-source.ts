@@ -7,7 +7,7 @@ import type { Member } from '../../member/member.js'
 import type { Log } from '../../ports/log.js'
 import { debugVars } from './debug-vars.js'
 
-/** What the pages for operators show of a member. */
+/** Adapts a member to the operational HTTP endpoints: health, version and metrics. */
 export function createOpsSource(member: Member, metrics: Metrics, log: Log): OpsSource {
   return {
     serverVersion: SERVER_VERSION,

@@ -2,32 +2,32 @@ import { setInterval, setTimeout } from '../../platform/timers.js'
 import type { Scheduler } from '../../ports/clock.js'
 
 /**
- * The timers of one daemon, so that they can end before the process does. Each timer costs Node.js
- * some 70 function calls whenever it fires, so periodic work with the same interval shares one.
+ * The timers of one server, which can all be cancelled without exiting the process. Periodic tasks
+ * with the same interval share one timer, because each timer that fires costs CPU time.
  */
 export class OwnTimers implements Scheduler {
   readonly #intervals: NodeJS.Timeout[] = []
-  /** Periodic work by its interval, ms. */
+  /** Periodic tasks by interval, ms. */
   readonly #periodic = new Map<number, (() => void)[]>()
   readonly #delays = new Set<NodeJS.Timeout>()
   readonly #scheduler: Pick<Scheduler, 'soon' | 'next'>
-  /** What periodic work left for its end; undefined while none runs. */
-  #following: (() => void)[] | undefined
+  /** Work that the running periodic tasks have deferred; undefined while none runs. */
+  #deferred: (() => void)[] | undefined
   #isClosed = false
 
   constructor(scheduler: Pick<Scheduler, 'soon' | 'next'>) {
     this.#scheduler = scheduler
   }
 
-  /** What periodic work asks for runs right behind it: there is no input to wait for. */
+  /** Work scheduled by a periodic task runs right after it, since there is no I/O to wait for. */
   soon(work: () => void): void {
-    if (this.#following === undefined) this.#scheduler.soon(work)
-    else this.#following.push(work)
+    if (this.#deferred === undefined) this.#scheduler.soon(work)
+    else this.#deferred.push(work)
   }
 
   next(work: () => void): void {
-    if (this.#following === undefined) this.#scheduler.next(work)
-    else this.#following.push(work)
+    if (this.#deferred === undefined) this.#scheduler.next(work)
+    else this.#deferred.push(work)
   }
 
   later(delayMs: number, work: () => void): () => void {
@@ -43,7 +43,7 @@ export class OwnTimers implements Scheduler {
     }
   }
 
-  /** Runs `work` every `intervalMs` until the end; the first time may come earlier. */
+  /** Runs `work` every `intervalMs` until `close`. The first run may come earlier. */
   every(intervalMs: number, work: () => void): void {
     if (this.#isClosed) return
     const known = this.#periodic.get(intervalMs)
@@ -56,7 +56,7 @@ export class OwnTimers implements Scheduler {
     this.#intervals.push(setInterval(() => this.#run(works), intervalMs))
   }
 
-  /** Ends them all; no new ones begin. */
+  /** Cancels all timers and ignores new ones. */
   close(): void {
     this.#isClosed = true
     for (const timer of this.#intervals) clearInterval(timer)
@@ -65,13 +65,13 @@ export class OwnTimers implements Scheduler {
   }
 
   #run(works: readonly (() => void)[]): void {
-    const following: (() => void)[] = []
-    this.#following = following
+    const deferred: (() => void)[] = []
+    this.#deferred = deferred
     try {
       for (let at = 0; at < works.length && !this.#isClosed; at++) works[at]?.()
     } finally {
-      this.#following = undefined
+      this.#deferred = undefined
     }
-    for (let at = 0; at < following.length; at++) following[at]?.()
+    for (let at = 0; at < deferred.length; at++) deferred[at]?.()
   }
 }

@@ -7,13 +7,13 @@ import type { CallOptions } from '../../net/peer/cluster-discovery.js'
 import { getHashKV, type RemoteHash } from '../../net/peer/leader-calls.js'
 import type { Log } from '../../ports/log.js'
 
-/** What a peer answered when it was asked for its hash. */
+/** A peer's response to a hash request. */
 export interface PeerHash {
   readonly id: MemberId
   readonly peerUrls: readonly string[]
-  /** Undefined when it gave none. */
-  readonly answer: RemoteHash | undefined
-  /** Why not. */
+  /** Undefined if the request failed. */
+  readonly response: RemoteHash | undefined
+  /** Why the request failed. */
   readonly code: ErrorCode | undefined
 }
 
@@ -25,15 +25,15 @@ export type HashedMember = Pick<
   readonly propose: Member['propose']
 }
 
-/** Whom to ask, and where. */
+/** A peer to query. */
 export interface KnownPeer {
   readonly id: MemberId
   readonly peerUrls: readonly string[]
 }
 
 /**
- * The members as the store knows them: a member without a snapshot learns of the others only from
- * its log, which is not applied yet when it starts.
+ * The members recorded in the backend. A member without a snapshot learns of its peers only from
+ * the Raft log, which is not applied yet at startup.
  */
 export function storedMembers({ backend }: Pick<Member, 'backend'>): Promise<readonly KnownPeer[]> {
   return new Promise((resolve) => {
@@ -44,10 +44,10 @@ export function storedMembers({ backend }: Pick<Member, 'backend'>): Promise<rea
   })
 }
 
-/** Asks the member at a URL for the hash of its keys at a revision. */
+/** Fetches the KV hash at `revision` from the member at `url`. */
 export type AskHash = (url: string, revision: number) => Promise<RemoteHash>
 
-/** The hash of every other member's keys at a revision. Never rejects. */
+/** Fetches the KV hash at `revision` from every other member. Never rejects. */
 export function askPeerHashes(
   member: HashedMember,
   revision: number,
@@ -70,7 +70,7 @@ export function askPeerHashes(
     let code: ErrorCode | undefined
     for (const url of peerUrls) {
       try {
-        return { id, peerUrls, answer: await askHash(url, revision), code: undefined }
+        return { id, peerUrls, response: await askHash(url, revision), code: undefined }
       } catch (error) {
         const failure = DaemonError.from(error)
         code = failure.code
@@ -82,7 +82,7 @@ export function askPeerHashes(
         })
       }
     }
-    return { id, peerUrls, answer: undefined, code }
+    return { id, peerUrls, response: undefined, code }
   }
   return Promise.all(others.map(({ id, peerUrls }) => ask(id, peerUrls)))
 }

@@ -24,16 +24,18 @@ import { UrlListeners } from './url-listeners.js'
 export interface PeerPortOptions {
   readonly config: ServerConfig
   readonly log: Log
-  /** The API that a port without TLS serves too, as etcd's does; undefined = not yet. */
+  /**
+   * The gRPC server, which a plaintext peer port also serves, as in etcd; undefined until ready.
+   */
   readonly grpc: () => GrpcServer | undefined
 }
 
-/** What other members connect to. Until this one has its state, it says that it is not ready. */
+/** The listeners for other members. They respond with 503 until this member has state. */
 export class PeerPort {
   readonly #options: PeerPortOptions
   readonly #listeners = new UrlListeners()
   readonly #http: Server
-  #founderNote: string | undefined
+  #bootstrapStatus: string | undefined
   /** Members that have sent Raft requests before this one had state. */
   readonly callers = new PeerCallers()
 
@@ -41,22 +43,22 @@ export class PeerPort {
     this.#options = options
     this.#http = createServer({ keepAliveTimeout: HTTP_IDLE_MS })
     this.#http.on('clientError', answerUnreadable)
-    // A snapshot takes as long as it takes to arrive.
+    // No timeout: receiving a snapshot can take arbitrarily long.
     this.#http.requestTimeout = 0
     this.#http.on('request', ({ url = '', headers }, response) => {
       this.callers.record(url, headers)
-      const note = url === FOUNDER_PATH ? this.#founderNote : undefined
-      if (note === undefined) answerEmpty(response, 503)
-      else writeAnswer(response, 200, ['Content-Type', JSON_TYPE, ...lengthOf(note)], note)
+      const status = url === FOUNDER_PATH ? this.#bootstrapStatus : undefined
+      if (status === undefined) answerEmpty(response, 503)
+      else writeAnswer(response, 200, ['Content-Type', JSON_TYPE, ...lengthOf(status)], status)
     })
   }
 
-  /** What members that found a cluster with this one read here, until it has its state. */
-  showFounder(note: string): void {
-    this.#founderNote = note
+  /** Sets the bootstrap status that other initial members read until this member has state. */
+  publishBootstrapStatus(status: string): void {
+    this.#bootstrapStatus = status
   }
 
-  /** Binds all addresses; who connects waits for `open`. Rejects with the system's reason. */
+  /** Binds all addresses. Connections wait until `open`. Rejects with the system error. */
   async bind({ peers }: ConnectionLimits): Promise<void> {
     const { config, log } = this.#options
     const urls = urlTexts(config.listenPeerUrls)
@@ -71,14 +73,14 @@ export class PeerPort {
     return this.#listeners.boundUrls
   }
 
-  /** `host:port` of each socket, as bound. */
+  /** The bound `host:port` of each listener. */
   get boundAddresses(): readonly string[] {
     return this.#listeners.boundAddresses
   }
 
   /**
-   * Lets connections in. Over TLS they are for members alone: the certificates that count there are
-   * the peers', and a client that its own port refuses is not to come in by this one.
+   * Starts serving connections. With TLS, gRPC is not served: this port trusts the peer CA, and
+   * must not admit a client that the client port would reject.
    */
   open(identity: TlsIdentity | undefined): void {
     const { config, log, grpc } = this.#options
@@ -96,7 +98,7 @@ export class PeerPort {
     log.info('serving peer traffic', { address: urlTexts(config.listenPeerUrls) })
   }
 
-  /** Answers members from now on. */
+  /** Starts serving Raft and the other peer routes. */
   serve(
     member: Member,
     transport: PeerTransport,

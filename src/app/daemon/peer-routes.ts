@@ -21,44 +21,47 @@ import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'
 
-/** Largest body that any of these paths takes; a lease or a revision is far smaller. */
+/** Limit of a request body. A lease id or a revision is far smaller. */
 const BODY_BYTES_MAX = 64 * 1024
-/** How long a renewal may wait for this member to have applied what the caller saw, ms. */
+/** How long a lease request waits for this member to apply its committed entries, ms. */
 const APPLY_WAIT_MS = 1000
 
-interface Answer {
+interface RouteResponse {
   readonly status: number
   readonly type: string
   readonly body: string | Uint8Array
-  /** The methods that work, when this one does not. */
+  /** The Allow header of a 405 response. */
   readonly allow?: string
-  /** Names the cluster in a header, as answers about the cluster do. */
-  readonly isOfCluster?: boolean
+  /** Whether to add the headers with the cluster id and member id. */
+  readonly hasClusterHeaders?: boolean
 }
-const text = (status: number, body: string): Answer => ({
+const text = (status: number, body: string): RouteResponse => ({
   status,
   type: TEXT_TYPE,
   body: `${body}\n`,
 })
 
 const PROMOTE = '/members/promote/'
-const GET_ONLY: Answer = { ...text(405, 'Method Not Allowed'), allow: 'GET' }
+const GET_ONLY: RouteResponse = { ...text(405, 'Method Not Allowed'), allow: 'GET' }
 
-/** What members show operators of each other; undefined = the path is another one. */
-type ShowPeer = (path: string, request: IncomingMessage) => Uint8Array | 'refused' | undefined
+/** Serves the member overview to peers; undefined for any other path. */
+type OverviewHandler = (
+  path: string,
+  request: IncomingMessage,
+) => Uint8Array | 'refused' | undefined
 
-/** The paths of the peer port beside `/raft`. */
+/** The routes of the peer port other than `/raft`. */
 export class PeerRoutes {
   readonly #member: Member
   readonly #versions: Parameters<typeof versionJson>[0]
   readonly #log: Log
-  readonly #overview: ShowPeer
+  readonly #overview: OverviewHandler
 
   constructor(
     member: Member,
     versions: Parameters<typeof versionJson>[0],
     log: Log,
-    overview: ShowPeer = () => undefined,
+    overview: OverviewHandler = () => undefined,
   ) {
     this.#member = member
     this.#versions = versions
@@ -67,25 +70,25 @@ export class PeerRoutes {
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
-    const answered = this.#answer(request).then((answer) => {
-      const { status, type, body, allow, isOfCluster } = answer
+    const responded = this.#route(request).then((result) => {
+      const { status, type, body, allow, hasClusterHeaders } = result
       const { clusterId, id } = this.#member
       const cluster = ['X-Etcd-Cluster-Id', idToHex(clusterId), MEMBER_ID_HEADER, idToHex(id)]
       const headers = [
         ...['Content-Type', type, ...lengthOf(body)],
         ...(allow === undefined ? [] : ['Allow', allow]),
-        ...(isOfCluster === true ? cluster : []),
+        ...(hasClusterHeaders === true ? cluster : []),
         ...(status >= 400 ? ['X-Content-Type-Options', 'nosniff'] : []),
       ]
       writeAnswer(response, status, headers, body)
     })
-    answered.catch((error: unknown) => {
+    responded.catch((error: unknown) => {
       this.#log.error('failed to answer a peer', { error: failureText(error) })
       response.destroy()
     })
   }
 
-  async #answer(request: IncomingMessage): Promise<Answer> {
+  async #route(request: IncomingMessage): Promise<RouteResponse> {
     const path = (request.url ?? '').replace(/[?#].*$/s, '')
     const { method } = request
     switch (path) {
@@ -95,7 +98,7 @@ export class PeerRoutes {
           status: 200,
           type: JSON_TYPE,
           body: `${encodeMembers(this.#member.membership.members())}\n`,
-          isOfCluster: true,
+          hasClusterHeaders: true,
         }
       case SILENCES_PATH:
         if (method !== 'GET') return GET_ONLY
@@ -103,7 +106,7 @@ export class PeerRoutes {
           status: 200,
           type: JSON_TYPE,
           body: encodeSilenceReport(this.#member.silenceReport()),
-          isOfCluster: true,
+          hasClusterHeaders: true,
         }
       case '/version':
         if (method !== 'GET') return GET_ONLY
@@ -115,19 +118,22 @@ export class PeerRoutes {
       case '/members/hashkv':
         return this.#withBody(request, path)
       default:
-        if (!path.startsWith(PROMOTE)) return this.#shown(path, request)
-        return { ...(await this.#promote(path.slice(PROMOTE.length), method)), isOfCluster: true }
+        if (!path.startsWith(PROMOTE)) return this.#overviewResponse(path, request)
+        return {
+          ...(await this.#promote(path.slice(PROMOTE.length), method)),
+          hasClusterHeaders: true,
+        }
     }
   }
 
-  #shown(path: string, request: IncomingMessage): Answer {
+  #overviewResponse(path: string, request: IncomingMessage): RouteResponse {
     const body = request.method === 'GET' ? this.#overview(path, request) : undefined
     if (body === undefined) return text(404, '404 page not found')
     if (body === 'refused') return text(403, 'Forbidden')
-    return { status: 200, type: 'application/protobuf', body, isOfCluster: true }
+    return { status: 200, type: 'application/protobuf', body, hasClusterHeaders: true }
   }
 
-  async #withBody(request: IncomingMessage, path: string): Promise<Answer> {
+  async #withBody(request: IncomingMessage, path: string): Promise<RouteResponse> {
     if (path === '/members/hashkv') {
       const cluster = request.headers['x-etcd-cluster-id'] ?? ''
       if (request.method !== 'GET') return GET_ONLY
@@ -147,7 +153,8 @@ export class PeerRoutes {
     }
     const body = Buffer.concat(chunks)
     try {
-      if (path === '/members/hashkv') return { ...(await this.#hashKv(body)), isOfCluster: true }
+      if (path === '/members/hashkv')
+        return { ...(await this.#hashKv(body)), hasClusterHeaders: true }
       return await (path === '/leases' ? this.#keepAlive(body) : this.#timeToLive(body))
     } catch {
       return text(400, 'error unmarshalling request')
@@ -160,7 +167,10 @@ export class PeerRoutes {
     })
   }
 
-  /** As for clients. What a member claims in a downgrade comes with what it is (`release`). */
+  /**
+   * Like `/version` for clients. During a downgrade it claims the target version, and adds the real
+   * one as `release`.
+   */
   #versionForPeers(): string {
     const serverVersion = claimedVersion(this.#member.membership)
     const text = versionJson({
@@ -174,13 +184,13 @@ export class PeerRoutes {
   }
 
   /**
-   * Whether the cluster's version has still to come down. Only members that join ask: etcd then
-   * wants to find a version above its own. Once it has come down they may join as ever.
+   * Whether a downgrade has yet to lower the cluster version. Only joining members ask, and etcd
+   * then expects a cluster version above its own. Once the version is lowered, they join as usual.
    *
-   * Nothing was ever committed without the only member that has run. It answers at once: a second
-   * one that joins asks before it runs, and there is no quorum until then.
+   * If this is the only voter that has started, it has every committed entry and responds without a
+   * linearizable read: the second member asks before it runs, and until then there is no quorum.
    */
-  async #downgrade(): Promise<Answer> {
+  async #downgrade(): Promise<RouteResponse> {
     const started = this.#member.membership.votingMembers().filter(isStarted)
     const isOnly = started.length === 1 && started[0]?.id === this.#member.id
     if (!isOnly && !(await this.#linearized()))
@@ -193,7 +203,7 @@ export class PeerRoutes {
     }
   }
 
-  async #keepAlive(body: Uint8Array): Promise<Answer> {
+  async #keepAlive(body: Uint8Array): Promise<RouteResponse> {
     const { ID } = LeaseKeepAliveRequest.decode(body)
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
     if (!(await this.#hasApplied()))
@@ -209,7 +219,7 @@ export class PeerRoutes {
     })
   }
 
-  async #timeToLive(body: Uint8Array): Promise<Answer> {
+  async #timeToLive(body: Uint8Array): Promise<RouteResponse> {
     const { request } = LeaseInternalRequest.decode(body)
     if (request === undefined) return text(400, 'error unmarshalling request')
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
@@ -220,7 +230,7 @@ export class PeerRoutes {
       this.#member.leaseTimeToLive(request.ID, request.keys, (outcome) => {
         if (outcome.kind === 'found') {
           const response = {
-            /* etcd fills this header in and panics when there is none. */
+            /** etcd fills in this header, and panics if it is missing. */
             header: ResponseHeader.create({}),
             ID: request.ID,
             TTL: outcome.ttlSeconds,
@@ -238,22 +248,22 @@ export class PeerRoutes {
     })
   }
 
-  /** Waits until what was committed when the call came is applied. */
+  /** Waits until the entries that were committed at the time of the call are applied. */
   #hasApplied(): Promise<boolean> {
     const member = this.#member
     const index = member.committedIndex
     const untilMs = performance.now() + APPLY_WAIT_MS
     return new Promise((resolve) => {
-      const look = (): void => {
+      const poll = (): void => {
         if (member.appliedIndex >= index) resolve(true)
         else if (performance.now() > untilMs) resolve(false)
-        else setTimeout(look, 10)
+        else setTimeout(poll, 10)
       }
-      look()
+      poll()
     })
   }
 
-  #hashKv(body: Uint8Array): Promise<Answer> {
+  #hashKv(body: Uint8Array): Promise<RouteResponse> {
     const { revision } = JSON.parse(new TextDecoder().decode(body)) as { revision?: unknown }
     const at = typeof revision === 'number' ? revision : 0
     if (!this.#member.store.isHashComparable(at)) {
@@ -263,8 +273,8 @@ export class PeerRoutes {
     return new Promise((resolve) => {
       const refused = this.#member.store.hashKv(at, (hashed) => {
         const { hash, compactRevision, revision: hashRevision, currentRevision } = hashed
-        // Older leaders of etcd accuse whom the header names. The id is a number there, and
-        // larger than what JSON.stringify writes.
+        // Older etcd leaders raise the alarm for the member in this header. The id is a 64-bit JSON
+        // number, which JSON.stringify cannot write.
         const header = `{"member_id":${this.#member.id},"revision":${currentRevision}}`
         const revisions = `"compact_revision":${compactRevision},"hash_revision":${hashRevision}`
         const body = `{"header":${header},"hash":${hash},${revisions}}`
@@ -275,7 +285,7 @@ export class PeerRoutes {
     })
   }
 
-  #promote(digits: string, method: string | undefined): Promise<Answer> | Answer {
+  #promote(digits: string, method: string | undefined): Promise<RouteResponse> | RouteResponse {
     if (method !== 'POST') return text(405, 'Method Not Allowed')
     if (!/^\d{1,20}$/.test(digits)) return text(404, `member ${digits} not found in cluster`)
     const id = memberId(BigInt(digits))
@@ -286,7 +296,7 @@ export class PeerRoutes {
             status: 200,
             type: JSON_TYPE,
             body: `${encodeMembers(this.#member.membership.members())}\n`,
-            isOfCluster: true,
+            hasClusterHeaders: true,
           })
         } else if (outcome.code === 'MEMBER_NOT_FOUND')
           resolve(text(404, 'membership: ID not found'))

@@ -1,24 +1,24 @@
-/** Answers clients that speak plain text to a port with TLS: an error in their own protocol. */
+/** Responds to plaintext clients on a TLS port with an error in their own protocol. */
 import type { Socket } from 'node:net'
 import { refuseCalls } from '../../net/grpc/refuse-calls.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { TEXT_TYPE } from '../../net/http1/answer.js'
 import { setTimeout } from '../../platform/timers.js'
 
-/** What begins a request of HTTP/1, or the preface of HTTP/2. */
+/** Matches the start of an HTTP/1 request or of the HTTP/2 preface. */
 const PLAIN_HTTP = /^(?:GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH|TRACE|CONNECT|PRI) /
 const HTTP2 = 'PRI '
-/** The first line is that of Go's server. */
+/** The first line is what Go's HTTP server sends. */
 const ADVICE =
   'Client sent an HTTP request to an HTTPS server.\nThis port is served over TLS: use https://\n'
-/** How long a client may read its answer, and try again in vain, ms. */
+/** How long the connection stays open for an HTTP/1 response, and for retried gRPC calls, ms. */
 const LINGER_MS = 1000
-const CALLS_MS = 10_000
+const GRPC_LINGER_MS = 10_000
 
 export const isPlainHttp = (head: Buffer): boolean =>
   PLAIN_HTTP.test(head.toString('latin1', 0, HTTP2.length * 2))
 
-/** Answers what `head` begins, and ends the connection. */
+/** Sends the error for the protocol that `head` starts, and closes the connection. */
 export function refusePlainHttp(socket: Socket, head: Buffer): void {
   const isHttp2 = head.toString('latin1', 0, HTTP2.length) === HTTP2
   if (isHttp2) {
@@ -29,8 +29,8 @@ export function refusePlainHttp(socket: Socket, head: Buffer): void {
       `HTTP/1.1 400 Bad Request\r\nContent-Type: ${TEXT_TYPE}\r\nConnection: close\r\n\r\n${ADVICE}`,
     )
   }
-  // What the client still sends is read: closing over it would take the answer away from it.
+  // Keep reading: closing with unread data resets the connection and may discard the response.
   socket.resume()
-  const timer = setTimeout(() => socket.destroy(), isHttp2 ? CALLS_MS : LINGER_MS)
+  const timer = setTimeout(() => socket.destroy(), isHttp2 ? GRPC_LINGER_MS : LINGER_MS)
   socket.once('close', () => clearTimeout(timer))
 }

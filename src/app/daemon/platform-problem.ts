@@ -1,6 +1,6 @@
 /**
- * Why no member can run on an operating system; undefined where it can. Windows has no way to make
- * the names in a directory durable, without which a crash may take acknowledged writes.
+ * An error message if a member cannot run on this operating system. Windows cannot sync a
+ * directory, so a crash could lose acknowledged writes.
  */
 export const problemOfPlatform = (platform: NodeJS.Platform): string | undefined =>
   platform === 'win32'

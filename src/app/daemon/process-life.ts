@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs'
 import { failureText } from '../../base/failure-text.js'
 import type { ProcessLog } from '../../platform/log.js'
 
-/** Exit code after the program contradicted itself. */
+/** Exit code after an uncaught exception or invariant violation. */
 const INVARIANT_EXIT_CODE = 70
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** The end of a process that was only asked for a text: `--help`, or words it does not know. */
+/** Prints the result of a command line that starts nothing, such as `--help` or an unknown flag. */
 export function printOutcome(outcome: {
   readonly stdout: string
   readonly stderr: string
@@ -18,8 +18,8 @@ export function printOutcome(outcome: {
 }
 
 /**
- * What the system says of a connection that broke. EPIPE is none of them: standard output can break
- * that way too, and writing of it would go round in circles.
+ * Error codes of a broken connection. EPIPE is excluded: standard output can fail with it too, and
+ * logging that would loop.
  */
 const CONNECTION_CODES = new Set([
   'ECONNABORTED',
@@ -34,16 +34,16 @@ const CONNECTION_CODES = new Set([
 const isBrokenConnection = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && CONNECTION_CODES.has(String(error.code))
 
-/** Nothing may go on after the program contradicted itself, least of all acknowledging writes. */
+/** Exits on any uncaught error: the state is unreliable, and no write may be acknowledged. */
 export function endOnContradictions(log: ProcessLog): void {
   const onError = (error: unknown): void => {
     if (isBrokenConnection(error)) {
-      // Everyone who waited for it sees its close; the member's state has no part in it.
-      log.warn('a connection broke that no one listened to', { error: failureText(error) })
+      // Every user of the socket sees its close event, and the member's state is unaffected.
+      log.warn('unhandled error on a broken connection', { error: failureText(error) })
       return
     }
-    const shown = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    log.fatal('the process contradicted itself and ends', { error: shown })
+    const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
+    log.fatal('fatal: uncaught exception or invariant violation; exiting', { error: stack })
     log.flush()
     process.exit(INVARIANT_EXIT_CODE)
   }
@@ -51,32 +51,34 @@ export function endOnContradictions(log: ProcessLog): void {
   process.on('unhandledRejection', onError)
 }
 
-/** Does nothing and ends well. */
-const NOTHING = '/bin/true'
+/** A program that exits immediately with code 0. */
+const TRUE_PROGRAM = '/bin/true'
 
-/** Node.js 22.15 has it, and the types of Node.js 20 have not. */
+/** `process.execve` exists since Node.js 22.15, but not in the types of Node.js 20. */
 type Execve = (file: string, words: readonly string[], env: NodeJS.ProcessEnv) => never
 
 /**
- * Ends the first process of a container with code 0. To exit is to wait for all threads, and one
- * may look up the name of a member that is gone, for half a minute; another program takes their
- * place at once.
+ * Exits PID 1 of a container with code 0. A normal exit waits for all threads, and one may be
+ * blocked for half a minute resolving the name of a member that is gone. `execve` ends them at
+ * once.
  */
 export function endFirstProcess(): never {
   const { execve } = process as { readonly execve?: Execve }
-  if (execve !== undefined && existsSync(NOTHING)) execve(NOTHING, [NOTHING], {})
+  if (execve !== undefined && existsSync(TRUE_PROGRAM)) execve(TRUE_PROGRAM, [TRUE_PROGRAM], {})
   return process.exit(0)
 }
 
 /**
- * Lets signals end a process that does not serve yet, at whatever point of its start. Others end by
- * themselves; the first process of a container is deaf to signals that it does not listen to.
+ * Lets signals terminate PID 1 during startup. Other processes have a default action for signals,
+ * but PID 1 ignores those that it has no handler for.
  */
 export function endOnEarlySignals(pid = process.pid): void {
   if (pid === 1) for (const signal of SIGNALS) process.once(signal, endFirstProcess)
 }
 
-/** Stops in order, then ends by the same signal, as etcd does: supervisors look at that. */
+/**
+ * On a signal, shuts down gracefully and then re-raises it, as etcd does. Supervisors check that.
+ */
 export function stopOnSignals(stop: () => Promise<void>, log: ProcessLog): void {
   for (const signal of SIGNALS) {
     process.off(signal, endFirstProcess)

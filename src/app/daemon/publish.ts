@@ -10,11 +10,11 @@ import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { ClusterMemberAttrSetRequest } from '../../wire/raft-request.js'
 
-/** Between two attempts, ms. */
+/** Delay between attempts, ms. */
 const RETRY_MS = 100
 /** How long a member of a new cluster waits for the first leader to decide on a version, ms. */
 const VERSION_WAIT_MS = 1000
-/** Between two looks at the cluster's version, ms. */
+/** Poll intervals for the cluster version, ms. */
 const VERSION_CHECK_MS = 20
 const LATER_VERSION_CHECK_MS = 1000
 
@@ -26,14 +26,15 @@ export interface Publication {
   readonly name: string
   readonly clientUrls: readonly string[]
   readonly log: Log
-  /** Whether the process ends meanwhile. */
+  /** Whether the server is shutting down. */
   readonly isEnding: () => boolean
 }
 
 /**
- * Writes name and client URLs of this member into the cluster; tried until it succeeds. They go
- * into the log as a v3 request, which etcd reads since 3.5. While a member of etcd 3.4 may be there
- * they are a v2 request, which etcd 3.7 ignores; beside one the v3 request follows once it can.
+ * Publishes this member's name and client URLs through Raft, retrying until it succeeds. It uses a
+ * v3 request, which etcd understands since 3.5. While the cluster may have an etcd 3.4 member, it
+ * uses a v2 request. etcd 3.7 ignores that, so if such a member exists, a v3 request follows when
+ * possible.
  */
 export async function publishMember(publication: Publication): Promise<void> {
   const { member, name, clientUrls, log, isEnding } = publication
@@ -55,7 +56,7 @@ export async function publishMember(publication: Publication): Promise<void> {
           '--max-request-bytes; raise that limit (0 does not mean unlimited)',
       )
     }
-    // A restarted member that applies a long log takes nothing new yet; that is no failure.
+    // A member that is replaying a long log rejects new proposals for now, which is expected.
     if (failure !== 'TOO_MANY_REQUESTS') {
       const line = 'failed to publish local member to cluster through raft'
       log.warn(line, { ...fields, error: errors[failure].message })
@@ -69,14 +70,14 @@ export async function publishMember(publication: Publication): Promise<void> {
 
 type Form = 'v2' | 'v3'
 
-/** In a new cluster of one no other version has to read the entry. */
+/** In a new single-member cluster, no other version has to read the entry. */
 function formFor({ membership }: Publication['member']): Form {
   const isNewAndAlone = membership.version === undefined && membership.members().length === 1
   return isNewAndAlone || takesV3Entries(membership.version) ? 'v3' : 'v2'
 }
 
-/** Whether a leader is about to decide on a version: of a new cluster, or for a member alone. */
-const isVersionToCome = ({ membership }: Publication['member']): boolean =>
+/** Whether a leader is about to set the cluster version, as in a new or single-member cluster. */
+const isVersionPending = ({ membership }: Publication['member']): boolean =>
   membership.version === undefined ||
   (membership.members().length === 1 && !membership.downgrade.isEnabled)
 
@@ -84,11 +85,11 @@ async function propose(
   publication: Publication,
 ): Promise<{ readonly form: Form; readonly failure: ErrorCode | undefined }> {
   const { member, name, clientUrls } = publication
-  // What the log says of the cluster is not applied yet when a member has just started.
-  const behind = await new Promise<ErrorCode | undefined>((done) => member.linearize(done))
-  if (behind !== undefined) return { form: 'v2', failure: behind }
+  // A member that has just started has not yet applied the cluster's version and members.
+  const readFailure = await new Promise<ErrorCode | undefined>((done) => member.linearize(done))
+  if (readFailure !== undefined) return { form: 'v2', failure: readFailure }
   for (let waitedMs = 0; waitedMs < VERSION_WAIT_MS; waitedMs += VERSION_CHECK_MS) {
-    if (formFor(member) === 'v3' || !isVersionToCome(member)) break
+    if (formFor(member) === 'v3' || !isVersionPending(member)) break
     await sleep(VERSION_CHECK_MS)
   }
   const form = formFor(member)

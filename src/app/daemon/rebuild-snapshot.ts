@@ -22,7 +22,7 @@ import { closeLog, importDatabase, type MemberPhases } from './member-phases.js'
 import { rescueHint } from './rescue-hint.js'
 import { positionOf, saveStartSnapshot, syncAndClose } from './startup-repair.js'
 
-/** How a WAL fails that is opened at an older snapshot than its newest, or at its beginning. */
+/** The errors of a WAL that is opened at an outdated snapshot, or at its beginning. */
 const SYMPTOMS: readonly WalErrorCode[] = [
   'FILE_NOT_FOUND',
   'SNAPSHOT_NOT_FOUND',
@@ -48,30 +48,30 @@ export function missingSnapshot(
  * store. Rejects, with the WAL unchanged, where that is unsafe or could drop v2 data unnoticed.
  */
 export async function rebuildSnapshot(
-  phases: MemberPhases,
+  context: MemberPhases,
   engines: LevelEngines,
   record: WalSnapshot,
 ): Promise<void> {
-  const { config, log } = phases
+  const { config, log } = context
   const opened = Wal.open({ disk: nodeDisk, directory: config.walDir, from: record, log })
   try {
-    await importDatabase(phases, engines, { snapshotIndex: record.index })
+    await importDatabase(context, engines, { snapshotIndex: record.index })
     const engine = await openLive(engines, record.index, log)
     await engines.verified()
     const position = await positionOf(engine)
     await syncAndClose(engine)
-    const checked = checkedPosition(phases, opened, position)
+    const checked = checkedPosition(context, opened, position)
     const fields = { 'missing-snapshot-index': record.index, 'backend-index': position.index }
     const resuming = 'no usable snapshot file; resuming from the backend and the WAL'
     if (isWithoutV2(config.dataDir, position)) log.warn(resuming, fields)
-    else if (config.enableV2) throw v2Refusal(phases, record, checked.membership)
+    else if (config.enableV2) throw v2Refusal(context, record, checked.membership)
     else log.warn(`${resuming}. Any v2 keys and v2 users of this member are lost`, fields)
     const hardState = opened.hardState ?? {
       term: record.term,
       vote: NO_MEMBER,
       commit: record.index,
     }
-    await saveStartSnapshot(phases, { wal: opened.wal, hardState }, snapshotOfBackend(checked))
+    await saveStartSnapshot(context, { wal: opened.wal, hardState }, snapshotOfBackend(checked))
   } finally {
     await closeLog(opened.wal)
   }
@@ -83,14 +83,14 @@ const missingText = ({ config }: MemberPhases, { index }: WalSnapshot): string =
 
 /** The position with the term and the membership that the WAL confirms; throws otherwise. */
 function checkedPosition(
-  phases: MemberPhases,
+  context: MemberPhases,
   { entries, hardState, metadata, snapshot: record }: OpenedWal,
   position: BackendPosition,
 ): BackendPosition {
   const refusal = (why: string): Error =>
     new Error(
-      `${missingText(phases, record)}, and ${why}; ${REPLACE_MEMBER}` +
-        (position.index > 0 ? `; ${rescueHint(phases.config)}` : ', or restore a backup'),
+      `${missingText(context, record)}, and ${why}; ${REPLACE_MEMBER}` +
+        (position.index > 0 ? `; ${rescueHint(context.config)}` : ', or restore a backup'),
     )
   if (position.index < record.index) throw refusal(`the backend ends at entry ${position.index}`)
   const id = memberId(WalMetadata.decode(metadata ?? new Uint8Array(0)).NodeID)
@@ -109,9 +109,9 @@ function checkedPosition(
 }
 
 /**
- * The rows of the members, corrected by Raft's configuration: etcd 3.4 and 3.5 can leave rows of
- * removed members, and miss the promotion of a learner. Without a configuration (etcd 3.4), only
- * a single member is beyond doubt.
+ * The stored members, corrected by the Raft configuration: etcd 3.4 and 3.5 can keep rows of
+ * removed members and miss the promotion of a learner. Without a configuration (etcd 3.4), only a
+ * single-member cluster can be confirmed.
  */
 function confirmedMembership(
   { confState, membership }: BackendPosition,
@@ -135,14 +135,14 @@ function isWithoutV2(dataDir: string, { index, membership }: BackendPosition): b
 }
 
 function v2Refusal(
-  phases: MemberPhases,
+  context: MemberPhases,
   record: WalSnapshot,
   { members }: StoredMembership,
 ): Error {
   const keep = members.length > 1 ? REPLACE_MEMBER : 'restore a backup of the v2 keys'
   return new Error(
-    `${missingText(phases, record)}. The v3 data is complete, but only that file has the v2 keys ` +
-      'and v2 users. If the v2 API was never used, or its data may be lost, start once with ' +
-      `--enable-v2=false. Otherwise put the file back, or ${keep}`,
+    `${missingText(context, record)}. The v3 data is complete, but only that file has the v2 ` +
+      'keys and v2 users. If the v2 API was never used, or its data may be lost, start once ' +
+      `with --enable-v2=false. Otherwise put the file back, or ${keep}`,
   )
 }

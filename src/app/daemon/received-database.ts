@@ -6,16 +6,16 @@ import { stagedName } from '../../store/backend/engine-names.js'
 import { copyDatabase, engineNames } from './copy-database.js'
 
 /**
- * Receives the snapshots of members that run etcd: their database file goes to the snapshot folder,
- * its content into an engine that waits to be installed, and then the file is removed.
+ * Receives snapshots from members that run etcd. The database file is saved in the snapshot
+ * directory, copied into an engine that waits to be installed, and then removed.
  */
-export function databaseStage(engines: LevelEngines, folder: string): StageDatabase {
+export function databaseStage(engines: LevelEngines, directory: string): StageDatabase {
   let count = 0
-  /** Settles when the copy that was asked for last has ended: all are made in one place. */
+  /** Serializes the copies, which all use the same temporary engine. */
   let copied: Promise<unknown> = Promise.resolve()
   return async (snapshot, body) => {
-    // Two may arrive at once, also of one entry. A start removes files with such names.
-    const path = join(folder, `db.tmp${++count}`)
+    // Two snapshots may arrive at once, even for the same index. Startup removes leftover files.
+    const path = join(directory, `db.tmp${++count}`)
     try {
       const file = await open(path, 'w', 0o600)
       try {
@@ -25,9 +25,9 @@ export function databaseStage(engines: LevelEngines, folder: string): StageDatab
       }
       const copying = copied.then(async () => {
         const to = stagedName(snapshot)
-        // A leader that does not know yet sends a snapshot twice: the first stays.
+        // A leader may send the same snapshot twice. Keep the first.
         if ((await engineNames(engines)).includes(to)) return
-        // etcd's index leaves out entries of the v2 API; the content is of the snapshot's entry.
+        // etcd's consistent index skips v2 entries, so use the snapshot's index.
         await copyDatabase(path, { engines, to, indexOf: () => snapshot })
       })
       copied = copying.catch(() => undefined)

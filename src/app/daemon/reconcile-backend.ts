@@ -1,6 +1,6 @@
 /**
- * Repairs a backend and a WAL that are of different moments, as `cp -r` of a running member leaves
- * them. What cannot be repaired safely is left to `assertStoreFitsLog`.
+ * Repairs a backend and a WAL from different points in time, as `cp -r` of a running member
+ * produces. What cannot be repaired safely is left to `assertStoreFitsLog`.
  */
 import { term } from '../../base/ids.js'
 import { snapshotOfBackend } from '../../member/compose/backend-position.js'
@@ -20,11 +20,11 @@ import { positionOf, replayOffline, saveStartSnapshot } from './startup-repair.j
  * engine is closed then.
  */
 export async function maybeRollBackendForward(
-  phases: MemberPhases,
+  context: MemberPhases,
   { clusterId, hadStore, id, snapshot }: StartPoint,
   engine: KeyValueEngine,
 ): Promise<boolean> {
-  const { config, log } = phases
+  const { config, log } = context
   if (snapshot === undefined || hadStore !== true) return false
   const position = await positionOf(engine)
   // An empty backend, or that of another member, is no earlier state of this one.
@@ -38,7 +38,7 @@ export async function maybeRollBackendForward(
     'backend-index': position.index,
     'snapshot-index': index,
   })
-  await replayOffline(phases, {
+  await replayOffline(context, {
     clusterId,
     engine,
     entries,
@@ -59,7 +59,7 @@ export async function maybeRollBackendForward(
  * were acknowledged to a leader and not applied yet.
  */
 export async function maybeAdvanceWal(
-  phases: MemberPhases,
+  context: MemberPhases,
   start: StartPoint,
   engine: KeyValueEngine,
 ): Promise<boolean> {
@@ -71,19 +71,19 @@ export async function maybeAdvanceWal(
   const entries = entriesFrom(storage, storage.firstIndex()).filter(({ index }) => index <= last)
   const { hardState } = storage.initialState()
   const lastTerm = entries.at(-1)?.term ?? snapshot?.metadata.term ?? 0
-  // A later entry of an earlier term is of another history.
+  // A later entry with an earlier term belongs to a different history.
   if (position.term !== 0 && position.term < lastTerm) return false
-  const { v2 } = await replayOffline(phases, { clusterId, engine, entries, snapshot })
-  phases.log.warn(
+  const { v2 } = await replayOffline(context, { clusterId, engine, entries, snapshot })
+  context.log.warn(
     'the WAL ends before the backend, as in a copy of a running member; resuming from the ' +
       'backend. Writes after backend-index, and v2 writes after last-wal-index, are not in this ' +
       'data directory. If it is no copy, WAL files were lost: check the disk',
     { 'last-wal-index': last, 'backend-index': position.index },
   )
   const entryTerm = term(position.term || Math.max(hardState.term, lastTerm))
-  // Entries that --force-new-cluster added are in memory only, and are made again.
+  // Entries that --force-new-cluster added exist only in memory, and are recreated.
   const committed = { ...hardState, commit: position.index }
-  const made = snapshotOfBackend({ ...position, term: entryTerm }, v2)
-  await saveStartSnapshot(phases, { wal, hardState: committed }, made)
+  const rebuilt = snapshotOfBackend({ ...position, term: entryTerm }, v2)
+  await saveStartSnapshot(context, { wal, hardState: committed }, rebuilt)
   return true
 }

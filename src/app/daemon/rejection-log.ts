@@ -5,20 +5,20 @@ import { HUNG_UP } from '../../platform/handshake-error.js'
 import type { Rejection } from '../../platform/secure-server.js'
 import type { Log } from '../../ports/log.js'
 
-/** How long one caller's reason is not logged again, ms. */
-const QUIET_MS = 60_000
-/** Callers that are remembered; behind them the oldest is forgotten, and may be logged again. */
+/** Minimum interval between log lines for the same address and reason, ms. */
+const LOG_INTERVAL_MS = 60_000
+/** Number of entries to remember. Beyond it, the oldest is evicted and may be logged again. */
 const CALLERS_MAX = 1000
 
-/** Who was turned away, as plain data that another thread may send. */
+/** A rejected connection, as plain data that can be sent between threads. */
 export interface RejectedCaller extends Omit<Rejection, 'socket'> {
-  /** As the client called this server; default not known. */
+  /** The TLS server name (SNI) that the client sent, if known. */
   readonly serverName?: string
-  /** Of the certificate that it showed. */
+  /** The names in the client's certificate. */
   readonly names?: CertificateNames | undefined
 }
 
-/** What the log says of a rejection, while its socket is there. */
+/** Extracts the log fields of a rejection while its socket still exists. */
 export function rejectedCaller({ socket, address, port, reason }: Rejection): RejectedCaller {
   const { servername } = socket
   const names = namesOf(socket.getPeerCertificate() ?? {})
@@ -31,13 +31,13 @@ export function rejectedCaller({ socket, address, port, reason }: Rejection): Re
   }
 }
 
-/** Says who was turned away at a TLS port and why, once a caller, reason and minute. */
+/** Logs rejected connections, at most once per minute for each address and reason. */
 export class RejectionLog {
   readonly #log: Log
   readonly #message: string
   readonly #nowMs: () => number
-  /** When a caller's reason was logged last, the oldest first. */
-  readonly #told = new Map<string, number>()
+  /** When each address and reason was last logged, oldest first. */
+  readonly #loggedAt = new Map<string, number>()
 
   constructor(log: Log, side: 'client' | 'peer', nowMs: () => number = () => performance.now()) {
     this.#log = log
@@ -46,9 +46,12 @@ export class RejectionLog {
   }
 
   add({ address, port, reason, serverName = '', names }: RejectedCaller): void {
-    // A caller that closes at once is a probe of the port. etcd has that at its debug level.
+    // A connection that closes immediately is a port probe, which etcd logs at debug level.
     if (reason === HUNG_UP && !this.#log.isDebugEnabled) return
-    if (reason !== HUNG_UP && this.#isTold(`${address} ${reason.replace(/current time \S+/, '')}`))
+    if (
+      reason !== HUNG_UP &&
+      this.#isSuppressed(`${address} ${reason.replace(/current time \S+/, '')}`)
+    )
       return
     const certificate =
       names === undefined ? {} : { 'ip-addresses': names.ipAddresses, 'dns-names': names.dnsNames }
@@ -61,14 +64,14 @@ export class RejectionLog {
     })
   }
 
-  #isTold(key: string): boolean {
+  #isSuppressed(key: string): boolean {
     const nowMs = this.#nowMs()
-    const before = this.#told.get(key)
-    if (before !== undefined && nowMs - before < QUIET_MS) return true
-    this.#told.delete(key)
-    this.#told.set(key, nowMs)
-    const [oldest] = this.#told.keys()
-    if (this.#told.size > CALLERS_MAX && oldest !== undefined) this.#told.delete(oldest)
+    const before = this.#loggedAt.get(key)
+    if (before !== undefined && nowMs - before < LOG_INTERVAL_MS) return true
+    this.#loggedAt.delete(key)
+    this.#loggedAt.set(key, nowMs)
+    const [oldest] = this.#loggedAt.keys()
+    if (this.#loggedAt.size > CALLERS_MAX && oldest !== undefined) this.#loggedAt.delete(oldest)
     return false
   }
 }

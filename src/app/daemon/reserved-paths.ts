@@ -4,14 +4,14 @@ import { join, resolve, sep } from 'node:path'
 const BACKEND_DIRECTORY = /\/member\/leveldb(?:\.[^/]+)?(?:\/|$)/
 
 /**
- * Why new data must not be written to these directories; undefined = it can be. A member deletes
- * its backend directory when it installs a snapshot, and does not start when `proxy` exists.
+ * An error message if new data must not be written to these directories. A member deletes its
+ * backend directory when it installs a snapshot, and does not start if `proxy` exists.
  */
-export function reservedPathProblem(place: {
+export function reservedPathProblem(location: {
   readonly dataDir: string
   readonly walDir: string
 }): string | undefined {
-  const { dataDir, walDir } = place
+  const { dataDir, walDir } = location
   const inBackend = [dataDir, walDir].find((path) => BACKEND_DIRECTORY.test(resolve(path)))
   if (inBackend !== undefined) {
     return `${inBackend} is reserved for the backend of a member: choose another directory`

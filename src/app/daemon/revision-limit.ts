@@ -1,6 +1,6 @@
 /**
- * Limits on revisions that come from outside. etcd counts to 2^63 - 1 and this server to 2^53 - 1.
- * No cluster gets there by writing, but `etcdutl snapshot restore --bump-revision` can.
+ * Limits on imported revisions. etcd counts to 2^63 - 1 and this server to 2^53 - 1. No cluster
+ * gets there by writing, but `etcdutl snapshot restore --bump-revision` can.
  */
 import { compactionMeta } from '../../core/mvcc/compaction.js'
 import type { BoltEntry } from '../../store/bolt/bolt-file.js'

@@ -6,22 +6,25 @@ import type { Log } from '../../ports/log.js'
 
 const VARIABLE = 'ETCD_ROOT_PASSWORD'
 const FILE_VARIABLE = `${VARIABLE}_FILE`
-/** Says that a store without a password is wanted. */
-const OPEN_VARIABLE = 'ALLOW_NONE_AUTHENTICATION'
+/** Explicitly allows running without authentication. */
+const NO_AUTH_VARIABLE = 'ALLOW_NONE_AUTHENTICATION'
 const YES = /^(?:yes|true|1)$/i
 
 const ROOT = 'root'
-/** Members of a new cluster do this at the same time, and a new one may know no leader yet. */
+/**
+ * Retries are needed: all members of a new cluster do this at once, and there may be no leader yet.
+ */
 const ATTEMPTS_MAX = 60
 const PAUSE_MS = 500
 
 /**
- * The password that images of etcd take from ETCD_ROOT_PASSWORD, or from a file that
- * ETCD_ROOT_PASSWORD_FILE names; undefined = none is wanted. The variable is removed, so that
- * neither the log nor another program shows it. Throws when one was to be given and is empty.
+ * Reads the root password from ETCD_ROOT_PASSWORD or from the file named by
+ * ETCD_ROOT_PASSWORD_FILE, as container images of etcd do; undefined if neither is set. Deletes the
+ * variables, so that they reach neither the log nor child processes. Throws if the password is
+ * empty, unless ALLOW_NONE_AUTHENTICATION is set.
  */
 export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undefined {
-  const { [VARIABLE]: given, [FILE_VARIABLE]: file, [OPEN_VARIABLE]: open = '' } = environment
+  const { [VARIABLE]: given, [FILE_VARIABLE]: file, [NO_AUTH_VARIABLE]: open = '' } = environment
   delete environment[VARIABLE]
   delete environment[FILE_VARIABLE]
   if (given === undefined && file === undefined) return undefined
@@ -29,13 +32,13 @@ export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undef
   if (password !== '') return password
   if (YES.test(open)) return undefined
   throw new Error(
-    `${VARIABLE} is empty: give the password of the user root, or ${OPEN_VARIABLE}=yes for a ` +
-      'store that is open to everyone',
+    `${VARIABLE} is empty: give the password of the user root, or ${NO_AUTH_VARIABLE}=yes to ` +
+      'run without authentication',
   )
 }
 
 export interface ClosingOptions {
-  /** The member's API, before anyone else can call it. */
+  /** The member's API, before any client can call it. */
   readonly channel: ClientChannel
   readonly password: string
   readonly isEnabled: () => boolean
@@ -43,15 +46,15 @@ export interface ClosingOptions {
 }
 
 /**
- * Gives the user root this password and turns authentication on, where it is off. Rejects with the
- * last reason when that cannot be done: a store that was to be closed is not opened.
+ * If authentication is disabled, sets the root password and enables it. Rejects with the last error
+ * if that fails, so that the member never serves clients unprotected.
  */
 export async function closeStore(options: ClosingOptions): Promise<void> {
   const { isEnabled, log } = options
   for (let attempt = 1; !isEnabled(); attempt += 1) {
     try {
       await enableAuthentication(options)
-      log.info('authentication is on; the user root has the password that was given')
+      log.info('enabled authentication with the configured root password')
       return
     } catch (error) {
       if (attempt === ATTEMPTS_MAX) throw error

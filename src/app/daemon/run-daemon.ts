@@ -24,12 +24,12 @@ import { isProxyWanted, proxyFallback, startFailure } from './start-failure.js'
 import { notifySystemd } from './systemd.js'
 
 const FAILED_EXIT_CODE = 1
-/** Everybody but the owner of a file. */
+/** The permission bits of group and others. */
 const OTHERS = 0o077
 
 /**
- * Runs a member or a proxy as configured, until the process ends. `checks` are threads that verify
- * the store already.
+ * Runs a member or a proxy until the process exits. `checks` are threads that are already verifying
+ * the backend.
  */
 export async function runDaemon(
   config: ServerConfig,
@@ -46,7 +46,7 @@ export async function runDaemon(
     log.flush()
     process.exit(FAILED_EXIT_CODE)
   }
-  // The engine of the store makes files with no mode of its own. The log's are open already.
+  // LevelDB creates files with the default mode. The server log's files are already open.
   process.umask(process.umask() | OTHERS)
   const kind = directoryKind(config, log)
   try {
@@ -60,7 +60,7 @@ export async function runDaemon(
   notifySystemd(log)
 }
 
-/** Ends the process when the directory cannot be read, or has the data of more than one program. */
+/** Exits if the directory cannot be read or holds both member and proxy data. */
 function directoryKind({ dataDir }: ServerConfig, log: ProcessLog): DataDirectoryKind {
   try {
     return identifyDataDirectory(nodeDisk, dataDir, log)
@@ -74,7 +74,7 @@ function directoryKind({ dataDir }: ServerConfig, log: ProcessLog): DataDirector
   }
 }
 
-/** Serves as what the data directory belongs to; an empty one becomes what the flags ask for. */
+/** Runs as member or proxy according to the data directory, or to the flags if it is empty. */
 async function serve(
   config: ServerConfig,
   kind: DataDirectoryKind,
@@ -122,8 +122,8 @@ async function serveAsMember(
     disk: nodeDisk,
     onEnd: (reason, message) => void end(server, log, reason, message),
     start: (onEnd) => {
-      const begunChecks = unused
-      // A member that joins anew has another store.
+      const earlyVerification = unused
+      // A member that rejoins has a new backend, so the threads are used only once.
       unused = undefined
       return EtcdServer.start({
         config: served,
@@ -132,7 +132,7 @@ async function serveAsMember(
         rootPassword,
         isAlone: true,
         onEnd,
-        begunChecks,
+        earlyVerification,
       })
     },
   })

@@ -2,10 +2,10 @@ import type { CompositionSettings } from '../../member/compose/member-compositio
 import type { ServerConfig } from '../config/server-config.js'
 import type { MemoryBudget } from './memory-budget.js'
 
-/** What gRPC takes beside the largest request. */
+/** Allowance for gRPC overhead on top of the request size limit. */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024
 
-/** What the operator's configuration means for the member. */
+/** Derives the member's settings from the server configuration. */
 export function memberSettingsOf(
   config: ServerConfig,
   memory: MemoryBudget | undefined,

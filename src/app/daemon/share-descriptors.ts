@@ -7,21 +7,21 @@ import { ConnectionLimit } from './connection-limit.js'
  * the threads that hash passwords or write a backup. Client threads reserve theirs in addition.
  */
 const RESERVED = 150
-/** How many of those are for the connections of other members, each of which has about eight. */
+/** How many of the reserved descriptors are for peer connections. Each peer uses about eight. */
 const PEERS_MIN = 64
-/** Where there is plenty, members get one part in so many. */
-const PEERS_PARTS = 8
-/** So that the figures can be had while clients wait. */
+/** With a high limit, peers get the limit divided by this number. */
+const PEERS_DIVISOR = 8
+/** Reserved so that metrics can be scraped while clients wait. */
 const METRICS = 8
 
-/** How many connections each kind of port may have; undefined = as many as come. */
+/** The connection limit of each kind of port; undefined means unlimited. */
 export interface ConnectionLimits {
   readonly clients: ConnectionLimit | undefined
   readonly metrics: ConnectionLimit | undefined
   readonly peers: ConnectionLimit | undefined
 }
 
-/** Shares out what this process may open. Throws when that is too little to run on. */
+/** Divides the open-file limit among the ports. Throws if the limit is too low to run. */
 export function shareDescriptors(log: Log, filesMax = openFilesMax()): ConnectionLimits {
   if (filesMax === undefined) return { clients: undefined, metrics: undefined, peers: undefined }
   if (filesMax <= RESERVED) {
@@ -30,7 +30,7 @@ export function shareDescriptors(log: Log, filesMax = openFilesMax()): Connectio
         `${filesMax} files may be open, more than ${RESERVED} are needed`,
     )
   }
-  const peers = Math.max(PEERS_MIN, Math.floor(filesMax / PEERS_PARTS))
+  const peers = Math.max(PEERS_MIN, Math.floor(filesMax / PEERS_DIVISOR))
   const clients = Math.max(1, filesMax - RESERVED - (peers - PEERS_MIN))
   return {
     clients: new ConnectionLimit(clients, log),

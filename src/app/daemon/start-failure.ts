@@ -1,4 +1,4 @@
-/** What to log when the daemon could not start: etcd's lines, with what the operator may do. */
+/** The log lines for a failed start: etcd's messages, with advice for the operator. */
 import { exhaustive } from '../../base/invariant.js'
 import { failureWithOwner } from '../../platform/folder-owner.js'
 import { type Notice, notice } from '../config/notice.js'
@@ -13,7 +13,7 @@ const USE_ANOTHER_TOKEN = notice(
 
 type Fields = Notice['fields']
 
-/** What etcd names the token by: v2 by its URL, v3 by the token and the endpoints. */
+/** The fields that identify the token, as in etcd: the URL for v2, token and endpoints for v3. */
 function tokenFields(discovery: DiscoveryConfig): Fields {
   switch (discovery.kind) {
     case 'v2':
@@ -70,13 +70,13 @@ function advice(error: DiscoveryError, config: ServerConfig): readonly Notice[] 
   }
 }
 
-/** Whether the cluster was full and this member is to serve as a proxy for it instead. */
+/** Whether the discovered cluster is full and this process should fall back to a proxy. */
 export function isProxyWanted(error: unknown, { discovery }: ServerConfig): boolean {
   const isFull = error instanceof DiscoveryError && error.problem === 'full'
   return isFull && discovery.kind === 'v2' && discovery.fallback === 'proxy'
 }
 
-/** The line before the process goes on as a proxy (`isProxyWanted`). */
+/** The line to log before falling back to a proxy (`shouldFallBackToProxy`). */
 export function proxyFallback(error: unknown): readonly Notice[] {
   const fields = {
     'fallback-proxy': 'proxy',
@@ -85,7 +85,7 @@ export function proxyFallback(error: unknown): readonly Notice[] {
   return [notice('warn', 'discovery cluster is full, falling back to proxy', fields)]
 }
 
-/** The lines before the process ends. */
+/** The lines to log before the process exits. */
 export function startFailure(error: unknown, config: ServerConfig): readonly Notice[] {
   if (!(error instanceof DiscoveryError)) {
     return startFailureNotices(failureWithOwner(error))

@@ -61,7 +61,7 @@ function discoveryFields(discovery: DiscoveryConfig): LogFields {
   }
 }
 
-/** The fields of `starting etcd server`: the versions before the log is applied. */
+/** The fields of `starting etcd server`: the versions before the Raft log is applied. */
 export function memberFields({
   id,
   clusterId,
@@ -77,8 +77,8 @@ export function memberFields({
 }
 
 /**
- * The fields of `starting an etcd server`: what is in force, by the names and in the order of etcd
- * 3.7. Beside them are this project's own version, and what etcd 3.5 had that works here.
+ * The fields of `starting an etcd server`: the effective configuration, with the names and order of
+ * etcd 3.7. It adds this project's version and the etcd 3.5 settings that are still supported.
  */
 export function startingFields(config: ServerConfig): LogFields {
   const memberDir = join(config.dataDir, 'member')

@@ -1,4 +1,4 @@
-/** What the repairs of a start have in common. Each leaves files that an ordinary start accepts. */
+/** Steps shared by the startup repairs. Each leaves files that a normal start accepts. */
 import { NO_MEMBER, term } from '../../base/ids.js'
 import { type BackendPosition, readBackendPosition } from '../../member/compose/backend-position.js'
 import { promisedVoid } from '../../member/compose/promised.js'
@@ -61,8 +61,9 @@ export async function replayOffline(
 }
 
 /**
- * Saves a snapshot of the synced backend so that a start resumes from it: file, WAL record, commit
- * index. After a crash between the steps the snapshot does not count, and the repair is repeated.
+ * Saves a snapshot of the synced backend so that startup resumes from it: first the file, then the
+ * WAL record, then the commit index. After a crash between these steps, the snapshot is ignored and
+ * the repair is repeated.
  */
 export async function saveStartSnapshot(
   { snapshots }: Pick<MemberPhases, 'snapshots'>,

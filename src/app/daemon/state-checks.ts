@@ -8,7 +8,7 @@ import { assertRevisionFits } from './revision-limit.js'
 
 type RestoredMember = Pick<Member, 'membership' | 'backend' | 'currentRevision'>
 
-/** Throws when the member cannot run. Call it before `saveForced` and before the first apply. */
+/** Throws if the member cannot run. Call it before `persistForcedCluster` and the first apply. */
 export function assertStateCanRun(
   member: RestoredMember,
   start: StartPoint,

@@ -2,47 +2,48 @@ import { join } from 'node:path'
 import type { Disk } from '../../ports/disk.js'
 
 /**
- * How the files below `member/` are laid out. A version that changes it raises the number, and
- * migrates what it finds below its own.
+ * The version of the layout of `member/`. A release that changes the layout increments it and
+ * migrates older data.
  */
 export const STORE_FORMAT = 1
 
 export const STORE_FORMAT_NAME = 'format'
 
-/** What a damaged note may hold, in characters, and still be shown whole. */
-const SHOWN_MAX = 20
-const REMOVE = `remove the file, and the start writes it again`
+/** How many characters of a corrupt format file an error quotes. */
+const QUOTED_MAX = 20
+const REMOVE = `remove the file; it is recreated at the next start`
 
-const shown = (text: string): string =>
-  JSON.stringify(text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text)
+const quoted = (text: string): string =>
+  JSON.stringify(text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}…` : text)
 
 /**
- * Notes the format in a member's folder; one without a note is of format 1. Throws when a later
- * version wrote there: what this version does not know it would lose.
+ * Checks the format file in a member's directory, and writes it if it is missing, which means
+ * format 1. Throws if a later version wrote the data: this version would lose what it does not
+ * know.
  */
-export function checkStoreFormat(disk: Disk, folder: string): void {
-  const path = join(folder, STORE_FORMAT_NAME)
+export function checkStoreFormat(disk: Disk, directory: string): void {
+  const path = join(directory, STORE_FORMAT_NAME)
   if (disk.stat(path) === undefined) {
-    writeFormat(disk, folder)
+    writeFormat(disk, directory)
     return
   }
   const text = new TextDecoder().decode(disk.read(path)).trim()
   if (!/^[1-9][0-9]*$/.test(text)) {
     throw new Error(
-      `${path} is damaged: it holds ${shown(text)} instead of the number of a format, which is ` +
+      `${path} is corrupt: it holds ${quoted(text)} instead of a format number, which is ` +
         `${STORE_FORMAT} here; ${REMOVE}`,
     )
   }
   if (Number(text) <= STORE_FORMAT) return
   throw new Error(
-    `${path} says that the data has format ${shown(text)}, and this version knows formats up to ` +
+    `${path} says that the data has format ${quoted(text)}, and this version knows formats up to ` +
       `${STORE_FORMAT}: start the version that wrote it, or a later one. If none ever ran here, ` +
-      `the file is damaged: ${REMOVE}`,
+      `the file is corrupt: ${REMOVE}`,
   )
 }
 
-function writeFormat(disk: Disk, folder: string): void {
-  const path = join(folder, STORE_FORMAT_NAME)
+function writeFormat(disk: Disk, directory: string): void {
+  const path = join(directory, STORE_FORMAT_NAME)
   const unfinished = `${path}.tmp`
   const file = disk.open(unfinished, { create: true, isDurable: true })
   try {
@@ -51,5 +52,5 @@ function writeFormat(disk: Disk, folder: string): void {
     file.close()
   }
   disk.rename(unfinished, path)
-  disk.syncDirectory(folder)
+  disk.syncDirectory(directory)
 }

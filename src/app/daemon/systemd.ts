@@ -4,18 +4,19 @@ import type { Log } from '../../ports/log.js'
 const PROGRAM = 'systemd-notify'
 
 /**
- * Notifies systemd that the service is ready. Node.js cannot send on a unix datagram socket, which
- * NOTIFY_SOCKET is, so systemd's own systemd-notify does it.
+ * Notifies systemd that the service is ready. NOTIFY_SOCKET is a unix datagram socket, which
+ * Node.js cannot send to, so this runs systemd-notify.
  *
- * systemd listens to the process that it started. Where that is the launcher,
- * `bin/systemd-start.sh`, it waits for SIGUSR1. Elsewhere units need `NotifyAccess=all`.
+ * systemd accepts notifications only from the process that it started. If that is the launcher,
+ * `bin/systemd-start.sh`, the launcher waits for SIGUSR1. Otherwise the unit needs
+ * `NotifyAccess=all`.
  */
 export function notifySystemd(log: Log): void {
   if (process.env.NOTIFY_SOCKET === undefined || process.env.NOTIFY_SOCKET === '') return
   log.info('notifying init daemon')
   const { NOTIFY_LAUNCHER: launcher } = process.env
   if (launcher !== undefined) {
-    // No program that this one starts has a word for the launcher.
+    // Child processes must not signal the launcher.
     delete process.env.NOTIFY_LAUNCHER
     process.kill(Number(launcher), 'SIGUSR1')
     return

@@ -14,20 +14,19 @@ export interface TakeOverOptions {
   /** etcd's database file, `member/snap/db`. */
   readonly path: string
   readonly log: Log
-  /** Of the key index. */
+  /** The hash seed of the key index. */
   readonly hashSeed: HashSeed
   /**
-   * The log's last entry, when it is a backup: `etcdctl backup --with-v3` leaves entries out of the
-   * log and moves the others up, but copies the database with the index that it had.
+   * The last index of the WAL if the data is a backup. `etcdctl backup --with-v3` drops entries and
+   * renumbers the rest, but leaves the database's consistent index unchanged.
    */
   readonly indexMax?: LogIndex | undefined
 }
 
 /**
- * Takes over the store of a member that was run by etcd, or that `etcdctl backup` made: where there
- * is no store of ours yet, the content of etcd's database file becomes one. The member's log must
- * be locked, so that no etcd runs. Gives the rows where it had the time to read them. Throws
- * BoltFileError for a file that cannot be read.
+ * Imports etcd's database file, from an etcd member or from `etcdctl backup`, if there is no
+ * backend yet. The WAL must be locked, which ensures that no etcd is running. Returns the rows if
+ * they could be read during the import. Throws a BoltFileError if the file cannot be read.
  */
 export async function takeOverDb(options: TakeOverOptions): Promise<ReadRows | undefined> {
   const { disk, engines, path, log, indexMax } = options
@@ -36,7 +35,7 @@ export async function takeOverDb(options: TakeOverOptions): Promise<ReadRows | u
   if (existing.includes(LIVE) || existing.includes(INSTALLING) || stat === undefined) {
     return undefined
   }
-  log.info('taking over the database of etcd', { path, bytes: stat.bytes })
+  log.info('importing the etcd database', { path, bytes: stat.bytes })
   const { entries, rows } = await copyDatabase(path, {
     engines,
     to: INSTALLING,
@@ -45,8 +44,8 @@ export async function takeOverDb(options: TakeOverOptions): Promise<ReadRows | u
     indexOf: (found) => (indexMax !== undefined && found > indexMax ? indexMax : found),
   }).catch((error) => {
     if (!(error instanceof BoltFileError)) throw error
-    throw new BoltFileError(`cannot take over ${path}: ${error.message}`, { cause: error })
+    throw new BoltFileError(`cannot import ${path}: ${error.message}`, { cause: error })
   })
-  log.info('took over the database of etcd', { path, entries })
+  log.info('imported the etcd database', { path, entries })
   return rows
 }

@@ -7,7 +7,7 @@ const FAMILIES = [
   ...['etcd_server_tenant_limit', 'etcd_server_tenant_refusals_total'],
 ] as const
 
-/** The label of a limit's series. */
+/** The label value of each limit. */
 const LIMITED: Readonly<Record<TenantLimit, string>> = {
   maxBytes: 'bytes',
   maxKeys: 'keys',
@@ -15,12 +15,12 @@ const LIMITED: Readonly<Record<TenantLimit, string>> = {
   writesPerSecond: 'writes_per_second',
 }
 
-/** Writes what tenants have and may have. Those that were removed have no series any more. */
+/** Returns a function that exports the tenants' usage and limits, and drops removed tenants. */
 export function tenantFigures(metrics: Metrics): (tenants: readonly TenantFigures[]) => void {
-  let isShown = false
+  let hasSeries = false
   return (tenants) => {
-    if (isShown) for (const family of FAMILIES) metrics.clear(family)
-    isShown = tenants.length > 0
+    if (hasSeries) for (const family of FAMILIES) metrics.clear(family)
+    hasSeries = tenants.length > 0
     for (const { tenant, bytes, keys, watches, refusals } of tenants) {
       const labels = { tenant: tenant.name }
       metrics.set('etcd_server_tenant_bytes', bytes, labels)

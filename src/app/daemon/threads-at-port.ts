@@ -1,4 +1,6 @@
-/** Which client threads the client port has, what they serve, and where their reports go. */
+/**
+ * Connects the client threads to the client port: their number, their services and their reports.
+ */
 import type { Socket } from 'node:net'
 import { totalmem } from 'node:os'
 import type { Duplex } from 'node:stream'
@@ -32,19 +34,19 @@ export interface ThreadsAtPort {
   readonly slowMs: number
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
   readonly onError: (error: unknown) => void
-  /** undefined = there are no pages on this port. */
+  /** Undefined if this port serves no HTTP endpoints. */
   readonly pages:
     | {
         readonly http1: (socket: Socket) => void
-        /** For one request of a connection that speaks HTTP/2. */
+        /** Serves one non-gRPC request of an HTTP/2 connection. */
         readonly exchange: (socket: Duplex) => void
       }
     | undefined
 }
 
 /**
- * The threads that `--client-threads` stands for; undefined = none. Their descriptors are deducted
- * from `limit`. If the limit is too low for all of them, fewer run.
+ * Creates the threads of `--client-threads`; undefined if there are none. Their descriptors are
+ * deducted from `limit`. If the limit is too low for all of them, fewer run.
  */
 export async function createClientThreads(
   config: ServerConfig,
@@ -67,7 +69,7 @@ export async function createClientThreads(
 }
 
 function threadsThatFit({ memoryLimitBytes }: ServerConfig): number {
-  // Sockets are handed to threads in a way that was tried on Linux only.
+  // Handing sockets to threads has been tested only on Linux.
   if (process.platform !== 'linux') return 0
   return automaticThreadCount({
     processors: processorCount(),
@@ -102,7 +104,7 @@ export function threadService(port: ThreadsAtPort): ThreadService {
     onSlow: port.onSlow,
     onTunnel: (end, { isExchange }) => {
       if (isExchange) pages?.exchange(end)
-      // It has all of a socket that the pages use.
+      // A tunnel implements every part of Socket that the HTTP server uses.
       else pages?.http1(end as Duplex as Socket)
     },
   }

@@ -3,20 +3,20 @@ import { listenAddressOf } from './addresses.js'
 import { withPortOf } from './bound-urls.js'
 import { Listener, type ListenerOptions, type Services } from './listener.js'
 
-interface Door {
+interface Binding {
   readonly listener: Listener
-  /** The schemes that its URLs name. */
+  /** The schemes of the URLs that share this address. */
   readonly schemes: Set<'plain' | 'secure'>
 }
 
-/** The sockets that a list of URLs is served on: one an address, which http and https may share. */
+/** The listeners for a list of URLs: one per address, which http and https may share. */
 export class UrlListeners {
-  readonly #doors = new Map<string, Door>()
+  readonly #bindings = new Map<string, Binding>()
   readonly #boundUrls: ServerUrl[] = []
 
   /**
-   * Binds them in turn; connections wait for `serve`. Rejects with the first reason: what is bound
-   * by then stays so until `stopAccepting`.
+   * Binds the URLs in order. Connections wait until `serve`. Rejects with the first error;
+   * addresses that are already bound stay bound until `stopAccepting`.
    */
   async bind(
     urls: readonly ServerUrl[],
@@ -25,32 +25,32 @@ export class UrlListeners {
     for (const url of urls) {
       const address = listenAddressOf(url)
       const key = JSON.stringify(address)
-      let door = this.#doors.get(key)
-      if (door === undefined) {
+      let binding = this.#bindings.get(key)
+      if (binding === undefined) {
         const listener = new Listener({ ...options, address })
-        door = { listener, schemes: new Set() }
-        // Also when it fails: part of it may be open.
-        this.#doors.set(key, door)
+        binding = { listener, schemes: new Set() }
+        // Register it before listening, so that it is closed even if that fails.
+        this.#bindings.set(key, binding)
         await listener.listen()
       }
-      door.schemes.add(isSecure(url) ? 'secure' : 'plain')
-      this.#boundUrls.push(withPortOf(url, door.listener.boundAddress))
+      binding.schemes.add(isSecure(url) ? 'secure' : 'plain')
+      this.#boundUrls.push(withPortOf(url, binding.listener.boundAddress))
     }
   }
 
-  /** The URLs as given, in their order; ports that were 0 have their number. */
+  /** The URLs in their given order, with the actual port in place of port 0. */
   get boundUrls(): readonly ServerUrl[] {
     return this.#boundUrls
   }
 
-  /** `host:port` as bound: ports that were 0 have their number. */
+  /** The bound `host:port` of each listener. */
   get boundAddresses(): readonly string[] {
-    return [...this.#doors.values()].map(({ listener }) => listener.boundAddress)
+    return [...this.#bindings.values()].map(({ listener }) => listener.boundAddress)
   }
 
-  /** Serves each address what its URLs ask for. */
+  /** Serves plaintext, TLS or both on each address, according to its URLs. */
   serve({ plain, secure }: Services): void {
-    for (const { listener, schemes } of this.#doors.values()) {
+    for (const { listener, schemes } of this.#bindings.values()) {
       listener.serve({
         plain: schemes.has('plain') ? plain : undefined,
         secure: schemes.has('secure') ? secure : undefined,
@@ -59,16 +59,16 @@ export class UrlListeners {
   }
 
   stopAccepting(): void {
-    for (const { listener } of this.#doors.values()) listener.stopAccepting()
+    for (const { listener } of this.#bindings.values()) listener.stopAccepting()
   }
 
-  /** Resolves when what was written has left, after `graceMs` at the latest. */
+  /** Resolves when all written data has been sent, or after `graceMs`. */
   async finishWriting(graceMs: number): Promise<void> {
-    const all = [...this.#doors.values()].map(({ listener }) => listener.finishWriting(graceMs))
+    const all = [...this.#bindings.values()].map(({ listener }) => listener.finishWriting(graceMs))
     await Promise.all(all)
   }
 
   destroyConnections(): void {
-    for (const { listener } of this.#doors.values()) listener.destroyConnections()
+    for (const { listener } of this.#bindings.values()) listener.destroyConnections()
   }
 }

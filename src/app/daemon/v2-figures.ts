@@ -2,7 +2,7 @@ import type { Metrics } from '../../api/ops/metrics.js'
 import type { PlainHistogram } from '../../api/ops/plain-histogram.js'
 import type { KeyFigures } from '../../api/v2/key-figures.js'
 
-/** Requests for keys as etcd's metrics of HTTP; counted in plain numbers until a scrape. */
+/** Feeds etcd's HTTP metrics of v2 key requests. Counts are plain numbers until a scrape. */
 export function keyFigures(metrics: Metrics): KeyFigures {
   const received = new Map<string, number>()
   const durations = new Map<string, PlainHistogram>()
@@ -32,7 +32,7 @@ export function keyFigures(metrics: Metrics): KeyFigures {
 
 type Counts = Readonly<Record<string, number>>
 
-/** The writes that etcd counts, and how the store's own statistics name them. */
+/** The write actions that etcd counts, mapped to their names in the v2 store's statistics. */
 const WRITES = {
   create: 'create',
   set: 'sets',
@@ -42,7 +42,7 @@ const WRITES = {
   compareAndDelete: 'compareAndDelete',
 } as const
 
-/** Totals of one kind of action; an action that never was has no series, as in etcd. */
+/** Exports the totals of one action. As in etcd, an action that never occurred has no series. */
 function writeAction(
   metrics: Metrics,
   kind: 'reads' | 'writes',
@@ -55,7 +55,7 @@ function writeAction(
   if (failures > 0) metrics.set(`etcd_debugging_store_${kind}_failed_total`, failures, { action })
 }
 
-/** Brings the metrics of the v2 store up to date. They go on counting after a restart. */
+/** Updates the metrics of the v2 store. Its counters survive a restart. */
 export function writeV2Figures(metrics: Metrics, statisticsJson: string): void {
   const counts = JSON.parse(statisticsJson) as Counts
   const outcomeOf = (name: string): { successes: number; failures: number } => ({

@@ -1,4 +1,4 @@
-/** The methods of the v3 API as clients reach them: under the member's rules, and audited. */
+/** Assembles the v3 API methods, with access control, capture and auditing. */
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { AnswerRoom } from '../../api/v3/answer-room.js'
 import { auditedMethods } from '../../api/v3/audit/audited-methods.js'
@@ -36,7 +36,7 @@ export interface V3Parts {
   readonly metrics: Metrics
   readonly overview: OverviewSource
   readonly clock: Clock
-  /** undefined = calls are not written down. */
+  /** Undefined if auditing is disabled. */
   readonly audit: AuditLog | undefined
   readonly onError: (error: unknown) => void
 }

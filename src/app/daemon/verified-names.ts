@@ -3,13 +3,13 @@ import { type DetailedPeerCertificate, TLSSocket } from 'node:tls'
 import { MemorySocket } from '../../net/http2/memory-socket.js'
 import { TunnelEnd } from '../threads/tunnel-end.js'
 
-/** The most certificates of a chain that are looked at. */
+/** Maximum number of certificates to read from a chain. */
 const CHAIN_LENGTH_MAX = 10
 
 /**
- * The common names of a client's certificate and of those that it was verified with, the client's
- * first. None where the client showed no certificate. Only for listeners that ask for certificates:
- * there no client comes this far whose certificate is not good.
+ * The common names of a client's certificate and its issuers, the client's first; empty if it
+ * presented none. Use this only on listeners that require certificates, where an invalid one has
+ * already been rejected.
  */
 export function verifiedNames(socket: Duplex): readonly string[] {
   const connection = socket instanceof MemorySocket ? socket.origin : socket

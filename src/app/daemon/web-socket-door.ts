@@ -8,23 +8,25 @@ import { setTimeout } from '../../platform/timers.js'
 
 const ASKS_FOR_WEB_SOCKET = /\r\nupgrade: *websocket *\r\n/i
 const MAY_ASK = /^GET \/v3/
-/** Bytes of a head that are waited for, and how long, ms; then Node's server takes it as it is. */
+/**
+ * Limits on waiting for a request header, in bytes and ms. Beyond them, Node's server takes over.
+ */
 const HEAD_BYTES_MAX = 16 * 1024
 const HEAD_WAIT_MS = 10_000
 
 export interface WebSocketDoorOptions {
-  /** Serves all other connections, and the calls behind web sockets. */
+  /** Serves all other connections, and the calls that WebSockets carry. */
   readonly server: Server
   readonly openAnswers: OpenAnswers
   readonly messageBytesMax: number
-  /** The headers of the access rules; undefined = the host may not be asked for. */
+  /** The CORS headers for a request; undefined if its host is not allowed. */
   readonly accessOf: (request: IncomingMessage) => HeaderList | undefined
 }
 
 /**
- * Gives connections to an HTTP server, those that begin with a web socket to one of its own: a
- * server that listens for upgrades no longer reads the body of a request that only offers one, as
- * Java's HTTP client does each time.
+ * Passes connections to the HTTP server, except those that start with a WebSocket upgrade, which go
+ * to a separate one. A server that listens for upgrades does not read the body of a request that
+ * merely offers one, as every request of Java's HTTP client does.
  */
 export function webSocketDoor(options: WebSocketDoorOptions): (socket: Duplex) => void {
   const { server, openAnswers, messageBytesMax, accessOf } = options
@@ -40,8 +42,8 @@ export function webSocketDoor(options: WebSocketDoorOptions): (socket: Duplex) =
     }
     if (access !== undefined) {
       openAnswers.add(socket)
-      // A page that may not read answers must not act for its reader either.
-      const maySendCookies = access.length > 0 || isOwnPage(request)
+      // A web page that may not read responses must not act with its user's cookies either.
+      const maySendCookies = access.length > 0 || isSameOrigin(request)
       serveWebSocket({ request, socket, head, messageBytesMax, maySendCookies, serve })
       return
     }
@@ -58,27 +60,27 @@ export function webSocketDoor(options: WebSocketDoorOptions): (socket: Duplex) =
     })
 }
 
-/** Whether the page that asks came from this server, or no page asks at all. */
-function isOwnPage({ headers }: IncomingMessage): boolean {
+/** Whether the request is same-origin, or does not come from a web page. */
+function isSameOrigin({ headers }: IncomingMessage): boolean {
   const { origin, host, 'x-forwarded-host': forwarded = '' } = headers
   const asking = origin?.replace(/^[a-z]+:\/\//, '')
-  // A page cannot set either, and a proxy may put the name that browsers know into the second.
+  // A page cannot set either header, and a proxy may put the public host name into the second.
   return asking === undefined || asking === host || asking === String(forwarded).split(',')[0]
 }
 
-/** Browsers add these by themselves, whichever page opens the web socket. */
+/** Authorization schemes that browsers add automatically, whichever page opens the WebSocket. */
 const ADDED_BY_BROWSERS = /^(?:basic|digest|negotiate|ntlm) /i
 
 /**
- * Whether a page of another site asks with what its reader once gave to a proxy in front of this
- * member. Browsers let no site read answers to such requests, but they do not look at web sockets.
+ * Whether a cross-origin page sends credentials that its user gave to a proxy in front of this
+ * member. Browsers enforce CORS on such HTTP requests, but not on WebSockets.
  */
 function hasBorrowedCredentials(request: IncomingMessage, access: HeaderList): boolean {
   const { origin = '', authorization = '' } = request.headers
-  return ADDED_BY_BROWSERS.test(authorization) && !isOwnPage(request) && !access.includes(origin)
+  return ADDED_BY_BROWSERS.test(authorization) && !isSameOrigin(request) && !access.includes(origin)
 }
 
-/** Looks at the first request's head and leaves it in the socket. */
+/** Peeks at the header of the first request without consuming it. */
 function peekHead(socket: Duplex, done: (head: string) => void): void {
   const head = peek(socket)
   if (!MAY_ASK.test(head) || isWhole(head)) {
@@ -87,16 +89,16 @@ function peekHead(socket: Duplex, done: (head: string) => void): void {
   }
   const end = (): void => {
     clearTimeout(timer)
-    socket.off('readable', look)
+    socket.off('readable', onReadable)
     socket.off('close', end)
     socket.off('end', end)
     done(peek(socket))
   }
-  const look = (): void => {
+  const onReadable = (): void => {
     if (isWhole(peek(socket))) end()
   }
   const timer = setTimeout(end, HEAD_WAIT_MS)
-  socket.on('readable', look)
+  socket.on('readable', onReadable)
   socket.once('close', end)
   socket.once('end', end)
 }

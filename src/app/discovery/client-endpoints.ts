@@ -3,11 +3,11 @@ import { failureText } from '../../base/failure-text.js'
 import type { DnsLookups } from './dns-lookups.js'
 import { orderRecords } from './srv-cluster.js'
 
-/** A client endpoint, with what its SRV record says. */
+/** A client endpoint and the fields of its SRV record. */
 export interface SrvEndpoint {
   readonly host: string
   readonly port: number
-  /** Lower ones come first. */
+  /** Lower values are preferred. */
   readonly priority: number
   readonly weight: number
   /** `https://host:port`, or http. */
@@ -20,7 +20,7 @@ export interface SrvLookup {
   /** `--discovery-srv-name`; '' = none. */
   readonly serviceName: string
   readonly lookups: DnsLookups
-  /** A number from 0 up to 1: records of one priority come in an order of chance. */
+  /** Returns a number in [0, 1). Records of equal priority are ordered randomly. */
   readonly random: () => number
 }
 
@@ -29,7 +29,7 @@ const SERVICES = [
   ['http', 'etcd-client'],
 ] as const
 
-/** Those with TLS first. Rejects when neither service has records. */
+/** Returns the endpoints, those with TLS first. Rejects if neither service has records. */
 export async function clientEndpoints(options: SrvLookup): Promise<readonly SrvEndpoint[]> {
   const { domain, serviceName, lookups, random } = options
   const found: SrvEndpoint[] = []

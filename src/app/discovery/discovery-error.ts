@@ -1,11 +1,11 @@
-/** Why a member cannot join through a discovery service; `other` has no advice of its own. */
+/** Why a member cannot join through a discovery service. `other` has no specific advice. */
 export type DiscoveryProblem = 'full' | 'duplicate-id' | 'duplicate-name' | 'other'
 
-/** This member cannot join. `message` is etcd's text, with `reason` inside. */
+/** This member cannot join. `message` is etcd's message, which contains `reason`. */
 export class DiscoveryError extends Error {
   override readonly name = 'DiscoveryError'
   readonly problem: DiscoveryProblem
-  /** What went wrong, in etcd's words. */
+  /** The cause, in etcd's wording. */
   readonly reason: string
 
   constructor(problem: DiscoveryProblem, reason: string, options?: ErrorOptions) {
@@ -15,15 +15,15 @@ export class DiscoveryError extends Error {
   }
 }
 
-const refusal = (problem: DiscoveryProblem, reason: string) => (): DiscoveryError =>
+const errorFactory = (problem: DiscoveryProblem, reason: string) => (): DiscoveryError =>
   new DiscoveryError(problem, `discovery: ${reason}`)
 
-export const fullCluster = refusal('full', 'cluster is full')
-export const duplicateId = refusal('duplicate-id', 'found duplicate id')
-export const duplicateName = refusal('duplicate-name', 'found duplicate name')
-export const badSizeKey = refusal('other', 'size key is bad')
-export const sizeNotFound = refusal('other', 'size key not found')
-export const badEndpoint = refusal('other', 'bad discovery endpoint')
-export const invalidUrl = refusal('other', 'invalid URL')
-export const invalidPeerUrl = refusal('other', 'invalid peer URL')
-export const tooManyRetries = refusal('other', 'too many retries')
+export const fullCluster = errorFactory('full', 'cluster is full')
+export const duplicateId = errorFactory('duplicate-id', 'found duplicate id')
+export const duplicateName = errorFactory('duplicate-name', 'found duplicate name')
+export const badSizeKey = errorFactory('other', 'size key is bad')
+export const sizeNotFound = errorFactory('other', 'size key not found')
+export const badEndpoint = errorFactory('other', 'bad discovery endpoint')
+export const invalidUrl = errorFactory('other', 'invalid URL')
+export const invalidPeerUrl = errorFactory('other', 'invalid peer URL')
+export const tooManyRetries = errorFactory('other', 'too many retries')

@@ -4,14 +4,14 @@ import { type Parsed, refused, value } from '../config/go-value.js'
 import { parseGoUrl } from '../config/server-url.js'
 
 /**
- * The route for the text of `--discovery-proxy`: '' = none. A text that is no http URL is tried
- * with `http://` in front, as etcd does. Returns the URL in force for the log.
+ * Parses `--discovery-proxy`; empty means no proxy. As in etcd, a value that is not an HTTP URL is
+ * retried with the prefix `http://`. Also returns the effective URL, for logging.
  */
 export function parseProxyRoute(
   text: string,
 ): Parsed<{ readonly route: Route; readonly proxyUrl: string | undefined }> {
-  const trusting = tlsDialer({})
-  if (text === '') return value({ route: directRoute(trusting), proxyUrl: undefined })
+  const dialer = tlsDialer({})
+  if (text === '') return value({ route: directRoute(dialer), proxyUrl: undefined })
   const first = parseGoUrl(text)
   const isHttp = first.kind === 'value' && first.value.scheme.startsWith('http')
   const parsed = isHttp ? first : parseGoUrl(`http://${text}`)
@@ -20,5 +20,5 @@ export function parseProxyRoute(
   if (parsed.kind === 'refused') return bad(first.kind === 'refused' ? first.reason : parsed.reason)
   const proxyUrl = parsed.value.text
   if (!URL.canParse(proxyUrl)) return bad('Invalid URL')
-  return value({ route: proxyRoute(new URL(proxyUrl), trusting), proxyUrl })
+  return value({ route: proxyRoute(new URL(proxyUrl), dialer), proxyUrl })
 }

@@ -1,6 +1,6 @@
 /**
- * A v2 discovery service: hands out tokens and passes their keys on to a cluster, with the pages of
- * the public service that etcd once had.
+ * A v2 discovery service: issues tokens and forwards requests for their keys to a cluster. It has
+ * the same HTTP endpoints as etcd's former public service.
  */
 import { createServer, type Server } from 'node:http'
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
@@ -14,29 +14,29 @@ import { type CountedPage, ServiceFigures } from './service-figures.js'
 
 export interface DiscoveryServiceOptions {
   readonly upstream: KeysUpstream
-  /** What token URLs begin with; undefined = the address that the request came to. */
+  /** Prefix of token URLs; undefined means the address at which the request arrived. */
   readonly urlPrefix: string | undefined
-  /** 32 hex digits that no one can guess. */
+  /** Returns 32 unguessable hex digits. */
   readonly createToken: () => string
   readonly log: Log
-  /** Serves the pages; an HTTPS server where there is TLS. Default: a plain one. */
+  /** The HTTP or HTTPS server to use. Default: a new HTTP server. */
   readonly server?: Server
-  /** Requests that may be under way at once; further ones get 503. Default REQUESTS_MAX. */
+  /** Limit of requests in flight. Further requests get 503. Default: REQUESTS_MAX. */
   readonly requestsMax?: number
 }
 
-/** Members of a cluster by default, as the public service had it. */
+/** Default cluster size, as in the public service. */
 const SIZE_DEFAULT = 3
-/** No cluster is larger: a larger number is a typing error. */
+/** A larger size can only be a typo. */
 const SIZE_MAX = 1000
-/** A member registers itself with a name and some URLs. */
+/** A registration consists of a name and a few URLs. */
 const BODY_BYTES_MAX = 64 * 1024
-/** Most requests under way are waits of members. */
+/** Most requests in flight are long polls of members. */
 const REQUESTS_MAX = 10_000
 
-/** Headers of a request that are made anew for the member that gets it. */
+/** Request headers that are regenerated for the upstream request. */
 const REQUEST_HEADERS = new Set([...CONNECTION_HEADERS, 'host', 'content-length', 'expect'])
-/** Pages that exist: with the wrong method they answer 405 instead of 404. */
+/** Known paths, which respond to a wrong method with 405 instead of 404. */
 const KNOWN = /^\/(?:|new|health|metrics|robots\.txt|[a-f0-9]{32}(?:\/[^/]+|\/_config\/size)?)\/?$/
 const NOT_FOUND = '404 page not found'
 const FORM = { 'Content-Type': 'application/x-www-form-urlencoded' }
@@ -44,7 +44,7 @@ const HOME =
   'This is an etcd discovery service. GET /new?size=3 makes a token for a cluster of three:\n' +
   'start each of its members with --discovery and the URL that comes back.\n'
 
-const refuse = (reply: FastifyReply, code: number, text: string): FastifyReply =>
+const sendError = (reply: FastifyReply, code: number, text: string): FastifyReply =>
   reply.code(code).type('text/plain; charset=utf-8').send(`${text}\n`)
 
 function withoutHeaders(
@@ -58,7 +58,7 @@ function withoutHeaders(
   return kept
 }
 
-/** The requested number of members, or the text of a refusal. */
+/** Returns the requested cluster size, or an error message. */
 function parseSize(text: string | undefined): number | string {
   if (text === undefined || text === '') return SIZE_DEFAULT
   const read = /^[+-]?\d+$/.test(text) ? parseInteger(String(BigInt(text)), INT64) : undefined
@@ -69,14 +69,14 @@ function parseSize(text: string | undefined): number | string {
 
 class DiscoveryService {
   readonly #options: DiscoveryServiceOptions
-  #underWay = 0
+  #inFlight = 0
 
   constructor(options: DiscoveryServiceOptions) {
     this.#options = options
   }
 
-  /** Creates a token with the size of its cluster; undefined when the cluster refuses it. */
-  async #makeToken(size: number): Promise<string | undefined> {
+  /** Creates a token for a cluster of `size` members; undefined if the upstream request fails. */
+  async #createToken(size: number): Promise<string | undefined> {
     const { upstream, createToken, log } = this.#options
     const token = createToken()
     const body = Buffer.from(`value=${size}`)
@@ -84,10 +84,13 @@ class DiscoveryService {
     try {
       const answer = await upstream.ask({ method: 'PUT', path, headers: FORM, body })
       if (answer.status === 201) return token
-      log.warn('the cluster refused a new token', { status: answer.status, answer: answer.body })
+      log.warn('the backing cluster rejected a new discovery token', {
+        status: answer.status,
+        answer: answer.body,
+      })
     } catch (error) {
       const text = error instanceof Error ? error.message : String(error)
-      log.warn('the cluster could not be asked for a new token', { error: text })
+      log.warn('failed to store a new discovery token in the backing cluster', { error: text })
     }
     return undefined
   }
@@ -99,10 +102,10 @@ class DiscoveryService {
       ? new URLSearchParams(request.body.toString('utf8')).get('size')
       : null
     const size = parseSize(inForm ?? inUrl ?? undefined)
-    if (typeof size === 'string') return refuse(reply, 400, size)
-    const token = await this.#makeToken(size)
-    if (token === undefined) return refuse(reply, 503, 'Unable to generate token')
-    log.info('made a discovery token', { token, size })
+    if (typeof size === 'string') return sendError(reply, 400, size)
+    const token = await this.#createToken(size)
+    if (token === undefined) return sendError(reply, 503, 'Unable to generate token')
+    log.info('created a discovery token', { token, size })
     const prefix = urlPrefix ?? `${request.protocol}://${request.host}`
     const text = `${prefix.replace(/\/+$/, '')}/${token}`
     return reply.type('text/plain; charset=utf-8').send(text)
@@ -110,29 +113,30 @@ class DiscoveryService {
 
   /** The service is healthy if it can create a token, which is deleted again. */
   async health(_request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
-    const token = await this.#makeToken(1)
+    const token = await this.#createToken(1)
     const path = `${REGISTRY}/${token}?recursive=true`
-    const gone =
+    const deleted =
       token === undefined
         ? undefined
         : await this.#options.upstream
             .ask({ method: 'DELETE', path, headers: {}, body: undefined })
             .catch(() => undefined)
-    if (gone?.status !== 200) return refuse(reply, 503, 'the cluster takes no keys')
+    if (deleted?.status !== 200)
+      return sendError(reply, 503, 'the backing cluster does not accept writes')
     return reply.type('text/plain; charset=utf-8').send('OK')
   }
 
-  /** Passes on a request for a key of a token. A wait ends when the client goes away. */
+  /** Forwards a request for a key of a token. A long poll ends when the client disconnects. */
   async forward(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const { requestsMax = REQUESTS_MAX } = this.#options
     const key = parseRegistryKey(request.url)
-    if (key === undefined) return refuse(reply, 404, NOT_FOUND)
+    if (key === undefined) return sendError(reply, 404, NOT_FOUND)
     if (key.isReadOnly && request.method !== 'GET') return reply.code(405).send()
-    if (this.#underWay >= requestsMax) return refuse(reply, 503, 'too many requests are under way')
+    if (this.#inFlight >= requestsMax) return sendError(reply, 503, 'too many requests in flight')
     const client = new AbortController()
-    this.#underWay += 1
+    this.#inFlight += 1
     reply.raw.once('close', () => {
-      this.#underWay -= 1
+      this.#inFlight -= 1
       client.abort()
     })
     try {
@@ -153,29 +157,29 @@ class DiscoveryService {
       if (client.signal.aborted) return reply.hijack()
       if (!(error instanceof UpstreamUnavailable)) throw error
       this.#options.log.warn('the cluster cannot be reached', { error: error.message })
-      return refuse(reply, 502, 'the cluster behind this service cannot be reached')
+      return sendError(reply, 502, 'the cluster behind this service cannot be reached')
     }
   }
 }
 
 /** `undefined` = requests of this route are not counted. */
-function countedPage(route: string | undefined): CountedPage | undefined {
+function countedEndpoint(route: string | undefined): CountedPage | undefined {
   if (route === '/new') return 'new'
   if (route === '/health') return 'health'
   return route?.startsWith('/:token') === true ? 'token' : undefined
 }
 
-/** The service as an application of fastify, to be listened with and closed. */
+/** Creates the service as a fastify application, which the caller listens on and closes. */
 export function createDiscoveryService(options: DiscoveryServiceOptions): FastifyInstance {
   const service = new DiscoveryService(options)
   const app = fastify({
     ...NO_SCHEMAS,
     bodyLimit: BODY_BYTES_MAX,
     forceCloseConnections: true,
-    // Where a page is only for GET, the service of etcd answers 405 to HEAD.
+    // etcd's service responds to HEAD on a GET-only path with 405.
     exposeHeadRoutes: false,
-    // An escape that cannot be decoded is in no token and no member.
-    frameworkErrors: (_error, _request, reply) => refuse(reply, 404, NOT_FOUND),
+    // An invalid URL escape cannot be part of a token or member id.
+    frameworkErrors: (_error, _request, reply) => sendError(reply, 404, NOT_FOUND),
     routerOptions: { ignoreTrailingSlash: true },
     serverFactory: (handler) => {
       const server = options.server ?? createServer()
@@ -187,16 +191,16 @@ export function createDiscoveryService(options: DiscoveryServiceOptions): Fastif
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
   app.setNotFoundHandler((request, reply) => {
     const isKnown = KNOWN.test(request.url.replace(/\?.*/, ''))
-    return isKnown ? reply.code(405).send() : refuse(reply, 404, NOT_FOUND)
+    return isKnown ? reply.code(405).send() : sendError(reply, 404, NOT_FOUND)
   })
   const token = '/:token(^[a-f0-9]{32}$)'
-  const figures = new ServiceFigures()
+  const metrics = new ServiceFigures()
   app.addHook('onResponse', async (request, reply) => {
-    const page = countedPage(request.routeOptions.url)
-    if (page !== undefined) figures.answered(page, reply.statusCode, request.method)
+    const endpoint = countedEndpoint(request.routeOptions.url)
+    if (endpoint !== undefined) metrics.answered(endpoint, reply.statusCode, request.method)
   })
   app.get('/metrics', async (_request, reply) =>
-    reply.type(figures.contentType).send(await figures.text()),
+    reply.type(metrics.contentType).send(await metrics.text()),
   )
   const forward = service.forward.bind(service)
   app.get('/', (_request, reply) => reply.type('text/plain; charset=utf-8').send(HOME))

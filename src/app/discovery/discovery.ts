@@ -1,4 +1,4 @@
-/** How the members of a new cluster find each other under a token of a discovery service. */
+/** The discovery protocol: the members of a new cluster find each other under a shared token. */
 import { goDuration } from '../../base/go-duration.js'
 import { goTextOf } from '../../client/client-error.js'
 import { sleep } from '../../platform/timers.js'
@@ -16,44 +16,43 @@ export interface Registrant {
   readonly key: string
   /** `name=url,...` */
   readonly value: string
-  /** Rises from one registration to the next. */
+  /** Increases with each registration. */
   readonly order: number
 }
 
-/** What a service has under a token. */
+/** The state of a token in the discovery service. */
 export interface Registered {
   readonly size: number
   readonly members: Registrant[]
-  /** Index or revision of the service up to which this is known. */
+  /** The v2 index or v3 revision at which the state was read. */
   readonly index: number
 }
 
-/** A discovery service as one member of a new cluster uses it. Logs in etcd's words. */
+/** A discovery service as seen by one member of a new cluster. Its log messages are etcd's. */
 export interface Registry {
   /** The key under which this member registers. */
   readonly ownKey: string
   look(): Promise<Registered>
   register(config: string): Promise<void>
-  /** Adds the members that come, until there are as many as the cluster has. */
+  /** Waits for further registrations, and adds them until the cluster is complete. */
   gather(registered: Registered): Promise<void>
-  /** Whether another attempt may succeed. */
+  /** Whether a retry may succeed. */
   isPassing(error: unknown): boolean
   logRetry(reason: string, backoff: string): void
-  /** The error when a member has registered something that is no URL. */
+  /** The error for a registration that is not a valid URL. */
   readonly badUrl: () => DiscoveryError
 }
 
-/** Waits so many milliseconds; replaced in tests. */
+/** Sleeps for `ms` milliseconds. Tests replace it. */
 export type Pause = (ms: number) => Promise<unknown>
 
-/** As often as etcd tries; that takes longer than a machine lives. */
+/** etcd's retry limit, which is unlimited in practice. */
 const RETRIES_MAX = 2 ** 32 - 1
-/** From this retry on the pause grows no more: 256 s. */
+/** The backoff stops growing at this retry, at 256 s. */
 const GROWING_RETRIES_MAX = 8
 
 /**
- * Reads the number of members. With 0 etcd's members crash once they have registered; here they are
- * refused before.
+ * Parses the cluster size. Rejects 0, with which etcd's members crash after they have registered.
  */
 export function parseSize(text: string): number {
   const size = /^\+?\d+$/.test(text) ? parseInteger(String(BigInt(text)), INT64) : undefined
@@ -75,41 +74,40 @@ export class Discovery {
   }
 
   /**
-   * Registers this member and waits for the others: for ever, while the service cannot be reached.
-   * Returns the text of `--initial-cluster`. Rejects with a DiscoveryError.
+   * Registers this member and waits for the others, retrying indefinitely while the service is
+   * unreachable. Returns a value for `--initial-cluster`. Rejects with a DiscoveryError.
    */
   join(config: string): Promise<string> {
     return orDiscoveryError(async () => {
       // If the cluster is full already, this member must not register.
-      await this.#look(true)
-      await this.#persist('register member itself', () => this.#registry.register(config))
-      return this.#whole(true)
+      await this.#readState(true)
+      await this.#retry('register member itself', () => this.#registry.register(config))
+      return this.#awaitCluster(true)
     })
   }
 
-  /** The same text for a process that does not join. It writes nothing. */
+  /** Like `join`, for a process that is not a member. It writes nothing. */
   cluster(): Promise<string> {
-    return orDiscoveryError(() => this.#whole(false))
+    return orDiscoveryError(() => this.#awaitCluster(false))
   }
 
-  async #whole(isJoining: boolean): Promise<string> {
+  async #awaitCluster(isJoining: boolean): Promise<string> {
     for (;;) {
-      const { isFull, ...registered } = await this.#look(isJoining)
+      const { isFull, ...registered } = await this.#readState(isJoining)
       try {
         if (!isFull) await this.#registry.gather(registered)
         return this.#clusterOf(registered)
       } catch (error) {
-        await this.#pauseAfter(error, 'waiting for other nodes')
+        await this.#backOff(error, 'waiting for other nodes')
       }
     }
   }
 
   /**
-   * The first `size` members to register are the cluster. `isFull`: it is complete without this
-   * one.
+   * The first `size` registrants form the cluster. `isFull`: it is complete without this member.
    */
-  async #look(isJoining: boolean): Promise<Registered & { readonly isFull: boolean }> {
-    const { size, index, members } = await this.#persist('cluster status check', () =>
+  async #readState(isJoining: boolean): Promise<Registered & { readonly isFull: boolean }> {
+    const { size, index, members } = await this.#retry('cluster status check', () =>
       this.#registry.look(),
     )
     const all = inOrder(members)
@@ -129,21 +127,21 @@ export class Discovery {
     return text
   }
 
-  /** Repeats an attempt, with pauses, until it succeeds or another one makes no sense. */
-  async #persist<Result>(reason: string, attempt: () => Promise<Result>): Promise<Result> {
+  /** Retries with backoff until the attempt succeeds or fails permanently. */
+  async #retry<Result>(reason: string, attempt: () => Promise<Result>): Promise<Result> {
     for (;;) {
       try {
         const result = await attempt()
         this.#retries = 0
         return result
       } catch (error) {
-        await this.#pauseAfter(error, reason)
+        await this.#backOff(error, reason)
       }
     }
   }
 
-  /** Waits 2 s, 4 s, up to 256 s. Rejects when another attempt makes no sense. */
-  async #pauseAfter(error: unknown, reason: string): Promise<void> {
+  /** Waits 2 s, 4 s and so on up to 256 s. Rejects if the error is permanent. */
+  async #backOff(error: unknown, reason: string): Promise<void> {
     if (error instanceof DiscoveryError || !this.#registry.isPassing(error)) throw error
     if (this.#retries >= RETRIES_MAX) throw tooManyRetries()
     this.#retries += 1
@@ -153,7 +151,7 @@ export class Discovery {
   }
 }
 
-/** Runs a step; what it throws is a DiscoveryError. */
+/** Runs a step and converts any error to a DiscoveryError. */
 export async function orDiscoveryError<Result>(run: () => Promise<Result>): Promise<Result> {
   try {
     return await run()

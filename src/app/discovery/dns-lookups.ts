@@ -1,4 +1,4 @@
-/** Questions to the resolvers that this machine is set up with, failing in the words of Go. */
+/** DNS queries to the system's resolvers, with the error messages of Go's resolver. */
 
 import { promises as dns, type LookupAddress } from 'node:dns'
 import { readFileSync } from 'node:fs'
@@ -10,39 +10,39 @@ import { splitHostPort } from '../config/server-url.js'
 import { fullNames, parseSearchDomains, type SearchDomains } from './search-domains.js'
 
 export interface SrvRecord {
-  /** Without a final dot. */
+  /** Without a trailing dot. */
   readonly target: string
   readonly port: number
-  /** Lower ones come first. */
+  /** Lower values are preferred. */
   readonly priority: number
   readonly weight: number
 }
 
 export interface DnsLookups {
-  /** The SRV records of `_service._tcp.domain`, in no order. Rejects with Go's text. */
+  /** The SRV records of `_service._tcp.domain`, unordered. Rejects with Go's message. */
   srv(service: string, domain: string): Promise<readonly SrvRecord[]>
-  /** `address:port` of `host:port`, an IPv4 address if there is one. Rejects with Go's text. */
+  /** Resolves `host:port` to `address:port`, preferring IPv4. Rejects with Go's message. */
   address(hostAndPort: string): Promise<string>
 }
 
 const RESOLV_CONF = '/etc/resolv.conf'
-/** As Go does without `options` in resolv.conf. */
+/** Go's defaults when resolv.conf has no `options`. */
 const QUERY_TIMEOUT_MS = 5000
 const QUERY_ATTEMPTS = 2
 const DNS_PORT = 53
 const PORT_MAX = 65_535
 
-function machineSearchDomains(): SearchDomains {
+function systemSearchDomains(): SearchDomains {
   let text = ''
   try {
     text = readFileSync(RESOLV_CONF, 'utf8')
   } catch {
-    // Without the file the local resolver is asked, and no name is completed.
+    // Without the file, the local resolver is used and there are no search domains.
   }
   return parseSearchDomains(text, hostname())
 }
 
-/** Why a question has no answer, as Go's resolver says it. */
+/** Why a query failed, in the wording of Go's resolver. */
 function reasonOf(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? error.code : undefined
   switch (code) {
@@ -65,14 +65,14 @@ function reasonOf(error: unknown): string {
 }
 
 export interface DnsOptions {
-  /** Servers to ask in place of the machine's, each `address:port`. */
+  /** Servers to query instead of the system's, each as `address:port`. */
   readonly servers?: readonly string[]
   readonly searchDomains?: SearchDomains
-  /** Resolves a host name to addresses. Default: the machine's way, /etc/hosts included. */
+  /** Resolves a host name to addresses. Default: the system resolver, including /etc/hosts. */
   readonly lookupHost?: (host: string) => Promise<readonly LookupAddress[]>
 }
 
-/** DNS as this machine is set up for it. */
+/** DNS lookups with the system's configuration. */
 export class MachineDns implements DnsLookups {
   readonly #resolver = new dns.Resolver({ timeout: QUERY_TIMEOUT_MS, tries: QUERY_ATTEMPTS })
   readonly #search: SearchDomains
@@ -80,7 +80,7 @@ export class MachineDns implements DnsLookups {
 
   constructor(options: DnsOptions = {}) {
     if (options.servers !== undefined) this.#resolver.setServers(options.servers)
-    this.#search = options.searchDomains ?? machineSearchDomains()
+    this.#search = options.searchDomains ?? systemSearchDomains()
     this.#lookupHost = options.lookupHost ?? ((host) => dns.lookup(host, { all: true }))
   }
 
@@ -109,7 +109,7 @@ export class MachineDns implements DnsLookups {
     return joinHostPort(address, Number(port))
   }
 
-  /** A full name is tried without its final dot too: /etc/hosts has names without. */
+  /** A fully qualified name is also tried without its trailing dot, as /etc/hosts lists it. */
   async #addressOf(host: string): Promise<string> {
     let failure: unknown
     for (const name of host.endsWith('.') ? [host, host.slice(0, -1)] : [host]) {

@@ -1,4 +1,4 @@
-/** The cluster behind a discovery service: its members, asked one after the other. */
+/** The client of the cluster that backs a discovery service. It tries the members in order. */
 import { type IncomingMessage, request } from 'node:http'
 import { type ClientTls, tlsDialer } from '../../client/client-tls.js'
 import { DIAL_TIMEOUT_MS } from '../../client/v2/http-route.js'
@@ -7,7 +7,7 @@ import { networkErrorText, PeerAgent } from '../../net/peer/dial.js'
 
 export interface UpstreamRequest {
   readonly method: string
-  /** From the root, with the query. */
+  /** The absolute path, including the query. */
   readonly path: string
   readonly headers: Readonly<Record<string, string | string[]>>
   readonly body: Buffer | undefined
@@ -20,18 +20,18 @@ export class UpstreamUnavailable extends Error {
 
 /** Idle connections kept to each member. */
 const FREE_SOCKETS_MAX = 64
-/** The most bytes of an answer that is read whole: it is about one key. */
-const ANSWER_BYTES_MAX = 64 * 1024
-/** How long an answer that is read whole may take, ms. */
-const ANSWER_TIMEOUT_MS = 5000
+/** Size limit of a buffered response, which describes a single key. */
+const RESPONSE_BYTES_MAX = 64 * 1024
+/** Timeout of a buffered response, ms. */
+const RESPONSE_TIMEOUT_MS = 5000
 
 export class KeysUpstream {
   readonly #members: readonly URL[]
   readonly #agent: PeerAgent
-  /** The member that is asked first: the last one that could be reached. */
+  /** Index of the member to try first: the last one that was reachable. */
   #at = 0
 
-  /** Throws when a file for TLS cannot be read. */
+  /** Throws if a TLS file cannot be read. */
   constructor(members: readonly URL[], tls: ClientTls = {}) {
     this.#members = members
     this.#agent = new PeerAgent({ dialTimeoutMs: DIAL_TIMEOUT_MS, connectTls: tlsDialer(tls) })
@@ -39,8 +39,8 @@ export class KeysUpstream {
   }
 
   /**
-   * Resolves to the answer of the first member that can be reached, with its body still to be read;
-   * waits for it without a limit. Only a request that never left is sent to the next member.
+   * Resolves to the response of the first reachable member, with its body unread. There is no
+   * timeout. A request fails over to the next member only if it was never sent.
    */
   async forward(outgoing: UpstreamRequest, signal: AbortSignal): Promise<IncomingMessage> {
     let failure = new Error('no member is known')
@@ -56,11 +56,11 @@ export class KeysUpstream {
     throw new UpstreamUnavailable(failure.message, { cause: failure })
   }
 
-  /** A short answer, read whole; rejects when there is none in time. */
+  /** Sends a request and buffers its short response. Rejects on timeout. */
   async ask(outgoing: UpstreamRequest): Promise<{ status: number; body: string }> {
-    const answer = await this.forward(outgoing, AbortSignal.timeout(ANSWER_TIMEOUT_MS))
-    const body = await readWhole(answer, ANSWER_BYTES_MAX)
-    return { status: answer.statusCode ?? 0, body: body.toString('utf8') }
+    const response = await this.forward(outgoing, AbortSignal.timeout(RESPONSE_TIMEOUT_MS))
+    const body = await readWhole(response, RESPONSE_BYTES_MAX)
+    return { status: response.statusCode ?? 0, body: body.toString('utf8') }
   }
 
   close(): void {
@@ -68,13 +68,13 @@ export class KeysUpstream {
   }
 
   #send(
-    { body, headers, ...asked }: UpstreamRequest,
+    { body, headers, ...target }: UpstreamRequest,
     signal: AbortSignal,
   ): Promise<IncomingMessage> {
     const peerUrl = this.#members[this.#at % this.#members.length]
     const to = { agent: this.#agent, peerUrl, signal }
     return new Promise((resolve, reject) => {
-      request({ ...asked, ...to, headers: { ...headers, host: peerUrl?.host } })
+      request({ ...target, ...to, headers: { ...headers, host: peerUrl?.host } })
         .once('response', resolve)
         .on('error', reject)
         .end(body)

@@ -1,12 +1,12 @@
-/** The keys that a discovery service passes on: those of one token, and nothing else. */
+/** Restricts the keys that a discovery service forwards to those of a single token. */
 import { escapePath, parseTarget } from '../../net/http1/go-path.js'
 
-/** Where the tokens are in the cluster behind the service. */
+/** The directory of the tokens in the backing cluster. */
 export const REGISTRY = '/v2/keys/_etcd/registry'
 const TOKEN = /^[a-f0-9]{32}$/
 const CONFIG = '_config'
-/** Such elements of a path would lead to other keys. */
-const NO_NAMES: readonly string[] = ['', '.', '..']
+/** Path segments that would lead to other keys. */
+const FORBIDDEN_SEGMENTS: readonly string[] = ['', '.', '..']
 
 export interface RegistryKey {
   /** The path of the request to the cluster, with the query. */
@@ -16,9 +16,9 @@ export interface RegistryKey {
 }
 
 /**
- * The key that a request to the service is for: a token (`/TOKEN`), a member (`/TOKEN/ID`) or the
- * size (`/TOKEN/_config/size`); `undefined` = none of these. The path is decoded once, checked, and
- * written anew: an escape cannot mean one thing here and another to the cluster.
+ * Parses the key of a request: a token (`/TOKEN`), a member (`/TOKEN/ID`) or the size
+ * (`/TOKEN/_config/size`); undefined for anything else. The path is decoded once, validated and
+ * re-encoded, so that the cluster cannot interpret an escape differently.
  */
 export function parseRegistryKey(url: string): RegistryKey | undefined {
   const target = parseTarget(url)
@@ -29,7 +29,7 @@ export function parseRegistryKey(url: string): RegistryKey | undefined {
   const isReadOnly = name === CONFIG
   if (more.length > 0 || (below !== undefined && !(isReadOnly && below === 'size')))
     return undefined
-  if (name !== undefined && NO_NAMES.includes(name)) return undefined
+  if (name !== undefined && FORBIDDEN_SEGMENTS.includes(name)) return undefined
   const query = target.query === '' ? '' : `?${target.query}`
   return { path: `${REGISTRY}${escapePath(`/${[token, ...names].join('/')}`)}${query}`, isReadOnly }
 }

@@ -1,19 +1,19 @@
-/** The part of `/etc/resolv.conf` that says how short names are completed. */
+/** The `search` and `ndots` settings of `/etc/resolv.conf`. */
 export interface SearchDomains {
-  /** Suffixes to try, each with its final dot; at most SUFFIXES_MAX. */
+  /** Suffixes to try, each with its trailing dot; at most SUFFIXES_MAX. */
   readonly suffixes: readonly string[]
-  /** From so many dots on a name is tried as it is before it is completed. */
+  /** A name with at least this many dots is tried as it is before any suffix is appended. */
   readonly dotsMin: number
 }
 
-/** More than any resolver takes; further ones are left out. */
+/** More than any resolver accepts. Further suffixes are ignored. */
 export const SUFFIXES_MAX = 32
 const DOTS_MIN_DEFAULT = 1
 const DOTS_MIN_MAX = 15
 
 const rooted = (name: string): string => (name.endsWith('.') ? name : `${name}.`)
 
-/** Reads the text of resolv.conf; without `search` or `domain` the host name's domain counts. */
+/** Parses resolv.conf. Without `search` or `domain`, the domain of the host name is used. */
 export function parseSearchDomains(text: string, hostName: string): SearchDomains {
   let suffixes: readonly string[] | undefined
   let dotsMin = DOTS_MIN_DEFAULT
@@ -32,7 +32,7 @@ export function parseSearchDomains(text: string, hostName: string): SearchDomain
   return { suffixes: (suffixes ?? own).map(rooted).slice(0, SUFFIXES_MAX), dotsMin }
 }
 
-/** The full names to ask for, in order, as the resolvers of libc and Go do. */
+/** The fully qualified names to query, in the order that libc and Go use. */
 export function fullNames(name: string, { suffixes, dotsMin }: SearchDomains): readonly string[] {
   if (name.endsWith('.')) return [name]
   const completed = suffixes.map((suffix) => (suffix === '.' ? `${name}.` : `${name}.${suffix}`))

@@ -2,28 +2,32 @@ import { Counter, Registry } from 'prom-client'
 import { registryText } from '../../api/ops/metrics-text.js'
 import { collectProcessFigures } from '../../api/ops/process-figures.js'
 
-/** The pages that are counted, each kind of its own. */
+/** The HTTP endpoints that have a request counter. */
 export type CountedPage = 'health' | 'new' | 'token'
 
-/** What a discovery service counts, by the names of etcd's own: answers by page, code, method. */
+/**
+ * The metrics of the discovery service, with etcd's names: responses by endpoint, code and method.
+ */
 export class ServiceFigures {
   readonly #registry = new Registry()
   readonly #counters: Readonly<Record<CountedPage, Counter<'code' | 'method'>>>
 
   constructor() {
     collectProcessFigures(this.#registry)
-    const counter = (page: CountedPage): Counter<'code' | 'method'> =>
+    const counter = (endpoint: CountedPage): Counter<'code' | 'method'> =>
       new Counter({
-        name: `endpoint_${page}_requests_total`,
-        help: `How many /${page} requests processed, partitioned by status code and HTTP method.`,
+        name: `endpoint_${endpoint}_requests_total`,
+        help:
+          `How many /${endpoint} requests processed, ` +
+          'partitioned by status code and HTTP method.',
         labelNames: ['code', 'method'],
         registers: [this.#registry],
       })
     this.#counters = { health: counter('health'), new: counter('new'), token: counter('token') }
   }
 
-  answered(page: CountedPage, code: number, method: string): void {
-    this.#counters[page].inc({ code: String(code), method })
+  answered(endpoint: CountedPage, code: number, method: string): void {
+    this.#counters[endpoint].inc({ code: String(code), method })
   }
 
   get contentType(): string {

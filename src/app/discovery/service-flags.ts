@@ -5,11 +5,11 @@ import { type FlagValues, textFlag } from '../command-line/flag.js'
 import { parseSubCommand } from '../command-line/sub-command.js'
 
 export interface ServiceFlags {
-  /** Where to listen: `host:port`; an empty host is every address. */
+  /** The listen address, `host:port`. An empty host means all interfaces. */
   readonly address: string
-  /** What token URLs begin with; undefined = the address that a request came to. */
+  /** Prefix of token URLs; undefined means the address at which the request arrived. */
   readonly urlPrefix: string | undefined
-  /** The cluster that keeps the tokens; empty = a member of its own. */
+  /** The cluster that stores the tokens; empty means an embedded member. */
   readonly members: readonly URL[]
   readonly caFile: string
   readonly clientCertFile: string
@@ -36,28 +36,35 @@ export const discoveryCommand: Command<true> = {
       use: 'serve',
       short: 'start a discovery service',
       long:
-        'Serves tokens for `etcd --discovery`: GET /new?size=3 makes one. They are kept in\n' +
-        'the v2 keys of a cluster (--etcd), or of a member that starts with the service (--data-dir).',
+        'Serves tokens for `etcd --discovery`: GET /new?size=3 creates one. They are stored in\n' +
+        'the v2 keys of a cluster (--etcd), or of an embedded member (--data-dir).',
       takesNoArguments: true,
       run: true,
       flags: [
-        textFlag('addr, a', '`host:port` to listen on; :8087 = everywhere', '127.0.0.1:8087'),
-        textFlag('host, h', '`URL` that token URLs begin with (default: as requests came in)'),
-        textFlag('etcd, e', '`URLs` of the cluster that keeps tokens, by commas'),
-        textFlag('etcd-cacert', 'authorities of that cluster'),
-        textFlag('etcd-cert', 'certificate to show to that cluster'),
-        textFlag('etcd-key', 'its key'),
-        textFlag('cert-file', 'certificate of this service; HTTPS with it'),
-        textFlag('key-file', 'its key'),
-        textFlag('data-dir', 'without --etcd: data of the own member', 'discovery.etcd'),
-        textFlag('listen-client-url', 'without --etcd: its client URL', 'http://127.0.0.1:2379'),
-        textFlag('listen-peer-url', 'without --etcd: its peer URL', 'http://127.0.0.1:2380'),
+        textFlag(
+          'addr, a',
+          '`host:port` to listen on; :8087 listens on all interfaces',
+          '127.0.0.1:8087',
+        ),
+        textFlag(
+          'host, h',
+          '`URL` that token URLs begin with (default: the address of the request)',
+        ),
+        textFlag('etcd, e', 'comma-separated `URLs` of the cluster that stores the tokens'),
+        textFlag('etcd-cacert', 'CA bundle to verify the --etcd cluster'),
+        textFlag('etcd-cert', 'client certificate for the --etcd cluster'),
+        textFlag('etcd-key', 'private key of --etcd-cert'),
+        textFlag('cert-file', 'certificate of this service; enables HTTPS'),
+        textFlag('key-file', 'private key of --cert-file'),
+        textFlag('data-dir', 'data directory of the embedded member', 'discovery.etcd'),
+        textFlag('listen-client-url', 'client URL of the embedded member', 'http://127.0.0.1:2379'),
+        textFlag('listen-peer-url', 'peer URL of the embedded member', 'http://127.0.0.1:2380'),
       ],
     },
   ],
 }
 
-/** `http://` or `https://`, a host, and nothing else. */
+/** Accepts `http://` or `https://` followed by a host, and nothing else. */
 function parseMember(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
   const isBare = url?.pathname === '/' && url.search === '' && url.hash === ''
@@ -101,7 +108,7 @@ function flagsOf(values: FlagValues): ServiceFlags {
   }
 }
 
-/** Reads the words after `etcd discovery`. */
+/** Parses the arguments after `etcd discovery`. */
 export function parseServiceFlags(words: readonly string[]): ServiceFlagsOutcome {
   const outcome = parseSubCommand(discoveryCommand, words)
   if (outcome.kind === 'print') return outcome

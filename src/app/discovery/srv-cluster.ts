@@ -7,20 +7,22 @@ import type { DnsLookups, SrvRecord } from './dns-lookups.js'
 export interface SrvClusterOptions {
   /** `--discovery-srv`. */
   readonly domain: string
-  /** `--discovery-srv-name`: a suffix to the names of the services; '' = none. */
+  /** `--discovery-srv-name`: a suffix for the service names; '' = none. */
   readonly service: string
-  /** Own name, given to the record that leads to an address this member advertises. */
+  /**
+   * This member's name, assigned to the record that resolves to one of its advertised addresses.
+   */
   readonly name: string
   readonly advertisedUrls: readonly ServerUrl[]
   readonly lookups: DnsLookups
   readonly log: Log
-  /** Returns a number from 0 up to 1: records of one priority come in random order. */
+  /** Returns a number in [0, 1). Records of equal priority are ordered randomly. */
   readonly random: () => number
 }
 
 type Scheme = 'http' | 'https'
 
-/** Moves a random record to the front; heavier ones are more likely. */
+/** Removes and returns a random record, with a probability proportional to its weight. */
 function pickByWeight(left: SrvRecord[], random: () => number): SrvRecord | undefined {
   const sum = left.reduce((total, { weight }) => total + weight, 0)
   let point = Math.floor(random() * sum)
@@ -55,13 +57,14 @@ export function orderRecords(
 const hostPort = (host: string, port: number): string =>
   isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
 
-/** Targets are full names, never to be completed. */
+/** SRV targets are fully qualified, so search domains must not apply. */
 const rooted = (target: string): string => (isIP(target) === 0 ? `${target}.` : target)
 
 /**
- * `name=url` for each record of one service. A record that leads to an advertised address gets the
- * own name, the others numbers from 0; one whose host cannot be found, or that leads here under
- * another scheme, is left out, and its failure is reported when nothing is left.
+ * Returns `name=url` for each record of one service. A record that resolves to an advertised
+ * address gets this member's name, and the others are numbered from 0. A record is skipped if its
+ * host does not resolve, or if it matches this member under another scheme. That error is thrown
+ * only if no record remains.
  */
 async function pairsOf(
   scheme: Scheme,
@@ -82,21 +85,21 @@ async function pairsOf(
   let failure: unknown
   let number = 0
   for (const { target, port } of orderRecords(records, options.random)) {
-    const place = hostPort(target, port)
+    const address = hostPort(target, port)
     try {
       const advertised = own.get(await lookups.address(hostPort(rooted(target), port)))
-      let called = name
+      let memberName = name
       if (advertised === undefined || name === '') {
-        called = String(number)
+        memberName = String(number)
         number += 1
       }
       if (advertised !== undefined && advertised.scheme !== scheme) {
         throw new Error(
-          `bootstrap at ${scheme}://${place} from DNS for ${service} has scheme mismatch with ` +
+          `bootstrap at ${scheme}://${address} from DNS for ${service} has scheme mismatch with ` +
             `expected peer ${advertised.text}`,
         )
       }
-      pairs.push(`${called}=${scheme}://${place}`)
+      pairs.push(`${memberName}=${scheme}://${address}`)
     } catch (error) {
       failure = error
     }
@@ -105,17 +108,17 @@ async function pairsOf(
   return pairs
 }
 
-interface Asked {
+interface QueryResult {
   readonly pairs: readonly string[]
   readonly failure: Error | undefined
 }
 
-async function ask(
+async function query(
   scheme: Scheme,
   service: string,
   before: readonly string[],
   options: SrvClusterOptions,
-): Promise<Asked> {
+): Promise<QueryResult> {
   let pairs: readonly string[] = []
   let failure: Error | undefined
   try {
@@ -138,19 +141,19 @@ async function ask(
   return { pairs, failure }
 }
 
-/** What DNS says of the cluster. */
+/** The result of SRV discovery. */
 export interface SrvCluster {
   /** `name=url` of each member; empty = nothing was found. */
   readonly pairs: readonly string[]
-  /** What went wrong, though something may have been found; one service alone often exists. */
+  /** Lookup errors, which may accompany results: often only one of the two services exists. */
   readonly failure: string | undefined
 }
 
-/** Asks for the services with TLS and in plain text and joins what they have. Logs as etcd does. */
+/** Queries the TLS and the plaintext service and merges their records. Logs as etcd does. */
 export async function findSrvCluster(options: SrvClusterOptions): Promise<SrvCluster> {
   const suffix = options.service === '' ? '' : `-${options.service}`
-  const secure = await ask('https', `etcd-server-ssl${suffix}`, [], options)
-  const plain = await ask('http', `etcd-server${suffix}`, secure.pairs, options)
+  const secure = await query('https', `etcd-server-ssl${suffix}`, [], options)
+  const plain = await query('http', `etcd-server${suffix}`, secure.pairs, options)
   const failures = [secure.failure, plain.failure].flatMap((failure) => failure?.message ?? [])
   const pairs = [...secure.pairs, ...plain.pairs]
   if (failures.length === 0) return { pairs, failure: undefined }

@@ -19,19 +19,19 @@ import { badEndpoint, DiscoveryError, duplicateId, invalidUrl } from './discover
 import { parseProxyRoute } from './discovery-proxy.js'
 
 const CONFIG = '_config'
-/** Actions that bring a key into being. */
+/** Actions that create a key. */
 const CREATIONS: readonly string[] = ['create', 'set']
-/** How long a request may take that is no wait, ms. */
+/** Timeout of requests other than watches, ms. */
 const REQUEST_TIMEOUT_MS = 5000
 /** A directory of 1,000 members stays far below this. */
-const ANSWER_BYTES_MAX = 1024 * 1024
+const RESPONSE_BYTES_MAX = 1024 * 1024
 
 export interface V2DiscoveryOptions {
   /** `--discovery`: the token's URL. */
   readonly url: string
   /** `--discovery-proxy`; '' = none. */
   readonly proxy: string
-  /** Own id in hex as etcd prints it; '0' for a process that does not join. */
+  /** This member's id in hex, as etcd prints it; '0' for a process that does not join. */
   readonly memberId: string
   readonly log: Log
   /** Replaced in tests. */
@@ -44,8 +44,8 @@ const registrantOf = ({ key = '', value = '', createdIndex = 0 }: KeyNode): Regi
   order: createdIndex,
 })
 
-/** An answer that is no JSON does not come from a discovery service. */
-function notFromHere(error: unknown): never {
+/** A response that is not JSON does not come from a discovery service. */
+function rethrowAsBadEndpoint(error: unknown): never {
   throw error instanceof V2Refusal && error.code === undefined ? badEndpoint() : error
 }
 
@@ -81,13 +81,13 @@ class V2Registry implements Registry {
       endpoints: [this.#endpoint],
       route,
       totalTimeoutMs: REQUEST_TIMEOUT_MS,
-      answerBytesMax: ANSWER_BYTES_MAX,
+      answerBytesMax: RESPONSE_BYTES_MAX,
     })
   }
 
   async look(): Promise<Registered> {
     const sizePath = this.#path(`${CONFIG}/size`)
-    const { value = '' } = (await this.#get(sizePath).catch(notFromHere)).node
+    const { value = '' } = (await this.#get(sizePath).catch(rethrowAsBadEndpoint)).node
     const size = parseSize(value)
     const { node, index } = await this.#get(this.#token)
     const members = (node.nodes ?? []).map(registrantOf).filter(({ key }) => key !== CONFIG)
@@ -97,7 +97,7 @@ class V2Registry implements Registry {
   async register(config: string): Promise<void> {
     const path = this.#path(this.ownKey)
     this.#registeredAt ??= await this.#create(path, config)
-    // The service may be a cluster: the member that answers next may not know the key yet.
+    // The service may be a cluster, and the member that responds next may not have the key yet.
     await nextEvent(this.#client, { path, index: this.#registeredAt, recursive: false })
   }
 
@@ -115,7 +115,7 @@ class V2Registry implements Registry {
       next = (node.modifiedIndex ?? 0) + 1
       const member = registrantOf(node)
       const isKnown = members.some(({ key }) => key === member.key)
-      // Changes of the configuration are seen too.
+      // The watch also reports changes to `_config`.
       const isConfig = node.key?.split('/').includes(CONFIG) === true
       if (!CREATIONS.includes(action) || isKnown || isConfig) continue
       this.#announce(member.key)
@@ -124,7 +124,9 @@ class V2Registry implements Registry {
     this.#report('found all needed peers from discovery server', { 'found-peers': members.length })
   }
 
-  /** Whether the service is only unavailable. A refusal, or a write that may be lost, is final. */
+  /**
+   * Only an unavailable service is transient. A rejection, or a write of unknown outcome, is final.
+   */
   isPassing(error: unknown): boolean {
     return error instanceof NoReply && error.detail !== ''
   }
@@ -143,8 +145,8 @@ class V2Registry implements Registry {
 
   #get(path: string): ReturnType<typeof askKey> {
     const query = { quorum: 'false', recursive: 'false', sorted: 'false' }
-    const answer = askKey(this.#client, { method: 'GET', path, query })
-    return this.#orWarn('failed to get from discovery server', { path }, answer)
+    const response = askKey(this.#client, { method: 'GET', path, query })
+    return this.#orWarn('failed to get from discovery server', { path }, response)
   }
 
   async #create(path: string, value: string): Promise<number> {
@@ -157,7 +159,7 @@ class V2Registry implements Registry {
     }
   }
 
-  /** Logs a failure after which the call is repeated. */
+  /** Logs a failure that will be retried. */
   #orWarn<Result>(message: string, fields: LogFields, call: Promise<Result>): Promise<Result> {
     return call.catch((error: unknown) => {
       if (error instanceof NoReply && this.isPassing(error)) {

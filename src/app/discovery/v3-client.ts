@@ -10,7 +10,7 @@ function withScheme(endpoint: string, config: V3DiscoveryConfig): string {
   return `${hasFiles || !isInsecureTransport ? 'https' : 'http'}://${endpoint}`
 }
 
-/** A client of the cluster behind a discovery service. Throws when certificates cannot be read. */
+/** Creates a client of the discovery cluster. Throws if a certificate cannot be read. */
 export function createServiceClient(config: V3DiscoveryConfig, log: Log): EtcdClient {
   const { certFile, keyFile, caFile, skipTlsVerify, user, password } = config
   const { dialTimeoutMs, keepAliveTimeMs, keepAliveTimeoutMs } = config

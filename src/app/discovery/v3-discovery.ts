@@ -22,7 +22,7 @@ import { createServiceClient } from './v3-client.js'
 
 export interface V3DiscoveryOptions {
   readonly service: V3DiscoveryConfig
-  /** Own id in hex as etcd prints it; '0' for a process that does not join. */
+  /** This member's id in hex, as etcd prints it; '0' for a process that does not join. */
   readonly memberId: string
   readonly log: Log
   /** Replaced in tests. */
@@ -35,8 +35,8 @@ class V3Registry implements Registry {
   readonly badUrl = invalidPeerUrl
   readonly ownKey: string
   readonly #client: EtcdClient
-  /** How long a call may take. */
-  readonly #within: { readonly timeoutMs: number }
+  /** The timeout of each call. */
+  readonly #callOptions: { readonly timeoutMs: number }
   readonly #log: Log
   readonly #common: LogFields
   readonly #sizeKey: string
@@ -48,7 +48,7 @@ class V3Registry implements Registry {
     { service, memberId, log }: V3DiscoveryOptions,
   ) {
     this.#client = client
-    this.#within = { timeoutMs: service.requestTimeoutMs }
+    this.#callOptions = { timeoutMs: service.requestTimeoutMs }
     this.#log = log
     this.#common = common
     const cluster = cleanPath(`/_etcd/registry/${service.token}`)
@@ -62,7 +62,7 @@ class V3Registry implements Registry {
     const sizes = await this.#orWarn(
       'failed to get cluster size from discovery service',
       { clusterSizeKey },
-      () => this.#client.call(METHODS.range, boundsOf(clusterSizeKey), this.#within),
+      () => this.#client.call(METHODS.range, boundsOf(clusterSizeKey), this.#callOptions),
     )
     const [found] = sizes.kvs
     if (found === undefined) throw sizeNotFound()
@@ -70,7 +70,8 @@ class V3Registry implements Registry {
     const { kvs, header } = await this.#orWarn(
       'failed to get cluster members from discovery service',
       { membersKeyPrefix },
-      () => this.#client.call(METHODS.range, boundsOf({ prefix: membersKeyPrefix }), this.#within),
+      () =>
+        this.#client.call(METHODS.range, boundsOf({ prefix: membersKeyPrefix }), this.#callOptions),
     )
     const members: Registrant[] = []
     for (const keyValue of kvs) this.#add(members, keyValue)
@@ -86,7 +87,7 @@ class V3Registry implements Registry {
         this.#client.call(
           METHODS.put,
           { key: bytesOf(memberKey), value: bytesOf(memberInfo) },
-          this.#within,
+          this.#callOptions,
         ),
     )
     const fields = { ...this.#common, memberKey, memberInfo }
@@ -124,7 +125,7 @@ class V3Registry implements Registry {
     this.#log.warn('retry connecting to discovery service', fields)
   }
 
-  /** Adds a member, unless it is none or is known already. */
+  /** Adds a registration, unless it is invalid or a duplicate. */
   #add(members: Registrant[], { key, value, createRevision: order }: KeyValue): void {
     const member = { key: textOf(key), value: textOf(value), order }
     const fields = { ...this.#common, memberKey: member.key, memberInfo: member.value }

@@ -1,4 +1,4 @@
-/** How a member without data gets its place in a running cluster. */
+/** Adds a member without data to a running cluster. */
 import { goDuration } from '../../base/go-duration.js'
 import { type ClusterId, idToHex, type MemberId } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
@@ -7,7 +7,7 @@ import type { Log } from '../../ports/log.js'
 import { JoinFailure } from './join-failure.js'
 import { type ClusterView, type Joiner, ownPlace, planJoin, rivalsOf } from './join-plan.js'
 
-/** A place in the member list that no process has used yet. */
+/** An entry in the member list that no process has used yet. */
 export interface Place {
   readonly id: MemberId
   readonly clusterId: ClusterId
@@ -19,14 +19,14 @@ export interface RunningCluster extends ClusterView {
   readonly clusterId: ClusterId
 }
 
-/** What a member that joins asks of the cluster. Failures are JoinFailures. */
+/** The calls that a joining member makes to the cluster. They reject with a JoinFailure. */
 export interface ClusterCalls {
   view(): Promise<RunningCluster>
-  /** The members as those at the peer URLs know them: asks for no proof. Undefined = no answer. */
+  /** The member list from the peer URLs, which need no credentials. Undefined if none responds. */
   viewOfPeers(peerUrls: readonly string[]): Promise<RunningCluster | undefined>
-  /** Whether a process answers as this member. */
+  /** Whether a process responds as this member. */
   isAlive(member: ClusterMember): Promise<boolean>
-  /** Why the members cannot work with this one; undefined = they can. */
+  /** Why the cluster is incompatible with this member; undefined if it is compatible. */
   incompatibility(others: readonly ClusterMember[]): Promise<string | undefined>
   add(peerUrls: readonly string[]): Promise<Place>
   remove(member: ClusterMember): Promise<void>
@@ -35,37 +35,37 @@ export interface ClusterCalls {
 export interface EnterOptions {
   readonly joiner: Joiner
   readonly cluster: ClusterCalls
-  /** The peer URLs noted by an attempt that came this far; undefined = there was none. */
-  readonly noted: readonly string[] | undefined
-  /** Notes them, durably. */
-  readonly note: (clusterPeerUrls: readonly string[]) => void
+  /** The cluster's peer URLs that an earlier attempt saved before MemberAdd; undefined if none. */
+  readonly savedPeerUrls: readonly string[] | undefined
+  /** Saves those URLs durably. */
+  readonly savePeerUrls: (clusterPeerUrls: readonly string[]) => void
   readonly log: Log
   readonly sleep: (ms: number) => Promise<unknown>
 }
 
-/** How often a member must not answer before it counts as lost, and the time between, ms. */
-const SILENT_LOOKS = 5
-const LOOK_PAUSE_MS = 1000
-/** The pauses between attempts grow from the first to the last of these, ms. */
+/** Failed probes after which a member counts as lost, and the interval between them, ms. */
+const PROBE_COUNT = 5
+const PROBE_INTERVAL_MS = 1000
+/** Bounds of the exponential backoff between attempts, ms. */
 const PAUSE_MS_MIN = 1000
 const PAUSE_MS_MAX = 15_000
-/** Attempts in a row that come to nothing, for about ten minutes; then the start fails. */
+/** Consecutive failed attempts (about ten minutes) after which startup fails. */
 export const ATTEMPTS_MAX = 45
 
 const peerUrlsOf = (members: readonly ClusterMember[]): readonly string[] =>
   members.flatMap(({ peerUrls }) => peerUrls)
 
 /**
- * Asks, removes the member that this one replaces, and adds this one as a learner; one change after
- * the other, each decided by what the cluster says then. Rejects with a JoinFailure.
+ * Removes the member that this one replaces, if any, and adds this one as a learner. Makes one
+ * change at a time, each based on a fresh member list. Rejects with a JoinFailure.
  */
 export async function enterCluster(options: EnterOptions): Promise<Place> {
-  const entrance = new Entrance(options)
+  const joining = new JoinAttempt(options)
   let attempts = 0
   for (;;) {
     try {
-      const place = await entrance.advance()
-      if (place !== undefined) return place
+      const slot = await joining.advance()
+      if (slot !== undefined) return slot
       attempts = 0
     } catch (error) {
       if (!(error instanceof JoinFailure) || error.kind === 'refuse') throw error
@@ -85,19 +85,19 @@ export async function enterCluster(options: EnterOptions): Promise<Place> {
   }
 }
 
-class Entrance {
+class JoinAttempt {
   readonly #options: EnterOptions
-  #noted: readonly string[] | undefined
+  #savedPeerUrls: readonly string[] | undefined
 
   constructor(options: EnterOptions) {
     this.#options = options
-    this.#noted = options.noted
+    this.#savedPeerUrls = options.savedPeerUrls
   }
 
-  /** One step; the place once there is one. */
+  /** Performs one step. Returns the slot once this member has one. */
   async advance(): Promise<Place | undefined> {
     const { joiner, cluster, log } = this.#options
-    const made = await this.#ownPlace()
+    const made = await this.#unusedSlot()
     if (made !== undefined) return made
     const view = await cluster.view()
     const alive = await this.#aliveOf(rivalsOf(joiner, view.members))
@@ -121,29 +121,29 @@ class Entrance {
   }
 
   async #add({ members }: RunningCluster): Promise<Place> {
-    const { joiner, cluster, log, note } = this.#options
+    const { joiner, cluster, log, savePeerUrls } = this.#options
     const problem = await cluster.incompatibility(members)
     if (problem !== undefined) throw new JoinFailure('refuse', problem)
     const urls = peerUrlsOf(members)
-    note(urls)
-    this.#noted = urls
-    const place = await cluster.add(joiner.peerUrls)
+    savePeerUrls(urls)
+    this.#savedPeerUrls = urls
+    const slot = await cluster.add(joiner.peerUrls)
     log.info('joined the cluster as a learner', {
-      'cluster-id': idToHex(place.clusterId),
-      'local-member-id': idToHex(place.id),
+      'cluster-id': idToHex(slot.clusterId),
+      'local-member-id': idToHex(slot.id),
       'peer-urls': joiner.peerUrls,
     })
-    return place
+    return slot
   }
 
-  /** What an attempt before made of which the answer was lost, or the end. */
-  async #ownPlace(): Promise<Place | undefined> {
+  /** The slot from an earlier attempt that lost its response or was interrupted. */
+  async #unusedSlot(): Promise<Place | undefined> {
     const { joiner, cluster, log } = this.#options
-    if (this.#noted === undefined) return undefined
-    const view = await cluster.viewOfPeers(this.#noted)
+    if (this.#savedPeerUrls === undefined) return undefined
+    const view = await cluster.viewOfPeers(this.#savedPeerUrls)
     const own = view && ownPlace(joiner, view.members)
     if (view === undefined || own === undefined || (await cluster.isAlive(own))) return undefined
-    log.info('going on with the place that an earlier attempt made in the cluster', {
+    log.info('reusing the member that an earlier join attempt added to the cluster', {
       'cluster-id': idToHex(view.clusterId),
       'local-member-id': idToHex(own.id),
     })
@@ -151,18 +151,22 @@ class Entrance {
     return { id: own.id, clusterId: view.clusterId, remotes }
   }
 
-  /** Those of the rivals that answer. A member that restarts is silent for a moment only. */
-  async #aliveOf(rivals: readonly ClusterMember[]): Promise<ReadonlySet<MemberId>> {
+  /** The conflicting members that respond. Probes repeatedly, since a member may be restarting. */
+  async #aliveOf(conflicts: readonly ClusterMember[]): Promise<ReadonlySet<MemberId>> {
     const { cluster, log, sleep } = this.#options
     const alive = new Set<MemberId>()
-    for (let look = 0; look < SILENT_LOOKS && alive.size === 0 && rivals.length > 0; look += 1) {
-      if (look === 1) {
-        const silent = rivals.map(({ id }) => idToHex(id))
-        log.info('looking whether the member that this one would replace is lost', { silent })
+    for (
+      let probe = 0;
+      probe < PROBE_COUNT && alive.size === 0 && conflicts.length > 0;
+      probe += 1
+    ) {
+      if (probe === 1) {
+        const silent = conflicts.map(({ id }) => idToHex(id))
+        log.info('checking whether the member that this one would replace is lost', { silent })
       }
-      if (look > 0) await sleep(LOOK_PAUSE_MS)
-      const answers = await Promise.all(rivals.map((rival) => cluster.isAlive(rival)))
-      for (const [at, { id }] of rivals.entries()) if (answers[at] === true) alive.add(id)
+      if (probe > 0) await sleep(PROBE_INTERVAL_MS)
+      const responses = await Promise.all(conflicts.map((conflict) => cluster.isAlive(conflict)))
+      for (const [at, { id }] of conflicts.entries()) if (responses[at] === true) alive.add(id)
     }
     return alive
   }

@@ -1,17 +1,19 @@
-/** The note that a member with `--join` publishes on its peer port while it has no data. */
+/**
+ * The bootstrap status that a member with `--join` serves on its peer port while it has no data.
+ */
 import { type ClusterId, clusterId, idToHex, parseHexId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery.js'
 import { callPeer } from '../../net/peer/peer-request.js'
 import type { FounderNote, FounderState } from './founders.js'
 
-/** Where the note is read. A member with state has none. */
+/** The path of the status. A member that has state does not serve it. */
 export const FOUNDER_PATH = '/founder'
-const NOTE_BYTES_MAX = 64 * 1024
-/** A waiting member responds immediately, ms. */
-const LOOK_TIMEOUT_MS = 2000
+const STATUS_BYTES_MAX = 64 * 1024
+/** Timeout of a probe, ms. A waiting member responds immediately. */
+const PROBE_TIMEOUT_MS = 2000
 
-/** The note of a member that has no data and is not an initial member. */
+/** The status of a member that has no data and is not an initial member. */
 export const JOINER_NOTE_TEXT = '{"isReady":false}\n'
 
 /** Releases up to 0.8.1 read `clusterId` and `isReady`, and write nothing else. */
@@ -21,15 +23,15 @@ export function founderNoteText({ plannedId, agreedId, clientUrls }: FounderNote
   return `${JSON.stringify({ clusterId: idToHex(plannedId), isReady, ...ready, clientUrls })}\n`
 }
 
-type NoteJson = Readonly<Record<string, unknown>>
+type StatusJson = Readonly<Record<string, unknown>>
 
-function idIn(json: NoteJson, field: string): ClusterId | undefined {
+function idIn(json: StatusJson, field: string): ClusterId | undefined {
   const text = json[field]
   const id = typeof text === 'string' ? parseHexId(text) : undefined
   return id === undefined ? undefined : clusterId(id)
 }
 
-function readFounderNote(json: NoteJson): FounderNote | undefined {
+function parseStatus(json: StatusJson): FounderNote | undefined {
   const plannedId = idIn(json, 'clusterId')
   if (plannedId === undefined) return undefined
   return {
@@ -39,18 +41,18 @@ function readFounderNote(json: NoteJson): FounderNote | undefined {
   }
 }
 
-/** The note at a peer URL; undefined if there is none or the request fails. */
-async function fetchNote(url: string, calls: CallOptions): Promise<NoteJson | undefined> {
+/** The status at a peer URL; undefined if there is none or the request fails. */
+async function fetchStatus(url: string, calls: CallOptions): Promise<StatusJson | undefined> {
   try {
     const { status, body } = await callPeer({
       url: new URL(url),
       method: 'GET',
       path: FOUNDER_PATH,
       agent: calls,
-      timeoutMs: LOOK_TIMEOUT_MS,
-      answerBytesMax: NOTE_BYTES_MAX,
+      timeoutMs: PROBE_TIMEOUT_MS,
+      answerBytesMax: STATUS_BYTES_MAX,
     })
-    const json = status === 200 ? (JSON.parse(body.toString('utf8')) as NoteJson) : undefined
+    const json = status === 200 ? (JSON.parse(body.toString('utf8')) as StatusJson) : undefined
     return typeof json?.isReady === 'boolean' ? json : undefined
   } catch {
     return undefined
@@ -62,12 +64,12 @@ export async function lookAtFounder(
   { peerUrls }: ClusterMember,
   options: CallOptions,
 ): Promise<FounderState> {
-  const running = await fetchMembers(peerUrls, { ...options, timeoutMs: LOOK_TIMEOUT_MS })
+  const running = await fetchMembers(peerUrls, { ...options, timeoutMs: PROBE_TIMEOUT_MS })
   if (running !== undefined) return { kind: 'running', clusterId: running.clusterId }
   for (const url of peerUrls) {
-    const json = await fetchNote(url, options)
-    const note = json && readFounderNote(json)
-    if (note !== undefined) return { kind: 'waiting', ...note }
+    const json = await fetchStatus(url, options)
+    const status = json && parseStatus(json)
+    if (status !== undefined) return { kind: 'waiting', ...status }
   }
   return { kind: 'silent' }
 }
@@ -78,7 +80,7 @@ export async function probePeerUrl(
   options: CallOptions,
 ): Promise<'has-data' | 'empty' | 'unknown'> {
   if (!/^(https?|unixs?):/.test(url)) return 'unknown'
-  const running = await fetchMembers([url], { ...options, timeoutMs: LOOK_TIMEOUT_MS })
+  const running = await fetchMembers([url], { ...options, timeoutMs: PROBE_TIMEOUT_MS })
   if (running !== undefined) return 'has-data'
-  return (await fetchNote(url, options)) === undefined ? 'unknown' : 'empty'
+  return (await fetchStatus(url, options)) === undefined ? 'unknown' : 'empty'
 }

@@ -44,10 +44,10 @@ export interface Founding {
   /** The id that this member was ready for before a restart, still without a WAL. */
   readonly wasReadyFor: ClusterId | undefined
   /** Records durably that this member is ready. */
-  readonly noteReady: (agreedId: ClusterId) => void
-  /** Publishes the note on the peer port. */
-  readonly show: (note: FounderNote) => void
-  readonly look: (founder: ClusterMember) => Promise<FounderState>
+  readonly recordReady: (agreedId: ClusterId) => void
+  /** Publishes the status on the peer port. */
+  readonly publishStatus: (status: FounderNote) => void
+  readonly probeMember: (member: ClusterMember) => Promise<FounderState>
   /** Takes the client URLs of the initial members, which do not respond before the bootstrap. */
   readonly probeJoinUrls: (clientUrls: readonly string[]) => Promise<JoinProbe>
   /** Members that have sent Raft requests to this peer port since the process started. */
@@ -58,7 +58,7 @@ export interface Founding {
 }
 
 export type FoundingOutcome =
-  | { readonly kind: 'found'; readonly clusterId: ClusterId }
+  | { readonly kind: 'bootstrap'; readonly clusterId: ClusterId }
   | { readonly kind: 'join' }
 
 const POLL_INTERVAL_MS = 500
@@ -79,9 +79,9 @@ const JOIN: FoundingOutcome = { kind: 'join' }
  * killed meanwhile, finds the others ready or running under that id. Joining is always safe: the
  * cluster assigns a new member id.
  */
-export async function awaitFounders(founding: Founding): Promise<FoundingOutcome> {
-  const { sleep, nowMs } = founding
-  const agreement = new Agreement(founding)
+export async function awaitFounders(context: Founding): Promise<FoundingOutcome> {
+  const { sleep, nowMs } = context
+  const agreement = new Agreement(context)
   const untilMs = nowMs() + FOUNDERS_WAIT_MS
   while (nowMs() < untilMs) {
     const outcome = await agreement.poll()
@@ -92,7 +92,7 @@ export async function awaitFounders(founding: Founding): Promise<FoundingOutcome
 }
 
 class Agreement {
-  readonly #founding: Founding
+  readonly #context: Founding
   #agreedId: ClusterId | undefined
   /** Since when all other initial members have been waiting without interruption. */
   #completeSinceMs: number | undefined
@@ -101,30 +101,30 @@ class Agreement {
   /** Why the last poll did not bootstrap. */
   obstacle = ''
 
-  constructor(founding: Founding) {
-    this.#founding = founding
-    this.#agreedId = founding.wasReadyFor
-    this.#show()
+  constructor(context: Founding) {
+    this.#context = context
+    this.#agreedId = context.wasReadyFor
+    this.#publishStatus()
   }
 
   async poll(): Promise<FoundingOutcome | undefined> {
-    const { plannedId, others, look, callers, log } = this.#founding
+    const { plannedId, others, probeMember, callers, log } = this.#context
     // A ready member skips the probe: the others may have bootstrapped, counting on its vote.
     const probe = this.#agreedId === undefined ? await this.#probe() : undefined
     if (probe?.kind === 'cluster') return JOIN
-    const states = await Promise.all(others.map(look))
+    const states = await Promise.all(others.map(probeMember))
     const running = states.filter((state) => state.kind === 'running')
     if (running.length > 0) {
       const clusterId = this.#agreedId
       const isAgreed = clusterId !== undefined && running.every((to) => to.clusterId === clusterId)
-      return isAgreed ? { kind: 'found', clusterId } : JOIN
+      return isAgreed ? { kind: 'bootstrap', clusterId } : JOIN
     }
-    const notes = states.map((state) =>
+    const statuses = states.map((state) =>
       state.kind === 'waiting' && state.plannedId === plannedId ? state : undefined,
     )
-    this.#otherClientUrls = notes.flatMap((note) => note?.clientUrls ?? [])
+    this.#otherClientUrls = statuses.flatMap((status) => status?.clientUrls ?? [])
     const caller = callers().find(({ clusterId }) => clusterId !== this.#agreedId)
-    const missing = others.filter((_, at) => notes[at] === undefined).map(({ name }) => name)
+    const missing = others.filter((_, at) => statuses[at] === undefined).map(({ name }) => name)
     if (caller !== undefined || missing.length > 0) {
       this.#completeSinceMs = undefined
       if (caller !== undefined) this.#report('warn', existingClusterText(caller))
@@ -132,25 +132,25 @@ class Agreement {
       return undefined
     }
     if (probe === undefined || this.#hasWaited(probe.unreachable))
-      this.#agree(notes, probe?.unreachable ?? [])
+      this.#agree(statuses, probe?.unreachable ?? [])
     const clusterId = this.#agreedId
     if (clusterId === undefined) return undefined
-    if (notes.some((note) => note?.agreedId !== clusterId)) {
+    if (statuses.some((status) => status?.agreedId !== clusterId)) {
       this.#report('info', 'other members of --initial-cluster are not ready to bootstrap')
       return undefined
     }
-    log.info('founding a cluster: none of its members has data', { id: idToHex(clusterId) })
-    return { kind: 'found', clusterId }
+    log.info('bootstrapping a cluster: none of its members has data', { id: idToHex(clusterId) })
+    return { kind: 'bootstrap', clusterId }
   }
 
   #probe(): Promise<JoinProbe> {
-    const { clientUrls, probeJoinUrls } = this.#founding
+    const { clientUrls, probeJoinUrls } = this.#context
     return probeJoinUrls([...clientUrls, ...this.#otherClientUrls])
   }
 
   /** Whether members of an existing cluster have had enough time to appear. */
   #hasWaited(unreachable: readonly string[]): boolean {
-    const nowMs = this.#founding.nowMs()
+    const nowMs = this.#context.nowMs()
     this.#completeSinceMs ??= nowMs
     const waitedMs = nowMs - this.#completeSinceMs
     if (waitedMs < LISTEN_MS) return false
@@ -164,9 +164,10 @@ class Agreement {
   }
 
   /** Becomes ready for the id that the first initial member has chosen. */
-  #agree(notes: readonly (FounderNote | undefined)[], unreachable: readonly string[]): void {
-    const { others, first, noteReady, log } = this.#founding
-    const id = first === undefined ? this.#chooseId(notes) : notes[others.indexOf(first)]?.agreedId
+  #agree(statuses: readonly (FounderNote | undefined)[], unreachable: readonly string[]): void {
+    const { others, first, recordReady, log } = this.#context
+    const id =
+      first === undefined ? this.#chooseId(statuses) : statuses[others.indexOf(first)]?.agreedId
     if (id === undefined) this.#report('info', `${first?.name} is not ready to bootstrap`)
     if (id === undefined || id === this.#agreedId) return
     if (unreachable.length > 0) {
@@ -175,28 +176,28 @@ class Agreement {
         advice: 'on members of an existing cluster, set --initial-cluster-state=existing',
       })
     }
-    noteReady(id)
+    recordReady(id)
     this.#agreedId = id
-    this.#show()
+    this.#publishStatus()
   }
 
-  #chooseId(notes: readonly (FounderNote | undefined)[]): ClusterId {
-    const { plannedId, drawId } = this.#founding
-    if (notes.some((note) => note?.clientUrls === undefined)) return plannedId
+  #chooseId(statuses: readonly (FounderNote | undefined)[]): ClusterId {
+    const { plannedId, drawId } = this.#context
+    if (statuses.some((status) => status?.clientUrls === undefined)) return plannedId
     // The others remember the id if this member lost its disk after choosing it.
-    const remembered = notes.find((note) => note?.agreedId !== undefined)?.agreedId
+    const remembered = statuses.find((status) => status?.agreedId !== undefined)?.agreedId
     return this.#agreedId ?? remembered ?? drawId()
   }
 
-  #show(): void {
-    const { plannedId, clientUrls, show } = this.#founding
-    show({ plannedId, agreedId: this.#agreedId, clientUrls })
+  #publishStatus(): void {
+    const { plannedId, clientUrls, publishStatus } = this.#context
+    publishStatus({ plannedId, agreedId: this.#agreedId, clientUrls })
   }
 
   #report(level: 'info' | 'warn', reason: string): void {
     if (reason === this.obstacle) return
     this.obstacle = reason
-    this.#founding.log[level]('waiting to join or bootstrap a cluster', { reason })
+    this.#context.log[level]('waiting to join or bootstrap a cluster', { reason })
   }
 }
 

@@ -1,8 +1,8 @@
-/** Why a cluster does not let a member in now: what passes, and what an operator has to change. */
+/** Classifies join errors as transient, or as requiring action by the operator. */
 import { errors } from '../../base/errors.js'
 import type { ClientError } from '../../client/client-error.js'
 
-/** `wait`: the same may succeed later. `refuse`: it will not. */
+/** `wait`: a retry may succeed. `refuse`: it will not. */
 export class JoinFailure extends Error {
   override readonly name = 'JoinFailure'
   readonly kind: 'wait' | 'refuse'
@@ -13,46 +13,46 @@ export class JoinFailure extends Error {
   }
 }
 
-/** How the member proves that it may join. */
+/** The kind of credentials with which the member joins. */
 export type Proof = 'none' | 'invite' | 'user'
 
 const textsOf = (...codes: readonly (keyof typeof errors)[]): ReadonlySet<string> =>
   new Set(codes.map((code) => errors[code].message))
 
-const UNPROVEN = textsOf('USER_EMPTY', 'PERMISSION_DENIED', 'INVALID_AUTH_TOKEN')
+const UNAUTHORIZED = textsOf('USER_EMPTY', 'PERMISSION_DENIED', 'INVALID_AUTH_TOKEN')
 const WRONG_LOGIN = textsOf('AUTH_FAILED', 'USER_NOT_FOUND')
-const NEVER = textsOf('BAD_MEMBER_URLS')
+const PERMANENT = textsOf('BAD_MEMBER_URLS')
 
-const PROOFS =
+const CREDENTIAL_OPTIONS =
   '--join-token with a token of `etcdctl member invite`, --join-user with a user of the role ' +
   'root, or a client certificate whose common name is such a user'
 
-const UNPROVEN_TEXTS: Readonly<Record<Proof, string>> = {
-  none: `the cluster has authentication on and asks who changes it. Give ${PROOFS}`,
+const UNAUTHORIZED_MESSAGES: Readonly<Record<Proof, string>> = {
+  none: `authentication is enabled, so joining needs credentials. Give ${CREDENTIAL_OPTIONS}`,
   invite:
-    'the members that --join leads to do not take the invite: it is for another member, or they ' +
+    'the members in --join do not accept the invite: it is for another member, or they ' +
     'run the etcd written in Go, which knows no invites. Name a member of this project in ' +
     '--join, or give --join-user with a user of the role root',
   user: 'the user of --join-user may not change the cluster: it needs the role root',
 }
 
-const WRONG_LOGIN_TEXTS: Readonly<Record<Proof, string>> = {
+const WRONG_LOGIN_MESSAGES: Readonly<Record<Proof, string>> = {
   none: 'the cluster does not know this member',
   invite:
-    'the cluster does not know the invite of --join-token: it was used, it was withdrawn, or it ' +
-    'is of another cluster. Make another one with `etcdctl member invite`',
+    'the cluster does not know the invite of --join-token: it was used, was revoked, or ' +
+    'belongs to another cluster. Create a new one with `etcdctl member invite`',
   user: 'the cluster does not know the user of --join-user, or the password is wrong',
 }
 
-/** What passes by itself, in words that say for what the member waits. */
-const PASSING: ReadonlyMap<string, string> = new Map([
+/** Transient errors, reworded to say what the member is waiting for. */
+const TRANSIENT: ReadonlyMap<string, string> = new Map([
   [
     errors.TOO_MANY_LEARNERS.message,
     'another member is joining: the cluster takes one at a time (--max-learners)',
   ],
   [
     errors.UNHEALTHY_CLUSTER.message,
-    'the cluster is settling: not all that vote have been connected for some seconds',
+    'the cluster is settling: not all voters have been connected for long enough',
   ],
   [errors.NOT_ENOUGH_STARTED_MEMBERS.message, 'a member that was added before has not started yet'],
   [errors.NO_LEADER.message, 'the cluster is electing a leader'],
@@ -60,16 +60,18 @@ const PASSING: ReadonlyMap<string, string> = new Map([
   [errors.PEER_URL_EXISTS.message, 'the member list changed meanwhile'],
   [errors.MEMBER_EXISTS.message, 'the member list changed meanwhile'],
   [errors.MEMBER_NOT_FOUND.message, 'the member list changed meanwhile'],
-  [errors.LEARNER_RPC_NOT_SUPPORTED.message, 'only members that do not vote yet were reached'],
+  [errors.LEARNER_RPC_NOT_SUPPORTED.message, 'only learners were reached'],
 ])
 
-/** What a failed call means for a member that joins. */
-export function failureOfCall(error: ClientError, proof: Proof): JoinFailure {
+/** Converts the error of a call to a JoinFailure. */
+export function failureOfCall(error: ClientError, credentialKind: Proof): JoinFailure {
   const { message } = error
-  if (UNPROVEN.has(message)) return new JoinFailure('refuse', UNPROVEN_TEXTS[proof], error)
-  if (WRONG_LOGIN.has(message)) return new JoinFailure('refuse', WRONG_LOGIN_TEXTS[proof], error)
-  if (NEVER.has(message)) return new JoinFailure('refuse', message, error)
-  // What Go's client says of a call that got no connection hides why.
+  if (UNAUTHORIZED.has(message))
+    return new JoinFailure('refuse', UNAUTHORIZED_MESSAGES[credentialKind], error)
+  if (WRONG_LOGIN.has(message))
+    return new JoinFailure('refuse', WRONG_LOGIN_MESSAGES[credentialKind], error)
+  if (PERMANENT.has(message)) return new JoinFailure('refuse', message, error)
+  // This prefix, which follows Go's client, obscures why the connection failed.
   const reason = message.replace(/^latest balancer error: /, '')
-  return new JoinFailure('wait', PASSING.get(message) ?? reason, error)
+  return new JoinFailure('wait', TRANSIENT.get(message) ?? reason, error)
 }

@@ -1,10 +1,11 @@
 /**
- * What a member without a log writes down about its place in the cluster.
+ * Marker files that a member without a WAL writes while it joins or bootstraps a cluster.
  *
- * One that joins notes before it is added that from then on the list may have a place for it that
- * no process ever used. One that founds a cluster notes that it is ready before the others may
- * count on it. Both notes are gone before the member first talks to others under its id, so a place
- * found with a note may be taken, and one without is made anew.
+ * A joining member writes its marker before MemberAdd: from then on, the member list may have an
+ * entry for it that no process has used. A bootstrapping member records that it is ready before the
+ * others may count on it. Both markers are removed before the member first contacts others under
+ * its id. An entry in the member list may therefore be reused if the marker exists, and must be
+ * replaced otherwise.
  */
 import { join } from 'node:path'
 import { type ClusterId, clusterId, idToHex, parseHexId } from '../../base/ids.js'
@@ -16,17 +17,17 @@ export interface JoinNote {
 }
 
 const JOINING = 'joining.json'
-const FOUNDING = 'founding'
+const BOOTSTRAPPING = 'founding'
 const URLS_MAX = 10_000
 
-const placeOf = (dataDir: string, name: string): { directory: string; path: string } => {
+const markerPath = (dataDir: string, name: string): { directory: string; path: string } => {
   const directory = join(dataDir, 'member')
   return { directory, path: join(directory, name) }
 }
 
-/** Durable when it returns. */
+/** The file is durable when this returns. */
 function write(disk: Disk, dataDir: string, name: string, text: string): void {
-  const { directory, path } = placeOf(dataDir, name)
+  const { directory, path } = markerPath(dataDir, name)
   const file = disk.open(path, { create: true, isDurable: true })
   try {
     file.writeSync(new TextEncoder().encode(`${text}\n`), 0)
@@ -37,23 +38,25 @@ function write(disk: Disk, dataDir: string, name: string, text: string): void {
   disk.syncDirectory(directory)
 }
 
-export const writeJoinNote = (disk: Disk, dataDir: string, note: JoinNote): void =>
-  write(disk, dataDir, JOINING, JSON.stringify(note))
+export const writeJoinNote = (disk: Disk, dataDir: string, marker: JoinNote): void =>
+  write(disk, dataDir, JOINING, JSON.stringify(marker))
 
 /** Records that this member is ready to bootstrap the cluster of its flags under `agreedId`. */
 export const writeFoundingNote = (
   disk: Disk,
   dataDir: string,
   ids: Readonly<{ plannedId: ClusterId; agreedId: ClusterId }>,
-): void => write(disk, dataDir, FOUNDING, `${idToHex(ids.plannedId)} ${idToHex(ids.agreedId)}`)
+): void => write(disk, dataDir, BOOTSTRAPPING, `${idToHex(ids.plannedId)} ${idToHex(ids.agreedId)}`)
 
-/** The agreed id; undefined if the note is missing, incomplete, or was written for other flags. */
+/**
+ * The agreed id; undefined if the marker is missing, incomplete, or was written for other flags.
+ */
 export function readFoundingNote(
   disk: Disk,
   dataDir: string,
   plannedId: ClusterId,
 ): ClusterId | undefined {
-  const { path } = placeOf(dataDir, FOUNDING)
+  const { path } = markerPath(dataDir, BOOTSTRAPPING)
   if (disk.stat(path) === undefined) return undefined
   // Releases up to 0.8.1 write the planned id alone, and bootstrap under it.
   const [, planned, agreed = planned] =
@@ -62,9 +65,9 @@ export function readFoundingNote(
   return id === undefined ? undefined : clusterId(id)
 }
 
-/** The note; undefined when there is none, or half of one: then nothing was asked for yet. */
+/** Undefined if the marker is missing or incomplete, in which case MemberAdd was not called yet. */
 export function readJoinNote(disk: Disk, dataDir: string): JoinNote | undefined {
-  const { path } = placeOf(dataDir, JOINING)
+  const { path } = markerPath(dataDir, JOINING)
   if (disk.stat(path) === undefined) return undefined
   try {
     const read: unknown = JSON.parse(new TextDecoder().decode(disk.read(path)))
@@ -76,10 +79,10 @@ export function readJoinNote(disk: Disk, dataDir: string): JoinNote | undefined 
   }
 }
 
-/** Durable when it returns; does nothing without a note. */
+/** Removes the markers, if any. The removal is durable when this returns. */
 export function removeNotes(disk: Disk, dataDir: string): void {
-  for (const name of [JOINING, FOUNDING]) {
-    const { directory, path } = placeOf(dataDir, name)
+  for (const name of [JOINING, BOOTSTRAPPING]) {
+    const { directory, path } = markerPath(dataDir, name)
     if (disk.stat(path) === undefined) continue
     disk.remove(path)
     disk.syncDirectory(directory)

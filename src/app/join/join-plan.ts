@@ -1,8 +1,8 @@
-/** What a member that joins does next, by what it sees of the cluster. */
+/** Decides the next step of a joining member from the state of the cluster. */
 import { idToHex, type MemberId } from '../../base/ids.js'
 import { type ClusterMember, isStarted } from '../../core/membership/cluster-member.js'
 
-/** The member that wants to join, as others are to know it. */
+/** The joining member, as the others will know it. */
 export interface Joiner {
   readonly name: string
   /** Advertised, sorted. */
@@ -12,7 +12,6 @@ export interface Joiner {
 /** The cluster at one moment. */
 export interface ClusterView {
   readonly members: readonly ClusterMember[]
-  /** Whether its members can agree on anything. */
   readonly hasQuorum: boolean
 }
 
@@ -24,7 +23,7 @@ export type JoinStep =
 
 const refuse = (why: string): JoinStep => ({ kind: 'refuse', why })
 
-/** The members that stand where the joiner wants to: by its name, or by one of its peer URLs. */
+/** The members that have the joiner's name or one of its peer URLs. */
 export const rivalsOf = (
   { name, peerUrls }: Joiner,
   members: readonly ClusterMember[],
@@ -38,16 +37,16 @@ const hasSameUrls = (member: ClusterMember, { peerUrls }: Joiner): boolean =>
   member.peerUrls.every((url) => peerUrls.includes(url))
 
 /**
- * The place that an earlier attempt of the joiner made and never used. Only who has a note of that
- * attempt may ask: without one, the disk may have been lost after a process ran there.
+ * The unused entry that an earlier attempt of the joiner added. Call this only if the join marker
+ * of that attempt exists: without it, a process may have run under that id and lost its disk.
  */
 export function ownPlace(
   joiner: Joiner,
   members: readonly ClusterMember[],
 ): ClusterMember | undefined {
-  const [rival, ...others] = rivalsOf(joiner, members)
-  if (rival === undefined || others.length > 0 || isStarted(rival)) return undefined
-  return rival.isLearner && hasSameUrls(rival, joiner) ? rival : undefined
+  const [conflict, ...others] = rivalsOf(joiner, members)
+  if (conflict === undefined || others.length > 0 || isStarted(conflict)) return undefined
+  return conflict.isLearner && hasSameUrls(conflict, joiner) ? conflict : undefined
 }
 
 const WITHOUT_QUORUM =
@@ -55,61 +54,63 @@ const WITHOUT_QUORUM =
   'with --force-new-cluster, then this one again'
 
 /**
- * The next step. `alive` are the rivals that answer: those are never replaced. A lost voter goes
- * before its successor comes, which takes nothing from the quorum: it was no live vote, and the
- * successor is a learner until it is in step.
+ * Plans the next step. `alive` holds the conflicting members that respond, which are never
+ * replaced. A lost voter is removed before its successor is added. That does not weaken the quorum:
+ * the lost voter was not voting, and the successor is a learner until it has caught up.
  */
 export function planJoin(
   joiner: Joiner,
   view: ClusterView,
   alive: ReadonlySet<MemberId>,
 ): JoinStep {
-  const rivals = rivalsOf(joiner, view.members)
-  for (const rival of rivals) {
-    const problem = problemOf(joiner, rival, alive.has(rival.id))
+  const conflicts = rivalsOf(joiner, view.members)
+  for (const conflict of conflicts) {
+    const problem = problemOf(joiner, conflict, alive.has(conflict.id))
     if (problem !== undefined) return refuse(problem)
   }
-  const [rival] = rivals
+  const [conflict] = conflicts
   const voters = view.members.filter(({ isLearner }) => !isLearner)
-  if (rival !== undefined && !rival.isLearner && voters.length <= 2)
-    return refuse(view.hasQuorum ? stillVotes(rival) : lostOneOfTwo(rival))
+  if (conflict !== undefined && !conflict.isLearner && voters.length <= 2)
+    return refuse(view.hasQuorum ? stillVotes(conflict) : lostOneOfTwo(conflict))
   if (!view.hasQuorum)
-    return { kind: 'wait', why: `the cluster cannot agree on a leader: ${WITHOUT_QUORUM}` }
-  return rival === undefined ? { kind: 'add' } : { kind: 'remove', member: rival }
+    return { kind: 'wait', why: `the cluster cannot elect a leader: ${WITHOUT_QUORUM}` }
+  return conflict === undefined ? { kind: 'add' } : { kind: 'remove', member: conflict }
 }
 
 function problemOf(
   { name, peerUrls }: Joiner,
-  rival: ClusterMember,
+  conflict: ClusterMember,
   isAlive: boolean,
 ): string | undefined {
-  const id = idToHex(rival.id)
-  const shown = rival.name === '' ? id : `${rival.name} (${id})`
-  if (rival.name !== name && isStarted(rival)) {
-    const url = rival.peerUrls.find((one) => peerUrls.includes(one)) ?? ''
+  const id = idToHex(conflict.id)
+  const label = conflict.name === '' ? id : `${conflict.name} (${id})`
+  if (conflict.name !== name && isStarted(conflict)) {
+    const url = conflict.peerUrls.find((one) => peerUrls.includes(one)) ?? ''
     return (
-      `the peer URL ${url} belongs to the member ${shown}: give this one a URL of its own ` +
+      `the peer URL ${url} belongs to the member ${label}: give this one a URL of its own ` +
       `(--initial-advertise-peer-urls), or remove that one first (etcdctl member remove ${id})`
     )
   }
   if (!isAlive) return undefined
   return (
-    `the member ${shown} at ${rival.peerUrls.join(',')} is alive, and only a lost member is ` +
+    `the member ${label} at ${conflict.peerUrls.join(',')} is alive, and only a lost member is ` +
     'replaced: give this one another --name and peer URL, or stop that one'
   )
 }
 
-/** Two voters agree only together. */
-const stillVotes = (rival: ClusterMember): string =>
-  `the member ${rival.name === '' ? idToHex(rival.id) : rival.name} is one of two voters, and ` +
+const nameOrId = ({ id, name }: ClusterMember): string => (name === '' ? idToHex(id) : name)
+
+/** Two voters have a quorum only if both are alive. */
+const stillVotes = (conflict: ClusterMember): string =>
+  `the member ${nameOrId(conflict)} is one of two voters, and ` +
   'the two still agree on a leader: it is alive, though it cannot be reached from here. Give ' +
   'this one another --name and peer URL, or stop that one'
 
-const lostOneOfTwo = (rival: ClusterMember): string =>
-  `the member ${rival.name === '' ? idToHex(rival.id) : rival.name} that this one would replace ` +
+const lostOneOfTwo = (conflict: ClusterMember): string =>
+  `the member ${nameOrId(conflict)} that this one would replace ` +
   'is one of two voters: without its vote the cluster can neither remove nor add a member. Start ' +
   'the other one once with --force-new-cluster, then this one again' +
-  (isStarted(rival)
+  (isStarted(conflict)
     ? ''
     : '; or, if it was added a moment ago (member add) and never ran, start it with the settings ' +
       'that member add printed in place of --join')

@@ -1,4 +1,4 @@
-/** The cluster that a member joins, over the network, by etcd's own calls. */
+/** Implements the calls of a joining member over the network, with etcd's standard RPCs. */
 import { errors } from '../../base/errors.js'
 import { type ClusterId, idToHex, type MemberId } from '../../base/ids.js'
 import { EtcdClient } from '../../client/client.js'
@@ -13,24 +13,24 @@ import type { Member, ResponseHeader } from '../../wire/rpc.js'
 import type { ClusterCalls, Place, RunningCluster } from './enter-cluster.js'
 import { failureOfCall, JoinFailure, type Proof } from './join-failure.js'
 
-/** For a look at one member, ms. */
-const LOOK_TIMEOUT_MS = 4000
-/** For a change of the member list, ms: longer than a member waits for its own cluster. */
+/** Timeout of a query to one member, ms. */
+const QUERY_TIMEOUT_MS = 4000
+/** Timeout of a membership change, ms. It exceeds the member's own request timeout. */
 const CHANGE_TIMEOUT_MS = 10_000
-/** For a member that may be lost, ms. */
+/** Timeout of a probe of a member that may be lost, ms. */
 const ALIVE_TIMEOUT_MS = 2000
 
 export interface NetworkClusterOptions {
-  /** Client or peer URLs, as `--join` has them. */
+  /** The client or peer URLs of `--join`. */
   readonly urls: readonly string[]
-  /** Where this process serves clients later: it does not answer there yet. */
+  /** The client URLs of this process, on which it does not respond yet. */
   readonly ownClientUrls: readonly string[]
   readonly proof: Proof
   readonly login: { readonly user: string; readonly password: string } | undefined
   readonly tls: ClientTls
-  /** How peer URLs are called. */
+  /** Options for calls to peer URLs. */
   readonly calls: CallOptions
-  /** Whether members of these versions take this one. */
+  /** Whether the cluster version of these members is compatible with this one. */
   readonly mayJoin: (others: readonly ClusterMember[]) => Promise<boolean>
   readonly log: Log
 }
@@ -43,23 +43,23 @@ const memberOf = ({ ID, name, peerURLs, clientURLs, isLearner }: Member): Cluste
   clientUrls: clientURLs,
 })
 
-interface Seen extends RunningCluster {
+interface EndpointView extends RunningCluster {
   readonly endpoint: string
 }
 
-/** Failures after which another member may still do what was asked. */
-const othersMay = (error: ClientError, proof: Proof): boolean =>
+/** Whether another member may accept the request that failed with this error. */
+const isWorthFailover = (error: ClientError, proof: Proof): boolean =>
   error.isUnsent ||
   error.message === errors.LEARNER_RPC_NOT_SUPPORTED.message ||
-  // One that replaces dead members lets a learner in where others do not.
+  // A member that replaces dead members admits a learner when others do not.
   error.message === errors.UNHEALTHY_CLUSTER.message ||
   (proof === 'invite' && error.message === errors.PERMISSION_DENIED.message)
 
 export class NetworkCluster implements ClusterCalls {
   readonly #options: NetworkClusterOptions
   readonly #clients = new Map<string, EtcdClient>()
-  /** Endpoints that answered the last look. */
-  #answering: readonly string[] = []
+  /** Endpoints that responded to the last query. */
+  #responding: readonly string[] = []
   #clusterId: ClusterId | undefined
 
   constructor(options: NetworkClusterOptions) {
@@ -73,10 +73,12 @@ export class NetworkCluster implements ClusterCalls {
   async view(): Promise<RunningCluster> {
     const { urls } = this.#options
     const endpoints = (await Promise.all(urls.map((url) => this.#endpointsOf(url)))).flat()
-    const looks = await Promise.all([...new Set(endpoints)].map((one) => this.#look(one)))
-    const seen = looks.filter((look): look is Seen => !(look instanceof JoinFailure))
+    const results = await Promise.all([...new Set(endpoints)].map((one) => this.#query(one)))
+    const seen = results.filter(
+      (result): result is EndpointView => !(result instanceof JoinFailure),
+    )
     const [first] = seen
-    if (first === undefined) throw noneAnswers(looks as readonly JoinFailure[])
+    if (first === undefined) throw noResponseFailure(results as readonly JoinFailure[])
     const stranger = seen.find(({ clusterId }) => clusterId !== first.clusterId)
     if (stranger !== undefined) {
       const [one, other] = [first, stranger].map(
@@ -84,7 +86,7 @@ export class NetworkCluster implements ClusterCalls {
       )
       throw new JoinFailure('refuse', `--join leads to two clusters: ${one}, ${other}`)
     }
-    this.#answering = seen.map(({ endpoint }) => endpoint)
+    this.#responding = seen.map(({ endpoint }) => endpoint)
     this.#clusterId = first.clusterId
     return seen.find(({ hasQuorum }) => hasQuorum) ?? first
   }
@@ -97,19 +99,19 @@ export class NetworkCluster implements ClusterCalls {
   }
 
   async isAlive({ id, peerUrls, clientUrls }: ClusterMember): Promise<boolean> {
-    // This process listens already, perhaps at these URLs; it does not answer as a member yet.
+    // This process may already listen on these URLs, but it does not respond as a member yet.
     const found = await this.viewOfPeers(peerUrls)
     if (found !== undefined)
       return this.#clusterId === undefined || found.clusterId === this.#clusterId
     const elsewhere = clientUrls.filter((url) => !this.#options.ownClientUrls.includes(url))
-    const answers = await Promise.all(elsewhere.map((url) => this.#idAt(url)))
-    return answers.includes(id)
+    const ids = await Promise.all(elsewhere.map((url) => this.#idAt(url)))
+    return ids.includes(id)
   }
 
   async incompatibility(others: readonly ClusterMember[]): Promise<string | undefined> {
     const urls = others.flatMap(({ peerUrls }) => peerUrls)
     const failures: string[] = []
-    const calls = { ...this.#options.calls, timeoutMs: LOOK_TIMEOUT_MS }
+    const calls = { ...this.#options.calls, timeoutMs: QUERY_TIMEOUT_MS }
     const found = await fetchMembers(urls, calls, ({ address, error }) =>
       failures.push(`${address}: ${error}`),
     )
@@ -117,8 +119,8 @@ export class NetworkCluster implements ClusterCalls {
       const why = `no member can be reached at its peer URL: ${failures.join('; ')}`
       throw new JoinFailure('wait', why)
     }
-    const isWelcome = await this.#options.mayJoin(others)
-    return isWelcome ? undefined : 'incompatible with current running cluster'
+    const isCompatible = await this.#options.mayJoin(others)
+    return isCompatible ? undefined : 'incompatible with current running cluster'
   }
 
   async add(peerURLs: readonly string[]): Promise<Place> {
@@ -127,7 +129,7 @@ export class NetworkCluster implements ClusterCalls {
       isLearner: true,
     })
     if (header === undefined || member === undefined)
-      throw new JoinFailure('wait', 'the answer to MemberAdd names no member')
+      throw new JoinFailure('wait', 'the MemberAdd response has no member')
     const remotes = members.filter(({ ID }) => ID !== member.ID).map(memberOf)
     return { id: member.ID, clusterId: header.clusterId, remotes }
   }
@@ -145,7 +147,7 @@ export class NetworkCluster implements ClusterCalls {
     return client
   }
 
-  /** A peer URL leads to the client URLs of all members; any other is taken as it is. */
+  /** Resolves a peer URL to the client URLs of all members. Any other URL is used as it is. */
   async #endpointsOf(url: string): Promise<readonly string[]> {
     const found = /^(https?|unixs?):/.test(url) ? await this.viewOfPeers([url]) : undefined
     const clientUrls = found?.members.flatMap((member) => member.clientUrls) ?? []
@@ -154,16 +156,16 @@ export class NetworkCluster implements ClusterCalls {
     return [others, clientUrls].find((urls) => urls.length > 0) ?? [url]
   }
 
-  async #look(endpoint: string): Promise<Seen | JoinFailure> {
-    const timeoutMs = LOOK_TIMEOUT_MS
+  async #query(endpoint: string): Promise<EndpointView | JoinFailure> {
+    const timeoutMs = QUERY_TIMEOUT_MS
     try {
       const client = this.#clientOf(endpoint)
-      const list = async (linearizable: boolean, hasQuorum: boolean): Promise<Seen> => {
-        const answer = await client.call(METHODS.memberList, { linearizable }, { timeoutMs })
-        const clusterId = (answer.header as ResponseHeader).clusterId
-        return { endpoint, clusterId, members: answer.members.map(memberOf), hasQuorum }
+      const list = async (linearizable: boolean, hasQuorum: boolean): Promise<EndpointView> => {
+        const response = await client.call(METHODS.memberList, { linearizable }, { timeoutMs })
+        const clusterId = (response.header as ResponseHeader).clusterId
+        return { endpoint, clusterId, members: response.members.map(memberOf), hasQuorum }
       }
-      // Without a quorum there is no leader for long, and the list is as this member knows it.
+      // Without a quorum there is no stable leader, and the list is this member's local view.
       const { leader } = await client.call(METHODS.status, {}, { timeoutMs })
       if (leader === 0n) return await list(false, false)
       return await list(true, true).catch(() => list(false, false))
@@ -172,7 +174,7 @@ export class NetworkCluster implements ClusterCalls {
     }
   }
 
-  /** The id of the member that serves clients there. */
+  /** The id of the member that serves clients at `url`. */
   async #idAt(url: string): Promise<MemberId | undefined> {
     try {
       const options = { timeoutMs: ALIVE_TIMEOUT_MS }
@@ -189,25 +191,25 @@ export class NetworkCluster implements ClusterCalls {
   ): Promise<Response> {
     const { proof } = this.#options
     let failure: JoinFailure | undefined
-    for (const endpoint of this.#answering) {
+    for (const endpoint of this.#responding) {
       try {
         const options = { timeoutMs: CHANGE_TIMEOUT_MS }
         return await this.#clientOf(endpoint).call(method, request, options)
       } catch (thrown) {
         const error = ClientError.from(thrown)
         failure = failureOfCall(error, proof)
-        if (!othersMay(error, proof)) break
+        if (!isWorthFailover(error, proof)) break
       }
     }
-    throw failure ?? new JoinFailure('wait', 'no member answers')
+    throw failure ?? new JoinFailure('wait', 'no member responds')
   }
 }
 
 const failureAt = (endpoint: string, { kind, message, cause }: JoinFailure): JoinFailure =>
   new JoinFailure(kind, kind === 'wait' ? `${endpoint}: ${message}` : message, cause)
 
-/** One that says what the operator has to change counts more than those that are down. */
-function noneAnswers(failures: readonly JoinFailure[]): JoinFailure {
+/** Prefers a failure that needs action by the operator over unreachable members. */
+function noResponseFailure(failures: readonly JoinFailure[]): JoinFailure {
   const final = failures.find(({ kind }) => kind === 'refuse')
   if (final !== undefined) return final
   const why = failures.map(({ message }) => message).join('; ')

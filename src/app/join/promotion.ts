@@ -1,9 +1,9 @@
-/** The end of a join: the learner becomes a voter. */
+/** The last step of a join: promotes the learner to a voter. */
 import { type ErrorCode, errors } from '../../base/errors.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { Log } from '../../ports/log.js'
 
-/** Between two attempts, ms: from the first to the last of these, growing. */
+/** Bounds of the exponential backoff between attempts, ms. */
 const PAUSE_MS_MIN = 500
 const PAUSE_MS_MAX = 10_000
 
@@ -19,7 +19,7 @@ export interface Promotion {
       promote(id: MemberId, done: (outcome: Outcome) => void): void
       promoteSelf(done: (outcome: Outcome) => void): void
     }
-    /** Ends once this member has applied all that was committed at the call, or with a failure. */
+    /** Calls back once this member has applied all entries committed at the call, or on failure. */
     linearize(done: (failure: ErrorCode | undefined) => void): void
   }
   readonly log: Log
@@ -27,7 +27,7 @@ export interface Promotion {
   readonly sleep: (ms: number) => Promise<unknown>
 }
 
-/** One attempt. A leader of etcd with authentication on refuses what another member passes on. */
+/** One attempt. With authentication enabled, an etcd leader rejects a forwarded promotion. */
 async function promote(member: Promotion['member']): Promise<Outcome> {
   const { members, id } = member
   const outcome = await new Promise<Outcome>((resolve) => members.promote(id, resolve))
@@ -39,7 +39,7 @@ async function promote(member: Promotion['member']): Promise<Outcome> {
   return new Promise((resolve) => members.promoteSelf(resolve))
 }
 
-/** Asks the leader to let this member vote, until it does. Resolves when it votes, or ends. */
+/** Requests promotion until it succeeds. Resolves when this member is a voter or shuts down. */
 export async function promoteWhenInStep(promotion: Promotion): Promise<void> {
   const { member, log, isEnding, sleep } = promotion
   let pauseMs = PAUSE_MS_MIN
@@ -48,11 +48,11 @@ export async function promoteWhenInStep(promotion: Promotion): Promise<void> {
     const outcome = await promote(member)
     const fields = { 'local-member-id': idToHex(member.id) }
     if (outcome.kind === 'changed') {
-      log.info('in step with the leader: this member votes from now on', fields)
+      log.info('learner has caught up with the leader and was promoted to voter', fields)
       return
     }
     if (outcome.code !== lastCode) {
-      log.info('learning until this member is in step with the leader', {
+      log.info('learner is catching up with the leader; waiting for promotion', {
         ...fields,
         'applied-index': member.appliedIndex,
         'committed-index': member.committedIndex,

@@ -1,4 +1,4 @@
-/** The start of a member that may find out that it was removed from its cluster. */
+/** Starts a member that may discover that it was removed from its cluster. */
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { ServerConfig } from '../config/server-config.js'
@@ -11,14 +11,14 @@ export interface RejoiningStart<Server> {
   readonly disk: Disk
   readonly log: Log
   readonly onEnd: OnEnd
-  /** Rejects when the member ends before it serves; nothing stays open then. */
+  /** Rejects if the member stops before it serves clients. Nothing stays open in that case. */
   readonly start: (onEnd: OnEnd) => Promise<Server>
 }
 
 /**
- * Starts a member. With `--join`, one that was removed while it was down sets its data aside and
- * joins anew: the same command in a loop comes back to the cluster. One that is removed while it
- * serves ends, as an operator who removes it expects.
+ * Starts a member. With `--join`, a member that was removed while it was down moves its data aside
+ * and joins again, so rerunning the same command returns it to the cluster. A member that is
+ * removed while it is serving exits, as the operator who removed it expects.
  */
 export async function startOrRejoin<Server>(options: RejoiningStart<Server>): Promise<Server> {
   const { config, disk, log, onEnd, start } = options

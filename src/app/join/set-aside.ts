@@ -1,15 +1,15 @@
-/** Data of a member that was removed from its cluster: kept, and out of the way of the next one. */
+/** Moves the data of a removed member aside, so that it is kept but a new member can start. */
 import { dirname } from 'node:path'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 
-/** How many there may be before an operator has to look at them. */
+/** Number of such directories after which the operator must clean up. */
 export const SET_ASIDE_MAX = 10
 
-/** Whether a name in a data directory is one that `setAside` gave. */
+/** Whether `setAside` created this name in a data directory. */
 export const isSetAside = (name: string): boolean => /^member-removed-\d+$/.test(name)
 
-/** Moves a directory to a free name beside it, which it returns. */
+/** Renames a directory to an unused sibling name, and returns the new path. */
 function moveAway(disk: Disk, path: string): string {
   for (let number = 1; number <= SET_ASIDE_MAX; number += 1) {
     const target = `${path}-removed-${number}`
@@ -20,11 +20,11 @@ function moveAway(disk: Disk, path: string): string {
   }
   throw new Error(
     `the data of ${SET_ASIDE_MAX} removed members are kept already (${path}-removed-1 and so ` +
-      'on): delete those that no one needs',
+      'on): delete the ones that are no longer needed',
   )
 }
 
-/** Moves the data of a removed member, and its log if that is elsewhere. Nothing is deleted. */
+/** Moves the data of a removed member, and its WAL directory if separate. Nothing is deleted. */
 export function setAside(
   disk: Disk,
   { dataDir, walDir }: { readonly dataDir: string; readonly walDir: string },
@@ -36,6 +36,6 @@ export function setAside(
   log.warn('this member was removed from the cluster; its data were set aside', {
     'data-dir': dataDir,
     kept,
-    advice: 'delete them when no one needs them any more',
+    advice: 'delete these directories when they are no longer needed',
   })
 }

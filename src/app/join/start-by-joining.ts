@@ -25,22 +25,22 @@ export interface JoiningStart {
   readonly calls: CallOptions
   readonly log: Log
   readonly mayJoin: (others: readonly ClusterMember[]) => Promise<boolean>
-  /** Publishes a note on the peer port until this member has state. */
-  readonly showFounder: (note: string) => void
+  /** Publishes the bootstrap status on the peer port until this member has state. */
+  readonly publishBootstrapStatus: (status: string) => void
   readonly peerCallers: () => readonly PeerCaller[]
 }
 
 /**
- * Gets this member a place in the running cluster. Nothing is written under its id yet. Rejects
- * with the reason, for the operator.
+ * Adds this member to the running cluster. Nothing is written under its id yet. Rejects with a
+ * message for the operator.
  */
 export async function startByJoining(start: JoiningStart): Promise<Place> {
   const { config, join, disk, log } = start
   const { name, dataDir } = config
   const peerUrls = urlTexts(config.initialAdvertisePeerUrls)
-  const { proof } = proofOf(join, name)
+  const { proof } = credentialsOf(join, name)
   log.info('joining a running cluster', { name, 'peer-urls': peerUrls, join: join.urls, proof })
-  start.showFounder(JOINER_NOTE_TEXT)
+  start.publishBootstrapStatus(JOINER_NOTE_TEXT)
   const cluster = clusterOf(start)
   try {
     return await enterCluster({
@@ -48,8 +48,8 @@ export async function startByJoining(start: JoiningStart): Promise<Place> {
       cluster,
       log,
       sleep,
-      noted: readJoinNote(disk, dataDir)?.clusterPeerUrls,
-      note: (clusterPeerUrls) => writeJoinNote(disk, dataDir, { clusterPeerUrls }),
+      savedPeerUrls: readJoinNote(disk, dataDir)?.clusterPeerUrls,
+      savePeerUrls: (clusterPeerUrls) => writeJoinNote(disk, dataDir, { clusterPeerUrls }),
     })
   } catch (error) {
     if (!(error instanceof JoinFailure)) throw error
@@ -61,7 +61,7 @@ export async function startByJoining(start: JoiningStart): Promise<Place> {
 
 function clusterOf(start: JoiningStart): NetworkCluster {
   const { config, join } = start
-  const options = { urls: join.urls, ...proofOf(join, config.name), tls: clientTlsOf(config) }
+  const options = { urls: join.urls, ...credentialsOf(join, config.name), tls: clientTlsOf(config) }
   return new NetworkCluster({ ...options, ...partsOf(start) })
 }
 
@@ -82,16 +82,16 @@ export async function decideBootstrap(
     first: members[0]?.id === own.id ? undefined : members[0],
     drawId: () => clusterId(randomBytes(8).readBigUInt64BE() | 1n),
     wasReadyFor: readFoundingNote(disk, config.dataDir, plannedId),
-    noteReady: (agreedId) => writeFoundingNote(disk, config.dataDir, { plannedId, agreedId }),
-    show: (note) => start.showFounder(founderNoteText(note)),
-    look: (founder) => lookAtFounder(founder, start.calls),
+    recordReady: (agreedId) => writeFoundingNote(disk, config.dataDir, { plannedId, agreedId }),
+    publishStatus: (status) => start.publishBootstrapStatus(founderNoteText(status)),
+    probeMember: (member) => lookAtFounder(member, start.calls),
     probeJoinUrls: (clientUrls) => probeJoinUrls(start, { peerUrls, clientUrls }),
     callers: start.peerCallers,
     log: start.log,
     sleep,
     nowMs: () => performance.now(),
   })
-  return outcome.kind === 'found' ? outcome.clusterId : undefined
+  return outcome.kind === 'bootstrap' ? outcome.clusterId : undefined
 }
 
 /** `--join` takes addresses with or without a scheme. */
@@ -119,7 +119,7 @@ async function probeJoinUrls(
   return { kind: 'none', unreachable }
 }
 
-/** Whether the URLs of `--join` lead to a cluster, also to one that keeps this member out. */
+/** Whether the URLs of `--join` lead to a cluster, even one that rejects this member. */
 async function isClusterThere(start: JoiningStart): Promise<boolean> {
   const cluster = clusterOf(start)
   try {
@@ -144,7 +144,7 @@ function partsOf({
     log,
     ownClientUrls: urlTexts(config.advertiseClientUrls),
     mayJoin: async (others) => {
-      refuseOwnAddress(config.initialAdvertisePeerUrls, others)
+      rejectLoopbackPeerUrls(config.initialAdvertisePeerUrls, others)
       return mayJoin(others)
     },
   }
@@ -153,25 +153,25 @@ function partsOf({
 const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/
 const isLocal = (url: string): boolean => LOOPBACK.test(new URL(url).hostname)
 
-/** A member that only its own machine can reach would wait for the leader in vain. */
-function refuseOwnAddress(own: readonly ServerUrl[], others: readonly ClusterMember[]): void {
+/** A member that advertises only loopback addresses would never hear from a remote leader. */
+function rejectLoopbackPeerUrls(own: readonly ServerUrl[], others: readonly ClusterMember[]): void {
   const ownTexts = urlTexts(own).filter((url) => /^https?:/.test(url))
   const otherTexts = others
     .flatMap(({ peerUrls }) => peerUrls)
     .filter((url) => /^https?:/.test(url))
   if (ownTexts.length === 0 || !ownTexts.every(isLocal)) return
-  const far = otherTexts.find((url) => !isLocal(url))
-  if (far === undefined) return
+  const remote = otherTexts.find((url) => !isLocal(url))
+  if (remote === undefined) return
   throw new JoinFailure(
     'refuse',
-    `the members cannot reach this one at ${ownTexts.join(',')} (another one is at ${far}): set ` +
-      '--initial-advertise-peer-urls to an address of this machine',
+    `the members cannot reach this one at ${ownTexts.join(',')} (another one is at ${remote}): ` +
+      'set --initial-advertise-peer-urls to an address of this machine',
   )
 }
 
-/** As a client this member shows what it has for its client port. */
+/** As a client, this member presents the certificate of its client port. */
 function clientTlsOf({ clientTls, peerTls }: ServerConfig): NetworkClusterOptions['tls'] {
-  const { certFile, keyFile } = shownBy(clientTls)
+  const { certFile, keyFile } = clientKeyPair(clientTls)
   return {
     caFile: clientTls.trustedCaFile || peerTls.trustedCaFile,
     ...(certFile === '' ? {} : { certFile, keyFile }),
@@ -179,12 +179,12 @@ function clientTlsOf({ clientTls, peerTls }: ServerConfig): NetworkClusterOption
   }
 }
 
-const shownBy = (tls: TlsConfig): Pick<TlsConfig, 'certFile' | 'keyFile'> =>
+const clientKeyPair = (tls: TlsConfig): Pick<TlsConfig, 'certFile' | 'keyFile'> =>
   tls.clientCertFile === ''
     ? tls
     : { certFile: tls.clientCertFile, keyFile: tls.clientKeyFile || tls.keyFile }
 
-function proofOf(
+function credentialsOf(
   { token, user, password }: JoinConfig,
   name: string,
 ): { proof: Proof; login: NetworkClusterOptions['login'] } {
@@ -197,9 +197,9 @@ function proofOf(
       `the invite of --join-token is for the member ${invite.memberName}, not ${name}`,
     )
   if (isExpired(invite, Date.now() / 1000)) {
-    const ended = new Date(invite.expiresAtSeconds * 1000).toISOString()
+    const expiry = new Date(invite.expiresAtSeconds * 1000).toISOString()
     throw new Error(
-      `the invite of --join-token ended at ${ended}: make another one with ` +
+      `the invite of --join-token expired at ${expiry}: create a new one with ` +
         '`etcdctl member invite`',
     )
   }

@@ -186,7 +186,7 @@ test('log that is gone or damaged is named, and how far the rest goes', async ()
   writeFileSync(join(copy, damaged), bytes)
   const first = await restore(copy, 'damaged')
   expect(first.err).toMatch(
-    new RegExp(`^Error: ${damaged} is damaged: .*: the backups go to revision \\d+ of `),
+    new RegExp(`^Error: ${damaged} is corrupt: .*: the backups go to revision \\d+ of `),
   )
   rmSync(join(copy, damaged))
   const second = await restore(copy, 'gap')

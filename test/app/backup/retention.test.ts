@@ -33,7 +33,7 @@ test('names say what they are of', () => {
   expect(parseBackupName(store(0))).toMatchObject({ kind: 'store', member, timeMs: START_MS })
   expect(place(0, old, 9)).toBe('etcd-ab1-20260301T120000.250Z-0000000a-9-6.snap')
   expect(parseBackupName(place(0, old, 9))).toMatchObject({
-    kind: 'place',
+    kind: 'position',
     timeMs: START_MS,
     chain: old,
     index: 9,

@@ -170,7 +170,7 @@ test('a member saves itself there, and is restored from there', async () => {
 
 test.each([
   ['s3:///x', 'expected s3://bucket/prefix'],
-  ['s3://key:secret@bucket/x', 'credentials belong into AWS_ACCESS_KEY_ID'],
+  ['s3://key:secret@bucket/x', 'credentials belong in AWS_ACCESS_KEY_ID'],
   ['s3://bucket/x?regoin=a', 'unknown parameter "regoin"'],
   ['s3://bucket?endpoint=minio:9000', 'its endpoint must be a URL such as https://host:port'],
   ['s3://bucket?path-style=1', 'its path-style must be true or false'],

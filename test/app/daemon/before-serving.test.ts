@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import type { ServerConfig } from '../../../src/app/config/server-config.js'
 import { checkV2Content, maybeDefragment } from '../../../src/app/daemon/before-serving.js'
+import { BootstrapError } from '../../../src/app/daemon/bootstrap-error.js'
 import { defragmentationHealth } from '../../../src/app/daemon/defragmentation-health.js'
-import { BootstrapError } from '../../../src/app/daemon/find-start.js'
 import { V2Store } from '../../../src/core/v2store/store.js'
 
 const MIB = 1024 ** 2

@@ -51,11 +51,11 @@ test('a certificate is shown always, and warned of once on its last day and once
     return log.lines.map(({ message }) => message)
   }
   expect(textsAfter(23)).toEqual([])
-  expect(textsAfter(25)).toEqual(['certificate ends soon'])
+  expect(textsAfter(25)).toEqual(['certificate expires soon'])
   expect(textsAfter(26)).toHaveLength(1)
   await renew(9)
   expect(textsAfter(49)).toHaveLength(1)
-  expect(textsAfter(24 * 9 + 1)).toEqual(['certificate ends soon', 'certificate has ended'])
+  expect(textsAfter(24 * 9 + 1)).toEqual(['certificate expires soon', 'certificate has expired'])
   const shown = /^etcd_server_certificate_end_timestamp_seconds\{side="peer"\} (\S+)$/m
   const seconds = Number(shown.exec(await metrics.text())?.[1])
   expect(Math.abs(seconds - startMs / 1000 - 9 * 24 * 3600)).toBeLessThan(60)

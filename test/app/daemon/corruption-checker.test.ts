@@ -78,7 +78,7 @@ function leaderWith(peers: readonly string[]): {
   const calls = { dialTimeoutMs: 5000, timeoutMs: 5000 }
   const logger = { isDebugEnabled: false, debug: tell, info: tell, warn: tell, error: tell }
   return {
-    checker: new CorruptionChecker({ member, calls, log: logger, secondLookMs: 1 }),
+    checker: new CorruptionChecker({ member, calls, log: logger, recheckDelayMs: 1 }),
     accused,
     log,
   }

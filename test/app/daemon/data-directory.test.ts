@@ -45,16 +45,16 @@ test('both is refused', () => {
 })
 
 test('what a command of etcdutl did not finish is refused', () => {
-  expect(() => kindOf('cut-off', 'unfinished/member/snap')).toThrow('is half-made: a restore')
+  expect(() => kindOf('cut-off', 'unfinished/member/snap')).toThrow('is incomplete: a restore')
   expect(() => kindOf('of-earlier-version', 'member/snap')).toThrow(
-    'of an earlier version left behind when it was cut off: run that command again, or remove',
+    'of an earlier version left behind when it was interrupted: run that command again, or remove',
   )
 })
 
 test('the data of a member of etcd 0.4 or 2.0 is not passed over', () => {
   expect(() => kindOf('layout-2.0', 'wal', 'snap')).toThrow(
-    'has the layout of etcd 2.0 (snap, wal), which is not taken over: start etcd 2.3 on it once, ' +
-      'or move snap and wal into a new folder member in it',
+    'has the layout of etcd 2.0 (snap, wal), which cannot be imported: start etcd 2.3 on it once, ' +
+      'or move snap and wal into a new subdirectory named member',
   )
   expect(() => kindOf('layout-0.4', 'log', 'conf', 'snapshot')).toThrow('the layout of etcd 0.4')
   expect(kindOf('wal-dir-inside', 'wal')).toBe('empty')

@@ -111,7 +111,7 @@ test.each([
   await rpc.call(METHODS.userGrantRole, { user: 'root', role: 'root' })
   await rpc.call(METHODS.authEnable, {})
   await etcd.stop()
-  expect(warned.filter((message) => message.includes('do not protect v2'))).toHaveLength(warnings)
+  expect(warned.filter((message) => message.includes('not protect v2'))).toHaveLength(warnings)
 })
 
 test.each([

@@ -49,7 +49,7 @@ function refusal(name: string, url: string): Promise<string | undefined> {
 
 test('a directory is refused to the flags of another member', async () => {
   const text = await refusal('m2', 'http://127.0.0.1:2')
-  expect(text).toContain('is that of member m1 (1), and the flags are those of m2 (2)')
+  expect(text).toContain('belongs to member m1 (1), but the flags describe m2 (2)')
 })
 
 test('a row that an old restore left with the same name and URL is not another member', async () => {

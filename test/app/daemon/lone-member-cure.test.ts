@@ -39,7 +39,7 @@ function textFor(
 
 test('it gets its store back from a log that has every entry', () => {
   const text = textFor('store: a table is damaged')
-  expect(text).toMatch(/^store: a table is damaged; the log has every entry: move d\/member\/level/)
+  expect(text).toMatch(/^store: a table is damaged; the WAL has every entry: move d\/member\/level/)
 })
 
 test('without the beginning of the log, or with a damaged end, only a backup helps', () => {

@@ -22,9 +22,9 @@ function check(name: string, ...flags: readonly string[]): readonly string[] {
 
 test('a start beside data of a member says where they are', () => {
   mkdirSync(join(folder, 'm1/backup/member/snap'), { recursive: true })
-  const problem = `data directory ${folder}/m1 has no data of a member, but ${folder}/m1/backup has`
-  expect(() => check('m1', '--force-new-cluster')).toThrow(`${problem}: name that one with --data-`)
-  expect(check('m1')).toEqual([`${problem}; a new member begins here`])
+  const problem = `data directory ${folder}/m1 has no member data, but ${folder}/m1/backup has`
+  expect(() => check('m1', '--force-new-cluster')).toThrow(`${problem}: point --data-dir at`)
+  expect(check('m1')).toEqual([`${problem}; starting a new member`])
   mkdirSync(join(folder, 'm1/member/snap'), { recursive: true })
   expect(check('m1', '--force-new-cluster')).toEqual([])
   mkdirSync(join(folder, 'm2/lost+found'), { recursive: true })

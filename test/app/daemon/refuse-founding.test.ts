@@ -41,7 +41,7 @@ test('the others may have begun the same cluster', () => {
 
 test('a member whose data are gone is replaced', () => {
   const started = (member: ClusterMember) => ({ ...member, clientUrls: ['http://b:2'] })
-  expect(refusal(membershipOf('t', 'a', 'b'), started)).toContain('its data are not here: replace')
+  expect(refusal(membershipOf('t', 'a', 'b'), started)).toContain('its data is missing: replace')
 })
 
 test('a member that was added joins, and one that was not is added', () => {

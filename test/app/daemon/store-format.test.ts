@@ -24,14 +24,11 @@ test.each([
     `${STORE_FORMAT + 1}\n`,
     /format says that the data has format ".*", and this version knows formats up to \d/,
   ],
-  [
-    'three',
-    /format is damaged: it holds "three" instead of the number of a format, which is \d here/,
-  ],
-  ['', /format is damaged: it holds "" instead/],
-  ['0', /format is damaged: it holds "0" instead/],
-  ['1.5', /format is damaged: it holds "1.5" instead/],
-  ['x'.repeat(1000), /format is damaged: it holds "x{20}…" instead/],
+  ['three', /format is corrupt: it holds "three" instead of a format number, which is \d here/],
+  ['', /format is corrupt: it holds "" instead/],
+  ['0', /format is corrupt: it holds "0" instead/],
+  ['1.5', /format is corrupt: it holds "1.5" instead/],
+  ['x'.repeat(1000), /format is corrupt: it holds "x{20}…" instead/],
 ])('%j is refused, with the file, what it holds, and a cure that works', (text, why) => {
   const path = join(folder, 'format')
   writeFileSync(path, text)

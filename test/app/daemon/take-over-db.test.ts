@@ -88,7 +88,7 @@ test('a damaged file is refused again and again, and a whole one taken after tha
   const lastLeaf = image.length - 2 * PAGE_BYTES
   damaged[lastLeaf + 8] = 0x10
   writeFileSync(join(folder, 'db'), damaged)
-  await expect(takeOver()).rejects.toThrow(`cannot take over ${join(folder, 'db')}: page `)
+  await expect(takeOver()).rejects.toThrow(`cannot import ${join(folder, 'db')}: page `)
   await expect(takeOver()).rejects.toThrow('(freelist): expected a branch or leaf page')
   writeFileSync(join(folder, 'db'), image)
   await takeOver()

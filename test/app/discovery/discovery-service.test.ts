@@ -135,7 +135,7 @@ describe('new tokens', () => {
     await serve([keysUrl()])
     answer = (_request, response) => response.writeHead(412).end('{}')
     expect(await text('/new')).toBe('503 Unable to generate token\n')
-    expect(await text('/health')).toBe('503 the cluster takes no keys\n')
+    expect(await text('/health')).toBe('503 the backing cluster does not accept writes\n')
   })
 })
 
@@ -228,7 +228,7 @@ describe('keys', () => {
     const client = new AbortController()
     const waiting = fetch(`${url}/${TOKEN}?wait=true`, { signal: client.signal })
     await expect.poll(() => asked.length).toBe(1)
-    expect(await text(`/${TOKEN}`)).toBe('503 too many requests are under way\n')
+    expect(await text(`/${TOKEN}`)).toBe('503 too many requests in flight\n')
     client.abort()
     await waiting.then(
       (response) => response.text().catch(() => ''),

@@ -45,7 +45,9 @@ test('data are set aside under a free name, a log elsewhere too, up to a maximum
     setAside(nodeDisk, dataDirectory('aside'), new KeptLog())
   expect(readdirSync(place.dataDir).every(isSetAside)).toBe(true)
   const full = dataDirectory('aside')
-  expect(() => setAside(nodeDisk, full, new KeptLog())).toThrow('delete those that no one needs')
+  expect(() => setAside(nodeDisk, full, new KeptLog())).toThrow(
+    'delete the ones that are no longer',
+  )
   expect(existsSync(join(place.dataDir, 'member/wal/0.wal'))).toBe(true)
 })
 

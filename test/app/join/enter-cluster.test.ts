@@ -22,9 +22,9 @@ function enter(cluster: TestCluster, noted?: readonly string[], onPause?: () => 
   const entered = enterCluster({
     joiner: JOINER,
     cluster,
-    noted,
+    savedPeerUrls: noted,
     log,
-    note: (urls) => notes.push(urls),
+    savePeerUrls: (urls) => notes.push(urls),
     sleep: async (ms) => {
       pausesMs.push(ms)
       onPause?.()

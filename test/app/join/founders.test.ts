@@ -59,10 +59,10 @@ class Founders {
         first: number === 1 ? undefined : this.members[0],
         drawId: () => clusterId(BigInt(100 + this.#random.below(2 ** 30))),
         wasReadyFor: this.notes.get(number),
-        noteReady: (id) => isStopped() || this.notes.set(number, id),
-        show: (note: FounderNote) =>
+        recordReady: (id) => isStopped() || this.notes.set(number, id),
+        publishStatus: (note: FounderNote) =>
           isStopped() || this.states.set(number, { kind: 'waiting', ...note }),
-        look: async ({ name }) => {
+        probeMember: async ({ name }) => {
           await turn()
           return this.states.get(Number(name.slice(1))) ?? { kind: 'silent' }
         },
@@ -83,7 +83,7 @@ class Founders {
       if (isStopped()) return
       this.notes.delete(number)
       this.outcomes.set(number, outcome)
-      if (outcome.kind === 'found')
+      if (outcome.kind === 'bootstrap')
         this.states.set(number, { kind: 'running', clusterId: outcome.clusterId })
     } catch (error) {
       if (error !== STOPPED) throw error
@@ -98,7 +98,9 @@ class Founders {
 
   /** The cluster id of each member that has bootstrapped. */
   get ids(): readonly ClusterId[] {
-    return [...this.outcomes.values()].flatMap((one) => (one.kind === 'found' ? one.clusterId : []))
+    return [...this.outcomes.values()].flatMap((one) =>
+      one.kind === 'bootstrap' ? one.clusterId : [],
+    )
   }
 }
 

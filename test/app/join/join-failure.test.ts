@@ -17,7 +17,7 @@ test.each<[ErrorCode, Proof, string]>([
   ['USER_EMPTY', 'none', '--join-token with a token of `etcdctl member invite`'],
   ['PERMISSION_DENIED', 'invite', 'the etcd written in Go, which knows no invites'],
   ['PERMISSION_DENIED', 'user', 'needs the role root'],
-  ['AUTH_FAILED', 'invite', 'Make another one with `etcdctl member invite`'],
+  ['AUTH_FAILED', 'invite', 'Create a new one with `etcdctl member invite`'],
   ['AUTH_FAILED', 'user', 'the password is wrong'],
 ])('%s ends the start of one that shows: %s', (code, proof, text) => {
   const failure = failureOf(errors[code].message, proof)

@@ -44,9 +44,9 @@ test('it says once why it waits, and when it votes', async () => {
   expect(asked).toBe(3)
   expect(pausesMs).toEqual([500, 1000])
   expect(lines).toEqual([
-    'learning until this member is in step with the leader: etcdserver: can only promote a ' +
+    'learner is catching up with the leader; waiting for promotion: etcdserver: can only promote a ' +
       'learner member which is in sync with leader',
-    'in step with the leader: this member votes from now on',
+    'learner has caught up with the leader and was promoted to voter',
   ])
 })
 
@@ -60,7 +60,7 @@ test('a leader that does not answer other members is passed over, once this one 
   const { asked, own, lines } = await promote(['TIMEOUT', 'TIMEOUT'])
   expect(asked).toBe(2)
   expect(own).toEqual(['in step', 'in step', 'promoted'])
-  expect(lines.at(-1)).toBe('in step with the leader: this member votes from now on')
+  expect(lines.at(-1)).toBe('learner has caught up with the leader and was promoted to voter')
 })
 
 test('a voter asks for nothing, and no one asks after the end', async () => {

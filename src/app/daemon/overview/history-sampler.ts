@@ -11,13 +11,13 @@ const REQUESTS = 'etcd_server_request_duration_seconds'
 const P99 = 0.99
 const WRITES: readonly unknown[] = ['Put', 'DeleteRange', 'Txn']
 
-/** What a sample reads beside the metrics. */
+/** What a sample reads in addition to the metrics. */
 export interface SampledParts {
   readonly member: Pick<Member, 'backend' | 'hub' | 'state'>
   readonly transport: { readonly longestRoundTripMs: number | undefined }
 }
 
-/** Counts by bucket since the last look, over all series that are wanted. */
+/** The growth of each histogram bucket since the last sample, summed over the selected series. */
 class BucketGrowth {
   readonly #read: () => Series
   #before: readonly number[] = []
@@ -29,7 +29,7 @@ class BucketGrowth {
   take(): { readonly count: number; readonly p99Micros: number | undefined } {
     const series = this.#read()
     const bounds = series[0]?.histogram.bounds ?? []
-    // Loops, not callbacks: an idle member does this too, for each bucket of each series.
+    // Plain loops, because even an idle member runs this for every bucket of every series.
     const now = new Array<number>(bounds.length + 1).fill(0)
     for (const { histogram } of series) {
       for (let at = 0; at < now.length; at++) now[at] = (now[at] ?? 0) + (histogram.counts[at] ?? 0)
@@ -42,7 +42,7 @@ class BucketGrowth {
   }
 }
 
-/** Makes samples of what the metrics count anyway: a request costs nothing for it. */
+/** Derives samples from the existing metrics, so it adds no cost to requests. */
 export class HistorySampler {
   readonly #parts: SampledParts
   readonly #requests: BucketGrowth
@@ -55,7 +55,7 @@ export class HistorySampler {
     const growth = (name: MetricName, types?: readonly unknown[]): BucketGrowth => {
       const isWanted = ({ labels }: Series[number]) => types?.includes(labels.type) ?? true
       const read = new BucketGrowth(() => metrics.plainSeries(name).filter(isWanted))
-      // What was before the first sample is not of its interval.
+      // Discard what was counted before the first interval.
       read.take()
       return read
     }
@@ -74,7 +74,7 @@ export class HistorySampler {
     this.#lastMs = nowMs
     const { count } = this.#requests.take()
     return {
-      // A timer may be late: the count is that of a whole interval.
+      // The timer may fire late, so scale the count to one interval.
       requests: elapsedMs > 0 ? (count * SAMPLE_INTERVAL_MS) / elapsedMs : undefined,
       writeMicros: this.#writes.take().p99Micros,
       rangeMicros: this.#ranges.take().p99Micros,

@@ -22,9 +22,9 @@ import {
 import type { OwnTimers } from '../own-timers.js'
 import { HistorySampler } from './history-sampler.js'
 
-/** On the peer port, with the name of the part behind it. This project's own. */
+/** Path prefix on the peer port, followed by the name of the part. etcd does not have it. */
 const PEER_PATH = '/members/overview/'
-const ANSWER_BYTES_MAX = 1024 * 1024
+const RESPONSE_BYTES_MAX = 1024 * 1024
 
 export interface MemberOverviewOptions {
   readonly member: Member
@@ -32,13 +32,13 @@ export interface MemberOverviewOptions {
   readonly metrics: Metrics
   readonly clock: Clock
   readonly timers: OwnTimers
-  /** Those that the member reports. */
+  /** The slowest requests, as recorded by the member. */
   readonly slowRequests: SlowestRequests
-  /** How other members are called. */
+  /** Options for calls to other members. */
   readonly calls: CallOptions
 }
 
-/** What this member shows operators of itself, and asks the others to show. */
+/** Serves this member's history and slow requests to operators, and fetches those of its peers. */
 export class MemberOverview implements OverviewSource {
   readonly #options: MemberOverviewOptions
   readonly #history = new MemberHistory()
@@ -52,7 +52,7 @@ export class MemberOverview implements OverviewSource {
       options.slowRequests.look()
       const nowMs = clock.monotonicMs()
       this.#history.add(sampler.take(nowMs), nowMs)
-      // Without a leader the member does not know what the others have applied.
+      // Without a leader, this member's revision may lag behind the cluster's.
       if (options.member.leaderId !== 0n) this.#revisions.add(this.#revisionNow())
     })
   }
@@ -70,17 +70,17 @@ export class MemberOverview implements OverviewSource {
   }
 
   /**
-   * What another member gets for a path of the peer port; undefined = it is none of these. Keys are
-   * for those who may read them, and only a certificate proves that a member asks for such a user.
+   * The response to a peer's request; undefined for any other path. Slow requests contain keys, so
+   * with authentication enabled they are shared only with a peer that presented a certificate.
    */
-  answerPeer(path: string, isProven: boolean): Uint8Array | 'refused' | undefined {
+  answerPeer(path: string, hasCertificate: boolean): Uint8Array | 'refused' | undefined {
     switch (path) {
       case `${PEER_PATH}history`:
         return HistoryResponse.encode(this.history())
       case `${PEER_PATH}revisions`:
         return RevisionsResponse.encode({ marks: this.revisions() })
       case `${PEER_PATH}slow-requests`:
-        if (this.#options.member.auth.isEnabled && !isProven) return 'refused'
+        if (this.#options.member.auth.isEnabled && !hasCertificate) return 'refused'
         return SlowRequestsResponse.encode({ requests: this.slowRequests() })
       default:
         return undefined
@@ -109,14 +109,14 @@ export class MemberOverview implements OverviewSource {
           path,
           agent: calls,
           timeoutMs: calls.timeoutMs,
-          answerBytesMax: ANSWER_BYTES_MAX,
+          answerBytesMax: RESPONSE_BYTES_MAX,
         })
         if (status === 200) return body
-        // Until it has its state, a member answers 503.
+        // A member responds with 503 until it has state.
         if (status === 404) return 'not-offered'
         if (status === 403) return 'not-shared'
       } catch {
-        // The next URL may work; that a member is down is in the log already.
+        // Try the next URL. An unreachable member has already been logged.
       }
     }
     return 'unreachable'

@@ -1,7 +1,4 @@
-/**
- * Where traces go, and how: etcd's flags, and where they say nothing the variables that
- * OpenTelemetry's exporters read.
- */
+/** The exporter's settings: etcd's flags first, then the standard OTEL_* environment variables. */
 import { failureText } from '../../../base/failure-text.js'
 import type { ClientTls } from '../../../client/client-tls.js'
 import { type Endpoint, parseEndpoint } from '../../../client/endpoint.js'
@@ -13,24 +10,24 @@ import { DEFAULT_BATCHING, type SpanBatching } from './span-exporter.js'
 const FLAG = '--distributed-tracing-address'
 const DEFAULT_ADDRESS = 'localhost:4317'
 const DEFAULT_SERVICE = 'etcd'
-/** Where an address has no port: the collector's own, and that of a proxy with TLS before it. */
+/** Default ports: that of a collector, and that of a TLS proxy in front of one. */
 const [PORT, TLS_PORT] = [4317, 443]
-/** A name that may stand in a header (RFC 9110 5.6.2). */
+/** A valid header name (RFC 9110 5.6.2). */
 const HEADER_NAME = /^[\w!#$%&'*+\-.^`|~]+$/
-/** Largest number that a variable may ask for: spans, or ms. */
+/** Upper limit of numeric variables, in spans or ms. */
 const NUMBER_MAX = 1_000_000
 
 type Environment = Readonly<Record<string, string | undefined>>
 
 export interface ExporterSettings {
   readonly endpoint: Endpoint
-  /** undefined = plain text, as etcd sends without a certificate. */
+  /** Undefined means plaintext, which etcd uses without a certificate. */
   readonly tls: ClientTls | undefined
   /** Sent with each batch. */
   readonly headers: Readonly<Record<string, string>>
   readonly isCompressed: boolean
   readonly batching: SpanBatching
-  /** Describes this service. */
+  /** The resource attributes. */
   readonly resource: Attributes
 }
 
@@ -43,7 +40,9 @@ class Variables {
     this.#log = log
   }
 
-  /** One of the exporter; for traces alone counts before that for all signals. */
+  /**
+   * Reads an exporter variable. The one specific to traces takes precedence over the general one.
+   */
   ofExporter(name: string): string {
     return this.text(`OTEL_EXPORTER_OTLP_TRACES_${name}`) || this.text(`OTEL_EXPORTER_OTLP_${name}`)
   }
@@ -63,12 +62,14 @@ class Variables {
     return usual
   }
 
-  /** Other programs may read the same variables: a bad one does not end the start. */
+  /** Other programs may read the same variables, so an invalid one does not fail startup. */
   ignore(name: string, reason: string): void {
-    this.#log.warn('ignored a variable of OpenTelemetry', { variable: name, error: reason })
+    this.#log.warn('ignored an invalid OpenTelemetry variable', { variable: name, error: reason })
   }
 
-  /** `name=value,name=value`, with values as in a URL. Secrets may be in them: none is logged. */
+  /**
+   * Parses `name=value,name=value` with percent-encoded values. They may be secret: none is logged.
+   */
   pairs(name: string, text: string): [string, string][] {
     return text
       .split(',')
@@ -78,7 +79,7 @@ class Variables {
         const key = pair.slice(0, Math.max(0, at)).trim()
         const value = decoded(pair.slice(at + 1))
         if (key !== '' && value !== undefined) return [[key, value.trim()] as [string, string]]
-        this.ignore(name, 'expected name=value, and values as in a URL')
+        this.ignore(name, 'expected name=value with percent-encoded values')
         return []
       })
   }
@@ -92,7 +93,7 @@ function decoded(text: string): string | undefined {
   }
 }
 
-/** Throws when the address cannot be read. */
+/** Throws if the address is invalid. */
 export function exporterSettings(
   config: TracingConfig,
   env: Environment,
@@ -133,7 +134,7 @@ function withPort(text: string): string {
   return `${scheme}${host}:${scheme.toLowerCase() === 'https://' ? TLS_PORT : PORT}`
 }
 
-/** The scheme of the address decides; without one certificates do. */
+/** The address's scheme decides. Without a scheme, a configured certificate enables TLS. */
 function tlsOf({ isTls }: Endpoint, variables: Variables): ClientTls | undefined {
   const [caFile, certFile, keyFile] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map(
     (name) => variables.ofExporter(name) || undefined,
@@ -146,19 +147,19 @@ function headersOf(variables: Variables): Readonly<Record<string, string>> {
   const name = 'OTEL_EXPORTER_OTLP_HEADERS'
   const pairs = variables.pairs(name, variables.ofExporter('HEADERS')).filter(([key]) => {
     if (HEADER_NAME.test(key)) return true
-    variables.ignore(name, 'expected names as headers have them')
+    variables.ignore(name, 'expected valid header names')
     return false
   })
   return Object.fromEntries(pairs.map(([key, value]) => [key.toLowerCase(), value]))
 }
 
 function batchingOf(variables: Variables): SpanBatching {
-  const { waitingMax, batchMax, delayMs, timeoutMs } = DEFAULT_BATCHING
-  const number = (name: string, usual: number): number =>
-    variables.number(name, variables.text(name), usual)
-  const waiting = number('OTEL_BSP_MAX_QUEUE_SIZE', waitingMax)
+  const { queueMax, batchMax, delayMs, timeoutMs } = DEFAULT_BATCHING
+  const number = (name: string, fallback: number): number =>
+    variables.number(name, variables.text(name), fallback)
+  const waiting = number('OTEL_BSP_MAX_QUEUE_SIZE', queueMax)
   return {
-    waitingMax: waiting,
+    queueMax: waiting,
     batchMax: Math.min(waiting, number('OTEL_BSP_MAX_EXPORT_BATCH_SIZE', batchMax)),
     delayMs: number('OTEL_BSP_SCHEDULE_DELAY', delayMs),
     timeoutMs: variables.number(

@@ -7,19 +7,19 @@ import type { Attributes, SpanRecord } from '../../../wire/otlp.js'
 import { peekRequestId } from '../../../wire/raft-envelope.js'
 import { parseTraceParent } from './trace-context.js'
 
-/** Statuses that say that the server failed, by OpenTelemetry's rules for gRPC. */
+/** The statuses that count as server errors under OpenTelemetry's conventions for gRPC. */
 const SERVER_FAILURES: ReadonlySet<GrpcStatus> = new Set([2, 4, 12, 13, 14, 15])
 const NO_PARENT = new Uint8Array(0)
-/** As exact as a number of milliseconds since 1970 is. */
+/** Rounds to microseconds, the precision of a floating-point Unix time in ms. */
 const nanoseconds = (ms: number): bigint => BigInt(Math.round(ms * 1000)) * 1000n
 
 type SpanOutcome = Pick<SpanRecord, 'kind' | 'attributes' | 'failure'>
-/** Of what the member does for a call. */
-const WITHIN: SpanOutcome = { kind: 'INTERNAL', attributes: {}, failure: undefined }
+/** The outcome of the internal spans below a call. */
+const INTERNAL_SPAN: SpanOutcome = { kind: 'INTERNAL', attributes: {}, failure: undefined }
 
 type SpanParent = Pick<Span, 'traceId' | 'spanId' | 'traceState' | 'offsetMs'>
 
-/** A span that has begun. */
+/** A span that has started. */
 export class Span {
   readonly traceId: Uint8Array
   readonly spanId: Uint8Array = randomBytes(8)
@@ -28,7 +28,9 @@ export class Span {
   readonly name: string
   /** Monotonic. */
   readonly startedMs: number
-  /** From the monotonic to the wall clock; one for a trace, so that its spans fit together. */
+  /**
+   * Offset from the monotonic to the wall clock. It is fixed per trace, so that its spans line up.
+   */
   readonly offsetMs: number
 
   constructor(name: string, startedMs: number, parent: SpanParent) {
@@ -41,7 +43,7 @@ export class Span {
   }
 }
 
-/** What a proposal under way is part of. */
+/** The spans of a proposal in flight. */
 interface Proposed {
   readonly span: Span
   applying: Span | undefined
@@ -49,26 +51,26 @@ interface Proposed {
 
 export interface RequestSpansOptions {
   readonly clock: Clock
-  /** Traces to begin out of a million requests that belong to none. */
+  /** Sampling rate, per million, of requests that carry no trace context. */
   readonly perMillion: number
   readonly export: (span: SpanRecord) => void
 }
 
 /**
- * The spans of requests: one for each call, and below it what the member does for it. A call is
- * followed through what runs while it is handled, and through what it waits for.
+ * Creates a span for each call, with child spans for the member's work on it. The current span
+ * follows the call through its synchronous handler and through the callbacks that it waits for.
  */
 export class RequestSpans implements RequestTracer {
   readonly #options: RequestSpansOptions
   readonly #proposed = new Map<RequestId, Proposed>()
-  /** Of the call that is handled now, if it is traced. */
+  /** The span of the call being handled, if it is traced. */
   #current: Span | undefined
 
   constructor(options: RequestSpansOptions) {
     this.#options = options
   }
 
-  /** The span of a call that begins; undefined = it is not traced. */
+  /** Starts the span of a call; undefined if the call is not sampled. */
   begin(name: string, call: CallContext): Span | undefined {
     const context = parseTraceParent(call.metadata('traceparent'))
     const isSampled = context?.isSampled ?? Math.random() * 1_000_000 < this.#options.perMillion
@@ -83,7 +85,7 @@ export class RequestSpans implements RequestTracer {
     return new Span(name, startedMs, parent)
   }
 
-  /** Runs a part of the handling of a call. */
+  /** Runs `work` with `span` as the current span. */
   within<Result>(span: Span, work: () => Result): Result {
     const before = this.#current
     this.#current = span
@@ -148,7 +150,7 @@ export class RequestSpans implements RequestTracer {
     return new Span(name, this.#nowMs(), parent)
   }
 
-  #end(span: Span, outcome: SpanOutcome = WITHIN): void {
+  #end(span: Span, outcome: SpanOutcome = INTERNAL_SPAN): void {
     const { traceId, spanId, parentSpanId, traceState, name, startedMs, offsetMs } = span
     this.#options.export({
       traceId,

@@ -8,51 +8,54 @@ import {
 } from '../../../wire/otlp.js'
 import { pauseBefore } from './export-retries.js'
 
-/** How many spans are kept and sent together; times in ms. */
+/** The limits of the span queue and of batches. */
 export interface SpanBatching {
-  /** Spans that wait. */
-  readonly waitingMax: number
-  /** Spans of one call. */
+  /** Capacity of the queue, spans. */
+  readonly queueMax: number
+  /** Maximum size of a batch, spans. */
   readonly batchMax: number
-  /** The wait for more spans. */
+  /** How long to wait for a batch to fill. */
   readonly delayMs: number
-  /** How long a collector may take for a batch. */
+  /** Timeout of one export call. */
   readonly timeoutMs: number
 }
 
-/** As OpenTelemetry's SDK for Go. */
+/** The defaults of OpenTelemetry's Go SDK. */
 export const DEFAULT_BATCHING: SpanBatching = {
-  waitingMax: 2048,
+  queueMax: 2048,
   batchMax: 512,
   delayMs: 5000,
   timeoutMs: 10_000,
 }
-/** How long the last batch may take at the stop, ms. */
-const LAST_TIMEOUT_MS = 1000
+/** Timeout of the final export at shutdown, ms. */
+const SHUTDOWN_TIMEOUT_MS = 1000
 
 export interface SpanExporterOptions {
   readonly channel: Pick<ClientChannel, 'unary'>
   /** Sent with each batch. */
   readonly headers?: Readonly<Record<string, string>>
   readonly batching?: SpanBatching
-  /** Describes this service in each batch. */
+  /** The resource attributes of each batch. */
   readonly resource: Attributes
   readonly scope: { readonly name: string; readonly version: string }
-  /** So many spans came to the collector, or were dropped: it was away or too slow. */
+  /** Reports spans that were exported, or dropped because the collector was down or too slow. */
   readonly onOutcome: (outcome: 'exported' | 'dropped', count: number) => void
-  /** The first failure since a batch arrived. */
+  /** Called for the first failure after a successful export. */
   readonly onFailure?: (error: unknown) => void
 }
 
 /**
- * Hands spans to a collector in batches, one at a time. No request waits for it. A batch that the
- * collector cannot take now is sent again; meanwhile spans wait up to a number.
+ * Exports spans to an OTLP collector, one batch at a time. Requests never wait for it. A batch is
+ * retried after a transient error, while new spans collect in a bounded queue.
+ *
+ * OpenTelemetry's gRPC exporter for JavaScript is not used, because it does not retry, does not
+ * report rejected spans, and blocks shutdown until the export times out.
  */
 export class SpanExporter {
   readonly #options: SpanExporterOptions
   readonly #batching: SpanBatching
   readonly #closing = new AbortController()
-  #waiting: SpanRecord[] = []
+  #queue: SpanRecord[] = []
   #timer: NodeJS.Timeout | undefined
   #sending: Promise<void> | undefined
   #isFailing = false
@@ -63,25 +66,25 @@ export class SpanExporter {
   }
 
   add(span: SpanRecord): void {
-    const { waitingMax, batchMax, delayMs } = this.#batching
-    if (this.#isClosed || this.#waiting.length >= waitingMax) {
+    const { queueMax, batchMax, delayMs } = this.#batching
+    if (this.#isClosed || this.#queue.length >= queueMax) {
       this.#options.onOutcome('dropped', 1)
       return
     }
-    this.#waiting.push(span)
+    this.#queue.push(span)
     if (this.#sending !== undefined) return
-    if (this.#waiting.length >= batchMax) this.#send()
+    if (this.#queue.length >= batchMax) this.#send()
     else this.#timer ??= setTimeout(() => this.#send(), delayMs)
   }
 
-  /** Sends what waits, for a second at most; what comes later is dropped. */
+  /** Flushes the queue, for at most a second. Spans added later are dropped. */
   async close(): Promise<void> {
     this.#closing.abort()
     clearTimeout(this.#timer)
-    const last = this.#waiting
-    this.#waiting = []
+    const last = this.#queue
+    this.#queue = []
     await Promise.all([
-      this.#sending && Promise.race([this.#sending, sleep(LAST_TIMEOUT_MS)]),
+      this.#sending && Promise.race([this.#sending, sleep(SHUTDOWN_TIMEOUT_MS)]),
       last.length > 0 && this.#export(last),
     ])
   }
@@ -94,16 +97,16 @@ export class SpanExporter {
     clearTimeout(this.#timer)
     this.#timer = undefined
     const { batchMax, delayMs } = this.#batching
-    const batch = this.#waiting.splice(0, batchMax)
+    const batch = this.#queue.splice(0, batchMax)
     this.#sending = this.#export(batch).then(() => {
       this.#sending = undefined
-      if (this.#isClosed || this.#waiting.length === 0) return
-      if (this.#waiting.length >= batchMax) this.#send()
+      if (this.#isClosed || this.#queue.length === 0) return
+      if (this.#queue.length >= batchMax) this.#send()
       else this.#timer = setTimeout(() => this.#send(), delayMs)
     })
   }
 
-  /** Sends a batch until it has arrived, was refused for good, or is given up. */
+  /** Sends a batch until it is accepted, is rejected permanently, or the retries are exhausted. */
   async #export(batch: readonly SpanRecord[]): Promise<void> {
     const { resource, scope, onOutcome } = this.#options
     const request = exportRequest(resource, scope, batch)
@@ -123,22 +126,22 @@ export class SpanExporter {
           onOutcome('dropped', batch.length)
           return
         }
-        // The stop ends the pause: there is one attempt left then.
+        // Shutdown cuts the backoff short, and allows one more attempt.
         await sleep(pauseMs, this.#closing.signal)
       }
     }
   }
 
-  /** How many spans the collector took and threw away. */
+  /** Returns the number of spans that the collector rejected (partial success). */
   async #attempt(request: ReturnType<typeof exportRequest>): Promise<number> {
     const { channel, headers = {} } = this.#options
-    const timeoutMs = this.#isClosed ? LAST_TIMEOUT_MS : this.#batching.timeoutMs
+    const timeoutMs = this.#isClosed ? SHUTDOWN_TIMEOUT_MS : this.#batching.timeoutMs
     const options = { timeoutMs, metadata: headers }
     const { partialSuccess } = await channel.unary(EXPORT_METHOD, request, options)
     return partialSuccess?.rejectedSpans ?? 0
   }
 
-  /** Once: a line for each batch would fill the log while a collector is away. */
+  /** Reports only the first failure, so that an unreachable collector does not fill the log. */
   #reportFailure(error: unknown): void {
     if (this.#isFailing) return
     this.#isFailing = true

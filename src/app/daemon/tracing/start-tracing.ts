@@ -16,18 +16,18 @@ import { tracedMethods } from './traced-methods.js'
 const CONNECT_TIMEOUT_MS = 10_000
 const RESPONSE_BYTES_MAX = 1 << 20
 
-/** Traces of this member's calls. */
+/** Distributed tracing of this member's calls. */
 export interface Tracing {
   readonly tracer: RequestTracer
-  /** The methods with a span for each call. */
+  /** Wraps the methods so that each sampled call gets a span. */
   readonly traced: (methods: readonly RpcMethod[]) => RpcMethod[]
-  /** Sends what is left, for a second at most. */
+  /** Flushes the remaining spans, for at most a second. */
   readonly close: () => Promise<void>
 }
 
 /**
- * Sends traces to the collector that `config` names, or the variables of OpenTelemetry. Throws when
- * its address or a certificate cannot be read.
+ * Starts exporting traces to the collector from `config` or from the OTEL_* variables. Throws if
+ * its address is invalid or a certificate cannot be read.
  */
 export function startTracing(
   config: TracingConfig,

@@ -7,11 +7,11 @@ export interface TraceContext {
   readonly isSampled: boolean
 }
 
-/** Version, trace, parent, flags; a later version may have more behind them. */
+/** Version, trace id, parent id and flags. Later versions may append more fields. */
 const TRACE_PARENT = /^([\da-f]{2})-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(-.*)?$/
 const SAMPLED = 1
 
-/** Reads `traceparent`; undefined = there is none, or it is not valid. */
+/** Parses a `traceparent` header; undefined if it is missing or invalid. */
 export function parseTraceParent(text: string | undefined): TraceContext | undefined {
   const [, version, traceId = '', parentId = '', flags = '', more] =
     TRACE_PARENT.exec(text ?? '') ?? []

@@ -8,18 +8,19 @@ import type {
 
 type Call = UnaryCall<unknown> & StreamCall<unknown>
 
-/** A call as its handler sees it, which reports how it ends. */
+/** Wraps a call to report the status with which it ends. */
 export class TracedCall implements UnaryCall<unknown>, StreamCall<unknown> {
   readonly #call: Call
   readonly #onEnd: (status: GrpcStatus, message: string) => void
   #cancelListener: (() => void) | undefined
 
-  /** `onEnd` may be called more than once: the first time counts. */
+  /** `onEnd` may be called more than once. Only the first call counts. */
   constructor(
     call: UnaryCall<unknown> | StreamCall<unknown>,
     onEnd: (status: GrpcStatus, message: string) => void,
   ) {
-    // Both kinds of transport have one class for all calls; a handler uses what its method has.
+    // Every transport uses one class for unary and streaming calls. A handler uses only its own
+    // kind.
     this.#call = call as Call
     this.#onEnd = onEnd
     call.onCancel(() => {

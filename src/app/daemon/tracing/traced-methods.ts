@@ -12,7 +12,7 @@ import { TracedCall } from './traced-call.js'
 
 const INTERNAL: GrpcStatus = 13
 
-/** Names and values as etcd sends them, which has them from OpenTelemetry's package for gRPC. */
+/** The span attributes that etcd sends, which come from OpenTelemetry's gRPC instrumentation. */
 function attributesOf(path: string, { remoteAddress }: CallContext): Attributes {
   const [, service = '', method = ''] = path.split('/')
   const called = { 'rpc.system': 'grpc', 'rpc.service': service, 'rpc.method': method }
@@ -24,7 +24,7 @@ function attributesOf(path: string, { remoteAddress }: CallContext): Attributes 
 
 type AnyCall = UnaryCall<unknown> & StreamCall<unknown>
 
-/** The same methods, each with a span for its calls. */
+/** Wraps the methods so that each sampled call gets a span. */
 export function tracedMethods(methods: readonly RpcMethod[], spans: RequestSpans): RpcMethod[] {
   return methods.map((method) => {
     const { path } = method

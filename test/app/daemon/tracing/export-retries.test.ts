@@ -67,7 +67,7 @@ test('the stop ends the pause with one more attempt', async () => {
     headers: { 'x-key': 'abc' },
     resource: {},
     scope: { name: '', version: '' },
-    batching: { waitingMax: 2, batchMax: 1, delayMs: 1, timeoutMs: 1000 },
+    batching: { queueMax: 2, batchMax: 1, delayMs: 1, timeoutMs: 1000 },
     onOutcome: (outcome, count) => {
       counts[outcome] += count
     },

@@ -22,7 +22,7 @@ test('without a word spans go to the collector of this machine, as of etcd', () 
     headers: {},
     isCompressed: false,
     ignored: [],
-    batching: { waitingMax: 2048, batchMax: 512, delayMs: 5000, timeoutMs: 10_000 },
+    batching: { queueMax: 2048, batchMax: 512, delayMs: 5000, timeoutMs: 10_000 },
     resource: { 'service.name': 'etcd' },
   })
 })
