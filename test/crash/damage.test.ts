@@ -323,7 +323,7 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
   test('a member with a lost disk does not begin anew', () =>
     expectRefused(
       () => rmSync(join(member.dataDir, 'member'), { recursive: true }),
-      /has already been bootstrapped, and its data are not here: replace it/,
+      /has already been bootstrapped, but its data is missing: replace it/,
     ))
 
   test('with two of three damaged each says why, and nothing is served', async () => {

@@ -209,7 +209,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
       expect(JSON.stringify(Object.entries(await v2Files(member)).sort())).toBe(held.v2)
       await member.stop()
     }
-    expect(member.log()).toContain('"msg":"took over the database of etcd"')
+    expect(member.log()).toContain('"msg":"imported the etcd database"')
   })
 
   test('a backup with v3 keys, in whose log entries are missing, keeps both kinds', async () => {

@@ -86,6 +86,6 @@ describeWith(['daemon', 'go-client'], 'clients under load', () => {
   })
 
   test('no limit ended a connection', () => {
-    expect(cluster.members[0]?.log()).not.toContain('went beyond a limit')
+    expect(cluster.members[0]?.log()).not.toContain('exceeded a limit')
   })
 })

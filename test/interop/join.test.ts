@@ -17,7 +17,7 @@ import { until } from './support/until.js'
 const JOIN_MS = 60_000
 
 /** What a start logs when it has a place in the cluster; which, depends on how far the last one came. */
-const HAS_PLACE = 'joined the cluster as a learner|going on with the place|restarting local member'
+const HAS_PLACE = 'joined the cluster as a learner|reusing the member|restarting local member'
 
 /** A member that is started with `--join` and nothing that names the others. */
 async function joining(

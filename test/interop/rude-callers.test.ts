@@ -232,8 +232,8 @@ describeWith(['daemon', 'openssl'], `rude callers, seed ${SEED}`, () => {
     await pause(1200)
     for (const one of [member, ...proxies]) {
       expect(one.isRunning, `${one.name}: ${one.log().slice(-2000)}`).toBe(true)
-      expect(one.log(), one.name).not.toContain('contradicted itself')
-      expect(one.log(), one.name).not.toContain('that no one listened to')
+      expect(one.log(), one.name).not.toContain('uncaught exception')
+      expect(one.log(), one.name).not.toContain('unhandled error on a broken')
     }
     const pages = doors.filter(({ name, tls }) => tls === undefined && name !== 'client, gRPC')
     for (const { name, port } of pages) {

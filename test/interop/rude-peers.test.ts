@@ -84,7 +84,7 @@ describeWith(['daemon', 'etcdctl'], `rude peers, seed ${SEED}`, () => {
     expect(await mustEtcdctl({ endpoints: [late.clientUrl], args })).toBe('v')
     for (const member of members) {
       expect(member.isRunning, `${member.name}: ${member.log(2000)}`).toBe(true)
-      expect(member.log(), member.name).not.toContain('that no one listened to')
+      expect(member.log(), member.name).not.toContain('unhandled error on a broken')
     }
     expect(late.log()).toContain('received and saved database snapshot')
   })

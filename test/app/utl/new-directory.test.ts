@@ -28,7 +28,7 @@ test('a directory gets its content when all of it is there', async () => {
     write(walDir, '0.wal')
     write(join(dataDir, 'member/snap'), 'db')
     expect(existsSync(place.walDir)).toBe(false)
-    expect(problemOfHalfMade(nodeDisk, place.dataDir)).toContain('is half-made: a restore')
+    expect(problemOfHalfMade(nodeDisk, place.dataDir)).toContain('is incomplete: a restore')
   })
   expect(readdirSync(place.dataDir)).toEqual(['member'])
   expect(readdirSync(place.walDir)).toEqual(['0.wal'])
@@ -67,7 +67,7 @@ test('what a kill left is removed by the next run, unless the first is at work',
   // Killed between the last two steps: the marker is gone, and the folder has not its name yet.
   rmSync(join(place.dataDir, 'member'))
   mkdirSync(join(place.dataDir, 'unfinished/member/wal'), { recursive: true })
-  expect(problemOfHalfMade(nodeDisk, place.dataDir)).toContain('half-made')
+  expect(problemOfHalfMade(nodeDisk, place.dataDir)).toContain('is incomplete')
   removeHalfMade(place.dataDir)
   expect(readdirSync(place.dataDir)).toEqual([])
 })

@@ -71,9 +71,9 @@ export async function joinAsVoter(scenario: Scenario, node: SimulatedNode): Prom
       joiner: { name: node.name, peerUrls: node.peerUrls },
       log,
       sleep,
-      noted: undefined,
+      savedPeerUrls: undefined,
       cluster: callsOf(scenario, node),
-      note: () => undefined,
+      savePeerUrls: () => undefined,
     }),
   )
   node.boot({ kind: 'join', ...place })
