@@ -13,8 +13,8 @@ import { problemOfHalfMade } from './half-made.js'
 import { STORE_FORMAT_NAME } from './store-format.js'
 
 /** The data directory path cannot be listed. */
-export class NoDirectory extends Error {
-  override readonly name = 'NoDirectory'
+export class UnlistableDirectoryError extends Error {
+  override readonly name = 'UnlistableDirectoryError'
 }
 
 /** Whose data a data directory holds. */
@@ -29,9 +29,9 @@ function listDirectory(disk: Disk, path: string): readonly string[] {
     if (cause?.code === 'ENOENT') return []
     const reason = systemReason(cause)
     if (reason === undefined) throw error
-    throw new NoDirectory(`open ${path}: ${reason}${ownerHint(path, cause?.code)}`)
+    throw new UnlistableDirectoryError(`open ${path}: ${reason}${ownerHint(path, cause?.code)}`)
   }
-  throw new NoDirectory(`readdirent ${path}: not a directory`)
+  throw new UnlistableDirectoryError(`readdirent ${path}: not a directory`)
 }
 
 /** The top-level names in data directories of etcd 0.4 and 2.0, and how to migrate each. */

@@ -42,7 +42,7 @@ import type { OwnTimers } from './own-timers.js'
 import { databaseStage } from './received-database.js'
 import { type OnEnd, restoreVerified } from './restore-verified.js'
 import { memberSettingsOf } from './settings-for-member.js'
-import { type TakeOverOptions, takeOverDb } from './take-over-db.js'
+import { importEtcdDatabase, type TakeOverOptions } from './take-over-db.js'
 
 /** Timeout of a call to another member, ms. */
 const PEER_CALL_TIMEOUT_MS = 5000
@@ -195,7 +195,7 @@ export function importDatabase(
   const disk = nodeDisk
   adoptReceivedDatabase({ disk, dataDir }, snapshotIndex, log)
   const path = importSource({ disk, dataDir })
-  return takeOverDb({ disk, engines, path, log, indexMax, hashSeed: hashSeedOf(entropy) })
+  return importEtcdDatabase({ disk, engines, path, log, indexMax, hashSeed: hashSeedOf(entropy) })
 }
 
 /** Creates the member from its persisted state, without starting it. */

@@ -3,7 +3,7 @@ import type { Log } from '../../ports/log.js'
 
 /** Warns an operator who enables v3 authentication that it does not cover v2 keys. */
 export function warnOfOpenV2Keys(log: Log): void {
-  log.warn('v3 authentication does not protect v2 keys: any client can read and write them', {
+  log.warn('v3 authentication does not protect v2 keys: every client can read and write them', {
     'close-with': '--enable-v2=false, or v2 authentication',
   })
 }

@@ -13,7 +13,7 @@ import {
   type DataDirectoryKind,
   forgetMember,
   identifyDataDirectory,
-  NoDirectory,
+  UnlistableDirectoryError,
 } from './data-directory.js'
 import { EtcdServer } from './etcd-server.js'
 import { withHealthSocket } from './health-socket.js'
@@ -66,7 +66,7 @@ function directoryKind({ dataDir }: ServerConfig, log: ProcessLog): DataDirector
     return identifyDataDirectory(nodeDisk, dataDir, log)
   } catch (error) {
     const text = failureWithOwner(error)
-    if (error instanceof NoDirectory)
+    if (error instanceof UnlistableDirectoryError)
       log.fatal('failed to list data directory', { dir: dataDir, error: text })
     else log.fatal(text)
     log.flush()

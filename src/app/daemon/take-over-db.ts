@@ -28,7 +28,7 @@ export interface TakeOverOptions {
  * backend yet. The WAL must be locked, which ensures that no etcd is running. Returns the rows if
  * they could be read during the import. Throws a BoltFileError if the file cannot be read.
  */
-export async function takeOverDb(options: TakeOverOptions): Promise<ReadRows | undefined> {
+export async function importEtcdDatabase(options: TakeOverOptions): Promise<ReadRows | undefined> {
   const { disk, engines, path, log, indexMax } = options
   const stat = disk.stat(path)
   const existing = await engineNames(engines)

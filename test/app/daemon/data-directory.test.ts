@@ -2,7 +2,10 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { identifyDataDirectory, NoDirectory } from '../../../src/app/daemon/data-directory.js'
+import {
+  identifyDataDirectory,
+  UnlistableDirectoryError,
+} from '../../../src/app/daemon/data-directory.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
 import type { Log } from '../../../src/ports/log.js'
 
@@ -67,6 +70,6 @@ test('a directory that this user may not read is refused in the words of etcd', 
     throw new Error(`readdir ${path}: EACCES: permission denied`, { cause })
   }
   expect(() => identifyDataDirectory({ ...nodeDisk, list }, folder, log)).toThrow(
-    new NoDirectory(`open ${folder}: permission denied`),
+    new UnlistableDirectoryError(`open ${folder}: permission denied`),
   )
 })

@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { takeOverDb } from '../../../src/app/daemon/take-over-db.js'
+import { importEtcdDatabase } from '../../../src/app/daemon/take-over-db.js'
 import { type LogIndex, logIndex, ZERO_INDEX } from '../../../src/base/ids.js'
 import { openLive } from '../../../src/member/compose/engine-life.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
@@ -46,7 +46,14 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 const takeOver = (indexMax?: LogIndex): Promise<ReadRows | undefined> => {
   const engines = new LevelEngines(join(folder, 'member'))
   const hashSeed = { low: 1, high: 2 }
-  return takeOverDb({ disk: nodeDisk, engines, path: join(folder, 'db'), log, indexMax, hashSeed })
+  return importEtcdDatabase({
+    disk: nodeDisk,
+    engines,
+    path: join(folder, 'db'),
+    log,
+    indexMax,
+    hashSeed,
+  })
 }
 
 /** The value of a row in the store that a start would open. */

@@ -17,7 +17,7 @@ import { planDatabase } from '../../../src/store/bolt/database-writer.js'
 
 const dist = <Module>(path: string): Promise<Module> =>
   import(new URL(`../../../dist/${path}.js`, import.meta.url).href)
-const { takeOverDb } =
+const { importEtcdDatabase } =
   await dist<typeof import('../../../src/app/daemon/take-over-db.js')>('app/daemon/take-over-db')
 const { LevelEngines: Engines } = await dist<
   typeof import('../../../src/platform/leveldb/level-engine.js')
@@ -84,7 +84,7 @@ const writeDatabase = async (database = inOrder): Promise<void> =>
   writeFileSync(join(folder, 'db'), await database)
 
 const takeOver = (engines: LevelEngines): Promise<ReadRows | undefined> =>
-  takeOverDb({ disk: nodeDisk, engines, path: join(folder, 'db'), log, hashSeed })
+  importEtcdDatabase({ disk: nodeDisk, engines, path: join(folder, 'db'), log, hashSeed })
 
 /** What a start sees of the store; it ends as a crash would, so that nothing is kept. */
 async function startOf(engines: LevelEngines, read?: ReadRows): Promise<Record<string, unknown>> {
