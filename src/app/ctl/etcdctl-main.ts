@@ -3,7 +3,8 @@
 import { ProcessConsole } from '../command-line/console.js'
 import { unquoted } from '../command-line/unquoted.js'
 import { exactWords } from './exact-words.js'
-import { type RunOptions, runEtcdctl } from './run.js'
+import { runEtcdctl } from './program.js'
+import type { RunOptions } from './run.js'
 
 /** Runs commands that only the v2 API has. */
 const runElsewhere: RunOptions['runElsewhere'] = async (words, environment) =>

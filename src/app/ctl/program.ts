@@ -32,6 +32,7 @@ import { versionCommand } from './commands/version.js'
 import { watchCommand } from './commands/watch.js'
 import { GLOBAL_FLAGS } from './global-flags.js'
 import { OWN_COMMANDS } from './own-commands.js'
+import { type RunOptions, runCommandLine } from './run.js'
 import type { Run } from './session.js'
 
 const groups = {
@@ -78,7 +79,7 @@ export const etcdctl: Command<Run> = withHelp({
     userCommand,
     roleCommand,
     checkCommand,
-    ...completionCommands(() => etcdctl),
+    ...completionCommands,
     downgradeCommand,
     optionsCommand,
     tenantCommand,
@@ -89,3 +90,7 @@ export const etcdctl: Command<Run> = withHelp({
     shellCommand,
   ],
 })
+
+/** Runs one command line of the v3 API and returns its exit code. */
+export const runEtcdctl = (words: readonly string[], options: RunOptions): Promise<number> =>
+  runCommandLine(etcdctl, words, options)

@@ -1,6 +1,6 @@
 import type { ClientOptions, EtcdClient } from '../../client/client.js'
 import { ClientError } from '../../client/client-error.js'
-import { allFlags, pathOf } from '../command-line/command.js'
+import { allFlags, type Command, pathOf } from '../command-line/command.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { Console } from '../command-line/console.js'
 import { type Asked, mistakeText, parseCommandLine } from '../command-line/parse.js'
@@ -8,7 +8,6 @@ import { helpText, usageText } from '../command-line/usage.js'
 import type { Environment } from './environment.js'
 import { commandHint, cureFor, flagHint, remedyFor } from './hints.js'
 import { rightWords } from './old-words.js'
-import { etcdctl } from './program.js'
 import { type Run, Session, type SessionOptions } from './session.js'
 
 type RunElsewhere = (
@@ -38,9 +37,13 @@ const DIM = '\x1b[2m'
 const PLAIN = '\x1b[0m'
 
 /** Runs one command line of the v3 API and gives its exit code. */
-export async function runEtcdctl(words: readonly string[], options: RunOptions): Promise<number> {
+export async function runCommandLine(
+  program: Command<Run>,
+  words: readonly string[],
+  options: RunOptions,
+): Promise<number> {
   const { console } = options
-  const asked = parseCommandLine(etcdctl, isVersionAsked(words) ? ['version'] : words)
+  const asked = parseCommandLine(program, isVersionAsked(words) ? ['version'] : words)
   if (asked.kind !== 'run' && asked.kind !== 'help') {
     const code = await options.runElsewhere?.(words, options.environment)
     if (code !== undefined) return code
@@ -79,7 +82,7 @@ function reportMistake(asked: Mistake, console: Console): void {
 /** For people at a terminal: without the usage, which would push the error off the screen. */
 function explainMistake({ place, message }: Mistake, { console, environment }: RunOptions): void {
   const hint =
-    rightWords(message) ?? flagHint(message, allFlags(place)) ?? commandHint(message, etcdctl)
+    rightWords(message) ?? flagHint(message, allFlags(place)) ?? commandHint(message, place[0])
   const help = `Run '${pathOf(place)} --help' for usage.`
   const said = [message.trimEnd(), ...(hint === undefined ? [] : [hint]), help].join('\n')
   console.err(errorText(said, environment))

@@ -4,13 +4,13 @@ import { ClientError } from '../../client/client-error.js'
 import type { CalledMethod } from '../../net/grpc/memory-channel.js'
 import { STATUS } from '../../net/grpc/status.js'
 import type { Log, LogFields } from '../../ports/log.js'
-import { inheritedFlags, type Place } from '../command-line/command.js'
+import { type Command, inheritedFlags, type Place } from '../command-line/command.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { Console } from '../command-line/console.js'
 import type { FlagValues } from '../command-line/flag.js'
 import type { ReadWords } from '../command-line/flag-reader.js'
 import { type Form, formOf } from '../command-line/output-forms.js'
-import { type Answer, printAnswer } from './answers/answer.js'
+import { type Printable, printResult } from '../command-line/printable.js'
 import { clientSettings } from './client-settings.js'
 import { applyVariables, type Environment, variableOf } from './environment.js'
 import type { Reached } from './hints.js'
@@ -75,6 +75,11 @@ export class Session {
     this.end = end
     // It may reject after the command has ended.
     this.ended.catch(() => undefined)
+  }
+
+  /** The root of the command tree that the running command belongs to. */
+  get program(): Command<Run> {
+    return this.#place[0]
   }
 
   /** The same for other words. */
@@ -179,8 +184,8 @@ export class Session {
   }
 
   /** Prints in the form that was asked for. */
-  print(answer: Answer): void {
-    printAnswer(this.console, answer, this.#form, this.flags.isOn('hex'))
+  print(answer: Printable): void {
+    printResult(this.console, answer, this.#form, this.flags.isOn('hex'))
   }
 
   /** A line of log on standard error, in the form of etcd's client. */

@@ -10,8 +10,7 @@ import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { ReadWords } from '../command-line/flag-reader.js'
 import { UsageMistake } from '../command-line/flag-words.js'
 import { formOf } from '../command-line/output-forms.js'
-import { type Answer, printAnswer } from '../ctl/answers/answer.js'
-import { fieldLine } from '../ctl/answers/texts.js'
+import { fieldLine, type Printable, printResult } from '../command-line/printable.js'
 import { hashOfKeys } from './offline-store.js'
 import { assertThere, openGiven, walPath } from './open-store.js'
 import { isOfBackups, openPointInTime, splitPath } from './point-in-time.js'
@@ -42,7 +41,7 @@ const rowAnswer = (
   cells: Readonly<Record<string, string>>,
   fields: Readonly<Record<string, string | number>>,
   json: unknown,
-): Answer => ({
+): Printable => ({
   simple: () => `${Object.values(cells).join(', ')}\n`,
   table: () => ({ header: Object.keys(cells), rows: [Object.values(cells)] }),
   fields: () =>
@@ -52,7 +51,7 @@ const rowAnswer = (
   json: () => `${JSON.stringify(json)}\n`,
 })
 
-const statusAnswer = ({ hash, revision, totalKey, totalSize, version }: Status): Answer =>
+const statusAnswer = ({ hash, revision, totalKey, totalSize, version }: Status): Printable =>
   rowAnswer(
     {
       hash: hash.toString(16),
@@ -65,7 +64,7 @@ const statusAnswer = ({ hash, revision, totalKey, totalSize, version }: Status):
     { hash, revision, totalKey, totalSize, version },
   )
 
-const hashAnswer = ({ hash, revision, compactRevision }: HashKvResult): Answer =>
+const hashAnswer = ({ hash, revision, compactRevision }: HashKvResult): Printable =>
   rowAnswer(
     {
       hash: String(hash),
@@ -83,7 +82,7 @@ export async function status(read: ReadWords, tools: Tools): Promise<void> {
   const store = await openGiven(path, tools)
   try {
     if ('file' in store) assertSound(store)
-    printAnswer(tools.terminal, statusAnswer(await statusOf(store)), form)
+    printResult(tools.terminal, statusAnswer(await statusOf(store)), form)
   } finally {
     await store.close()
   }
@@ -168,7 +167,7 @@ export async function hashKv(read: ReadWords, tools: Tools): Promise<void> {
   const store = await openGiven(path, tools)
   try {
     const found = await hashOfKeys(store, read.values.number('rev'))
-    printAnswer(tools.terminal, hashAnswer(found), form)
+    printResult(tools.terminal, hashAnswer(found), form)
   } finally {
     await store.close()
   }

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CommandFailure } from '../../../src/app/command-line/command-failure.js'
-import { runEtcdctl } from '../../../src/app/ctl/run.js'
+import { runEtcdctl } from '../../../src/app/ctl/program.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
 import { RecordedConsole } from './recorded-console.js'
 

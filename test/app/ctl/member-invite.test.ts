@@ -1,7 +1,7 @@
 // Goal: `etcdctl member invite` prints a token once, and keeps the list of users free of old ones.
 // Method: the command on a whole member in memory.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runEtcdctl } from '../../../src/app/ctl/run.js'
+import { runEtcdctl } from '../../../src/app/ctl/program.js'
 import { EtcdClient } from '../../../src/client/client.js'
 import { inviteUser, readInviteToken } from '../../../src/core/auth/invite.js'
 import { type LocalMember, startLocalMember } from '../../api/v3/local-member.js'

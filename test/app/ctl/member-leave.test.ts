@@ -1,7 +1,7 @@
 // Goal: `etcdctl member leave` may be repeated, and never takes the last vote. Method: the command on a whole member
 // in memory, which is alone in its cluster; interop tests have one of several leave.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runEtcdctl } from '../../../src/app/ctl/run.js'
+import { runEtcdctl } from '../../../src/app/ctl/program.js'
 import { memberAttributesPath } from '../../../src/base/v2-paths.js'
 import { EtcdClient } from '../../../src/client/client.js'
 import { encodeAttributes } from '../../../src/core/membership/cluster-member.js'

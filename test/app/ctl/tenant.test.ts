@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runEtcdctl } from '../../../src/app/ctl/run.js'
+import { runEtcdctl } from '../../../src/app/ctl/program.js'
 import { Etcd } from '../../../src/index.js'
 import { RecordedConsole } from './recorded-console.js'
 

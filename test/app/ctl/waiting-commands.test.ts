@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CommandFailure } from '../../../src/app/command-line/command-failure.js'
 import { runLoad } from '../../../src/app/ctl/load-run.js'
-import { runEtcdctl } from '../../../src/app/ctl/run.js'
+import { runEtcdctl } from '../../../src/app/ctl/program.js'
 import { bytesFromText } from '../../../src/base/byte-text.js'
 import { prefixEnd } from '../../../src/base/prefix-end.js'
 import { EtcdClient } from '../../../src/client/client.js'

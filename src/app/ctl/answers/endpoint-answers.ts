@@ -2,11 +2,11 @@ import { quoteGo } from '../../../base/go-json.js'
 import { humanSize } from '../../../base/human-size.js'
 import { idToHex } from '../../../base/ids.js'
 import { HashKVResponse, StatusResponse } from '../../../wire/rpc.js'
+import { fieldLine, type Printable } from '../../command-line/printable.js'
 import type { Table } from '../../command-line/table.js'
 import type { EndpointAnswer } from '../each-endpoint.js'
-import type { Answer } from './answer.js'
 import { structJson } from './go-struct-json.js'
-import { fieldLine, headerFields, quotedLine } from './texts.js'
+import { headerFields, quotedLine } from './texts.js'
 
 export interface Health {
   readonly endpoint: string
@@ -19,7 +19,7 @@ export interface Health {
 const commaLines = ({ rows }: Table): string => rows.map((row) => `${row.join(', ')}\n`).join('')
 
 /** Those that are not healthy are no part of the simple form: they go to standard error. */
-export const healthAnswer = (found: readonly Health[]): Answer => ({
+export const healthAnswer = (found: readonly Health[]): Printable => ({
   simple: () =>
     found
       .filter(({ error }) => error === '')
@@ -110,7 +110,7 @@ function answersJson(
   return `[${items.join(',')}]\n`
 }
 
-export const statusesAnswer = (answers: Statuses): Answer => ({
+export const statusesAnswer = (answers: Statuses): Printable => ({
   simple: () => commaLines(statusTable(answers)),
   fields: (isHex) => answers.map((answer) => statusFields(answer, isHex)).join(''),
   json: () => answersJson(answers, 'Status', StatusResponse),
@@ -126,7 +126,7 @@ const hashTable = (answers: Hashes): Table => ({
   ]),
 })
 
-export const hashesAnswer = (answers: Hashes): Answer => ({
+export const hashesAnswer = (answers: Hashes): Printable => ({
   simple: () => commaLines(hashTable(answers)),
   fields: (isHex) =>
     answers

@@ -10,9 +10,9 @@ import {
   type LeaseTimeToLiveResponse,
   ResponseHeader,
 } from '../../../wire/rpc.js'
-import type { Answer } from './answer.js'
+import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { bytesJson, structMembers } from './go-struct-json.js'
-import { fieldLine, headerFields, leaseLine, leaseText, quotedLine } from './texts.js'
+import { headerFields, leaseLine, leaseText, quotedLine } from './texts.js'
 
 interface Headed {
   readonly header: ResponseHeader | undefined
@@ -25,7 +25,7 @@ function leaseAnswer(
     fields: (isHex: boolean) => string
     members: () => string
   }>,
-): Answer {
+): Printable {
   const whole = header ?? ResponseHeader.create({})
   return {
     simple: texts.simple,
@@ -35,7 +35,7 @@ function leaseAnswer(
   }
 }
 
-export const grantAnswer = (response: LeaseGrantResponse): Answer => {
+export const grantAnswer = (response: LeaseGrantResponse): Printable => {
   const { ID, TTL } = response
   return leaseAnswer(response, {
     simple: () => `lease ${leaseText(ID)} granted with TTL(${TTL}s)\n`,
@@ -44,7 +44,7 @@ export const grantAnswer = (response: LeaseGrantResponse): Answer => {
   })
 }
 
-export const keepAliveAnswer = (response: LeaseKeepAliveResponse): Answer => {
+export const keepAliveAnswer = (response: LeaseKeepAliveResponse): Printable => {
   const { ID, TTL } = response
   return leaseAnswer(response, {
     simple: () => `lease ${leaseText(ID)} keepalived with TTL(${TTL})\n`,
@@ -53,7 +53,10 @@ export const keepAliveAnswer = (response: LeaseKeepAliveResponse): Answer => {
   })
 }
 
-export const timeToLiveAnswer = (response: LeaseTimeToLiveResponse, withKeys: boolean): Answer => {
+export const timeToLiveAnswer = (
+  response: LeaseTimeToLiveResponse,
+  withKeys: boolean,
+): Printable => {
   const { ID, TTL, grantedTTL, keys } = response
   const attached = () => `, attached keys([${keys.map(textFromBytes).join(' ')}])`
   return leaseAnswer(response, {
@@ -73,7 +76,7 @@ export const timeToLiveAnswer = (response: LeaseTimeToLiveResponse, withKeys: bo
   })
 }
 
-export const leasesAnswer = (response: LeaseLeasesResponse): Answer => {
+export const leasesAnswer = (response: LeaseLeasesResponse): Printable => {
   const ids = response.leases.map(({ ID }) => ID)
   return leaseAnswer(response, {
     simple: () => `found ${ids.length} leases\n${ids.map((id) => `${leaseText(id)}\n`).join('')}`,

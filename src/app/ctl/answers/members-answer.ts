@@ -2,9 +2,10 @@ import { quoteGo, quoteGoList } from '../../../base/go-json.js'
 import { idToHex } from '../../../base/ids.js'
 import type { Codec } from '../../../wire/codec.js'
 import { type Member, MemberListResponse, type ResponseHeader } from '../../../wire/rpc.js'
+import { fieldLine, type Printable } from '../../command-line/printable.js'
 import type { Table } from '../../command-line/table.js'
-import { type Answer, messageAnswer } from './answer.js'
-import { fieldLine, headerFields, idLine, quotedLine } from './texts.js'
+import { messageAnswer } from './answer.js'
+import { headerFields, idLine, quotedLine } from './texts.js'
 
 const tableOf = (members: readonly Member[]): Table => ({
   header: ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'],
@@ -63,13 +64,13 @@ function hexJson({ header, member, members }: AboutMembers): string {
 export function aboutMembers<Response extends AboutMembers>(
   codec: Codec<Response, Response>,
   response: Response,
-  texts: Pick<Answer, 'simple' | 'fields' | 'table'>,
-): Answer {
+  texts: Pick<Printable, 'simple' | 'fields' | 'table'>,
+): Printable {
   const answer = messageAnswer(codec, response, texts)
   return { ...answer, json: (isHex) => (isHex ? hexJson(response) : (answer.json?.(false) ?? '')) }
 }
 
-export const membersAnswer = (response: MemberListResponse): Answer =>
+export const membersAnswer = (response: MemberListResponse): Printable =>
   aboutMembers(MemberListResponse, response, {
     simple: () =>
       tableOf(response.members)

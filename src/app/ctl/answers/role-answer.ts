@@ -2,7 +2,8 @@ import { bytesFromText, textFromBytes } from '../../../base/byte-text.js'
 import { prefixEnd } from '../../../base/prefix-end.js'
 import type { Permission } from '../../../wire/mvccpb.js'
 import { AuthRoleGetResponse } from '../../../wire/rpc.js'
-import { type Answer, messageAnswer } from './answer.js'
+import type { Printable } from '../../command-line/printable.js'
+import { messageAnswer } from './answer.js'
 import { headerFields, quotedLine } from './texts.js'
 
 const OPEN_END = '\0'
@@ -33,7 +34,7 @@ function text(role: string, permissions: readonly Permission[]): string {
   return `Role ${role}\nKV Read:\n${linesOf('READ')}KV Write:\n${linesOf('WRITE')}`
 }
 
-export const roleAnswer = (role: string, response: AuthRoleGetResponse): Answer =>
+export const roleAnswer = (role: string, response: AuthRoleGetResponse): Printable =>
   messageAnswer(AuthRoleGetResponse, response, {
     simple: () => text(role, response.perm),
     fields: (isHex) =>

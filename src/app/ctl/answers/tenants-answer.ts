@@ -1,8 +1,8 @@
 import { humanSize } from '../../../base/human-size.js'
 import type { Tenant } from '../../../core/auth/tenant-role.js'
+import type { Printable } from '../../command-line/printable.js'
 import type { Table } from '../../command-line/table.js'
 import type { TenantUse } from '../tenant-usage.js'
-import type { Answer } from './answer.js'
 
 type Uses = ReadonlyMap<string, TenantUse>
 
@@ -27,7 +27,7 @@ const tableOf = (tenants: readonly Tenant[], uses: Uses): Table => ({
 })
 
 /** Tenants with their limits, and what they use. */
-export function tenantsAnswer(tenants: readonly Tenant[], uses: Uses): Answer {
+export function tenantsAnswer(tenants: readonly Tenant[], uses: Uses): Printable {
   const table = (): Table => tableOf(tenants, uses)
   return {
     simple: () =>

@@ -3,6 +3,7 @@ import { textFromBytes } from '../../../base/byte-text.js'
 import { idToHex } from '../../../base/ids.js'
 import type { KeyValue } from '../../../wire/mvccpb.js'
 import type { ResponseHeader } from '../../../wire/rpc.js'
+import { fieldLine } from '../../command-line/printable.js'
 import { goQuote } from '../../config/go-value.js'
 
 /** `\x66\x6f\x6f`. */
@@ -23,9 +24,6 @@ export function keyValueText(
   const text = isHex ? hexText : textFromBytes
   return isValueOnly ? `${text(value)}\n` : `${text(key)}\n${text(value)}\n`
 }
-
-/** `"Name" : value` and so on, as `--write-out=fields` has it. */
-export const fieldLine = (name: string, value: unknown): string => `"${name}" : ${value}\n`
 
 export const quotedLine = (name: string, value: string | Uint8Array): string =>
   fieldLine(name, goQuote(typeof value === 'string' ? value : textFromBytes(value)))

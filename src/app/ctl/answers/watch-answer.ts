@@ -1,15 +1,9 @@
 import { quoteGo } from '../../../base/go-json.js'
 import { Event } from '../../../wire/mvccpb.js'
 import { ResponseHeader, WatchResponse } from '../../../wire/rpc.js'
-import type { Answer } from './answer.js'
+import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { structJson } from './go-struct-json.js'
-import {
-  fieldLine,
-  headerFields,
-  type KeyValueForm,
-  keyValueFields,
-  keyValueText,
-} from './texts.js'
+import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from './texts.js'
 
 /** Whether a response has no event and only shows that the watch works. */
 export const isProgress = ({
@@ -49,7 +43,7 @@ function json(response: WatchResponse): string {
   return `{${members.join(',')}}\n`
 }
 
-export const watchAnswer = (response: WatchResponse, form: EventForm): Answer => ({
+export const watchAnswer = (response: WatchResponse, form: EventForm): Printable => ({
   simple: () => response.events.map((event) => eventText(event, form)).join(''),
   fields: (isHex) =>
     headerFields(response.header, isHex) +

@@ -1,6 +1,6 @@
 /** What a replay found: how long callers waited there and here. */
 import { quoteGo } from '../../../base/go-json.js'
-import type { Answer } from '../answers/answer.js'
+import type { Printable } from '../../command-line/printable.js'
 
 interface Waits {
   readonly thereMs: number[]
@@ -51,7 +51,7 @@ export class ComparedWaits {
     if (here.failed) waits.failedHere += 1
   }
 
-  answer({ replayed, leftOut, tookMs, latestMs }: ReplayTotals): Answer {
+  answer({ replayed, leftOut, tookMs, latestMs }: ReplayTotals): Printable {
     const rows = [...this.#byCall].sort(([one], [other]) => (one < other ? -1 : 1))
     const columns = rows.map(([call, waits]) => ({
       call,

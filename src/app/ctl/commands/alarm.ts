@@ -2,8 +2,9 @@ import { METHODS } from '../../../client/methods.js'
 import { AlarmRequest, AlarmResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments } from '../../command-line/command-failure.js'
+import { fieldLine } from '../../command-line/printable.js'
 import { messageAnswer } from '../answers/answer.js'
-import { fieldLine, headerFields, idLine } from '../answers/texts.js'
+import { headerFields, idLine } from '../answers/texts.js'
 import type { Run, Session } from '../session.js'
 
 function print(session: Session, response: AlarmResponse): void {

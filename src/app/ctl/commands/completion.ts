@@ -54,8 +54,7 @@ export const ctlCandidates = (
     },
   })
 
-/** The tree is handed in, as these commands are part of it. */
-export const completionCommands = (program: () => Command<Run>): readonly Command<Run>[] => [
+export const completionCommands: readonly Command<Run>[] = [
   completionCommand<Run>(
     'etcdctl',
     (textFor) =>
@@ -64,7 +63,7 @@ export const completionCommands = (program: () => Command<Run>): readonly Comman
   ),
   ...completeCommands<Run>(({ hasHelp }) => async (session) => {
     const clientFor = (typed: ReadWords) => session.withWords(typed).client()
-    const found = await ctlCandidates(program(), session.args, clientFor)
+    const found = await ctlCandidates(session.program, session.args, clientFor)
     const { console, environment } = session
     console.out(candidateLines(found, { program: 'etcdctl', environment, hasHelp }))
   }),

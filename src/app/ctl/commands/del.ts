@@ -5,15 +5,10 @@ import type { Command } from '../../command-line/command.js'
 import type { Console } from '../../command-line/console.js'
 import { switchFlag } from '../../command-line/flag.js'
 import type { ReadWords } from '../../command-line/flag-reader.js'
+import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { goQuote } from '../../config/go-value.js'
-import { type Answer, messageAnswer } from '../answers/answer.js'
-import {
-  fieldLine,
-  headerFields,
-  type KeyValueForm,
-  keyValueFields,
-  keyValueText,
-} from '../answers/texts.js'
+import { messageAnswer } from '../answers/answer.js'
+import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from '../answers/texts.js'
 import { keyRangeOf } from '../key-range.js'
 import type { Run, Session } from '../session.js'
 
@@ -49,7 +44,7 @@ export const deleteFields = (
   fieldLine('Deleted', deleted) +
   prevKvs.map((kv) => keyValueFields(kv, isHex, 'Prev')).join('')
 
-const deleteAnswer = (response: DeleteRangeResponse, form: KeyValueForm): Answer =>
+const deleteAnswer = (response: DeleteRangeResponse, form: KeyValueForm): Printable =>
   messageAnswer(DeleteRangeResponse, response, {
     simple: () => deleteText(response, form),
     fields: (isHex) => deleteFields(response, isHex),

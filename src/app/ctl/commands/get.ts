@@ -5,15 +5,10 @@ import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import { numberFlag, switchFlag, textFlag } from '../../command-line/flag.js'
 import type { ReadWords } from '../../command-line/flag-reader.js'
+import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { goQuote } from '../../config/go-value.js'
-import { type Answer, messageAnswer } from '../answers/answer.js'
-import {
-  fieldLine,
-  headerFields,
-  type KeyValueForm,
-  keyValueFields,
-  keyValueText,
-} from '../answers/texts.js'
+import { messageAnswer } from '../answers/answer.js'
+import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from '../answers/texts.js'
 import { keyRangeOf } from '../key-range.js'
 import { hintAtV2 } from '../other-api.js'
 import { page } from '../pager.js'
@@ -97,7 +92,7 @@ export const rangeFields = ({ header, kvs, more, count }: RangeResponse, isHex: 
   fieldLine('More', more) +
   fieldLine('Count', count)
 
-export const rangeAnswer = (response: RangeResponse, form: KeyValueForm): Answer =>
+export const rangeAnswer = (response: RangeResponse, form: KeyValueForm): Printable =>
   messageAnswer(RangeResponse, response, {
     simple: () => rangeText(response, form),
     fields: (isHex) => rangeFields(response, isHex),

@@ -10,9 +10,9 @@ import {
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import { switchFlag, textFlag } from '../../command-line/flag.js'
+import type { Printable } from '../../command-line/printable.js'
 import { goQuote, UINT64 } from '../../config/go-value.js'
 import { parseServerUrls } from '../../config/server-url.js'
-import type { Answer } from '../answers/answer.js'
 import { aboutMembers, membersAnswer } from '../answers/members-answer.js'
 import { parseInBase } from '../number-argument.js'
 import { OWN_COMMANDS } from '../own-commands.js'
@@ -98,7 +98,7 @@ function changed<Response extends Pick<MemberListResponse, 'header' | 'members'>
   codec: Parameters<typeof aboutMembers<Response>>[0],
   response: Response,
   say: (cluster: string) => string,
-): Answer {
+): Printable {
   const cluster = `cluster ${padded(response.header?.clusterId)}`
   return aboutMembers(codec, response, { simple: () => `Member ${say(cluster)}\n` })
 }

@@ -7,7 +7,8 @@ import { badArguments } from '../../command-line/command-failure.js'
 import type { Console } from '../../command-line/console.js'
 import { switchFlag, textFlag } from '../../command-line/flag.js'
 import type { ReadWords } from '../../command-line/flag-reader.js'
-import { type Answer, messageAnswer } from '../answers/answer.js'
+import type { Printable } from '../../command-line/printable.js'
+import { messageAnswer } from '../answers/answer.js'
 import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from '../answers/texts.js'
 import { parseInBase } from '../number-argument.js'
 import type { Run, Session } from '../session.js'
@@ -47,7 +48,7 @@ export const putText = ({ prevKv }: PutResponse, form: KeyValueForm): string =>
 export const putFields = ({ header, prevKv }: PutResponse, isHex: boolean): string =>
   headerFields(header, isHex) + (prevKv === undefined ? '' : keyValueFields(prevKv, isHex, 'Prev'))
 
-const putAnswer = (response: PutResponse, form: KeyValueForm): Answer =>
+const putAnswer = (response: PutResponse, form: KeyValueForm): Printable =>
   messageAnswer(PutResponse, response, {
     simple: () => putText(response, form),
     fields: (isHex) => putFields(response, isHex),

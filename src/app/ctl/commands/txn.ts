@@ -6,9 +6,10 @@ import type { Console } from '../../command-line/console.js'
 import { switchFlag } from '../../command-line/flag.js'
 import type { ReadWords } from '../../command-line/flag-reader.js'
 import { parseCommandLine } from '../../command-line/parse.js'
+import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { usageText } from '../../command-line/usage.js'
-import { type Answer, messageAnswer } from '../answers/answer.js'
-import { fieldLine, headerFields, type KeyValueForm } from '../answers/texts.js'
+import { messageAnswer } from '../answers/answer.js'
+import { headerFields, type KeyValueForm } from '../answers/texts.js'
 import { wordsOfLine } from '../go-unquote.js'
 import type { Run, Session } from '../session.js'
 import { parseCompare } from '../txn-compare.js'
@@ -89,7 +90,7 @@ const txnFields = ({ header, succeeded, responses }: TxnResponse, isHex: boolean
     })
     .join('')
 
-const txnAnswer = (response: TxnResponse, form: KeyValueForm): Answer =>
+const txnAnswer = (response: TxnResponse, form: KeyValueForm): Printable =>
   messageAnswer(TxnResponse, response, {
     simple: () => txnText(response, form),
     fields: (isHex) => txnFields(response, isHex),

@@ -1,7 +1,7 @@
 /** `etcdctl doctor`: what is wrong with a cluster, or will be, and what helps. */
 import { idToHex } from '../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../command-line/command-failure.js'
-import type { Answer } from '../answers/answer.js'
+import type { Printable } from '../../command-line/printable.js'
 import type { Session } from '../session.js'
 import { checkMembers } from './check-members.js'
 import { checkSpace } from './check-space.js'
@@ -36,7 +36,7 @@ const memberText = ({ member, name, status }: Look): string => {
 }
 
 /** What is printed, in each form. */
-export function reportOf(examination: Examination, findings: readonly Finding[]): Answer {
+export function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
   const { looks, unseen } = examination
   return {
     simple: () =>

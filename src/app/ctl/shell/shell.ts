@@ -8,8 +8,7 @@ import type { FlagValues } from '../../command-line/flag.js'
 import { ctlCandidates } from '../commands/completion.js'
 import { GLOBAL_FLAGS } from '../global-flags.js'
 import { hasOpenQuote, wordsOfLine } from '../go-unquote.js'
-import { etcdctl } from '../program.js'
-import { runEtcdctl } from '../run.js'
+import { runCommandLine } from '../run.js'
 import type { Session, Settings } from '../session.js'
 import { SIGNALS } from '../signals.js'
 import { History, historyFile } from './history.js'
@@ -72,7 +71,7 @@ class Shell {
     // The program's name may stand in front, from habit.
     const typed = name === 'etcdctl' ? words.slice(1) : words
     try {
-      return await runEtcdctl(typed, {
+      return await runCommandLine(this.#session.program, typed, {
         console,
         environment: this.#session.environment,
         interrupted,
@@ -145,7 +144,7 @@ class Shell {
   async #complete(line: string): Promise<CompleterResult> {
     const begun = /\S*$/.exec(line)?.[0] ?? ''
     const words = wordsOfLine(line.slice(0, line.length - begun.length)) ?? []
-    const found = await ctlCandidates(etcdctl, [...words, begun], async () =>
+    const found = await ctlCandidates(this.#session.program, [...words, begun], async () =>
       this.#clients.connect(this.#settings),
     )
     const typed = begun.startsWith('--') ? begun.slice(begun.indexOf('=') + 1) : begun

@@ -1,6 +1,6 @@
 import { idToHex } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
-import type { Answer } from '../../ctl/answers/answer.js'
+import type { Printable } from '../../command-line/printable.js'
 import { entryText } from './entry-text.js'
 import { coverageOf, endOf, type Missing, missingIn, type Survivor } from './survivor.js'
 
@@ -85,7 +85,7 @@ function coverageText(newest: Survivor, survivors: readonly Survivor[]): string 
   )
 }
 
-export function reportOf({ survivors, unreadable, isPrepared }: Findings): Answer {
+export function reportOf({ survivors, unreadable, isPrepared }: Findings): Printable {
   const [newest] = survivors
   invariant(newest !== undefined, 'there is a directory to report on')
   const simple = (): string => {

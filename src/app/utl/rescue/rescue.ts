@@ -5,7 +5,7 @@ import { idToHex } from '../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import type { ReadWords } from '../../command-line/flag-reader.js'
 import { formOf } from '../../command-line/output-forms.js'
-import { printAnswer } from '../../ctl/answers/answer.js'
+import { printResult } from '../../command-line/printable.js'
 import { walPath } from '../open-store.js'
 import { restoreSnapshot } from '../restore.js'
 import type { Tools } from '../tools.js'
@@ -108,6 +108,6 @@ export async function rescue(read: ReadWords, tools: Tools): Promise<void> {
     throw new CommandFailure(`no directory can be read: ${why}`)
   }
   const isPrepared = values.text('data-dir') !== ''
-  printAnswer(tools.terminal, reportOf({ survivors: ordered, unreadable, isPrepared }), form)
+  printResult(tools.terminal, reportOf({ survivors: ordered, unreadable, isPrepared }), form)
   if (isPrepared) await prepare(read, newest, tools)
 }
