@@ -32,13 +32,13 @@ async function startMember(flags: ServiceFlags, log: ProcessLog): Promise<EtcdSe
   )
   if (outcome.kind !== 'run') {
     const why = outcome.kind === 'refuse' ? outcome.notices.at(-1)?.fields.error : outcome.stderr
-    throw new Error(String(why ?? 'the member of the service cannot be set up'))
+    throw new Error(String(why ?? 'cannot configure the embedded member'))
   }
   return EtcdServer.start({
     config: outcome.config,
     log,
     onEnd: (_reason, message) => {
-      log.fatal('the member of the discovery service ended', { error: message })
+      log.fatal('the embedded member of the discovery service stopped', { error: message })
       log.flush()
       process.exit(FAILED_EXIT_CODE)
     },

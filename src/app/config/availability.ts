@@ -35,13 +35,13 @@ const notYet = (what: string): string => `${what} is not available in this versi
 
 /** A feature without an entry is available. */
 const shortfalls: Partial<Readonly<Record<Feature, Shortfall>>> = {
-  'bbolt-free-list': warns('the store is LevelDB, which has no free list'),
+  'bbolt-free-list': warns('the backend is LevelDB, which has no free list'),
   'grpc-address': refuses(
     'a separate gRPC address is not available; gRPC is served on --listen-client-urls',
   ),
   'memory-lock': warns('Node.js cannot lock memory'),
   'socket-reuse-port': warns('it needs Node.js 22.12 or later'),
-  'transaction-buffer-copy': warns('reads inside a writing transaction never copy the buffer'),
+  'transaction-buffer-copy': warns('reads in a write transaction never copy the buffer'),
   'v2-over-v3': refuses(notYet('the v2 API over the v3 store')),
 }
 

@@ -7,14 +7,14 @@ export const clusteringFlags = [
     kind: 'urls',
     default: 'http://localhost:2380',
     since: '2.3',
-    help: 'URLs of this member that other members connect to.',
+    help: 'Peer URLs of this member to advertise to the other members.',
   },
   {
     name: 'initial-cluster',
     kind: 'text',
     default: 'default=http://localhost:2380',
     since: '2.3',
-    help: 'All members at bootstrap: name=URL, separated by commas; a name may come again.',
+    help: 'Initial members, as comma-separated name=URL pairs. Repeat a name for several URLs.',
   },
   {
     name: 'initial-cluster-state',
@@ -23,38 +23,37 @@ export const clusteringFlags = [
     since: '2.3',
     choices: ['new', 'existing'],
     help:
-      "Whether the cluster is started now ('new') or this member joins it ('existing').\n" +
-      'It matters at the first start only.',
+      "Bootstrap a cluster ('new') or join a running one ('existing').\n" +
+      'Only used at the first start.',
   },
   {
     name: 'initial-cluster-token',
     kind: 'text',
     default: 'etcd-cluster',
     since: '2.3',
-    help: 'Text that goes into the ids of cluster and members, to tell clusters apart.',
+    help: 'Token from which the cluster and member IDs are derived, to tell clusters apart.',
   },
   {
     name: 'join',
     kind: 'list',
     own: '0.3.0',
     help:
-      'URLs of a running cluster that this member joins by itself, or returns to after it ' +
-      'lost\n' +
-      'its data. With data in the directory it changes nothing. With --initial-cluster the\n' +
-      'members named there bootstrap the cluster if there is none and none of them has data,\n' +
-      'unless --initial-cluster-state is existing.',
+      'URLs of a running cluster to join automatically, or to rejoin after data loss. Ignored\n' +
+      'if the data directory has data. With --initial-cluster, the members listed there\n' +
+      'bootstrap the cluster if none exists and none of them has data, unless\n' +
+      "the value of --initial-cluster-state is 'existing'.",
   },
   {
     name: 'join-token',
     kind: 'text',
     own: '0.3.0',
-    help: "Token of 'etcdctl member invite', for --join where authentication is on.",
+    help: "Token from 'etcdctl member invite', for --join when authentication is enabled.",
   },
   {
     name: 'join-user',
     kind: 'text',
     own: '0.3.0',
-    help: 'User with the role root for --join, in place of a token.',
+    help: 'User with the root role for --join, instead of a token.',
   },
   { name: 'join-password', kind: 'text', own: '0.3.0', help: 'Password of --join-user.' },
   {
@@ -63,8 +62,7 @@ export const clusteringFlags = [
     default: 'http://localhost:2379',
     since: '2.3',
     help:
-      'URLs of this member that clients connect to.\n' +
-      'To be set whenever --listen-client-urls is.',
+      'Client URLs of this member to advertise.\n' + 'Required when --listen-client-urls is set.',
   },
   {
     name: 'discovery',
@@ -97,7 +95,7 @@ export const clusteringFlags = [
     default: '2s',
     since: '3.6',
     yaml: ['discovery-config', 'client', 'dial-timeout'],
-    help: 'v3 discovery: time a connection may take.',
+    help: 'v3 discovery: dial timeout.',
   },
   {
     name: 'discovery-request-timeout',
@@ -105,7 +103,7 @@ export const clusteringFlags = [
     default: '5s',
     since: '3.6',
     yaml: ['discovery-config', 'client', 'request-timeout'],
-    help: 'v3 discovery: time a request may take.',
+    help: 'v3 discovery: request timeout.',
   },
   {
     name: 'discovery-keepalive-time',
@@ -113,7 +111,7 @@ export const clusteringFlags = [
     default: '2s',
     since: '3.6',
     yaml: ['discovery-config', 'client', 'keepalive-time'],
-    help: 'v3 discovery: time between two pings.',
+    help: 'v3 discovery: interval between keepalive pings.',
   },
   {
     name: 'discovery-keepalive-timeout',
@@ -121,7 +119,7 @@ export const clusteringFlags = [
     default: '6s',
     since: '3.6',
     yaml: ['discovery-config', 'client', 'keepalive-timeout'],
-    help: 'v3 discovery: time to wait for the answer to a ping.',
+    help: 'v3 discovery: timeout of a keepalive ping.',
   },
   {
     name: 'discovery-insecure-transport',
@@ -161,7 +159,7 @@ export const clusteringFlags = [
     since: '3.6',
     yaml: ['discovery-config', 'client', 'secure', 'cacert'],
     feature: 'v3-discovery',
-    help: 'v3 discovery: file with the certificate authorities to trust.',
+    help: 'v3 discovery: trusted CA file.',
   },
   {
     name: 'discovery-user',
@@ -185,7 +183,7 @@ export const clusteringFlags = [
     default: 'proxy',
     since: '2.3',
     choices: ['exit', 'proxy'],
-    differs: "etcd 3.6 and 3.7 refuse 'proxy'.",
+    differs: "etcd 3.6 and 3.7 reject 'proxy'.",
     help: "What to do when v2 discovery fails: 'exit', or serve as v2 'proxy'.",
   },
   {
@@ -194,14 +192,14 @@ export const clusteringFlags = [
     since: '2.3',
     until: '3.6',
     feature: 'v2-discovery',
-    help: 'HTTP proxy on the way to the v2 discovery service.',
+    help: 'HTTP proxy for requests to the v2 discovery service.',
   },
   {
     name: 'discovery-srv',
     kind: 'text',
     since: '2.3',
     feature: 'dns-discovery',
-    help: 'DNS domain whose SRV records name the members.',
+    help: 'DNS domain whose SRV records list the initial members.',
   },
   {
     name: 'discovery-srv-name',
@@ -215,14 +213,14 @@ export const clusteringFlags = [
     kind: 'boolean',
     default: 'true',
     since: '2.3',
-    help: 'Refuse membership changes that would lose the quorum.',
+    help: 'Reject membership changes that would cause quorum loss.',
   },
   {
     name: 'pre-vote',
     kind: 'boolean',
     default: 'true',
     since: '3.4',
-    help: 'Ask whether an election could be won before starting one.',
+    help: 'Enable Raft pre-vote: check that an election can be won before starting one.',
   },
   {
     name: 'auto-compaction-retention',
@@ -236,11 +234,11 @@ export const clusteringFlags = [
     kind: 'text',
     default: 'periodic',
     since: '3.4',
-    differs: 'etcd 3.6 and 3.7 refuse an empty text also where nothing is compacted.',
+    differs: 'etcd 3.6 and 3.7 reject an empty value even if auto-compaction is disabled.',
     help:
-      "What --auto-compaction-retention counts: 'periodic' a time (hours, unless it has a " +
-      'unit),\n' +
-      "'revision' a number of revisions.",
+      "How to interpret --auto-compaction-retention: 'periodic' as a duration (hours if it " +
+      'has\n' +
+      "no unit), 'revision' as a number of revisions.",
   },
   {
     name: 'enable-v2',
@@ -258,10 +256,10 @@ export const clusteringFlags = [
     since: '3.5',
     choices: ['not-yet', 'write-only', 'write-only-skip-check', 'write-only-drop-data', 'gone'],
     goType: 'config.V2DeprecationEnum',
-    differs: "etcd 3.6 and 3.7 refuse 'not-yet', and their default is 'write-only'.",
+    differs: "etcd 3.6 and 3.7 reject 'not-yet', and their default is 'write-only'.",
     help:
-      "How far the v2 store is phased out. 'not-yet': it is served. From 'write-only' on, the\n" +
-      'v2 API is off, and a member with keys of it does not start unless it is\n' +
+      "Deprecation stage of the v2 store. 'not-yet': the v2 API is served. From 'write-only'\n" +
+      'on, it is disabled, and a member that has v2 keys fails to start unless the stage is\n' +
       "'write-only-skip-check'. No stage deletes keys.",
   },
   {
@@ -270,6 +268,6 @@ export const clusteringFlags = [
     since: '3.4',
     until: '3.5',
     feature: 'v2-over-v3',
-    help: 'Serve the v2 API out of the v3 store, under this prefix.',
+    help: 'Serve the v2 API from the v3 store, under this prefix.',
   },
 ] as const satisfies readonly FlagRow[]

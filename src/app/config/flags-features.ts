@@ -8,7 +8,7 @@ export const featuresFlags = [
     default: '0s',
     since: '3.6',
     older: ['experimental-corrupt-check-time'],
-    help: 'Time between two comparisons of the stores of all members (0: none).',
+    help: "Interval between corruption checks that compare all members' data (0: disabled).",
   },
   {
     name: 'compact-hash-check-time',
@@ -16,7 +16,7 @@ export const featuresFlags = [
     default: '1m',
     since: '3.6',
     older: ['experimental-compact-hash-check-time'],
-    help: 'Time between two comparisons of compaction hashes.',
+    help: "Interval between comparisons of the members' compaction hashes.",
   },
   {
     name: 'compaction-batch-limit',
@@ -24,7 +24,7 @@ export const featuresFlags = [
     default: '0',
     since: '3.6',
     older: ['experimental-compaction-batch-limit'],
-    help: 'Most revisions that compaction looks at in one go (0: 1000).',
+    help: 'Maximum number of revisions that compaction processes per batch (0: 1000).',
   },
   {
     name: 'peer-skip-client-san-verification',
@@ -32,7 +32,7 @@ export const featuresFlags = [
     since: '3.6',
     yaml: ['peer-transport-security', 'skip-client-san-verification'],
     older: ['experimental-peer-skip-client-san-verification'],
-    help: 'Do not compare the names in a peer certificate with the address it comes from.',
+    help: "Do not verify the SANs of a peer's client certificate against its source address.",
   },
   {
     name: 'watch-progress-notify-interval',
@@ -40,7 +40,7 @@ export const featuresFlags = [
     default: '0s',
     since: '3.6',
     older: ['experimental-watch-progress-notify-interval'],
-    help: 'Time between two progress notifications of a quiet watch (0: 10m).',
+    help: 'Interval between progress notifications on an idle watch (0: 10m).',
   },
   {
     name: 'warning-apply-duration',
@@ -48,7 +48,7 @@ export const featuresFlags = [
     default: '100ms',
     since: '3.6',
     older: ['experimental-warning-apply-duration'],
-    help: 'Time after which applying an entry is logged as slow.',
+    help: 'Log a warning when applying an entry takes longer than this.',
   },
   {
     name: 'bootstrap-defrag-threshold-megabytes',
@@ -56,7 +56,7 @@ export const featuresFlags = [
     default: '0',
     since: '3.6',
     older: ['experimental-bootstrap-defrag-threshold-megabytes'],
-    help: 'Megabytes to be won that make the store be defragmented at start (0: never).',
+    help: 'Defragment the backend at startup if it frees at least this many MiB (0: never).',
   },
   {
     name: 'max-learners',
@@ -75,8 +75,8 @@ export const featuresFlags = [
     own: '0.5.0',
     default: '0s',
     help:
-      'Remove a member that no one has heard of for this long, once another one has taken its\n' +
-      'place; 0s removes none.',
+      'Remove a member that has been unreachable for this long, once a replacement has joined\n' +
+      '(0s: disabled).',
   },
   {
     name: 'compaction-sleep-interval',
@@ -84,7 +84,7 @@ export const featuresFlags = [
     default: '0s',
     since: '3.6',
     older: ['experimental-compaction-sleep-interval'],
-    help: 'Pause of compaction between two batches (0: 10ms).',
+    help: 'Pause between compaction batches (0: 10ms).',
   },
   {
     name: 'downgrade-check-time',
@@ -92,7 +92,7 @@ export const featuresFlags = [
     default: '5s',
     since: '3.6',
     older: ['experimental-downgrade-check-time'],
-    help: 'Time between two checks whether a downgrade is complete.',
+    help: 'Interval between checks for the completion of a downgrade.',
   },
   {
     name: 'snapshot-catchup-entries',
@@ -101,36 +101,34 @@ export const featuresFlags = [
     since: '3.6',
     goType: 'uint64',
     older: ['experimental-snapshot-catchup-entries', 'experimental-snapshot-catch-up-entries'],
-    help: 'Log entries kept after a snapshot for members that lag behind.',
+    help: 'Number of Raft log entries to retain after a snapshot, for lagging followers.',
   },
   {
     name: 'backup-dir',
     kind: 'text',
     own: '0.2.0',
-    help:
-      'Folder, or s3://bucket/prefix, that this member saves its store into by itself; none\n' +
-      'without one.',
+    help: 'Directory or s3://bucket/prefix for automatic backups of this member. Empty: disabled.',
   },
   {
     name: 'backup-interval',
     kind: 'duration',
     own: '0.2.0',
     default: '24h0m0s',
-    help: 'Time from one backup to the next.',
+    help: 'Interval between automatic backups.',
   },
   {
     name: 'backup-log-interval',
     kind: 'duration',
     own: '0.2.0',
     default: '1m0s',
-    help: 'How late the log that is kept behind the backups may be; 0s keeps none.',
+    help: 'Maximum lag of the WAL archive, which allows point-in-time recovery (0s: no archive).',
   },
   {
     name: 'backup-retention',
     kind: 'integer',
     own: '0.2.0',
     default: '7',
-    help: 'How many of its backups the member keeps.',
+    help: 'Number of automatic backups to retain.',
   },
 ] as const satisfies readonly FlagRow[]
 
@@ -142,12 +140,12 @@ export const unsafeFlags = [
     since: '2.3',
     help:
       'Make this member, with its data, the only member of a new cluster.\n' +
-      'The other members of the old one must not run on.',
+      'The other members of the old cluster must not keep running.',
   },
   {
     name: 'unsafe-no-fsync',
     kind: 'boolean',
     since: '3.4',
-    help: 'Do not wait for the disk. A crash of the machine may then lose or spoil data.',
+    help: 'Disable fsync. A crash of the machine can then lose or corrupt data.',
   },
 ] as const satisfies readonly FlagRow[]

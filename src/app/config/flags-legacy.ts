@@ -18,7 +18,7 @@ export const proxyFlags = [
     since: '2.3',
     until: '3.5',
     unit: 'ms',
-    help: 'Milliseconds that a failed endpoint is left alone.',
+    help: 'Time for which a failed endpoint is not used, in milliseconds.',
   },
   {
     name: 'proxy-refresh-interval',
@@ -27,7 +27,7 @@ export const proxyFlags = [
     since: '2.3',
     until: '3.5',
     unit: 'ms',
-    help: 'Milliseconds between two looks at the list of endpoints.',
+    help: 'Interval between refreshes of the endpoint list, in milliseconds.',
   },
   {
     name: 'proxy-dial-timeout',
@@ -36,7 +36,7 @@ export const proxyFlags = [
     since: '2.3',
     until: '3.5',
     unit: 'ms',
-    help: 'Milliseconds that connecting may take.',
+    help: 'Dial timeout in milliseconds.',
   },
   {
     name: 'proxy-write-timeout',
@@ -45,7 +45,7 @@ export const proxyFlags = [
     since: '2.3',
     until: '3.5',
     unit: 'ms',
-    help: 'Milliseconds that a write may take.',
+    help: 'Write timeout in milliseconds.',
   },
   {
     name: 'proxy-read-timeout',
@@ -54,7 +54,7 @@ export const proxyFlags = [
     since: '2.3',
     until: '3.5',
     unit: 'ms',
-    help: 'Milliseconds that a read may take (0: no limit).',
+    help: 'Read timeout in milliseconds (0: no timeout).',
   },
 ] as const satisfies readonly FlagRow[]
 
@@ -132,7 +132,7 @@ export const legacyFlags = [
     until: '3.4',
     variable: 'lenient',
     successor: 'log-level',
-    help: "Levels of single packages of etcd, such as 'etcdserver=WARNING,*=DEBUG'.",
+    help: "Log levels by etcd package, such as 'etcdserver=WARNING,*=DEBUG'.",
   },
   {
     name: 'experimental-v3demo',

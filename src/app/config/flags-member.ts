@@ -7,7 +7,7 @@ export const memberFlags = [
     kind: 'text',
     default: 'default',
     since: '2.3',
-    help: 'Name of this member, as --initial-cluster spells it.',
+    help: 'Name of this member, as used in --initial-cluster.',
   },
   {
     name: 'data-dir',
@@ -31,9 +31,9 @@ export const memberFlags = [
     // Measured: with 10,000, a put takes a member with 20,000 v2 keys 1.7 times as much processor
     // time, and no member needs less memory or starts sooner.
     differs:
-      'etcd 3.6 and 3.7 take one every 10000, to save memory. Here that saves none, and each ' +
-      'snapshot writes all keys of the v2 API. Large entries bring one sooner, after 32 MiB.',
-    help: 'Committed entries after which a snapshot goes to disk.',
+      'etcd 3.6 and 3.7 default to 10000, to save memory. Here that saves no memory, and each ' +
+      'snapshot writes all v2 keys. Large entries trigger a snapshot sooner, after 32 MiB.',
+    help: 'Number of committed entries that triggers a snapshot to disk.',
   },
   {
     name: 'heartbeat-interval',
@@ -41,7 +41,7 @@ export const memberFlags = [
     default: '100',
     since: '2.3',
     unit: 'ms',
-    help: 'Milliseconds between two heartbeats of the leader.',
+    help: "Interval between the leader's heartbeats, in milliseconds.",
   },
   {
     name: 'election-timeout',
@@ -49,21 +49,21 @@ export const memberFlags = [
     default: '1000',
     since: '2.3',
     unit: 'ms',
-    help: 'Milliseconds without a leader after which an election starts.',
+    help: 'Time without contact with a leader before an election starts, in milliseconds.',
   },
   {
     name: 'initial-election-tick-advance',
     kind: 'boolean',
     default: 'true',
     since: '3.4',
-    help: 'Shorten the first wait for a leader after start.',
+    help: 'Shorten the first election timeout after startup.',
   },
   {
     name: 'listen-peer-urls',
     kind: 'urls',
     default: 'http://localhost:2380',
     since: '2.3',
-    help: 'URLs to listen on for other members.',
+    help: 'URLs to listen on for peer traffic.',
   },
   {
     name: 'listen-client-urls',
@@ -83,14 +83,14 @@ export const memberFlags = [
     kind: 'unsigned',
     default: '5',
     since: '2.3',
-    help: 'Snapshot files to keep (0: all).',
+    help: 'Maximum number of snapshot files to retain (0: unlimited).',
   },
   {
     name: 'max-wals',
     kind: 'unsigned',
     default: '5',
     since: '2.3',
-    help: 'Write-ahead log files to keep (0: all).',
+    help: 'Maximum number of WAL files to retain (0: unlimited).',
   },
   {
     name: 'memory-mlock',
@@ -106,9 +106,8 @@ export const memberFlags = [
     own: '0.2.0',
     default: '0',
     help:
-      'Bytes of memory that the process may use (0: the limit of its container). Caches ' +
-      'follow\n' +
-      'it, and near it requests that add data are refused.',
+      "Memory limit of the process in bytes (0: the container's limit). Caches are sized\n" +
+      'accordingly, and requests that add data are rejected near the limit.',
   },
   {
     name: 'client-threads',
@@ -116,8 +115,9 @@ export const memberFlags = [
     own: '0.5.0',
     default: '-1',
     help:
-      'Threads that serve the connections of clients (0: none; -1: none below four processors,\n' +
-      'else up to one for every two, started when there are more than eight connections).',
+      'Number of worker threads for client connections (0: none). -1: none with fewer than ' +
+      'four\n' +
+      'CPU cores, otherwise up to one per two cores, started above eight connections.',
   },
   {
     name: 'quota-backend-bytes',
@@ -126,7 +126,7 @@ export const memberFlags = [
     since: '3.4',
     unit: 'bytes',
     goType: 'int64',
-    help: 'Size of the store at which writes stop with an alarm (0: 2 GiB; negative: no limit).',
+    help: 'Backend size that raises an alarm and stops writes (0: 2 GiB; negative: no limit).',
   },
   {
     name: 'backend-bbolt-freelist-type',
@@ -135,28 +135,28 @@ export const memberFlags = [
     since: '3.5',
     feature: 'bbolt-free-list',
     older: ['experimental-backend-bbolt-freelist-type'],
-    help: 'Free list of a bbolt file: array or map.',
+    help: 'bbolt freelist type: array or map.',
   },
   {
     name: 'backend-batch-interval',
     kind: 'duration',
     default: '0s',
     since: '3.4',
-    help: 'Longest time that changes wait before they are written to the store (0: 100ms).',
+    help: 'Maximum time before pending changes are committed to the backend (0: 100ms).',
   },
   {
     name: 'backend-batch-limit',
     kind: 'integer',
     default: '0',
     since: '3.4',
-    help: 'Most changes that wait before they are written to the store (0: 10000).',
+    help: 'Maximum number of pending changes before a backend commit (0: 10000).',
   },
   {
     name: 'max-txn-ops',
     kind: 'unsigned',
     default: '128',
     since: '3.4',
-    help: 'Most operations in one transaction.',
+    help: 'Maximum number of operations in a transaction.',
   },
   {
     name: 'max-request-bytes',
@@ -164,7 +164,7 @@ export const memberFlags = [
     default: '1572864',
     since: '3.4',
     unit: 'bytes',
-    help: 'Largest request of a client, in bytes.',
+    help: 'Maximum size of a client request, in bytes.',
   },
   {
     name: 'max-concurrent-streams',
@@ -172,28 +172,30 @@ export const memberFlags = [
     default: '4294967295',
     since: '3.4',
     goType: 'uint32',
-    help: 'Calls at a time for a client connection, and for the whole JSON gateway. 0 = no limit.',
+    help:
+      'Maximum concurrent streams per client connection, and for the JSON gateway as a whole\n' +
+      '(0: no limit).',
   },
   {
     name: 'grpc-keepalive-min-time',
     kind: 'duration',
     default: '5s',
     since: '3.4',
-    help: 'Shortest time a client must wait between two pings.',
+    help: 'Minimum interval that a client must leave between keepalive pings.',
   },
   {
     name: 'grpc-keepalive-interval',
     kind: 'duration',
     default: '2h',
     since: '3.4',
-    help: 'Time between two pings of the server on a quiet connection (0: no pings).',
+    help: "Interval between the server's keepalive pings on an idle connection (0: no pings).",
   },
   {
     name: 'grpc-keepalive-timeout',
     kind: 'duration',
     default: '20s',
     since: '3.4',
-    help: 'Time to wait for the answer to a ping before the connection is closed (0: for ever).',
+    help: 'Time to wait for a ping response before closing the connection (0: no timeout).',
   },
   {
     name: 'socket-reuse-port',
@@ -207,7 +209,7 @@ export const memberFlags = [
     kind: 'boolean',
     since: '3.5',
     yaml: ['socket-options', 'reuse-address'],
-    help: 'Set SO_REUSEADDR on listening sockets. It always is set, as by Go.',
+    help: 'Set SO_REUSEADDR on listening sockets. It is always set, as in Go.',
   },
   {
     name: 'enable-grpc-gateway',
@@ -222,7 +224,7 @@ export const memberFlags = [
     kind: 'boolean',
     own: '0.2.0',
     default: 'true',
-    help: 'Serve the console for browsers at /console/, where the v3 API is served as JSON.',
+    help: 'Serve the web console at /console/. Requires --enable-grpc-gateway.',
   },
   {
     name: 'raft-read-timeout',
@@ -230,7 +232,7 @@ export const memberFlags = [
     default: '5s',
     since: '3.5',
     yaml: false,
-    help: 'Silence after which a connection from a peer is dropped (5s at least).',
+    help: 'Read timeout of peer connections (at least 5s).',
   },
   {
     name: 'raft-write-timeout',
@@ -238,13 +240,13 @@ export const memberFlags = [
     default: '5s',
     since: '3.5',
     yaml: false,
-    help: 'Time a write to a peer may take before the connection is dropped (5s at least).',
+    help: 'Write timeout of peer connections (at least 5s).',
   },
   {
     name: 'feature-gates',
     kind: 'gates',
     since: '3.6',
-    help: 'Features to switch: Name=true|false, separated by commas.',
+    help: 'Comma-separated feature gates to enable or disable: Name=true|false.',
   },
   { name: 'config-file', kind: 'text', since: '3.4', yaml: false },
   { name: 'version', kind: 'boolean', since: '2.3', yaml: false },

@@ -6,7 +6,7 @@ export const monitoringFlags = [
     name: 'enable-pprof',
     kind: 'boolean',
     since: '2.3',
-    help: 'Serve profiles in the format of Go under /debug/pprof.',
+    help: "Serve profiles in Go's pprof format under /debug/pprof.",
   },
   {
     name: 'metrics',
@@ -19,7 +19,7 @@ export const monitoringFlags = [
     name: 'listen-metrics-urls',
     kind: 'urls',
     since: '3.4',
-    help: 'Further URLs to listen on for /metrics and the health checks.',
+    help: 'Additional URLs to listen on for /metrics and the health checks.',
   },
 ] as const satisfies readonly FlagRow[]
 
@@ -30,7 +30,7 @@ export const loggingFlags = [
     kind: 'text',
     default: 'zap',
     since: '3.4',
-    help: "Shape of the log; only 'zap', structured, is left.",
+    help: "Logger to use. Only 'zap' (structured logging) is supported.",
   },
   {
     name: 'log-outputs',
@@ -39,27 +39,27 @@ export const loggingFlags = [
     since: '3.4',
     yamlList: true,
     older: ['log-output'],
-    help: "Where the log goes: 'default' or 'stderr', 'stdout', or paths, separated by commas.",
+    help: "Comma-separated log targets: 'default' or 'stderr', 'stdout', or file paths.",
   },
   {
     name: 'log-level',
     kind: 'text',
     default: 'info',
     since: '3.4',
-    help: 'Least severity to log: debug, info, warn, error, panic or fatal.',
+    help: 'Minimum level to log: debug, info, warn, error, panic or fatal.',
   },
   {
     name: 'log-format',
     kind: 'text',
     default: 'json',
     since: '3.6',
-    help: "Form of a log line: 'json' or 'console'.",
+    help: "Log format: 'json' or 'console'.",
   },
   {
     name: 'enable-log-rotation',
     kind: 'boolean',
     since: '3.5',
-    help: 'Rotate the one file that --log-outputs names.',
+    help: 'Rotate the log file. --log-outputs must name exactly one file.',
   },
   {
     name: 'log-rotation-config-json',
@@ -67,7 +67,7 @@ export const loggingFlags = [
     default:
       '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
     since: '3.5',
-    help: 'Rules of log rotation: megabytes, days, files, local time, compression.',
+    help: 'Log rotation settings: size in megabytes, age in days, file count, local time, gzip.',
   },
   {
     name: 'warning-unary-request-duration',
@@ -75,7 +75,7 @@ export const loggingFlags = [
     default: '300ms',
     since: '3.6',
     older: ['experimental-warning-unary-request-duration'],
-    help: 'Time after which a unary request is logged as slow.',
+    help: 'Log a warning when a unary request takes longer than this.',
   },
 ] as const satisfies readonly FlagRow[]
 
@@ -117,6 +117,6 @@ export const tracingFlags = [
     default: '0',
     since: '3.6',
     older: ['experimental-distributed-tracing-sampling-rate'],
-    help: 'Traces to take out of a million requests.',
+    help: 'Number of requests to sample per million.',
   },
 ] as const satisfies readonly FlagRow[]

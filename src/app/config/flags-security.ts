@@ -21,21 +21,21 @@ export const securityFlags = [
     kind: 'boolean',
     since: '2.3',
     yaml: ['client-transport-security', 'client-cert-auth'],
-    help: 'Demand a trusted certificate from clients.',
+    help: 'Require clients to present a trusted certificate.',
   },
   {
     name: 'client-cert-file',
     kind: 'text',
     since: '3.5',
     yaml: ['client-transport-security', 'client-cert-file'],
-    help: 'Certificate this member shows as a client of itself. Empty: --cert-file.',
+    help: 'Certificate that this member presents when it connects to itself. Empty: --cert-file.',
   },
   {
     name: 'client-key-file',
     kind: 'text',
     since: '3.5',
     yaml: ['client-transport-security', 'client-key-file'],
-    help: 'Key to --client-cert-file. Empty: --key-file.',
+    help: 'Key file for --client-cert-file. Empty: --key-file.',
   },
   {
     name: 'client-crl-file',
@@ -49,29 +49,29 @@ export const securityFlags = [
     kind: 'list',
     own: '0.4.0',
     yaml: ['client-transport-security', 'allowed-cn'],
-    differs: 'etcd has the key of the file, and no flag for it.',
-    help: 'Common names of which a client certificate must carry one.',
+    differs: 'etcd has this setting only in the configuration file.',
+    help: 'Allowed common names (CN) of client certificates.',
   },
   {
     name: 'client-cert-allowed-hostname',
     kind: 'list',
     since: '3.4',
     yaml: ['client-transport-security', 'allowed-hostname'],
-    help: 'Host names of which a client certificate must carry one.',
+    help: 'Allowed host names of client certificates.',
   },
   {
     name: 'trusted-ca-file',
     kind: 'text',
     since: '2.3',
     yaml: ['client-transport-security', 'trusted-ca-file'],
-    help: 'File with the certificate authorities that sign client certificates.',
+    help: 'Trusted CA file for client certificates.',
   },
   {
     name: 'auto-tls',
     kind: 'boolean',
     since: '3.4',
     yaml: ['client-transport-security', 'auto-tls'],
-    help: 'Serve clients over TLS with a certificate made at start.',
+    help: 'Use TLS for clients, with a self-signed certificate generated at startup.',
   },
   {
     name: 'peer-cert-file',
@@ -92,56 +92,56 @@ export const securityFlags = [
     kind: 'boolean',
     since: '2.3',
     yaml: ['peer-transport-security', 'client-cert-auth'],
-    help: 'Demand a trusted certificate from peers.',
+    help: 'Require peers to present a trusted certificate.',
   },
   {
     name: 'peer-client-cert-file',
     kind: 'text',
     since: '3.5',
     yaml: ['peer-transport-security', 'client-cert-file'],
-    help: 'Certificate this member shows to peers. Empty: --peer-cert-file.',
+    help: 'Client certificate that this member presents to peers. Empty: --peer-cert-file.',
   },
   {
     name: 'peer-client-key-file',
     kind: 'text',
     since: '3.5',
     yaml: ['peer-transport-security', 'client-key-file'],
-    help: 'Key to --peer-client-cert-file. Empty: --peer-key-file.',
+    help: 'Key file for --peer-client-cert-file. Empty: --peer-key-file.',
   },
   {
     name: 'peer-trusted-ca-file',
     kind: 'text',
     since: '2.3',
     yaml: ['peer-transport-security', 'trusted-ca-file'],
-    help: 'File with the certificate authorities that sign peer certificates.',
+    help: 'Trusted CA file for peer certificates.',
   },
   {
     name: 'peer-cert-allowed-cn',
     kind: 'list',
     since: '3.4',
     yaml: ['peer-transport-security', 'allowed-cn'],
-    help: 'Common names of which a peer certificate must carry one.',
+    help: 'Allowed common names (CN) of peer certificates.',
   },
   {
     name: 'peer-cert-allowed-hostname',
     kind: 'list',
     since: '3.4',
     yaml: ['peer-transport-security', 'allowed-hostname'],
-    help: 'Host names of which a peer certificate must carry one.',
+    help: 'Allowed host names of peer certificates.',
   },
   {
     name: 'peer-auto-tls',
     kind: 'boolean',
     since: '3.4',
     yaml: ['peer-transport-security', 'auto-tls'],
-    help: 'Talk to peers over TLS with a certificate made at start.',
+    help: 'Use TLS between peers, with a self-signed certificate generated at startup.',
   },
   {
     name: 'self-signed-cert-validity',
     kind: 'unsigned',
     default: '1',
     since: '3.5',
-    help: 'Years that certificates of --auto-tls and --peer-auto-tls are valid (at most 7000).',
+    help: 'Validity of --auto-tls and --peer-auto-tls certificates, in years (at most 7000).',
   },
   {
     name: 'peer-crl-file',
@@ -156,41 +156,41 @@ export const securityFlags = [
     own: '0.2.0',
     default: '0s',
     help:
-      'How often the certificates of open connections are judged again.\n' +
-      'Those that expired or were revoked since are closed. 0: never, as etcd.',
+      'Interval at which the certificates of open connections are verified again. Connections\n' +
+      'with an expired or revoked certificate are closed (0: never, as in etcd).',
   },
   {
     name: 'cipher-suites',
     kind: 'list',
     since: '3.4',
-    help: "TLS 1.2 cipher suites to offer, by Go's names. Empty: a safe choice.",
+    help: 'TLS 1.2 cipher suites to allow, by their Go names. Empty: secure defaults.',
   },
   {
     name: 'cors',
     kind: 'origins',
     default: '*',
     since: '2.3',
-    help: 'Origins from which browsers may call the HTTP API (*: all).',
+    help: 'Allowed CORS origins for the HTTP API (*: all).',
   },
   {
     name: 'host-whitelist',
     kind: 'set',
     default: '*',
     since: '3.4',
-    help: 'Host names that plain HTTP requests may be addressed to (*: all).',
+    help: 'Allowed Host header values in plaintext HTTP requests (*: all).',
   },
   {
     name: 'tls-min-version',
     kind: 'text',
     default: 'TLS1.2',
     since: '3.5',
-    help: 'Lowest TLS version: TLS1.2 or TLS1.3.',
+    help: 'Minimum TLS version: TLS1.2 or TLS1.3.',
   },
   {
     name: 'tls-max-version',
     kind: 'text',
     since: '3.5',
-    help: 'Highest TLS version: TLS1.2 or TLS1.3. Empty: the highest there is.',
+    help: 'Maximum TLS version: TLS1.2 or TLS1.3. Empty: the highest supported.',
   },
 ] as const satisfies readonly FlagRow[]
 
@@ -201,7 +201,7 @@ export const authFlags = [
     kind: 'text',
     default: 'simple',
     since: '3.4',
-    help: "Kind of authentication token and its options: 'simple', or 'jwt,...'.",
+    help: "Authentication token type and options: 'simple', or 'jwt,...'.",
   },
   {
     name: 'bcrypt-cost',
@@ -217,7 +217,7 @@ export const authFlags = [
     since: '3.4',
     unit: 's',
     goType: 'uint',
-    help: 'Seconds that an unused simple token stays valid.',
+    help: 'Time for which an unused simple token stays valid, in seconds.',
   },
   {
     name: 'auth-failure-delay',
@@ -225,14 +225,14 @@ export const authFlags = [
     own: '0.2.0',
     default: '100ms',
     help:
-      'How long a user waits after five wrong passwords from one address.\n' +
-      'Each further one doubles it, up to 5s. 0: never, as etcd.',
+      'Login delay for a user after five wrong passwords from one address.\n' +
+      'Each further failure doubles it, up to 5s (0: no delay, as in etcd).',
   },
   {
     name: 'audit-log',
     kind: 'text',
     own: '0.2.0',
-    help: "File, or 'stderr', that gets a line for each call of a client. Empty: none.",
+    help: "Audit log file, or 'stderr', with one line per client request. Empty: disabled.",
   },
   {
     name: 'audit-log-level',
@@ -240,7 +240,7 @@ export const authFlags = [
     own: '0.2.0',
     default: 'write',
     choices: ['none', 'write', 'all', 'denied'],
-    help: "Calls that --audit-log gets. 'write': changes and refusals.",
+    help: "Requests to record in --audit-log. 'write': writes and denied requests.",
   },
   {
     name: 'audit-log-on-failure',
@@ -248,6 +248,8 @@ export const authFlags = [
     own: '0.2.0',
     default: 'drop',
     choices: ['drop', 'block'],
-    help: 'When the audit log cannot be written: lose and count its lines, or refuse calls.',
+    help:
+      "If the audit log cannot be written: 'drop' and count records, or 'block' to reject " +
+      'requests.',
   },
 ] as const satisfies readonly FlagRow[]

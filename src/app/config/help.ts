@@ -20,13 +20,13 @@ export const usageText = `Usage:
     Read all settings from this YAML file. Other flags and environment variables are then ignored.
 
   etcd gateway start
-    Run a TCP forwarder in front of etcd servers.
+    Run a TCP proxy for an etcd cluster.
 
   etcd grpc-proxy start
-    Run a proxy of the v3 API in front of etcd servers.
+    Run a v3 API (gRPC) proxy for an etcd cluster.
 
   etcd discovery serve
-    Run a discovery service, at which members of new clusters find each other.
+    Run a discovery service for bootstrapping new clusters.
 
   etcd migrate-v2
     Copy the keys of the v2 API to the v3 API.
@@ -41,7 +41,7 @@ export function shownDefault(flag: FlagDefinition): string {
 function remark(flag: FlagDefinition): string {
   const shortfall = shortfallOf(flag.feature)
   if (shortfall === undefined) return ''
-  const effect = shortfall.effect === 'warns' ? 'Without effect, with a warning' : 'Refused'
+  const effect = shortfall.effect === 'warns' ? 'Ignored with a warning' : 'Rejected'
   return `\n${effect}: ${shortfall.why}.`
 }
 
@@ -62,7 +62,7 @@ export function flagsText(): string {
       if (flag.kind === 'gates') parts.push(...gateLines)
     }
   }
-  parts.push('', 'Older names, which work on:')
+  parts.push('', 'Older flag names, which still work:')
   for (const flag of olderFlags) {
     // A second spelling is for files that have it.
     if ((flag.older?.[0] ?? flag.name) === flag.name)

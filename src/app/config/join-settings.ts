@@ -44,12 +44,11 @@ export function joinProblem(settings: Settings): string | undefined {
   const config = joinConfig(settings)
   if (config === undefined) return undefined
   const other = OTHER_WAYS.find((name) => settings.get(name) !== '')
-  if (other !== undefined)
-    return `--join and --${other} are two ways to begin a member: leave one of them out`
+  if (other !== undefined) return `--join and --${other} are mutually exclusive: remove one of them`
   if (settings.isGiven('initial-cluster-state') && settings.get('initial-cluster-state') === 'new')
-    return '--join is for a cluster that runs: leave out --initial-cluster-state=new'
+    return '--join requires a running cluster: remove --initial-cluster-state=new'
   if (settings.get('proxy') !== 'off')
-    return '--join makes a member, --proxy a proxy: leave one out'
+    return '--join and --proxy are mutually exclusive: remove one of them'
   for (const url of config.urls) {
     try {
       parseEndpoint(url)
@@ -63,7 +62,7 @@ export function joinProblem(settings: Settings): string | undefined {
 function credentialsProblem({ token, user, password }: JoinConfig): string | undefined {
   if (token !== '' && user !== '') return 'give --join-token or --join-user, not both'
   if (token !== '' && readInviteToken(token) === undefined)
-    return "--join-token is no token of 'etcdctl member invite': part of it may be missing"
+    return "--join-token is not a valid token from 'etcdctl member invite': it may be truncated"
   if ((user === '') !== (password === '')) return '--join-user and --join-password must both be set'
   return undefined
 }

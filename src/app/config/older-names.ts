@@ -45,5 +45,9 @@ export function adoptOlderNames(settings: Settings): readonly Notice[] | string 
     const value = older.gate === undefined ? '' : `=${settings.valueOf(older)}`
     return `--${older.name}: use ${newerName(older)}${value}`
   })
-  return [notice('warn', 'settings have newer names, and etcd 3.7 knows no others', { names })]
+  return [
+    notice('warn', 'deprecated flag names are in use; etcd 3.7 only accepts the new names', {
+      names,
+    }),
+  ]
 }

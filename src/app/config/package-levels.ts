@@ -71,5 +71,5 @@ export function packageLevelNotices(settings: Settings): readonly Notice[] {
   )
   if (strangers.length === 0) return []
   const fields = { flag, unknown: strangers, known: [...logPackages].sort() }
-  return [notice('warn', 'no log line here is of these packages', fields)]
+  return [notice('warn', 'ignoring log levels of unknown packages', fields)]
 }

@@ -12,12 +12,12 @@ const withScheme = (address: string): string | undefined =>
     ? 'write NAME=URL, such as default=http://localhost:2380'
     : address.includes('://')
       ? undefined
-      : `a URL has its scheme in front: http://${address}`
+      : `add a scheme to the URL: http://${address}`
 
 function takenPort(place: string, port: string): string {
   const holder = portHolder(Number(port))
   const who = holder === undefined ? 'another process' : holder
-  return `${place}:${port} is taken by ${who}: end it, or choose another port`
+  return `${place}:${port} is in use by ${who}: stop that process, or choose another port`
 }
 
 /** Dashes that text processors make of `--`. */
@@ -25,33 +25,35 @@ const ODD_DASH = /^[\u2010-\u2015\u2212]+/
 
 function strayWord(word: string): string {
   if (ODD_DASH.test(word)) {
-    return `the dash in front is no minus sign: type --${word.replace(ODD_DASH, '')}`
+    return `the leading dash is not an ASCII hyphen: type --${word.replace(ODD_DASH, '')}`
   }
-  return 'each flag begins with --, and a text with blanks stands in quotes'
+  return 'flags start with --, and values that contain spaces must be quoted'
 }
 
 /** By the text of the error. */
 const HINTS: readonly (readonly [RegExp, Hint])[] = [
   [/parse "([^"]*)": first path segment in URL cannot contain colon/, withScheme],
   [/URL scheme must be http, https, unix, or unixs: (.*)$/, withScheme],
-  [/URL address does not have the form "host:port": (.*)$/, (url) => `name the port: ${url}:2379`],
+  [/URL address does not have the form "host:port": (.*)$/, (url) => `add a port: ${url}:2379`],
   [/URL must not contain a path: (https?:\/\/[^/]+)/, (url) => `write ${url}`],
   [
     /^expected IP in URL for binding/,
-    () => 'listen on an address of this machine or on 0.0.0.0; names are for the advertised URLs',
+    () =>
+      'listen on an IP address of this machine or on 0.0.0.0; use host names in the advertised ' +
+      'URLs',
   ],
   [/^listen tcp (.*):(\d+): bind: address already in use/, takenPort],
   [
     /^listen tcp (.*):\d+: bind: cannot assign requested address/,
-    (host) => `this machine has no address ${host}: 0.0.0.0 stands for all that it has`,
+    (host) => `this machine has no address ${host}: use 0.0.0.0 to listen on all interfaces`,
   ],
   [/^"(.*)" is not a valid flag$/, strayWord],
   [
     /^couldn't find local name "(.*)" in the initial cluster configuration/,
     (name) => `--name is ${name || 'empty'}: --initial-cluster must have this name too`,
   ],
-  [/^--logger=capnslog is removed/, () => 'leave --logger out: zap is the only one'],
-  [/^unrecognized level: /, () => `it can be ${LOG_LEVELS.join(', ')}`],
+  [/^--logger=capnslog is removed/, () => 'remove --logger: only zap is supported'],
+  [/^unrecognized level: /, () => `valid values: ${LOG_LEVELS.join(', ')}`],
   [/time: missing unit in duration "([\d.]+)"/, (text) => `write ${text}s, ${text}m or ${text}h`],
   [/time: unknown unit "d" in duration "(\d+)d"/, (days) => `write ${Number(days) * 24}h`],
 ]
@@ -62,7 +64,7 @@ const REFUSED = /^invalid (?:boolean )?value "(.*?)" for (?:flag )?-?([\w.-]+): 
 function valueHint(flag: FlagDefinition, text: string): string | undefined {
   switch (flag.kind) {
     case 'boolean':
-      return 'it can be true or false'
+      return 'valid values: true, false'
     case 'integer':
     case 'unsigned':
     case 'uint32':
@@ -71,9 +73,11 @@ function valueHint(flag: FlagDefinition, text: string): string | undefined {
       if (/^\d+$/.test(text)) return `write ${text}s or ${text}ms`
       return /^\d+d$/.test(text) ? `write ${Number.parseInt(text, 10) * 24}h` : 'write it as 1m30s'
     case 'urls':
-      return /^,|,,|,$/.test(text) ? 'a comma has no URL beside it' : undefined
+      return /^,|,,|,$/.test(text)
+        ? 'the list has an empty item: remove the extra comma'
+        : undefined
     case 'choice':
-      return `it can be ${(flag.choices ?? []).join(', ')}`
+      return `valid values: ${(flag.choices ?? []).join(', ')}`
     default:
       return undefined
   }

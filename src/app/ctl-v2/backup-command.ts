@@ -2,8 +2,7 @@ import { switchFlag, textFlag } from '../command-line/flag.js'
 import { orRefuse, type V2Command, type V2Session } from './command.js'
 
 const V2_ONLY =
-  'the backup has the keys of the v2 API only; those of the v3 API are kept with --with-v3, for ' +
-  'which the member must not run'
+  'the backup contains only v2 keys; to include v3 keys, stop the member and use --with-v3'
 
 /** The same backup as that of `etcdutl`. */
 async function backup({ values, console }: V2Session): Promise<void> {

@@ -2,19 +2,16 @@
 const CURES: readonly (readonly [part: RegExp, cure: string])[] = [
   [
     /HTTP request to an HTTPS server|^unexpected status code 400/,
-    'The endpoint speaks TLS: write https:// in front of it, and --ca-file=FILE.',
+    'The endpoint uses TLS: use https:// and pass --ca-file=FILE.',
   ],
-  [
-    /first record does not look like a TLS/,
-    'The endpoint speaks no TLS: write http:// in front of it.',
-  ],
+  [/first record does not look like a TLS/, 'The endpoint does not use TLS: use http://.'],
   [
     /self-signed certificate|unable to (?:get|verify)/,
-    'The authority of its certificate is not known here: --ca-file=FILE names it.',
+    "The server's certificate is signed by an unknown CA: pass --ca-file=FILE.",
   ],
   [
     /^client: response is invalid json|^unexpected status code 404/,
-    'etcd 3.4 and 3.5 have the v2 API with --enable-v2 only, later ones not at all. ' +
+    'etcd 3.4 and 3.5 serve the v2 API only with --enable-v2, and later versions not at all. ' +
       '`ETCDCTL_API=3 etcdctl help` shows the commands of the v3 API.',
   ],
 ]

@@ -12,29 +12,30 @@ const DISTANCE_MAX = 2
 type Remedies = readonly (readonly [part: RegExp, remedy: string])[]
 
 /** A serializable list of members needs no leader. */
-const ABSENT = '`etcdctl member list --consistency=s` names all: start those that are missing.'
+const ABSENT =
+  'List the members with `etcdctl member list --consistency=s`, and start those that are down.'
 
 /** Hints for errors that every command would get, by a part of the error's text. */
 const CURES: Remedies = [
-  [/user name is empty/, 'The cluster wants to know who asks: --user NAME[:PASSWORD].'],
-  [/no leader/, `Too few members are up to decide. ${ABSENT}`],
+  [/user name is empty/, 'Authentication is enabled: pass --user NAME[:PASSWORD].'],
+  [/no leader/, `The cluster has no quorum. ${ABSENT}`],
 ]
 
 /** Hints for people, by a part of the error's text. */
 const REMEDIES: Remedies = [
-  [/permission denied/, '`etcdctl user get NAME --detail` shows what a user may do.'],
+  [/permission denied/, "`etcdctl user get NAME --detail` shows a user's permissions."],
   [
     /database space exceeded/,
-    'Make room with `etcdctl compaction REVISION` and `etcdctl defrag`, then `etcdctl alarm ' +
-      'disarm`.',
+    'Free space with `etcdctl compaction REVISION` and `etcdctl defrag`, then run `etcdctl ' +
+      'alarm disarm`.',
   ],
+  [/revision has been compacted/, 'Request a later revision, or omit --rev.'],
+  [/future revision/, '`etcdctl endpoint status -w json` shows the current revision.'],
+  [/root user does not exist/, 'Create it with `etcdctl user add root`.'],
   [
-    /revision has been compacted/,
-    'Older revisions are gone: ask for a later one, or leave out --rev.',
+    /too many requests|request is too large/,
+    'The request exceeds a server limit; see the flags in `etcd --help`.',
   ],
-  [/future revision/, '`etcdctl endpoint status -w json` shows the revision that the cluster has.'],
-  [/root user does not exist/, '`etcdctl user add root` makes it.'],
-  [/too many requests|request is too large/, 'The limits of a member are in its flags.'],
 ]
 
 /** The last failed attempt to reach a member, which etcd's error texts leave out. */
@@ -55,31 +56,34 @@ function connectionCure({ attempt, endpoints }: Reached): string | undefined {
   const where = endpoints.join(', ')
   const refusal = /connection refused|no such file/.exec(attempt)?.[0]
   if (refusal !== undefined) {
-    const others = '`etcd` starts one here; --endpoints names others.'
+    const others = 'Start one with `etcd`, or select another with --endpoints.'
     return `No member listens at ${where} (${refusal}). ${others}`
   }
   if (/error reading server preface/.test(attempt)) {
     const secure = `--endpoints=${withScheme('https', endpoints)} --cacert=FILE`
-    return `${where} hangs up on plain text. If it speaks TLS, use https: ${secure}`
+    return `${where} closed the plaintext connection. If it uses TLS, use https: ${secure}`
   }
   if (/does not look like a TLS handshake/.test(attempt)) {
-    return `${where} speaks no TLS, use http: --endpoints=${withScheme('http', endpoints)}`
+    return `${where} does not use TLS, use http: --endpoints=${withScheme('http', endpoints)}`
   }
   if (/unknown authority/.test(attempt)) {
-    return `The certificate of ${where} is of an authority that is not known here: --cacert=FILE`
+    return `The certificate of ${where} is signed by an unknown CA: pass --cacert=FILE`
   }
   if (/legacy Common Name|certificate is (?:not )?valid for|any IP SANs/.test(attempt)) {
-    const cure = 'ask for a name that it has, or make it one with subjectAltName'
-    return `The certificate of ${where} does not name that endpoint: ${cure}.`
+    const cure = 'connect with a name that it lists, or reissue it with a matching subjectAltName'
+    return `The certificate of ${where} is not valid for that endpoint: ${cure}.`
   }
   if (/proxy \S+, asked for/.test(attempt)) {
-    return `HTTPS_PROXY sends us through a proxy. NO_PROXY=HOST,... names what is reached directly.`
+    return 'HTTPS_PROXY routes the connection through a proxy. To bypass it, set NO_PROXY=HOST,...'
   }
   if (/desc = context deadline exceeded$/.test(attempt)) {
-    return `${where} is there and did not answer in time, as without a leader. ${ABSENT}`
+    return (
+      `${where} accepted the connection but did not respond in time; the cluster may have no ` +
+      `leader. ${ABSENT}`
+    )
   }
   if (/certificate required|bad certificate/.test(attempt)) {
-    return `${where} wants a certificate of yours: --cert=FILE --key=FILE`
+    return `${where} requires a client certificate: pass --cert=FILE --key=FILE`
   }
   return undefined
 }
@@ -95,7 +99,7 @@ export function remedyFor(message: string, reached: Reached): string | undefined
   const { attempt, endpoints } = reached
   const where = endpoints.join(', ')
   if (/handshake|certificate/.test(attempt)) {
-    return `${where} and this client do not agree on TLS: ${attempt.replace(/^.*desc = /, '')}`
+    return `The TLS handshake with ${where} failed: ${attempt.replace(/^.*desc = /, '')}`
   }
   return attempt === '' ? undefined : `The last attempt at ${where} failed: ${attempt}`
 }

@@ -47,7 +47,7 @@ export function memberPage(
       const certificateEndMs = certificateEnd(response)
       response.setEncoding('utf8').on('data', (piece: string) => {
         text += piece
-        if (text.length > TEXT_MAX) asked.destroy(new Error('the page is too long'))
+        if (text.length > TEXT_MAX) asked.destroy(new Error('the response is too large'))
       })
       response.on('end', () => resolve({ text, status, dateMs, certificateEndMs }))
       response.on('error', reject)

@@ -35,7 +35,7 @@ export function rightWords(message: string): string | undefined {
   const flag = /^unknown (?:flag: --|shorthand flag: '.' in -)([\w-]+)/.exec(message)?.[1] ?? ''
   const flagHere = FLAGS.get(flag)
   if (flagHere !== undefined) {
-    return `The v3 API's commands have ${flagHere} for it; ETCDCTL_API=2 runs those of the v2 API.`
+    return `The v3 equivalent is ${flagHere}. For the v2 commands, set ETCDCTL_API=2.`
   }
   // The v2 API's commands took one dash too, and etcd itself does.
   if (/^unknown shorthand/.test(message) && flag.length > 2) {
@@ -47,5 +47,5 @@ export function rightWords(message: string): string | undefined {
     return `ETCDCTL_API=2 has ${command}; with ETCDCTL_API=3 it is ${commandHere}.`
   }
   const count = /time: missing unit in duration "([\d.]+)"/.exec(message)?.[1]
-  return count === undefined ? undefined : `Name the unit, as in ${count}s for seconds.`
+  return count === undefined ? undefined : `Add a unit, as in ${count}s for seconds.`
 }

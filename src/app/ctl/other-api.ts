@@ -52,7 +52,7 @@ export async function hintAtV2(session: Session, wanted: Wanted): Promise<void> 
   // The command has printed its answer: a hint that fails is left out.
   const words = await v2Words(await session.settings(), wanted).catch(() => undefined)
   if (words !== undefined) {
-    console.err(`The v2 API has something here: ETCDCTL_API=2 etcdctl ${words}\n`)
+    console.err(`The v2 API has matching data: ETCDCTL_API=2 etcdctl ${words}\n`)
   }
 }
 
@@ -82,7 +82,7 @@ export async function hintAtV3(settings: ClientOptions, key: string): Promise<st
     const [first] = kvs
     if (first === undefined) return ''
     const words = textFromBytes(first.key) === key ? key : `--prefix ${key || '""'}`
-    return `The v3 API has something here: ETCDCTL_API=3 etcdctl get ${words}\n`
+    return `The v3 API has matching data: ETCDCTL_API=3 etcdctl get ${words}\n`
   } catch {
     return ''
   } finally {

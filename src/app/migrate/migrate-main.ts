@@ -109,7 +109,7 @@ async function copy(parts: MigrationParts): Promise<void> {
   printAltered(sum.altered)
   if (parts.options.follows) await follow(migration, sum)
   else if (!sum.isCaughtUp) {
-    throw new Error('the source changes faster than it is copied; go on with --follow')
+    throw new Error('the source changes faster than it is copied; continue with --follow')
   }
 }
 

@@ -46,7 +46,8 @@ function urlsOf(flag: string, given: string): readonly string[] {
     const whole = text.includes('://') ? text : `http://${text}`
     const url = URL.canParse(whole) ? new URL(whole) : undefined
     const isFit = url !== undefined && /^https?:$/.test(url.protocol) && url.pathname === '/'
-    if (!isFit) throw new UsageEnd(`--${flag}: "${text}" is no http or https URL`, USAGE_EXIT_CODE)
+    if (!isFit)
+      throw new UsageEnd(`--${flag}: "${text}" is not an http or https URL`, USAGE_EXIT_CODE)
     return url.origin
   })
 }
@@ -54,7 +55,7 @@ function urlsOf(flag: string, given: string): readonly string[] {
 function prefixOf(given: string): string {
   const parts = given.split('/').filter((part) => part !== '')
   if (parts.includes('.') || parts.includes('..')) {
-    throw new UsageEnd(`--prefix: "${given}" is no path of a key`, USAGE_EXIT_CODE)
+    throw new UsageEnd(`--prefix: "${given}" is not a valid key path`, USAGE_EXIT_CODE)
   }
   return `/${parts.join('/')}`
 }
@@ -75,24 +76,25 @@ export const migrateCommand: Command<true> = {
   flags: [
     textFlag('from', 'client `URLS` of members that serve the v2 API'),
     textFlag('to', 'client `URLS` of members that serve the v3 API; may be the same members'),
-    textFlag('prefix', 'what of the v2 tree to copy', '/'),
-    switchFlag('strip', 'leave the prefix out of the v3 keys'),
-    switchFlag('dry-run', 'show what would be done, and do nothing'),
-    textFlag('state', 'keep in `FILE` what was done, and go on from there after an interruption'),
-    switchFlag('follow', 'go on copying changes until interrupted'),
+    textFlag('prefix', 'v2 path to copy', '/'),
+    switchFlag('strip', 'remove the prefix from the v3 keys'),
+    switchFlag('dry-run', 'show what would be copied, without writing anything'),
+    textFlag('state', 'record progress in `FILE`, and resume from it after an interruption'),
+    switchFlag('follow', 'keep copying changes until interrupted'),
     switchFlag(
       'users',
-      'print commands that make the v2 users and roles in v3; copies nothing, and needs no --to',
+      'print commands that create the v2 users and roles in v3; copies nothing, and needs no ' +
+        '--to',
     ),
     switchFlag(
       'overwrite',
-      'write though the target has keys there that this migration did not write',
+      'write even if the target has keys under the prefix that this migration did not write',
     ),
-    textFlag('cacert', '`FILE` with the authorities of both sides, PEM'),
-    textFlag('cert', '`FILE` with the certificate to show to both sides, PEM'),
-    textFlag('key', '`FILE` with its key, PEM'),
-    textFlag('from-user', '`NAME:PASSWORD` for the side that is read'),
-    textFlag('to-user', '`NAME:PASSWORD` for the side that is written'),
+    textFlag('cacert', 'CA `FILE` for source and target, PEM'),
+    textFlag('cert', 'client certificate `FILE` for source and target, PEM'),
+    textFlag('key', 'client key `FILE`, PEM'),
+    textFlag('from-user', '`NAME:PASSWORD` for the source cluster'),
+    textFlag('to-user', '`NAME:PASSWORD` for the target cluster'),
   ],
 }
 
@@ -113,7 +115,7 @@ export function parseMigrateOptions(argv: readonly string[]): MigrateOptions {
   }
   const [cacert, cert, key] = [given('cacert'), given('cert'), given('key')]
   if ((cert === undefined) !== (key === undefined)) {
-    throw new UsageEnd('--cert and --key go together', USAGE_EXIT_CODE)
+    throw new UsageEnd('--cert and --key must be given together', USAGE_EXIT_CODE)
   }
   const tls = {
     ...(cacert === undefined ? {} : { ca: readPath(cacert) }),

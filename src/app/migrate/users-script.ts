@@ -50,7 +50,8 @@ export function* usersScript({ roles, users }: V2Users, cut: string): Generator<
   for (const role of roles) {
     if (role.role === ROOT) continue
     if (role.role === GUEST) {
-      yield '# There is no role guest in v3: with authentication on, keys are for users only.'
+      yield '# There is no role guest in v3: with authentication enabled, only users can access ' +
+        'keys.'
       continue
     }
     yield command('role add', role.role)

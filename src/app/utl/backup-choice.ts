@@ -101,11 +101,11 @@ export async function chooseLines(
     new Set(lines.map(({ member }) => member)),
   ].some(({ size }) => size === 1)
   const problem = isOne
-    ? 'a history that went on in two ways, as copies of a data directory do, or one put back'
-    : 'backups that may be of different clusters'
+    ? 'a forked timeline, as caused by copying or rolling back a data directory'
+    : 'backups that may be from different clusters'
   const choices = choicesAmong(
     clusters.flatMap(([first]) => first ?? []),
     location,
   )
-  throw new CommandFailure(`${location} has ${problem}: name one of them${choices}`)
+  throw new CommandFailure(`${location} has ${problem}: specify one of them${choices}`)
 }

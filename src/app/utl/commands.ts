@@ -73,8 +73,8 @@ const restoreFlags: readonly Flag[] = [
   },
   text(
     'to-time',
-    'Restore everything as it was at this time, such as 2026-03-01T12:00:00Z, ' +
-      'from the backups of a member',
+    "Restore the state at this time, such as 2026-03-01T12:00:00Z, from a member's automatic " +
+      'backups',
   ),
 ]
 
@@ -145,22 +145,19 @@ const check: Command<Run> = {
 
 const exportCommand: Command<Run> = {
   use: 'export <data-dir> --to {output dir}',
-  short: 'Writes a data directory that etcd starts from, out of one of this project',
+  short: "Converts a data directory of this project to etcd's format",
   long:
-    'Writes a data directory that etcd starts from, out of one of this project: the same member\n' +
-    'of the same cluster, with its log, keys, revisions, leases and users. The member must not\n' +
-    'run. The directory stays as it is.\n',
+    "Converts a data directory of this project to etcd's format. The result is the same " +
+    'member\n' +
+    'of the same cluster, with its WAL, keys, revisions, leases and users. The member must be\n' +
+    'stopped. The source directory is not modified.\n',
   flags: [
     text('to', 'Path to the output data directory', { isRequired: true }),
     text('wal-dir', 'Path to the WAL directory (use the data directory if none given)'),
     text('to-wal-dir', 'Path to the output WAL directory (use --to if none given)'),
-    text(
-      'etcd-version',
-      `The version of etcd that will start on it (${ETCD_VERSIONS.join(', ')})`,
-      {
-        default: '3.5',
-      },
-    ),
+    text('etcd-version', `Version of etcd that will use the output (${ETCD_VERSIONS.join(', ')})`, {
+      default: '3.5',
+    }),
   ],
   run: async (read, tools) => (await import('./run-directory.js')).exportTo(read, tools),
 }
@@ -189,7 +186,7 @@ const migrate: Command<Run> = {
 
 const verify: Command<Run> = {
   use: 'verify',
-  short: 'Checks log, snapshots and store of a data directory',
+  short: 'Verifies the WAL, snapshots and backend of a data directory',
   flags: [
     requiredDir('Required. A data directory not in use by etcd.'),
     text('wal-dir', 'Optional. A dedicated WAL directory.'),
@@ -199,21 +196,22 @@ const verify: Command<Run> = {
 
 const inspect: Command<Run> = {
   use: 'inspect <filename or data-dir>',
-  short: 'Shows what takes the space in a store',
+  short: 'Shows the space usage of a snapshot or data directory',
   long:
-    'Shows what takes the space in a snapshot or data directory: by prefix, by resource and\n' +
-    'namespace of Kubernetes, by size, the largest keys, those with the most revisions, deleted\n' +
-    'keys and leases.\n',
+    'Shows the space usage of a snapshot or data directory by prefix, by Kubernetes resource ' +
+    'and\n' +
+    'namespace, and by size. Also lists the largest keys, the keys with the most revisions,\n' +
+    'deleted keys and leases.\n',
   flags: [
-    text('against', 'An earlier snapshot or data directory: shows what changed since'),
-    text('html', 'Write a page with charts to this file, in place of the tables'),
+    text('against', 'An earlier snapshot or data directory to compare with'),
+    text('html', 'Write an HTML report with charts to this file instead of printing tables'),
     {
       name: 'depth',
       type: 'uint',
       default: '2',
-      help: 'How many parts of a path make a prefix: /registry/pods/ has two',
+      help: 'Number of path segments in a prefix: /registry/pods/ has two',
     },
-    { name: 'top', type: 'uint', default: '10', help: 'How many lines a list has at most' },
+    { name: 'top', type: 'uint', default: '10', help: 'Maximum number of rows per table' },
   ],
   run: async (read, tools) => (await import('./run-inspect.js')).inspect(read, tools),
 }
@@ -221,24 +219,25 @@ const inspect: Command<Run> = {
 const rescue: Command<Run> = {
   use: 'rescue <data-dir>... [--data-dir {output dir}]',
   givesWay: true,
-  short: 'Makes a new cluster of what is left when the quorum is lost',
+  short: 'Recovers a cluster from the surviving data directories after quorum loss',
   long:
-    'Says which of the data directories that are left is the newest, and what each choice would\n' +
-    'lose. With --data-dir it makes the directory of a new cluster of the newest one, with the\n' +
-    'whole log. The old directories, of this project or of etcd, stay as they are; no member\n' +
-    'may run on them. A log that is elsewhere is named behind a colon: DATA-DIR:WAL-DIR.\n',
+    'Reports which surviving data directory is the most up to date, and which writes each one\n' +
+    'lacks. With --data-dir, creates a data directory for a new cluster from the newest one,\n' +
+    'including all of its WAL. The source directories, from this project or from etcd, are ' +
+    'not\n' +
+    'modified and must not be in use. For a separate WAL directory, write DATA-DIR:WAL-DIR.\n',
   flags: [
     text('data-dir', 'Path to the output data directory; without it nothing is written'),
     text('wal-dir', 'Path to the output WAL directory (use --data-dir if none given)'),
-    text('name', 'Name of the member in the new cluster (default: the one that it had)'),
-    text('initial-advertise-peer-urls', 'Its peer URLs (default: those that it had)'),
-    text('initial-cluster', 'All members of the new cluster (default: this one alone)'),
-    text('initial-cluster-token', 'Token of the new cluster (default: made of the old log)'),
+    text('name', 'Name of the member in the new cluster (default: its previous name)'),
+    text('initial-advertise-peer-urls', 'Peer URLs of the member (default: its previous URLs)'),
+    text('initial-cluster', 'All members of the new cluster (default: only this member)'),
+    text('initial-cluster-token', 'Token of the new cluster (default: derived from the old WAL)'),
     {
       name: 'bump-revision',
       type: 'uint',
       default: '0',
-      help: 'How much to increase the revision, so that clients see no lost one again',
+      help: 'How much to increase the revision, so that lost revisions are not reused',
     },
   ],
   run: async (read, tools) => (await import('./rescue/rescue.js')).rescue(read, tools),

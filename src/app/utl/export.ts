@@ -79,7 +79,7 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
   assertOutputNamed(to, 'to')
   if (!hasOwnStore(dataDir)) {
     if (!existsSync(databasePath(dataDir))) throw goFailure('stat', dataDir, { code: 'ENOENT' })
-    throw new CommandFailure(`${dataDir} is a data directory of etcd, which starts on it as it is`)
+    throw new CommandFailure(`${dataDir} is already in etcd's format and needs no export`)
   }
   removeHalfMade(to)
   assertFree(to)

@@ -43,7 +43,7 @@ export async function lockDatabase(
     if (status !== HELD_STATUS) return
     if (timeoutMs > 0 && waitedMs >= timeoutMs) {
       throw new CommandFailure(
-        `failed to open database ${shown}: timeout: etcd runs on it. ${CURE}`,
+        `failed to open database ${shown}: timeout: a running etcd has locked it. ${CURE}`,
       )
     }
     if (waitedMs === SILENT_MS) {

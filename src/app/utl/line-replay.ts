@@ -47,7 +47,7 @@ interface TimedEntry extends ArchivedEntry {
 }
 
 const missing = (first: number, last: number, before: string): string =>
-  `entries ${first} to ${last} are missing in front of ${before}`
+  `entries ${first} to ${last} are missing before ${before}`
 
 /** The entries of a line behind one of them, in order. Throws where they are damaged or missing. */
 async function* entriesBehind(
@@ -55,7 +55,7 @@ async function* entriesBehind(
   line: Line,
   behind: number,
 ): AsyncGenerator<TimedEntry> {
-  const progress = progressLine('reading entries of the log', String)
+  const progress = progressLine('reading the WAL archive', String)
   try {
     yield* entriesOf(target, line, behind, (index) => {
       progress.show(index - behind, (line.logs.at(-1)?.last ?? index) - behind)
@@ -168,7 +168,7 @@ export async function refuseUnsure(
   const { latestMs } = readingsOf(place, line)
   const from = { behind: place.index, latestMs, toTimeMs }
   const last = (await lastBefore(target, line, from)) ?? place.index
-  const first = `one that is in no backup any more (they begin at revision ${place.revision})`
+  const first = `one that is no longer in any backup (the oldest has revision ${place.revision})`
   const rest = { behind: place.index, last }
   throw ambiguous(toTimeMs, first, await revisionAt(store, { target, line }, rest))
 }
@@ -190,8 +190,7 @@ async function revisionAt(
 function ambiguous(toTimeMs: number, first: string, last: number): CommandFailure {
   const time = new Date(toTimeMs).toISOString()
   return new CommandFailure(
-    'the clock of the member was set while it saved these backups, so the state of ' +
-      `${time} may be ${first}, or a later one up to revision ${last}: ` +
-      'name a revision with --to-revision instead',
+    `the member's clock was adjusted while it wrote these backups, so the state at ${time} may ` +
+      `be ${first}, or a later one up to revision ${last}: use --to-revision instead`,
   )
 }

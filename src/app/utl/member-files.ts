@@ -44,7 +44,7 @@ export function readMemberLog(place: {
     log.warn('failed to find the match snapshot record', { ...from, srcWAL: walDir, snapDir })
   }
   const { metadata, entries } = contents
-  if (metadata === undefined) throw new CommandFailure(`${walDir}: the log has no metadata`)
+  if (metadata === undefined) throw new CommandFailure(`${walDir}: the WAL has no metadata`)
   const found = contents.hardState ?? { term: ZERO_TERM, vote: NO_MEMBER, commit: ZERO_INDEX }
   const hardState = {
     ...found,
@@ -121,7 +121,7 @@ export function assertStoreFits({ entries, snapshot }: ReadLog, applied: number)
   }
   if (applied >= needed) return
   throw new CommandFailure(
-    `the store is of entry ${applied}, and the log begins behind entry ${needed}: start the ` +
-      'member once, so that it takes over the snapshot that it was sent',
+    `the backend is at entry ${applied}, but the WAL begins after entry ${needed}: start the ` +
+      'member once, so that it installs the snapshot that it received',
   )
 }

@@ -98,7 +98,7 @@ function restoreEntry(keys: MvccStore, entry: BoltEntry): void {
 export function damagedRow(revision: number, error: unknown): CommandFailure {
   const why = error instanceof Error ? error.message : String(error)
   return new CommandFailure(
-    `the database is damaged, take another copy: revision ${revision}: ${why}`,
+    `the database is corrupt, use another copy: revision ${revision}: ${why}`,
   )
 }
 

@@ -29,7 +29,7 @@ async function leasesAt(store: StoredRows, revision: number): Promise<ReadonlySe
     else leaseOf.set(key, lease)
   }
   if (revision > latest) {
-    throw new CommandFailure(`revision ${revision} is a future one: the newest is ${latest}`)
+    throw new CommandFailure(`revision ${revision} is a future revision: the newest is ${latest}`)
   }
   return new Set(leaseOf.values())
 }
@@ -49,7 +49,7 @@ export async function changesBackTo(
   )
   if (revision < compacted) {
     throw new CommandFailure(
-      `revision ${revision} has been compacted: the oldest that is left is ${compacted}`,
+      `revision ${revision} has been compacted: the oldest available is ${compacted}`,
     )
   }
   const wanted = new Set(await leasesAt(store, revision))

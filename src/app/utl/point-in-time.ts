@@ -110,19 +110,21 @@ function choose(lines: readonly Line[], goal: Goal): Chosen {
     .sort((a, b) => a.place.revision - b.place.revision)
   const [oldest] = found
   if (oldest === undefined) {
-    throw new CommandFailure(`${path} has no backup with its place in the log: name a .db file`)
+    throw new CommandFailure(
+      `${path} has no backup with a recorded WAL position: specify a .db file`,
+    )
   }
   const best = found.findLast(({ isBefore }) => isBefore === true)
   if (best !== undefined || toTimeMs === undefined) return best ?? oldest
   const unsure = found.find(({ isBefore }) => isBefore === 'unsure')
   if (unsure !== undefined) return unsure
   const first = new Date(Math.min(...found.map(({ place }) => place.timeMs))).toISOString()
-  throw new CommandFailure(`the oldest backup in ${path} is of ${first}`)
+  throw new CommandFailure(`the oldest backup in ${path} is from ${first}`)
 }
 
 function assertReached(reached: Reached, revision: number, { toRevision }: Goal): void {
   if (reached.isAtGoal) return
-  const end = `the backups go to revision ${revision}`
+  const end = `the backups end at revision ${revision}`
   const time =
     reached.lastTimeMs === undefined ? '' : ` of ${new Date(reached.lastTimeMs).toISOString()}`
   const why = reached.problem ?? `revision ${toRevision} is not in them`
@@ -172,7 +174,7 @@ export async function openPointInTime(
 ): Promise<RestoredContent> {
   const { location, store: named, only } = splitPath(options.path)
   if (!isObjectStore(location) && !isFolder(location)) {
-    throw new CommandFailure(`${location} is not the folder of a member's backups`)
+    throw new CommandFailure(`${location} is not a backup directory`)
   }
   const target = await openTarget(location)
   const folder = join(options.dataDir, 'replayed')
@@ -229,7 +231,7 @@ async function replayInto(
     }
     const reached = await replay(store, base, options)
     assertReached(reached, store.revision, options)
-    log.info('applied the log behind the store', {
+    log.info('replayed the WAL archive', {
       revision: store.revision,
       ...(reached.lastTimeMs !== undefined && {
         'last-entry-time': new Date(reached.lastTimeMs).toISOString(),

@@ -87,7 +87,7 @@ export async function verify({ values }: ReadWords, tools: Tools): Promise<void>
   const walDir = values.text('wal-dir') || walPath(dataDir)
   const found = await verifyDirectory({ dataDir, walDir }, tools)
   tools.terminal.out(
-    `${dataDir} is sound: revision ${found.revision}, ${found.rows} rows, ` +
-      `store at entry ${found.consistentIndex}, log up to entry ${found.lastIndex}\n`,
+    `${dataDir} is consistent: revision ${found.revision}, ${found.rows} rows, backend at ` +
+      `entry ${found.consistentIndex}, WAL up to entry ${found.lastIndex}\n`,
   )
 }

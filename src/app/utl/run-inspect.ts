@@ -31,7 +31,7 @@ export async function inspect({ args, values }: ReadWords, tools: Tools): Promis
   if (format === 'protobuf' || format === 'fields') throw unsupported(format)
   const file = values.text('html')
   if (file !== '' && values.isGiven('write-out')) {
-    throw new CommandFailure('--html and --write-out exclude each other', EXIT.badArguments)
+    throw new CommandFailure('--html and --write-out are mutually exclusive', EXIT.badArguments)
   }
   const top = values.number('top')
   const options = { depth: values.number('depth'), top }

@@ -98,7 +98,7 @@ export interface UpTo {
 function timeOf({ revision, time }: UpTo, log: Log): number | undefined {
   if (time === '') return undefined
   if (revision === 0) return wantedTime(time, Date.now(), log)
-  throw new CommandFailure('--to-revision and --to-time exclude each other', EXIT.badArguments)
+  throw new CommandFailure('--to-revision and --to-time are mutually exclusive', EXIT.badArguments)
 }
 
 export async function restore(
@@ -153,7 +153,7 @@ async function noteIfOfMember(path: string, log: Log): Promise<void> {
     }
   } catch (error) {
     // Who may only read the backups can restore them all the same.
-    log.info('the restore is not noted beside the backups', { error: failureText(error) })
+    log.info('could not record the restore in the backup location', { error: failureText(error) })
   }
 }
 

@@ -28,7 +28,7 @@ export interface Status {
 
 /** Walks the whole store once, and shows on a terminal how far it is. */
 export async function statusOf(store: StoredRows): Promise<Status> {
-  const progress = new ReadProgress('reading the store', store.bytes)
+  const progress = new ReadProgress('reading the backend', store.bytes)
   try {
     return await statusOfRows(progress.of(store))
   } finally {

@@ -32,7 +32,7 @@ export async function verifyDirectory(
   const read = readMemberLog({ snapDir, walDir, log })
   const found = read.snapshot?.metadata.index ?? 0
   if (found < newest) {
-    throw new CommandFailure(`${snapDir}: the snapshot of entry ${newest} is missing or damaged`)
+    throw new CommandFailure(`${snapDir}: the snapshot of entry ${newest} is missing or corrupt`)
   }
   const store = await openStoreOf(dataDir, access)
   try {

@@ -30,11 +30,11 @@ export function wantedTime(text: string, nowMs: number, log: Log): number {
   const agoMs = nowMs - timeMs
   if (agoMs < -TOLERATED_MS) {
     throw refuse(
-      `--to-time ${text} is still to come: it is ${localTime(new Date(nowMs))} now. Z stands for ` +
-        'UTC; give the zone of the clock that you read, as in 2026-03-01T13:00:00+01:00',
+      `--to-time ${text} is in the future: it is ${localTime(new Date(nowMs))} now. Z means ` +
+        'UTC; for local time give the offset, as in 2026-03-01T13:00:00+01:00',
     )
   }
-  log.info('restoring the state of a time', {
+  log.info('restoring to a point in time', {
     'to-time': new Date(timeMs).toISOString(),
     'local-time': localTime(new Date(timeMs)),
     ago: goDuration(Math.round(Math.max(0, agoMs) / 1000) * 1000),

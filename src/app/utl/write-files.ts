@@ -16,7 +16,7 @@ import { databasePath, snapPath } from './open-store.js'
 /** Writes a database file that must not exist yet; resolves when it is durable. */
 export async function writeDatabase(path: string, buckets: readonly BucketSource[]): Promise<void> {
   const planned = await planDatabase(buckets)
-  const progress = progressLine('writing the store')
+  const progress = progressLine('writing the backend')
   const file = await open(path, 'wx', 0o600)
   try {
     let bytes = 0

@@ -103,7 +103,7 @@ test.each([
   [['--name'], 'flag needs an argument: -name'],
   [
     ['--initial-cluster-state=exisiting'],
-    'invalid value "exisiting" for flag -initial-cluster-state: invalid value; it can be new, existing',
+    'invalid value "exisiting" for flag -initial-cluster-state: invalid value; valid values: new, existing',
   ],
 ])('the reason stands below the usage too, with what was meant: %j', (argv, text) => {
   const outcome = given(argv)

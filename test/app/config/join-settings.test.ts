@@ -31,10 +31,10 @@ test('a member that joins never begins a cluster of its own', () => {
 })
 
 test.each([
-  [['--discovery-srv', 'example.com'], '--join and --discovery-srv are two ways'],
-  [['--initial-cluster-state', 'new'], 'leave out --initial-cluster-state=new'],
-  [['--proxy', 'on'], '--join makes a member, --proxy a proxy'],
-  [['--join-token', TOKEN.slice(0, 9)], '--join-token is no token'],
+  [['--discovery-srv', 'example.com'], '--join and --discovery-srv are mutually exclusive'],
+  [['--initial-cluster-state', 'new'], 'remove --initial-cluster-state=new'],
+  [['--proxy', 'on'], '--join and --proxy are mutually exclusive'],
+  [['--join-token', TOKEN.slice(0, 9)], '--join-token is not a valid token'],
   [['--join-token', TOKEN, '--join-user', 'root', '--join-password', 'x'], 'not both'],
   [['--join-user', 'root'], '--join-user and --join-password must both be set'],
 ])('refused beside %s', (flags, text) => {

@@ -19,7 +19,7 @@ function otherValue({ kind, default: byDefault, yamlList }: OlderFlag): unknown 
 /** What the one warning names; empty when there is none. */
 function renamed(outcome: ConfigOutcome): readonly string[] {
   const notices = outcome.kind === 'run' ? outcome.notices : []
-  const found = notices.filter(({ message }) => message.startsWith('settings have newer names'))
+  const found = notices.filter(({ message }) => message.startsWith('deprecated flag names'))
   expect(found.length).toBeLessThan(2)
   return (found[0]?.fields.names ?? []) as readonly string[]
 }

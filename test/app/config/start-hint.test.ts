@@ -14,22 +14,22 @@ function hintOf(outcome: ReturnType<typeof given>): string {
 }
 
 test.each([
-  ['--listen-client-urls=127.0.0.1:2379', 'a URL has its scheme in front: http://127.0.0.1:2379'],
-  ['--listen-peer-urls=localhost:2380', 'a URL has its scheme in front: http://localhost:2380'],
-  ['--listen-client-urls=http://127.0.0.1', 'name the port: http://127.0.0.1:2379'],
-  ['--listen-client-urls=http://127.0.0.1:2379,', 'a comma has no URL beside it'],
+  ['--listen-client-urls=127.0.0.1:2379', 'add a scheme to the URL: http://127.0.0.1:2379'],
+  ['--listen-peer-urls=localhost:2380', 'add a scheme to the URL: http://localhost:2380'],
+  ['--listen-client-urls=http://127.0.0.1', 'add a port: http://127.0.0.1:2379'],
+  ['--listen-client-urls=http://127.0.0.1:2379,', 'the list has an empty item'],
   ['--listen-client-urls=http://127.0.0.1:2379/', 'write http://127.0.0.1:2379'],
-  ['--listen-peer-urls=http://etcd-0.example:2380', 'listen on an address of this machine'],
+  ['--listen-peer-urls=http://etcd-0.example:2380', 'listen on an IP address of this machine'],
   ['--quota-backend-bytes=8GB', 'write 8GiB, which is 8589934592 bytes, or 8000000000'],
   ['--snapshot-count=10k', 'write 10000'],
   ['--snapshot-count=10,000', 'write 10000'],
   ['--grpc-keepalive-timeout=20', 'write 20s or 20ms'],
   ['--auto-compaction-retention=1d', 'write 24h'],
   ['--corrupt-check-time=2d', 'write 48h'],
-  ['--enable-pprof=yes', 'it can be true or false'],
-  ['--initial-cluster-state=New', 'it can be new, existing'],
-  ['--logger=capnslog', 'leave --logger out'],
-  ['--log-level=warning', 'it can be debug, info, warn'],
+  ['--enable-pprof=yes', 'valid values: true, false'],
+  ['--initial-cluster-state=New', 'valid values: new, existing'],
+  ['--logger=capnslog', 'remove --logger'],
+  ['--log-level=warning', 'valid values: debug, info, warn'],
   ['\u2013name=a', 'type --name=a'],
   ['--name=a b', 'it runs'],
 ])('%s: %s', (word, hint) => {
@@ -39,7 +39,7 @@ test.each([
 test.each([
   [
     'parse "10.0.0.1:2380": first path segment in URL cannot contain colon',
-    'a URL has its scheme in front: http://10.0.0.1:2380',
+    'add a scheme to the URL: http://10.0.0.1:2380',
   ],
   [
     'URL scheme must be http, https, unix, or unixs: ',
@@ -80,7 +80,7 @@ test('a port that is taken is named, with the process that has it', async () => 
   const last = startFailureNotices(error).at(-1)
   expect(last).toMatchObject({ message: 'discovery failed', fields: { error } })
   const who = process.platform === 'linux' ? `(process ${process.pid})` : 'another process'
-  expect(last?.fields.hint).toMatch(new RegExp(`^127.0.0.1:${port} is taken by `))
+  expect(last?.fields.hint).toMatch(new RegExp(`^127.0.0.1:${port} is in use by `))
   expect(last?.fields.hint).toContain(who)
   server.close()
 })

@@ -89,7 +89,7 @@ test('a terminal shows which API has the missing key; a script gets no such line
     expect(await runEtcdctl(line.split(' '), { console, environment })).toBe(0)
     return console.stdout + console.stderr
   }
-  const hint = 'The v2 API has something here: ETCDCTL_API=2 etcdctl'
+  const hint = 'The v2 API has matching data: ETCDCTL_API=2 etcdctl'
   expect(await v3('get /only/v2')).toBe(`${hint} get /only/v2\n`)
   expect(await v3('get /only --prefix')).toBe(`${hint} ls /only\n`)
   expect(await v3('get /only/v2', false)).toBe('')
@@ -107,7 +107,7 @@ test('a terminal shows which API has the missing key; a script gets no such line
   interrupt(new CommandFailure('', 130))
   expect(await watch).toBe(130)
   await v3('put /only/v3 1')
-  const back = 'The v3 API has something here: ETCDCTL_API=3 etcdctl get'
+  const back = 'The v3 API has matching data: ETCDCTL_API=3 etcdctl get'
   expect((await v2('ls /only/v3', {}, true)).stderr).toMatch(
     new RegExp(`^Error: {2}100: Key not found \\(/only/v3\\) \\[\\d+\\]\n${back} /only/v3\n$`),
   )
@@ -115,8 +115,8 @@ test('a terminal shows which API has the missing key; a script gets no such line
 })
 
 test.each([
-  [404, '404 page not found\n', 'etcd 3.4 and 3.5 have the v2 API with --enable-v2 only'],
-  [400, 'Client sent an HTTP request to an HTTPS server.\n', 'write https:// in front'],
+  [404, '404 page not found\n', 'etcd 3.4 and 3.5 serve the v2 API only with --enable-v2'],
+  [400, 'Client sent an HTTP request to an HTTPS server.\n', 'use https://'],
 ])('an answer with %d that is none of the v2 API: %s', async (status, body, cure) => {
   const server = createServer((_, response) => response.writeHead(status).end(body))
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))

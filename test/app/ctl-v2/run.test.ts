@@ -128,7 +128,7 @@ test('a cluster that cannot be reached, and one that speaks no TLS', async () =>
     endpoint: member.url.replace('http', 'https'),
   })
   expect(noTls).toContain('error #0: tls: first record does not look like a TLS handshake\n')
-  expect(noTls).toContain('The endpoint speaks no TLS: write http:// in front of it.\n')
+  expect(noTls).toContain('The endpoint does not use TLS: use http://.\n')
 })
 
 test('--debug shows each request as a call of curl', async () => {

@@ -93,14 +93,14 @@ test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
     'one of three is down',
     [look(1), look(2), down(3)],
     [
-      'broken m3: It does not answer at http://m3: connection refused',
-      'danger cluster: 2 of 3 voters answer: when one more fails, writes stop',
+      'broken m3: It is unreachable at http://m3: connection refused',
+      'danger cluster: 2 of 3 voters respond: if one more fails, writes stop',
     ],
   ],
   [
     'the quorum is lost',
     [look(1, { status: statusOf({ leader: 0n } as never) }), down(2), down(3)],
-    ['broken cluster: There is no quorum: 1 of 3 voters answer, and 2 are needed', 'm2', 'm3'],
+    ['broken cluster: There is no quorum: 1 of 3 voters respond, and 2 are needed', 'm2', 'm3'],
   ],
   [
     'one that the others reach',
@@ -110,7 +110,7 @@ test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
       ),
       down(3),
     ],
-    ['danger m3: The other members reach it, but from here http://m3 does not answer'],
+    ['danger m3: The other members reach it, but http://m3 is unreachable from here'],
   ],
   [
     'one that never started',
@@ -120,7 +120,7 @@ test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
   [
     'a learner that could vote',
     [look(1), look(2), look(4), look(3, { member: learner })],
-    ['advice m3: It is a learner in step with the leader'],
+    ['advice m3: It is a learner that has caught up with the leader'],
   ],
   [
     'two releases',
@@ -135,12 +135,14 @@ test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
   [
     'a slow disk',
     third(metrics({ 'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.001"}': 0 })),
-    ['danger m3: Its disk is slow: one write of the log in a hundred takes 130ms or more'],
+    ['danger m3: Slow disk: p99 WAL fsync latency is 130ms'],
   ],
   [
     'a slow network',
     third(metrics({ 'etcd_network_peer_round_trip_time_seconds_bucket{To="2",le="0.002"}': 0 })),
-    ['danger cluster: The network is slow for the election timeout of 1000ms: from m3'],
+    [
+      'danger cluster: The network is too slow for the election timeout of 1000ms: the p99 round-trip time from m3',
+    ],
   ],
   [
     'timeouts that differ',
@@ -160,37 +162,39 @@ test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
   [
     'a certificate that ends',
     third({ certificateEndMs: NOW_MS + 3.5 * DAY_S * 1000 }),
-    ['danger m3: The certificate that it shows to clients ends in 3 days, on 2026-03-05'],
+    ['danger m3: Its server certificate expires in 3 days, on 2026-03-05'],
   ],
   [
     'a quota that is nearly used up',
     third({ status: statusOf({ dbSize: 1.8 * GB, dbSizeInUse: 1.7 * GB }) }),
     [
-      'danger m3: Its store takes 1.8 GB, 90% of its quota. At 100% writes are refused. The most is under /a/ (7 keys, about 1.0 GB)',
+      'danger m3: Its backend uses 1.8 GB, 90% of its quota. At 100% writes are rejected. The most is under /a/ (7 keys, about 1.0 GB)',
     ],
     { prefixes: [{ prefix: '/a/', keys: 7, bytes: GB }] },
   ],
   [
     'free space in the files',
     third({ status: statusOf({ dbSize: GB, dbSizeInUse: GB / 10 }) }),
-    ['advice m3: Of the 1.0 GB of its store 900 MB are free space'],
+    ['advice m3: Its backend is fragmented: 900 MB of 1.0 GB are unused'],
   ],
   [
     'quotas that differ',
     third({ status: statusOf({ dbSizeQuota: 8 * GB }) }),
     [
-      'danger cluster: The members have different quotas, and the smallest counts for all: 2.0 GB on m1, 8.0 GB on m3',
+      'danger cluster: The members have different quotas, and the smallest limits the whole cluster: 2.0 GB on m1, 8.0 GB on m3',
     ],
   ],
   [
     'no compaction',
     [1, 2, 3].map((number) => look(number, metrics({ etcd_debugging_mvcc_compact_revision: -1 }))),
-    ['danger cluster: The store keeps 2000000 past revisions: nothing has compacted it ever'],
+    [
+      'danger cluster: The MVCC store retains 2000000 old revisions and keeps growing: it has never been compacted',
+    ],
   ],
   [
     'alarms',
     [look(1), look(2), look(3)],
-    ['broken m2: Members have different data', 'broken m1 and m3: The quota is used up'],
+    ['broken m2: Members have different data', 'broken m1 and m3: The backend quota is exhausted'],
     {
       alarms: [
         { memberID: memberId(1n), alarm: 'NOSPACE' },
@@ -212,13 +216,13 @@ test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
     ),
     [
       'danger cluster: The newest backup is 9 days old',
-      'advice cluster: No backup was ever restored',
+      'advice cluster: No backup has ever been restored',
     ],
   ],
   [
     'four voters',
     [1, 2, 3, 4].map((number) => look(number)),
-    ['advice cluster: 4 voters survive no more failures than 3'],
+    ['advice cluster: 4 voters tolerate no more failures than 3'],
   ],
 ])('%s', (_what, looks, expected, changes = {}) => {
   const found = examine(looks, changes)
@@ -269,7 +273,7 @@ async function deadUrl(): Promise<string> {
 test('the command reads a member, and advice alone is no failure', async () => {
   const { code, out } = await doctor(`${await deadUrl()},${member.url}`)
   expect(out).toMatch(/^Members: m0 \(leader\)\.\n/)
-  expect(out).toContain('ADVICE  cluster: There is one voter.')
+  expect(out).toContain('ADVICE  cluster: There is only one voter:')
   expect(out).toContain('        -> add two members: etcd --join URL\n')
   expect(code).toBe(0)
   const { out: json } = await doctor(member.url, '-w', 'json')
@@ -282,5 +286,5 @@ test('the command reads a member, and advice alone is no failure', async () => {
 test('without an endpoint that answers it says so', async () => {
   const { code, err } = await doctor(await deadUrl())
   expect(code).toBe(2)
-  expect(err).toContain('no endpoint answers')
+  expect(err).toContain('no endpoint responds')
 })

@@ -29,17 +29,17 @@ const asRoot = (...words: readonly string[]) => ctl('--user', 'root:p', ...words
 test('the token is all that standard output gets, and its user is in the cluster', async () => {
   const unneeded = await ctl('member', 'invite')
   expect([unneeded.code, unneeded.stdout]).toEqual([1, ''])
-  expect(unneeded.stderr).toContain('authentication is off, so a new member needs no invite')
+  expect(unneeded.stderr).toContain('authentication is disabled, so a new member needs no invite')
 
   const old = inviteUser({ id: '0', expiresAtSeconds: 5, memberName: '' })
   for (const user of ['root:p', `${old}:p`]) await ctl('user', 'add', user)
   await ctl('user', 'grant-role', 'root', 'root')
   await ctl('auth', 'enable')
   const made = await asRoot('member', 'invite', 'm4', '--ttl', '5m')
-  expect(made.stderr).toContain('lets the member m4 in, once, until')
+  expect(made.stderr).toContain('admits the member m4, once, until')
   const login = readInviteToken(made.stdout)
   expect(made.stdout).toMatch(/^\S+\n$/)
-  expect(made.stderr).toContain('lets the member m4 in, once, until')
+  expect(made.stderr).toContain('admits the member m4, once, until')
   expect((await asRoot('user', 'list')).stdout).toBe(`${login?.user}\nroot\n`)
 
   const json = await asRoot('member', 'invite', '-w', 'json')

@@ -36,7 +36,7 @@ test('a member that is not there has left', async () => {
 })
 
 test('the last one that votes stays', async () => {
-  const text = 'Error: m0 is the only member that votes: it cannot leave\n'
+  const text = 'Error: m0 is the only voting member: it cannot leave\n'
   expect(await leave('m0')).toEqual([1, text])
   expect(local.member.membership.members()).toHaveLength(1)
 })

@@ -71,7 +71,7 @@ test('a second member is added, and its settings printed, while it is not there 
 test('the shell runs no line with an open quote: its words may be other keys', async () => {
   const { stdout, stderr, code } = await ctl(['shell'], 'del "a b\n')
   expect([stdout, code]).toEqual(['', 128])
-  expect(stderr).toBe('Error: a quoted word has no end, or an unknown escape\n')
+  expect(stderr).toBe('Error: unterminated quote or unknown escape sequence\n')
 })
 
 test.each([
@@ -130,11 +130,11 @@ test.each([
 })
 
 test.each([
-  ['get a --ca-file=x', /unknown flag: --ca-file\n.* have --cacert for it/],
-  ['get a -o json', /unknown shorthand flag: 'o' in -o\n.* have -w for it/],
+  ['get a --ca-file=x', /unknown flag: --ca-file\n.* equivalent is --cacert\./],
+  ['get a -o json', /unknown shorthand flag: 'o' in -o\n.* equivalent is -w\./],
   ['get a -endpoints x', /in -endpoints\n.* two dashes: --endpoints\n/],
-  ['get a -ca-file x', /in -ca-file\n.* have --cacert for it/],
-  ['get a --command-timeout 5', /missing unit in duration "5"\nName the unit, as in 5s/],
+  ['get a -ca-file x', /in -ca-file\n.* equivalent is --cacert\./],
+  ['get a --command-timeout 5', /missing unit in duration "5"\nAdd a unit, as in 5s/],
   [
     'set a b',
     /^Error: unknown command "set" for "etcdctl"[\s\S]*; with ETCDCTL_API=3 it is put\.\n$/,
@@ -261,7 +261,7 @@ test('a terminal shows what helps; a script gets no such line', async () => {
   const late = await ask('get a --rev 99999', true, { NO_COLOR: '' })
   expect(late.stderr).toBe(
     '\x1b[31mError:\x1b[0m etcdserver: mvcc: required revision is a future revision\n' +
-      '\x1b[2m`etcdctl endpoint status -w json` shows the revision that the cluster has.\x1b[0m\n',
+      '\x1b[2m`etcdctl endpoint status -w json` shows the current revision.\x1b[0m\n',
   )
   const nowhere = 'http://127.0.0.1:1'
   const gone = await ask('endpoint status --command-timeout=300ms', true, {
@@ -270,7 +270,7 @@ test('a terminal shows what helps; a script gets no such line', async () => {
   expect(gone.stderr).toBe(
     `Failed to get the status of endpoint ${nowhere} (context deadline exceeded)\n` +
       `No member listens at ${nowhere} (connection refused). ` +
-      '`etcd` starts one here; --endpoints names others.\n',
+      'Start one with `etcd`, or select another with --endpoints.\n',
   )
 })
 

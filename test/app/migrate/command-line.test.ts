@@ -35,11 +35,14 @@ const refused: readonly (readonly [readonly string[], string])[] = [
   [['--from', 'a:1'], '--from and --to are needed'],
   [[...needed, '--nope'], 'unknown flag: --nope'],
   [[...needed, 'word'], 'unknown command "word" for "etcd migrate-v2"'],
-  [['--from', 'ftp://a:1', '--to', 'b:1'], '--from: "ftp://a:1" is no http or https URL'],
-  [['--from', 'http://a:1/v2', '--to', 'b:1'], '--from: "http://a:1/v2" is no http or https URL'],
-  [['--from', 'a:1', '--to', ''], '--to: "" is no http or https URL'],
-  [[...needed, '--prefix', '/a/../b'], '--prefix: "/a/../b" is no path of a key'],
-  [[...needed, '--cert', 'f'], '--cert and --key go together'],
+  [['--from', 'ftp://a:1', '--to', 'b:1'], '--from: "ftp://a:1" is not an http or https URL'],
+  [
+    ['--from', 'http://a:1/v2', '--to', 'b:1'],
+    '--from: "http://a:1/v2" is not an http or https URL',
+  ],
+  [['--from', 'a:1', '--to', ''], '--to: "" is not an http or https URL'],
+  [[...needed, '--prefix', '/a/../b'], '--prefix: "/a/../b" is not a valid key path'],
+  [[...needed, '--cert', 'f'], '--cert and --key must be given together'],
   [[...needed, '--from-user', 'root'], '--from-user takes NAME:PASSWORD'],
 ]
 test.each(refused)('%j is refused', (argv, text) => {

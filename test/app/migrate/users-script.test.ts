@@ -18,7 +18,7 @@ const V2: V2Users = {
 
 test('a path becomes a key or a prefix', () => {
   expect([...usersScript(V2, '')]).toEqual([
-    '# There is no role guest in v3: with authentication on, keys are for users only.',
+    '# There is no role guest in v3: with authentication enabled, only users can access keys.',
     "etcdctl role add 'app'",
     "etcdctl role grant-permission --prefix=true 'app' 'readwrite' '/app/'",
     "etcdctl role grant-permission 'app' 'read' '/one'",

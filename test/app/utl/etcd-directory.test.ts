@@ -58,7 +58,7 @@ test('a file that etcd has locked is waited for as long as --timeout says', asyn
     expect(await run('defrag', '--data-dir', dataDir, '--timeout', '1ms')).toEqual({
       code: 1,
       out: '',
-      err: expect.stringContaining('timeout: etcd runs on it. Stop that etcd first'),
+      err: expect.stringContaining('timeout: a running etcd has locked it. Stop that etcd first'),
     })
   } finally {
     process.env.PATH = PATH
@@ -87,7 +87,7 @@ test.each([
 
 test('verify finds a directory sound, and a changed record in its log', async () => {
   const verify = () => run('verify', '--data-dir', dataDir)
-  expect((await verify()).out).toContain('is sound: revision 4, ')
+  expect((await verify()).out).toContain('is consistent: revision 4, ')
   const [name = ''] = readdirSync(walPath(dataDir))
   const path = join(walPath(dataDir), name)
   const bytes = readFileSync(path)
@@ -132,5 +132,5 @@ test.each([
 
 test('an export is for directories of this project', async () => {
   const { code, err } = await run('export', dataDir, '--to', join(folder, 'to'))
-  expect([code, err]).toEqual([1, expect.stringContaining('etcd, which starts on it as it is')])
+  expect([code, err]).toEqual([1, expect.stringContaining('needs no export')])
 })

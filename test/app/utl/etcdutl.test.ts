@@ -97,7 +97,7 @@ test('a restore can go back to an earlier revision, which must be there', async 
   expect(rows.map(({ key }) => Buffer.from(key).readBigUInt64BE())).toEqual([2n, 3n])
   expect(await back('9')).toMatchObject({
     code: 1,
-    err: 'Error: revision 9 is a future one: the newest is 4\n',
+    err: 'Error: revision 9 is a future revision: the newest is 4\n',
   })
 })
 

@@ -18,7 +18,7 @@ test('rows out of order, and rows that are cut off, are damage', async () => {
       close: async () => undefined,
       rows: (bucket) => (bucket === 'key' ? rows : []),
     }
-    const damage = /^the database is damaged, take another copy: revision 2: /
+    const damage = /^the database is corrupt, use another copy: revision 2: /
     await expect(hashOfKeys(store, 0)).rejects.toThrow(damage)
     if (rows === cutOff) await expect(statusOf(store)).rejects.toThrow(damage)
   }

@@ -56,7 +56,7 @@ test('a backup of the old etcdctl says which keys it lacks, unless that was aske
     const console = new RecordedConsole('')
     const all = ['backup', '--data-dir', dataDir, '--backup-dir', ...words]
     const code = await runV2(all, {}, console)
-    return [code, console.stderr.includes('those of the v3 API are kept with --with-v3')]
+    return [code, console.stderr.includes('stop the member and use --with-v3')]
   }
   expect(await backup(join(folder, 'old'))).toEqual([0, true])
   expect(await backup(join(folder, 'old-v2'), '--with-v3=false')).toEqual([0, false])

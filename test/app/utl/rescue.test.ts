@@ -113,7 +113,7 @@ test('a directory of etcd, one of another cluster, and none at all', async () =>
   const { out } = await run('rescue', etcd, '--data-dir', at('from-etcd'))
   expect(out).toContain('member default, term 1, entry 1, revision 4 with 1 key\n')
   expect((await run('snapshot', 'status', at('from-etcd'))).out).toContain(', 4, 1, ')
-  expect((await run('rescue', etcd, at('new'))).err).toContain('are of two clusters')
+  expect((await run('rescue', etcd, at('new'))).err).toContain('belong to different clusters')
   expect(await run('rescue', at('none'))).toMatchObject({ code: 1, out: '' })
   expect((await run('rescue')).err).toContain('requires at least one data directory')
 })

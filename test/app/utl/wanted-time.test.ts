@@ -15,7 +15,7 @@ test('a time is understood in its zone, and the log says how long ago it was', (
 test('a time to come, or without a zone, is refused', () => {
   const log = new MemoryLog()
   expect(() => wantedTime('2026-03-01T14:05:00Z', nowMs, log)).toThrow(
-    /14:05:00Z is still to come: it is 2026-03-01T\S+ now\. Z stands for UTC; give the zone/,
+    /14:05:00Z is in the future: it is 2026-03-01T\S+ now\. Z means UTC; for local time/,
   )
   expect(() => wantedTime('2026-03-01T14:05:00', nowMs, log)).toThrow('a time with its zone')
 })

@@ -30,7 +30,8 @@ const unable = (endpoint: string, error: unknown): CommandFailure => {
   const { status, goText } = ClientError.from(error)
   const why =
     status === STATUS.UNIMPLEMENTED
-      ? 'this server cannot show its calls; only members of this project can, since 0.5.0'
+      ? 'this server does not support capture; it requires version 0.5.0 or later of this ' +
+        'project'
       : goText
   return new CommandFailure(`capture at ${endpoint}: ${why}`, undefined, error)
 }
@@ -106,6 +107,6 @@ export async function runCapture(session: Session): Promise<void> {
   } finally {
     await file.close()
   }
-  const missing = counts.lost === 0 ? '' : `, ${counts.lost} more came too fast and are missing`
+  const missing = counts.lost === 0 ? '' : `, dropped ${counts.lost} more that arrived too fast`
   session.console.out(`Captured ${counts.calls} calls in ${path}${missing}\n`)
 }

@@ -70,9 +70,9 @@ export class ComparedWaits {
       isNamed: true,
     }
     const seconds = (tookMs / 1000).toFixed(1)
-    const total =
-      `Replayed ${replayed} calls in ${seconds} s, at most ${latestMs.toFixed(0)} ms late` +
-      `${leftOut === 0 ? '' : `; left out ${leftOut} that cannot be made again`}\n`
+    const skipped = leftOut === 0 ? '' : `; skipped ${leftOut} that cannot be replayed`
+    const late = `at most ${latestMs.toFixed(0)} ms late`
+    const total = `Replayed ${replayed} calls in ${seconds} s, ${late}${skipped}\n`
     return {
       simple: () => {
         const widths = table.header.map((title, at) =>

@@ -145,7 +145,7 @@ function parseHead(path: string, line: string | undefined): CaptureHead {
   } catch {
     // Said below.
   }
-  throw new CommandFailure(`${path} is no file of \`etcdctl capture\``)
+  throw new CommandFailure(`${path} is not an \`etcdctl capture\` file`)
 }
 
 async function* textsOf(path: string): AsyncGenerator<string> {
@@ -204,8 +204,8 @@ async function checkCluster(session: Session, path: string, head: CaptureHead): 
   if (idToHex(header?.clusterId ?? 0n) !== head.clusterId) return
   if (session.flags.isOn('same-cluster')) return
   throw new CommandFailure(
-    `${path} was captured on this very cluster, whose data a replay would change; ` +
-      '--same-cluster allows it',
+    `${path} was captured on this cluster, and a replay would modify its data; pass ` +
+      '--same-cluster to replay anyway',
   )
 }
 

@@ -5,14 +5,15 @@ import type { Run } from '../session.js'
 export const captureCommand: Command<Run> = {
   use: 'capture [options] <filename>',
   givesWay: true,
-  short: 'Notes what clients ask the endpoints: methods, sizes, keys as hashes, times',
+  short: 'Records client requests: methods, sizes, hashed keys and timing',
   long:
-    'Writes a line of JSON for each call, to be replayed on another cluster. Values, passwords\n' +
-    'and users are never in it. Keys are replaced by letters that keep lengths and prefixes.\n',
+    'Writes one JSON line per request, for replay against another cluster. Values, passwords\n' +
+    'and user names are never recorded. Keys are hashed, preserving lengths and shared ' +
+    'prefixes.\n',
   flags: [
     switchFlag('cluster', 'use all endpoints from the cluster member list'),
-    durationFlag('for', 'how long', '1m0s'),
-    switchFlag('plain-keys', 'write keys as they are'),
+    durationFlag('for', 'capture duration', '1m0s'),
+    switchFlag('plain-keys', 'record keys without hashing them'),
   ],
   run: async (session) => (await import('../capture/capture.js')).runCapture(session),
 }
@@ -20,13 +21,13 @@ export const captureCommand: Command<Run> = {
 export const replayCommand: Command<Run> = {
   use: 'replay [options] <filename>',
   givesWay: true,
-  short: 'Asks another cluster what was captured, and compares the waits',
+  short: 'Replays captured requests against another cluster and compares latencies',
   long:
-    'Makes the calls of a file of `etcdctl capture` again, in the same order and as far apart.\n' +
+    'Sends the requests recorded by `etcdctl capture` with their original order and timing.\n' +
     'It writes, deletes and compacts: use a cluster whose data you do not need.\n',
   flags: [
-    textFlag('speed', 'how much faster than it was captured', '1'),
-    switchFlag('same-cluster', 'allow it on the cluster that was captured'),
+    textFlag('speed', 'speed factor relative to the capture', '1'),
+    switchFlag('same-cluster', 'allow replaying against the cluster that was captured'),
   ],
   run: async (session) => (await import('../capture/replay.js')).runReplay(session),
 }

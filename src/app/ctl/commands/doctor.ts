@@ -5,12 +5,14 @@ import type { Run } from '../session.js'
 export const doctorCommand: Command<Run> = {
   use: 'doctor',
   givesWay: true,
-  short: 'Says what is wrong with the cluster or soon will be, and what helps',
+  short: 'Diagnoses current and upcoming cluster problems and suggests fixes',
   long:
-    'Reads every member and says what is wrong or will be, the worst first, with what helps.\n' +
-    'BROKEN does not work now. DANGER will not, or not after one more failure. ADVICE can wait.\n' +
-    'One endpoint that answers is enough, also without a quorum.\n' +
-    'The exit code is 0 when nothing is wrong, advice aside, and 6 when something is.\n',
+    'Checks every member and lists the findings, most severe first, each with a suggested ' +
+    'fix.\n' +
+    'BROKEN: failing now. DANGER: will fail soon, or after one more failure. ADVICE: not ' +
+    'urgent.\n' +
+    'One reachable endpoint is enough, even without a quorum.\n' +
+    'The exit code is 6 if there is a BROKEN or DANGER finding, and 0 otherwise.\n',
   run: async (session) => {
     if (session.args.length > 0) throw badArguments('doctor command does not accept any arguments')
     await (await import('../doctor/doctor.js')).runDoctor(session)

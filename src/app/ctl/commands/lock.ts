@@ -48,7 +48,7 @@ async function hold(session: Session, { name, command, ended }: Wanted): Promise
     const { runChild } = await import('../child-command.js')
     // The command goes on, as with etcd's program; the log has a warning.
     const warn = (): void =>
-      session.log('warn', 'session expired: another may hold the lock now', { lock: name })
+      session.log('warn', 'session expired: another client may hold the lock now', { lock: name })
     turn.lost.addEventListener('abort', warn)
     const failure = await runChild(command, {
       ETCD_LOCK_KEY: textFromBytes(key),

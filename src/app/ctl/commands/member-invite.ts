@@ -40,7 +40,7 @@ async function assertNeeded(session: Session): Promise<void> {
   })
   if ((await status).enabled) return
   throw new CommandFailure(
-    'authentication is off, so a new member needs no invite: start it with etcd --join',
+    'authentication is disabled, so a new member needs no invite: start it with etcd --join',
   )
 }
 
@@ -76,19 +76,19 @@ async function invite(session: Session): Promise<void> {
   const whom = name === '' ? 'one new member' : `the member ${name}`
   const start = `etcd ${name === '' ? '' : `--name ${name} `}--join URL --join-token TOKEN`
   session.console.err(
-    `The token lets ${whom} in, once, until ${expires}. It is not shown again.\n` +
+    `The token admits ${whom}, once, until ${expires}. It is not shown again.\n` +
       `Start the member with: ${start}\n`,
   )
 }
 
 export const memberInviteCommand: Command<Run> = {
   use: 'invite [memberName] [options]',
-  short: 'Prints a token with which one new member joins by itself',
+  short: 'Creates a single-use token that lets a new member join',
   long:
-    'Prints a token with which one new member joins by itself:\n' +
+    'Creates a single-use token for adding a member with:\n' +
     'etcd --join URL --join-token TOKEN\n' +
-    'It is needed where authentication is on. With a name it is for the member of that name,\n' +
-    'which may replace a lost one.\n',
+    'A token is needed when authentication is enabled. With a name, it only admits the member\n' +
+    'of that name, which may replace a lost member.\n',
   flags: [durationFlag('ttl', 'how long the token is valid', '1h')],
   run: invite,
 }

@@ -88,7 +88,7 @@ async function leave(session: Session): Promise<void> {
   }
   const voters = members.filter(({ isLearner }) => !isLearner)
   if (!leaving.isLearner && voters.length === 1)
-    throw new CommandFailure(`${name} is the only member that votes: it cannot leave`)
+    throw new CommandFailure(`${name} is the only voting member: it cannot leave`)
   if (!leaving.isLearner) await handOver(session, leaving, voters)
   const response = await remove(session, leaving)
   const simple = (): string => `Member ${name} (${idToHex(leaving.ID)}) left the cluster\n`
@@ -97,9 +97,9 @@ async function leave(session: Session): Promise<void> {
 
 export const memberLeaveCommand: Command<Run> = {
   use: 'leave <memberName>',
-  short: 'Takes a member out of the cluster by its name',
+  short: 'Removes a member from the cluster by name',
   long:
-    'Takes a member out of the cluster by its name. A leader hands over before it goes.\n' +
-    'Succeeds when there is no such member, so that a script may repeat it.\n',
+    'Removes a member from the cluster by name. A leader transfers leadership first.\n' +
+    'Succeeds if there is no such member, so scripts can safely retry it.\n',
   run: leave,
 }

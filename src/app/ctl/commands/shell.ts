@@ -5,12 +5,13 @@ import type { Run } from '../session.js'
 export const shellCommand: Command<Run> = {
   use: 'shell',
   givesWay: true,
-  short: 'Runs commands that are typed one after the other, over one connection',
+  short: 'Starts an interactive shell that runs commands over one connection',
   long:
-    'Commands are typed without `etcdctl` in front. The global flags and variables of the shell\n' +
-    'hold for all of them. Tab completes commands, flags and keys; Ctrl-C ends a command,\n' +
-    'Ctrl-D or `exit` the shell. Lines are kept in etcdctl/history below $XDG_STATE_HOME or\n' +
-    '~/.local/state, but for those with passwords and those that begin with a space.\n',
+    "Type commands without the leading `etcdctl`. The shell's global flags and environment\n" +
+    'apply to every command. Tab completes commands, flags and keys. Ctrl-C cancels a ' +
+    'command;\n' +
+    'Ctrl-D or `exit` quits. History is saved in etcdctl/history under $XDG_STATE_HOME or\n' +
+    '~/.local/state, except for lines that contain passwords or begin with a space.\n',
   run: async (session) => {
     if (session.args.length > 0) throw badArguments('shell command does not accept any arguments')
     await (await import('../shell/shell.js')).runShell(session)

@@ -28,10 +28,10 @@ const FLAGS: Readonly<Record<TenantLimit, string>> = {
 }
 
 const limitFlags = [
-  textFlag('max-bytes', 'most bytes of its living keys and values, as in 200MB; 0 = no limit'),
-  textFlag('max-keys', 'most living keys; 0 = no limit'),
-  textFlag('max-watches', 'most watches at each member; 0 = no limit'),
-  textFlag('writes-per-second', 'most puts, and requests that delete, each second; 0 = no limit'),
+  textFlag('max-bytes', 'maximum size of live keys and values, such as 200MB; 0 = no limit'),
+  textFlag('max-keys', 'maximum number of live keys; 0 = no limit'),
+  textFlag('max-watches', 'maximum number of watches per member; 0 = no limit'),
+  textFlag('writes-per-second', 'maximum puts and delete requests per second; 0 = no limit'),
 ]
 
 function oneName({ args }: Session, verb: string): string {
@@ -98,7 +98,7 @@ async function add(session: Session): Promise<void> {
   const limits = limitsOf(session, {})
   const names = await tenantNames(session)
   if (names.length >= TENANTS_MAX)
-    throw new CommandFailure(`there are ${names.length} tenants already, which is the most`)
+    throw new CommandFailure(`there are already ${names.length} tenants, which is the maximum`)
   const isBegun = names.includes(name)
   // A role without settings is left where an earlier command was cut off.
   const held = isBegun ? await permissionsOf(session, name) : []
@@ -138,25 +138,25 @@ async function list(session: Session): Promise<void> {
 export const tenantCommand: Command<Run> = {
   use: 'tenant <subcommand>',
   givesWay: true,
-  short: 'Limits what those who share the cluster use, by prefix of keys',
-  long: 'Limits what those who share the cluster use, by prefix of keys.\n',
+  short: 'Manages tenants: quotas and rate limits by key prefix',
+  long: 'Manages tenants: quotas and rate limits by key prefix.\n',
   commands: [
     {
       use: 'add <name> --prefix <prefix> [options]',
-      short: 'Adds a tenant: the keys with a prefix, and their limits',
-      flags: [textFlag('prefix', 'what all keys of the tenant begin with'), ...limitFlags],
+      short: 'Adds a tenant with a key prefix and limits',
+      flags: [textFlag('prefix', 'key prefix of the tenant'), ...limitFlags],
       run: add,
     },
     {
       use: 'list',
-      short: 'Lists the tenants, their limits and what they use',
-      flags: [switchFlag('cluster', 'ask all endpoints from the cluster member list for watches')],
+      short: 'Lists tenants with their limits and usage',
+      flags: [switchFlag('cluster', 'count watches on all endpoints from the cluster member list')],
       run: list,
     },
-    { use: 'remove <name>', short: 'Removes a tenant; its keys stay', run: remove },
+    { use: 'remove <name>', short: 'Removes a tenant without deleting its keys', run: remove },
     {
       use: 'update <name> [options]',
-      short: 'Changes limits of a tenant; those that are not given stay',
+      short: 'Updates the given limits of a tenant and keeps the others',
       flags: limitFlags,
       run: update,
     },

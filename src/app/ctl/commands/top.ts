@@ -6,13 +6,13 @@ import type { Run } from '../session.js'
 export const topCommand: Command<Run> = {
   use: 'top',
   givesWay: true,
-  short: 'Shows what the members do: leader, rates, latencies, sizes, most written prefixes',
+  short: 'Shows live cluster activity: leader, rates, latencies, sizes, most written prefixes',
   long:
-    'Asks the endpoints for their status and metrics, and watches a part of the writes.\n' +
-    'Without a terminal it prints once.\n',
+    'Polls the status and metrics of the endpoints, and samples writes with a watch.\n' +
+    'Prints once if it is not run in a terminal.\n',
   flags: [
     switchFlag('cluster', 'use all endpoints from the cluster member list'),
-    durationFlag('interval', 'time between two looks', '2s'),
+    durationFlag('interval', 'refresh interval', '2s'),
     switchFlag('once', 'print once, after one interval'),
   ],
   run: async (session) => {

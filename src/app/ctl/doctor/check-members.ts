@@ -8,8 +8,8 @@ import type { Finding } from './finding.js'
 const LAG_ENTRIES = 5000
 
 const replaceCommand = ({ member }: Look): string =>
-  `start it again; if its disk is lost: etcdctl member remove ${idToHex(member.ID)}, then ` +
-  'etcd --join with an empty data directory'
+  `restart it; if its disk is lost: etcdctl member remove ${idToHex(member.ID)}, then etcd ` +
+  '--join with an empty data directory'
 
 function checkPresence({ looks }: Examination): readonly Finding[] {
   return looks.flatMap((look): readonly Finding[] => {
@@ -17,19 +17,19 @@ function checkPresence({ looks }: Examination): readonly Finding[] {
     if (isUp(look)) return []
     const about = name
     if (member.name === '') {
-      const counts = member.isLearner ? '' : ' It counts for the quorum all the same.'
+      const counts = member.isLearner ? '' : ' It still counts toward the quorum.'
       const what = `It was added and has never started.${counts}`
-      const remedy = `start it, or take it back: etcdctl member remove ${idToHex(member.ID)}`
+      const remedy = `start it, or remove it: etcdctl member remove ${idToHex(member.ID)}`
       return [{ severity: 'danger', about, what, remedy }]
     }
     if (connectedTo(member.ID, looks) > 0) {
       const what =
-        `The other members reach it, but from here ${endpoint} does not answer: ${failure}. ` +
-        'Clients here may have the same trouble.'
-      const remedy = 'check --advertise-client-urls of the member, and the firewall between'
+        `The other members reach it, but ${endpoint} is unreachable from here: ${failure}. ` +
+        'Clients on this host may be affected too.'
+      const remedy = "check the member's --advertise-client-urls, and any firewall in between"
       return [{ severity: 'danger', about, what, remedy }]
     }
-    const what = `It does not answer at ${endpoint}: ${failure}.`
+    const what = `It is unreachable at ${endpoint}: ${failure}.`
     return [{ severity: 'broken', about, what, remedy: replaceCommand(look) }]
   })
 }
@@ -45,29 +45,29 @@ function checkQuorum(examination: Examination): readonly Finding[] {
   const about = 'cluster'
   const count = `${up.length} of ${voters.length} voters`
   if (up.length < quorum) {
-    const what = `There is no quorum: ${count} answer, and ${quorum} are needed. Writes fail.`
+    const what = `There is no quorum: ${count} respond, and ${quorum} are needed. Writes fail.`
     const remedy =
-      'start the members that are down; if their disks are lost, see what is left with: ' +
-      'etcdutl rescue DATA-DIR...'
+      'start the members that are down; if their disks are lost, assess the remaining data ' +
+      'with: etcdutl rescue DATA-DIR...'
     return [{ severity: 'broken', about, what, remedy }]
   }
   const leaderless = up.filter(({ status }) => status !== undefined && status.leader === 0n)
   if (leaderless.length === up.filter(isUp).length && leaderless.length > 0) {
-    const what = 'The members are there, but elect no leader: they do not reach each other.'
-    const remedy = 'check the peer URLs: etcdctl member list, and the logs of the members'
+    const what = 'The members are running but elect no leader: they cannot reach each other.'
+    const remedy = 'check the peer URLs (etcdctl member list) and the server logs'
     return [{ severity: 'broken', about, what, remedy }]
   }
   if (voters.length === 1) {
-    const what = 'There is one voter. When it stops, everything stops.'
+    const what = 'There is only one voter: it is a single point of failure.'
     return [{ severity: 'advice', about, what, remedy: 'add two members: etcd --join URL' }]
   }
   if (up.length > quorum) return []
   if (up.length < voters.length) {
-    const what = `${count} answer: when one more fails, writes stop.`
+    const what = `${count} respond: if one more fails, writes stop.`
     const remedy = 'repair or replace the members that are down first'
     return [{ severity: 'danger', about, what, remedy }]
   }
-  const what = `With ${voters.length} voters none may fail: when one does, writes stop.`
+  const what = `${voters.length} voters tolerate no failure: if one fails, writes stop.`
   return [{ severity: 'danger', about, what, remedy: 'add a member: etcd --join URL' }]
 }
 
@@ -75,9 +75,9 @@ function checkSize({ looks }: Examination): readonly Finding[] {
   const { length } = looks.filter(isVoter)
   if (length < 4 || length % 2 === 1) return []
   const what =
-    `${length} voters survive no more failures than ${length - 1}, and each write waits for ` +
-    'more of them.'
-  const remedy = 'take one out (etcdctl member leave NAME), or add one (etcd --join URL)'
+    `${length} voters tolerate no more failures than ${length - 1}, and each write needs a ` +
+    'larger quorum.'
+  const remedy = 'remove a member (etcdctl member leave NAME), or add one (etcd --join URL)'
   return [{ severity: 'advice', about: 'cluster', what, remedy }]
 }
 
@@ -87,11 +87,11 @@ function checkLearners({ looks }: Examination): readonly Finding[] {
     if (!member.isLearner || status === undefined || leader === undefined) return []
     const isInStep = leader.raftIndex - status.raftIndex < LAG_ENTRIES
     const what = isInStep
-      ? 'It is a learner in step with the leader: it could vote, and does not.'
-      : 'It is a learner that is still far behind.'
+      ? 'It is a learner that has caught up with the leader and can be promoted.'
+      : 'It is a learner that is still catching up.'
     const remedy = isInStep
       ? `etcdctl member promote ${idToHex(member.ID)}`
-      : 'wait, and look again; a learner that stays behind has a slow disk or network'
+      : 'wait and check again; a learner that keeps lagging has a slow disk or network'
     return [{ severity: 'advice', about: name, what, remedy }]
   })
 }
@@ -101,8 +101,8 @@ function checkLag({ looks }: Examination): readonly Finding[] {
   return looks.flatMap(({ member, name, status }): readonly Finding[] => {
     const behind = status === undefined ? 0 : newest - status.raftAppliedIndex
     if (behind < LAG_ENTRIES || member.isLearner) return []
-    const what = `It is ${behind} entries behind the others, and answers with old data.`
-    const remedy = `look at its disk and processor: etcdctl top --cluster`
+    const what = `It is ${behind} entries behind the others and serves stale data.`
+    const remedy = 'check its disk and CPU: etcdctl top --cluster'
     return [{ severity: 'danger', about: name, what, remedy }]
   })
 }
@@ -124,9 +124,9 @@ function checkVersions({ looks }: Examination): readonly Finding[] {
     .join('; ')
   const areMinors = new Set(versions.map(minorOf)).size > 1
   const what = areMinors
-    ? `The members run different releases: ${shown}. The oldest decides what the cluster can do.`
-    : `The members run different patches of one release: ${shown}.`
-  const remedy = 'finish the update: replace the program and restart, one member after the other'
+    ? `The members run different releases: ${shown}. The oldest determines the cluster version.`
+    : `The members run different patch versions: ${shown}.`
+  const remedy = 'finish the rolling upgrade: replace the binary and restart one member at a time'
   return [{ severity: areMinors ? 'danger' : 'advice', about: 'cluster', what, remedy }]
 }
 

@@ -58,12 +58,12 @@ function checkQuota(examination: Examination): readonly Finding[] {
     if (share < FILLED) return []
     const isNearlyFull = share >= NEARLY_FULL
     const what =
-      `Its store takes ${humanSize(usedBytes)}, ${Math.round(share * 100)}% of its quota. ` +
-      `At 100% writes are refused.${whatTakesIt(examination)}`
+      `Its backend uses ${humanSize(usedBytes)}, ${Math.round(share * 100)}% of its quota. At ` +
+      `100% writes are rejected.${whatTakesIt(examination)}`
     const remedy =
       inUseBytes < usedBytes / 2
         ? `etcdctl --endpoints ${look.endpoint} defrag`
-        : 'delete what is not needed, then etcdctl compact REVISION and etcdctl defrag ' +
+        : 'delete unneeded keys, then run etcdctl compact REVISION and etcdctl defrag ' +
           '--cluster; or start all members with a larger --quota-backend-bytes'
     return [{ severity: isNearlyFull ? 'danger' : 'advice', about: look.name, what, remedy }]
   })
@@ -75,8 +75,8 @@ function checkFragments({ looks }: Examination): readonly Finding[] {
     if (space === undefined || space.usedBytes >= FILLED * space.quotaBytes) return []
     const freeBytes = space.usedBytes - space.inUseBytes
     if (freeBytes < FREE_BYTES_MIN || freeBytes < space.usedBytes / 2) return []
-    const free = `${humanSize(freeBytes)} are free space`
-    const what = `Of the ${humanSize(space.usedBytes)} of its store ${free}.`
+    const free = `${humanSize(freeBytes)} of ${humanSize(space.usedBytes)}`
+    const what = `Its backend is fragmented: ${free} are unused.`
     const remedy = `etcdctl --endpoints ${look.endpoint} defrag`
     return [{ severity: 'advice', about: look.name, what, remedy }]
   })
@@ -92,9 +92,9 @@ function checkQuotas({ looks }: Examination): readonly Finding[] {
   if (smallest === undefined || largest === undefined) return []
   if (smallest.quotaBytes === largest.quotaBytes) return []
   const what =
-    `The members have different quotas, and the smallest counts for all: ` +
-    `${humanSize(smallest.quotaBytes)} on ${smallest.name}, ` +
-    `${humanSize(largest.quotaBytes)} on ${largest.name}.`
+    'The members have different quotas, and the smallest limits the whole cluster: ' +
+    `${humanSize(smallest.quotaBytes)} on ${smallest.name}, ${humanSize(largest.quotaBytes)} ` +
+    `on ${largest.name}.`
   const remedy = `start all members with --quota-backend-bytes ${largest.quotaBytes}`
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
@@ -108,8 +108,8 @@ function checkCompaction({ looks, nowMs }: Examination): readonly Finding[] {
     const lastS = figures?.value('etcd_debugging_mvcc_db_compaction_last') ?? 0
     if (history < HISTORY_MAX || nowMs / 1000 - lastS < COMPACTED_WITHIN_S) continue
     const what =
-      `The store keeps ${history} past revisions: nothing has compacted it ` +
-      `${compacted > 0 ? 'for a long time' : 'ever'}. It only grows.`
+      `The MVCC store retains ${history} old revisions and keeps growing: it has ` +
+      `${compacted > 0 ? 'not been compacted for a long time' : 'never been compacted'}.`
     const remedy =
       `etcdctl compact ${revision - 1000}, then start all members with ` +
       '--auto-compaction-mode periodic --auto-compaction-retention 1h'

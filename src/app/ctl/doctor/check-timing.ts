@@ -26,9 +26,9 @@ function checkDisks({ looks }: Examination): readonly Finding[] {
     if (p99 === undefined || p99 < FSYNC_SLOW) return []
     const isDangerous = p99 >= FSYNC_DANGEROUS
     const what =
-      `Its disk is slow: one write of the log in a hundred takes ${shown(p99)} or more` +
-      `${isDangerous ? ', so that leaders change' : `, where ${shown(FSYNC_SLOW)} are usual`}.`
-    const remedy = 'give the log a disk of its own, best an SSD: etcd --wal-dir DIRECTORY'
+      `Slow disk: p99 WAL fsync latency is ${shown(p99)} (expected: below ` +
+      `${shown(FSYNC_SLOW)})${isDangerous ? ', which causes leader elections' : ''}.`
+    const remedy = 'put the WAL on a dedicated disk, preferably an SSD: etcd --wal-dir DIRECTORY'
     return [{ severity: isDangerous ? 'danger' : 'advice', about: name, what, remedy }]
   })
 }
@@ -66,7 +66,7 @@ function checkTimeouts({ looks }: Examination): readonly Finding[] {
     )
     .join('; ')
   const slowest = known.reduce((one, other) => (other.electionMs > one.electionMs ? other : one))
-  const what = `The members have different timeouts: ${each}. Leaders then change without need.`
+  const what = `The members have different timeouts: ${each}. This causes spurious elections.`
   const remedy = `start all members with ${textOf(slowest)}`
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
@@ -89,10 +89,10 @@ function checkNetwork({ looks }: Examination): readonly Finding[] {
   if (neededMs <= electionMs) return []
   const heartbeatMs = Math.ceil(worst.trip * 10) * 100
   const what =
-    `The network is slow for the election timeout of ${electionMs}ms: from ${worst.look.name} to ` +
-    `another member one round trip in a hundred takes ${shown(worst.trip)} or more.`
+    `The network is too slow for the election timeout of ${electionMs}ms: the p99 round-trip ` +
+    `time from ${worst.look.name} to another member is ${shown(worst.trip)}.`
   const wanted = { name: '', heartbeatMs, electionMs: heartbeatMs * ROUND_TRIPS }
-  const remedy = `repair the network, or start all members with ${textOf(wanted)}`
+  const remedy = `reduce the network latency, or start all members with ${textOf(wanted)}`
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
@@ -109,7 +109,7 @@ function checkElections({ looks, nowMs }: Examination): readonly Finding[] {
   if (most === undefined) return []
   const seen = `${most.name} has seen ${most.changes} elections since its start`
   const what = `The leader changes often: ${seen}.`
-  const remedy = 'look for a slow disk, network or processor: etcdctl top --cluster'
+  const remedy = 'check for a slow disk, network or CPU: etcdctl top --cluster'
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
@@ -124,9 +124,8 @@ function checkClocks({ looks }: Examination): readonly Finding[] {
   if (apartMs < CLOCK_APART_MS) return []
   const what =
     `The clock of ${fast.name} is about ${Math.round(apartMs / 1000)}s ahead of that of ` +
-    `${slow.name}. ` +
-    'Certificates, tokens and times in logs depend on it.'
-  const remedy = 'set the clocks by the network on each machine: timedatectl set-ntp true'
+    `${slow.name}. Clock skew affects certificates, tokens and log timestamps.`
+  const remedy = 'enable NTP on each machine: timedatectl set-ntp true'
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 

@@ -23,17 +23,17 @@ function checkAlarms({ alarms, looks }: Examination): readonly Finding[] {
     ])
   const findings: Finding[] = []
   if (about('CORRUPT') !== '') {
-    const what = 'Members have different data (alarm CORRUPT). Writes are refused.'
+    const what = 'Members have different data (alarm CORRUPT). Writes are rejected.'
     const remedy =
-      'replace the member that is named: etcdctl member remove ID, then etcd --join with an ' +
-      'empty data directory; then: etcdctl alarm disarm'
+      'replace this member: etcdctl member remove ID, then etcd --join with an empty data ' +
+      'directory; then: etcdctl alarm disarm'
     findings.push({ severity: 'broken', about: about('CORRUPT'), what, remedy })
   }
   if (about('NOSPACE') !== '') {
-    const what = 'The quota is used up (alarm NOSPACE). Puts are refused.'
+    const what = 'The backend quota is exhausted (alarm NOSPACE). Puts are rejected.'
     const remedy =
-      'etcdctl del what is not needed, etcdctl compact REVISION, etcdctl defrag --cluster, ' +
-      'etcdctl alarm disarm'
+      'delete unneeded keys, then: etcdctl compact REVISION, etcdctl defrag --cluster, etcdctl ' +
+      'alarm disarm'
     findings.push({ severity: 'broken', about: about('NOSPACE'), what, remedy })
   }
   return findings
@@ -58,8 +58,8 @@ function certificateFinding(
     {
       severity,
       about,
-      what: `${what} ${isOver ? `ended on ${day}` : `ends ${left}, on ${day}`}.`,
-      remedy: `put a new one in the place of the file of ${flag}: it is read without a restart`,
+      what: `${what} ${isOver ? `expired on ${day}` : `expires ${left}, on ${day}`}.`,
+      remedy: `replace the file given in ${flag}; it is reloaded without a restart`,
     },
   ]
 }
@@ -69,7 +69,7 @@ function checkCertificates({ looks, nowMs }: Examination): readonly Finding[] {
     const ofPeers = figures
       ?.samples('etcd_server_certificate_end_timestamp_seconds')
       .filter(({ labels, value }) => labels.side === 'peer' && value > 0)
-    const client = 'The certificate that it shows to clients'
+    const client = 'Its server certificate'
     return [
       ...(certificateEndMs === undefined
         ? []
@@ -79,7 +79,7 @@ function checkCertificates({ looks, nowMs }: Examination): readonly Finding[] {
             nowMs,
           )),
       ...(ofPeers ?? []).flatMap(({ value }) => {
-        const what = 'The certificate that it shows to other members'
+        const what = 'Its peer certificate'
         return certificateFinding(
           name,
           { what, endMs: value * 1000, flag: '--peer-cert-file' },
@@ -101,9 +101,9 @@ function checkBackups({ looks, nowMs }: Examination): readonly Finding[] {
   const about = 'cluster'
   const lastMs = newest(LAST_BACKUP)
   if (lastMs === 0) {
-    const what = 'No member has made a backup by itself.'
+    const what = 'No member has made an automatic backup.'
     const remedy =
-      'start a member with --backup-dir FOLDER, or call etcdctl snapshot save FILE each day'
+      'start a member with --backup-dir DIRECTORY, or run etcdctl snapshot save FILE daily'
     return [{ severity: 'advice', about, what, remedy }]
   }
   const days = Math.floor((nowMs - lastMs) / DAY_MS)
@@ -111,14 +111,17 @@ function checkBackups({ looks, nowMs }: Examination): readonly Finding[] {
     severity: 'danger',
     about,
     what: `The newest backup is ${days} days old.`,
-    remedy: 'the log of the member says why: look for "failed to save a backup"',
+    remedy: 'search the server log for "failed to save a backup"',
   }
   const untried: Finding = {
     severity: 'advice',
     about,
-    what: 'No backup was ever restored: no one knows whether it works, and how long it takes.',
+    what:
+      'No backup has ever been restored, so it is unknown whether a restore works and how long ' +
+      'it takes.',
     remedy:
-      'try it, nothing else is touched: etcdutl snapshot restore BACKUP-DIR --data-dir try.etcd',
+      'test a restore, which does not affect the cluster: etcdutl snapshot restore BACKUP-DIR ' +
+      '--data-dir try.etcd',
   }
   return [...(days >= BACKUP_DAYS ? [old] : []), ...(newest(LAST_RESTORE) === 0 ? [untried] : [])]
 }
@@ -134,8 +137,8 @@ function checkDescriptors({ looks }: Examination): readonly Finding[] {
     const share = descriptorsOf(look)
     if (share < DESCRIPTORS) return []
     const used = `${Math.round(share * 100)}%`
-    const what = `It uses ${used} of its file descriptors: soon clients have to wait.`
-    const remedy = 'raise LimitNOFILE of its unit in systemd, or ulimit -n, and start it again'
+    const what = `It uses ${used} of its file descriptors: new connections will soon have to wait.`
+    const remedy = 'raise LimitNOFILE in its systemd unit, or ulimit -n, and restart it'
     return [{ severity: 'danger', about: look.name, what, remedy }]
   })
 }
@@ -143,8 +146,8 @@ function checkDescriptors({ looks }: Examination): readonly Finding[] {
 function checkDowngrade({ looks }: Examination): readonly Finding[] {
   const info = looks.find(({ status }) => status?.downgradeInfo?.enabled)?.status?.downgradeInfo
   if (info === undefined) return []
-  const what = `A downgrade to ${info.targetVersion} is under way.`
-  const remedy = 'go on with it member by member, or: etcdctl downgrade cancel'
+  const what = `A downgrade to ${info.targetVersion} is in progress.`
+  const remedy = 'continue it one member at a time, or run: etcdctl downgrade cancel'
   return [{ severity: 'advice', about: 'cluster', what, remedy }]
 }
 

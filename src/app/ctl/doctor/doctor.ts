@@ -30,7 +30,7 @@ const memberText = ({ member, name, status }: Look): string => {
   const marks = [
     ...(status?.leader === member.ID ? ['leader'] : []),
     ...(member.isLearner ? ['learner'] : []),
-    ...(status === undefined ? ['no answer'] : []),
+    ...(status === undefined ? ['unreachable'] : []),
   ]
   return marks.length === 0 ? name : `${name} (${marks.join(', ')})`
 }
@@ -44,7 +44,7 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
         `Members: ${listed(looks.map(memberText))}.\n`,
         ...findings.map((finding) => `\n${paragraph(finding)}`),
         ...(findings.length === 0 ? ['Nothing is wrong.\n'] : []),
-        ...(unseen.length === 0 ? [] : [`\nNot looked at: ${unseen.join(' ')}\n`]),
+        ...(unseen.length === 0 ? [] : [`\nNot checked: ${unseen.join(' ')}\n`]),
       ].join(''),
     table: () => ({
       header: ['severity', 'about', 'what', 'remedy'],

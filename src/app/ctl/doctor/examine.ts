@@ -31,8 +31,9 @@ const reasonOf = ({ message, goText }: ClientError): string =>
 const USER_EMPTY = errors.USER_EMPTY.message.replace('etcdserver: ', '')
 
 const noLeaderAt = (endpoint: string): string =>
-  `${endpoint} has no leader: the quorum is lost, and no one can log in without one.\n` +
-  'Start the other members. If they are lost: etcdutl rescue with the data directories of the rest.'
+  `${endpoint} has no leader: the quorum is lost, and authentication requires a quorum.\n` +
+  'Start the other members. If they are lost, run etcdutl rescue on the remaining data ' +
+  'directories.'
 
 class Examiner {
   readonly #session: Session
@@ -92,7 +93,7 @@ class Examiner {
     }
     const leaderless = await this.#leaderless(answers)
     if (leaderless !== undefined) throw new CommandFailure(noLeaderAt(leaderless), EXIT.findings)
-    throw new CommandFailure(`no endpoint answers: ${failures.join('; ')}`, EXIT.badConnection)
+    throw new CommandFailure(`no endpoint responds: ${failures.join('; ')}`, EXIT.badConnection)
   }
 
   /** An endpoint whose member has no leader: its page on health says so to everyone. */
@@ -117,7 +118,7 @@ class Examiner {
     for (const url of answer === undefined ? member.clientURLs : []) {
       answer = given.find(({ endpoint }) => endpoint === url) ?? (await this.#ask(url))
       if (isOfMember(answer)) break
-      failures.push(answer.failure || 'another member answers there')
+      failures.push(answer.failure || 'a different member responds at that URL')
       answer = undefined
     }
     const name = member.name || idToHex(member.ID)
@@ -135,7 +136,7 @@ class Examiner {
       const page = await memberPage(endpoint, '/metrics', options)
       const figures = new Figures(page.status === 200 ? page.text : '')
       const hereMs = (startedMs + Date.now()) / 2
-      if (figures.isEmpty) this.#unseen.push(`${name} shows no metrics at ${endpoint}.`)
+      if (figures.isEmpty) this.#unseen.push(`${name} serves no metrics at ${endpoint}.`)
       return {
         figures: figures.isEmpty ? undefined : figures,
         flags: await flagsAt(endpoint, options),
@@ -161,7 +162,7 @@ class Examiner {
       return await surveyPrefixes(client, this.#timeoutMs)
     } catch (error) {
       const why = ClientError.from(error).goText
-      this.#unseen.push(`What takes the space is not known, since keys cannot be read: ${why}.`)
+      this.#unseen.push(`Space usage by prefix is unknown, because keys cannot be read: ${why}.`)
       return []
     }
   }

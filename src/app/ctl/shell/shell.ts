@@ -58,14 +58,14 @@ class Shell {
     if (line.trimStart().startsWith('#')) return EXIT.ok
     const words = wordsOfLine(line)
     if (words === undefined || hasOpenQuote(line)) {
-      console.err('Error: a quoted word has no end, or an unknown escape\n')
+      console.err('Error: unterminated quote or unknown escape sequence\n')
       return EXIT.badArguments
     }
     const [name] = words
     if (name === undefined) return EXIT.ok
     if (LEAVING.has(name)) return undefined
     if (name === 'shell') {
-      console.err('Error: this is a shell already\n')
+      console.err('Error: already in a shell\n')
       return EXIT.badArguments
     }
     // The program's name may stand in front, from habit.
@@ -102,7 +102,7 @@ class Shell {
     const { console, environment } = this.#session
     const history = new History(historyFile(environment))
     const editor = new LineEditor()
-    console.out(`etcdctl ${SERVER_VERSION}: \`help\` lists the commands, Ctrl-D ends.\n`)
+    console.out(`etcdctl ${SERVER_VERSION}: \`help\` lists the commands, Ctrl-D exits.\n`)
     for (;;) {
       const complete = (line: string) => this.#complete(line)
       const typed = await editor.read({ prompt: PROMPT, history: history.lines, complete })

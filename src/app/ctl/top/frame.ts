@@ -27,7 +27,7 @@ function headLine({ samples, names }: Look): string {
   const leader = known.find((one) => one.leader !== 0n)?.leader
   const most = (numbers: readonly number[]): number => Math.max(0, ...numbers)
   const members = Math.max(names.size, samples.length)
-  const asked = samples.length < members ? `, ${samples.length} asked (--cluster asks all)` : ''
+  const asked = samples.length < members ? `, ${samples.length} polled (--cluster polls all)` : ''
   const led =
     leader === undefined ? 'no leader' : `leader ${names.get(leader) || leader.toString(16)}`
   const revision = most(known.map(({ header }) => header?.revision ?? 0))
@@ -66,7 +66,7 @@ export function frameLines(now: Look, before: Look | undefined): readonly string
   const hasCalls = now.samples.some(
     ({ metrics }) => metrics?.histograms.grpc_server_handling_seconds !== undefined,
   )
-  const hint = 'P99 CALL is known of members that run with --metrics=extensive.'
+  const hint = 'P99 CALL requires members to run with --metrics=extensive.'
   return [
     headLine(now),
     ...[titles, ...rows].map((cells) => lineOf(cells, widths)),

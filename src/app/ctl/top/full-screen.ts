@@ -14,7 +14,7 @@ const LEAVING = ['q', 'Q', '\x03', '\x04']
 export class FullScreen {
   readonly #onKey: (typed: string) => void
   readonly #onResize = (): void => this.#draw()
-  #lines: readonly string[] = ['Asking the members …']
+  #lines: readonly string[] = ['Polling the members …']
 
   constructor(leave: () => void) {
     this.#onKey = (typed) => {
@@ -37,7 +37,7 @@ export class FullScreen {
     const drawn = fitting.map((line, at) =>
       at === 1 ? `${REVERSED}${line.padEnd(columns)}${PLAIN}` : `${line}${CLEAR_LINE}`,
     )
-    process.stdout.write(`${HOME}${drawn.join('\r\n')}\r\n${CLEAR_BELOW}q ends`)
+    process.stdout.write(`${HOME}${drawn.join('\r\n')}\r\n${CLEAR_BELOW}q quits`)
   }
 
   close(): void {

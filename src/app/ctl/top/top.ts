@@ -67,7 +67,7 @@ async function printOnce(session: Session, all: AsyncIterable<Look>): Promise<vo
       table: () => ({ header: TOP_COLUMNS, rows }),
     })
     if (second.samples.every(({ status }) => status === undefined)) {
-      throw new CommandFailure('no endpoint answers', EXIT.badConnection)
+      throw new CommandFailure('no endpoint responds', EXIT.badConnection)
     }
     return
   }

@@ -19,7 +19,7 @@ const writesOf = ({ success, failure }: TxnRequest): readonly string[] =>
 
 /** What an entry of the log wanted, in a few words; undefined when no user misses it. */
 export function entryText(entry: Entry): string | undefined {
-  if (entry.type !== 'EntryNormal') return 'a change of the members'
+  if (entry.type !== 'EntryNormal') return 'a membership change'
   const opened = openEntry(entry.data)
   if (opened.kind === 'noop') return undefined
   if (opened.kind === 'unknown') return 'a request of a later version'

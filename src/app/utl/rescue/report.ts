@@ -65,7 +65,7 @@ function survivorText(survivor: Survivor): string {
   const { applied, dataDir, keys, revision } = survivor
   const { index, term } = endOf(survivor)
   const behind = index - applied
-  const more = behind > 0 ? `, and ${behind} entries of the log behind it` : ''
+  const more = behind > 0 ? `, and ${behind} unapplied WAL entries` : ''
   return (
     `${dataDir}: member ${nameOf(survivor)}, term ${term}, entry ${index}, ` +
     `revision ${revision} with ${counted(keys, 'key')}${more}\n`
@@ -76,12 +76,12 @@ function coverageText(newest: Survivor, survivors: readonly Survivor[]): string 
   const { here, isQuorum, voters } = coverageOf(newest, survivors)
   if (isQuorum)
     return (
-      `These are ${here} of ${voters} voters, a quorum: start them again as they were, with ` +
-      'their old flags, and nothing is lost.\n'
+      `These are ${here} of ${voters} voters, a quorum: restart them with their old flags, and ` +
+      'nothing is lost.\n'
     )
   return (
-    `These are ${here} of ${voters} voters. Writes that only the others had are lost, whatever ` +
-    'is chosen: look for their disks first.\n'
+    `These are ${here} of ${voters} voters. Writes that only the others had are lost with any ` +
+    'choice: try to recover their disks first.\n'
   )
 }
 
@@ -91,7 +91,7 @@ export function reportOf({ survivors, unreadable, isPrepared }: Findings): Print
   const simple = (): string => {
     const words = survivors.map(({ dataDir }) => dataDir).join(' ')
     const command = `etcdutl rescue ${words} --data-dir NEW-DIR`
-    const next = `Make the directory of a new cluster of it:\n  ${command}\n`
+    const next = `Make the directory of a new cluster from it:\n  ${command}\n`
     return [
       ...survivors.map((one) => `${survivorText(one)}${lossText(one, survivors)}`),
       ...unreadable.map(({ dataDir, why }) => `${dataDir} cannot be read: ${why}\n`),

@@ -28,7 +28,7 @@ function assertOneCluster(survivors: readonly Survivor[]): void {
   const [one, other] = [first, stranger].map(
     ({ clusterId, dataDir }) => `${dataDir} of ${idToHex(clusterId)}`,
   )
-  throw new CommandFailure(`the directories are of two clusters: ${one}, ${other}`)
+  throw new CommandFailure(`the directories belong to different clusters: ${one}, ${other}`)
 }
 
 /** The new cluster, by what was typed; else the member alone, under its old name and URLs. */

@@ -91,12 +91,12 @@ test('captures calls without secrets, and makes them again elsewhere', async () 
 
   expect(await ctl(0, 'replay', file)).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('was captured on this very cluster'),
+    stderr: expect.stringContaining('was captured on this cluster'),
   })
   const replayed = await ctl(1, 'replay', file, '--speed', '10')
   expect(replayed).toMatchObject({ code: 0, stderr: '' })
   expect(replayed.stdout).toMatch(/^KV\/Txn +1 /m)
-  expect(replayed.stdout).toMatch(/left out 1 that cannot be made again/)
+  expect(replayed.stdout).toMatch(/skipped 1 that cannot be replayed/)
   const { stdout: found } = await ctl(1, 'get', '', '--prefix', '-w', 'json')
   const { kvs } = JSON.parse(found)
   const lengths = kvs.map((kv: { value: string }) => Buffer.from(kv.value, 'base64').length)
@@ -109,7 +109,7 @@ test('says what is wrong with a file', async () => {
   writeFileSync(file, 'hello\n')
   const { stderr, code } = await ctl(1, 'replay', file)
   expect({ stderr, code }).toEqual({
-    stderr: `Error: ${file} is no file of \`etcdctl capture\`\n`,
+    stderr: `Error: ${file} is not an \`etcdctl capture\` file\n`,
     code: 1,
   })
   expect((await ctl(1, 'replay', join(folder, 'none'))).stderr).toContain('no such file')
