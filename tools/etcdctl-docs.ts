@@ -23,7 +23,7 @@ etcdctl get greeting --print-value-only
 etcdctl --endpoints=host1:2379,host2:2379 endpoint status -w table
 etcdctl watch greeting -- sh -c 'echo $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY'
 etcdctl lock nightly-job ./run-it.sh
-etcdctl top --cluster                    # leader, rates, latencies, sizes, most written prefixes; q ends
+etcdctl top --cluster                    # leader, rates, latencies, sizes, most written prefixes; q quits
 etcdctl shell                            # commands over one connection; Tab completes keys
 source <(etcdctl completion bash)        # also zsh and fish: offers commands, flags and keys
 \`\`\`

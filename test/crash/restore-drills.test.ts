@@ -157,7 +157,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
         ...['snapshot', 'restore', backups, '--data-dir', to, '--to-time', time],
       )
       if (code !== 0) {
-        expect(said).toMatch(/name a revision with --to-revision|the oldest backup in/)
+        expect(said).toMatch(/use --to-revision instead|the oldest backup in/)
         continue
       }
       certain = revision

@@ -36,7 +36,7 @@ for (const [members, needs] of kinds) {
       const [one, two, three] = cluster.members
       if (one === undefined || two === undefined || three === undefined) throw new Error('three')
       const whole = await doctor([one.clientUrl])
-      expect(whole.stdout).not.toMatch(/BROKEN|no answer/)
+      expect(whole.stdout).not.toMatch(/BROKEN|unreachable/)
       expect(whole.stdout).toContain(`${two.name}`)
       await cluster.ctl(['user', 'add', 'root:secret'])
       await cluster.ctl(['user', 'grant-role', 'root', 'root'])
@@ -47,8 +47,8 @@ for (const [members, needs] of kinds) {
       // No one can log in before there is another leader.
       for (let look = 0; look < 20 && wounded.stdout === ''; look += 1) wounded = await ask()
       expect(wounded.code).toBe(6)
-      expect(wounded.stdout).toMatch(new RegExp(`BROKEN {2}${three.name}: It does not answer`))
-      expect(wounded.stdout).toContain('2 of 3 voters answer: when one more fails, writes stop')
+      expect(wounded.stdout).toMatch(new RegExp(`BROKEN {2}${three.name}: It is unreachable`))
+      expect(wounded.stdout).toContain('2 of 3 voters respond: if one more fails, writes stop')
       await two.kill()
       const lost = await doctor([three.clientUrl, one.clientUrl], '--user', 'root:secret')
       expect(lost.code).toBe(6)
@@ -56,7 +56,7 @@ for (const [members, needs] of kinds) {
       const isKnown = members[0] === 'etcd'
       expect(isKnown ? lost.stdout : lost.stderr).toContain(
         isKnown
-          ? 'BROKEN  cluster: There is no quorum: 1 of 3 voters answer'
+          ? 'BROKEN  cluster: There is no quorum: 1 of 3 voters respond'
           : 'the quorum is lost',
       )
     })
@@ -87,10 +87,8 @@ describeWith(['daemon'], 'doctor over TLS', () => {
     let said = await doctor(cluster.endpoints, ...flags)
     for (let look = 0; look < 60 && said.code === 2; look += 1)
       said = await doctor(cluster.endpoints, ...flags)
-    expect(said.stdout).toContain(
-      'The certificate that it shows to clients ends in less than a day',
-    )
-    expect(said.stdout).toContain('The certificate that it shows to other members ends')
+    expect(said.stdout).toContain('Its server certificate expires in less than a day')
+    expect(said.stdout).toContain('Its peer certificate expires')
     expect(said.code).toBe(6)
   })
 })

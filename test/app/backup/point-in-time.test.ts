@@ -124,7 +124,7 @@ test('a restore at a revision has exactly the history up to it', async () => {
   }
   const late = await restore(backupDir, 'late', '--to-revision', `${newest + 1}`)
   expect(late.err).toContain(
-    `revision ${newest + 1} is not in them: the backups go to revision ${newest} of`,
+    `revision ${newest + 1} is not in them: the backups end at revision ${newest} of`,
   )
 })
 
@@ -166,7 +166,7 @@ test('a time that the clock had twice is refused', async () => {
   writeFileSync(join(copy, ahead), Buffer.concat([changed, sum]))
   const { err } = await restore(copy, 'time-twice', '--to-time', middle.time)
   expect(err).toMatch(
-    /clock .* was set .* may be revision \d+, or a later one up to revision \d+: /,
+    /clock was adjusted .* may be revision \d+, or a later one up to revision \d+: /,
   )
 })
 
@@ -186,15 +186,13 @@ test('log that is gone or damaged is named, and how far the rest goes', async ()
   writeFileSync(join(copy, damaged), bytes)
   const first = await restore(copy, 'damaged')
   expect(first.err).toMatch(
-    new RegExp(`^Error: ${damaged} is corrupt: .*: the backups go to revision \\d+ of `),
+    new RegExp(`^Error: ${damaged} is corrupt: .*: the backups end at revision \\d+ of `),
   )
   rmSync(join(copy, damaged))
   const second = await restore(copy, 'gap')
   const { first: from, last } = behind[5] ?? { first: 0, last: 0 }
-  expect(second.err).toContain(
-    `entries ${from} to ${last} are missing in front of ${behind[6]?.name}`,
-  )
-  const reached = /go to revision (\d+)/.exec(second.err)?.[1] ?? ''
+  expect(second.err).toContain(`entries ${from} to ${last} are missing before ${behind[6]?.name}`)
+  const reached = /end at revision (\d+)/.exec(second.err)?.[1] ?? ''
   expect(await restore(copy, 'reached', '--to-revision', reached)).toMatchObject({
     code: 0,
     err: '',

@@ -71,7 +71,7 @@ test('equal members of two clusters remove nothing of each other', () => {
 test('a restore wants to know which of them, and says what to type', async () => {
   const refused = await restore(saved, 'any')
   const paths = ['second', 'first'].map((name) => join(saved, `etcd-${originOf(name)}`))
-  expect(refused).toContain(`${saved} has backups that may be of different clusters`)
+  expect(refused).toContain(`${saved} has backups that may be from different clusters`)
   expect(refused?.match(/^ {2}\S+/gm)?.map((line) => line.trim())).toEqual(paths)
   expect(await restore(paths[0] ?? '', 'of-second')).toContain('second')
   expect(await restore(paths[1] ?? '', 'of-first')).toContain('first')
