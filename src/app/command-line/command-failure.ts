@@ -1,24 +1,26 @@
 import { failureText } from '../../base/failure-text.js'
 import { systemReason } from '../../base/system-reason.js'
 
-/** How the tools end: scripts look at these codes. */
+/** Exit codes of the command-line tools. Scripts depend on them. */
 export const EXIT = {
   ok: 0,
-  /** A server refused, or a word on the command line is unknown. */
+  /** The server rejected the request, or a command or flag is unknown. */
   error: 1,
   badConnection: 2,
-  /** What came from standard input, or what a check found there already. */
+  /** Invalid standard input, or `check` found existing keys under its prefix. */
   invalidInput: 3,
-  /** The output cannot have this form, or a flag this value. */
+  /** Unsupported output format or flag value. */
   badFeature: 4,
-  /** The server ended a watch or a snapshot. */
+  /** The server cancelled a watch or a snapshot stream. */
   interrupted: 5,
-  /** `etcdctl doctor` found something that does not work, or soon will not. */
+  /** `etcdctl doctor` reported a BROKEN or DANGER finding. */
   findings: 6,
   badArguments: 128,
 } as const
 
-/** Ends the command with this text behind `Error: ` and this code. An empty text is not printed. */
+/**
+ * Fails the command: prints `Error: ` and the message, unless it is empty, and sets the exit code.
+ */
 export class CommandFailure extends Error {
   override readonly name = 'CommandFailure'
   readonly exitCode: number
@@ -32,6 +34,6 @@ export class CommandFailure extends Error {
 export const badArguments = (message: string): CommandFailure =>
   new CommandFailure(message, EXIT.badArguments)
 
-/** A failed system call in Go's words: `open x: no such file or directory`. */
+/** A failed system call, worded as in Go: `open x: no such file or directory`. */
 export const goFailure = (call: string, path: string, cause: unknown): CommandFailure =>
   new CommandFailure(`${call} ${path}: ${systemReason(cause) ?? failureText(cause)}`)

@@ -1,4 +1,4 @@
-/** What a shell can offer while a command line is typed, for any tree of commands. */
+/** Shell completion for any command tree. */
 import { allFlags, type Command, commandAt, findCommand, nameOf, type Place } from './command.js'
 import type { Flag } from './flag.js'
 import { isFlagWord } from './flag-words.js'
@@ -12,10 +12,10 @@ export interface Candidate {
 export type Offer<Run> =
   | Readonly<{ kind: 'words'; words: readonly Candidate[] }>
   /** An argument of a command, or the value of one of its flags. */
-  | Readonly<{ kind: 'argument'; place: Place<Run>; args: readonly string[]; begun: string }>
+  | Readonly<{ kind: 'argument'; commandPath: Place<Run>; args: readonly string[]; begun: string }>
   | Readonly<{ kind: 'value'; flag: Flag; begun: string }>
 
-/** bash takes `--flag=value` apart: three words, the second of which is the sign. */
+/** Rejoins `--flag=value`, which bash splits into three words at the `=`. */
 function rejoined(words: readonly string[]): readonly string[] {
   const whole: string[] = []
   for (const [at, word] of words.entries()) {
@@ -30,13 +30,13 @@ function rejoined(words: readonly string[]): readonly string[] {
 const flagOf = (flags: readonly Flag[], word: string): Flag | undefined =>
   flags.find(({ name, letter }) => word === `--${name}` || word === `-${letter}`)
 
-/** What can stand in place of the last of `words`, which may be empty. */
+/** Determines how to complete the last of `words`, which may be empty. */
 export function offerFor<Run>(root: Command<Run>, words: readonly string[]): Offer<Run> {
   const typed = rejoined(words)
   const begun = typed.at(-1) ?? ''
   const before = typed.slice(0, -1)
-  const { place, words: rest } = findCommand(root, before)
-  const flags = allFlags(place)
+  const { commandPath, words: rest } = findCommand(root, before)
+  const flags = allFlags(commandPath)
   const equals = begun.indexOf('=')
   const named = flagOf(flags, isFlagWord(begun) && equals > 0 ? begun.slice(0, equals) : '')
   if (named !== undefined) return { kind: 'value', flag: named, begun: begun.slice(equals + 1) }
@@ -49,7 +49,7 @@ export function offerFor<Run>(root: Command<Run>, words: readonly string[]): Off
       begun,
     )
   }
-  const commands = sortedCommands(commandAt(place).commands).filter(
+  const commands = sortedCommands(commandAt(commandPath).commands).filter(
     (command) => isListed(command) || nameOf(command) === 'help',
   )
   if (commands.length > 0) {
@@ -59,17 +59,17 @@ export function offerFor<Run>(root: Command<Run>, words: readonly string[]): Off
     )
   }
   const args = rest.filter((word) => !isFlagWord(word))
-  const { choices = [] } = commandAt(place)
+  const { choices = [] } = commandAt(commandPath)
   if (choices.length > 0 && args.length === 0) {
     return matching(
       choices.map((word) => ({ word, help: '' })),
       begun,
     )
   }
-  return { kind: 'argument', place, args, begun }
+  return { kind: 'argument', commandPath, args, begun }
 }
 
-/** Those of the words that begin with `begun`. */
+/** The candidates that start with `begun`. */
 export const matching = (
   words: readonly Candidate[],
   begun: string,
@@ -82,8 +82,8 @@ export const SHELLS = ['bash', 'zsh', 'fish', 'powershell'] as const
 export type Shell = (typeof SHELLS)[number]
 
 /**
- * A script that makes a shell ask `program __complete WORDS…` for lines of a word, a tab and its
- * help.
+ * A shell script that runs `program __complete WORDS…` and reads one candidate per line: the word,
+ * a tab and its description.
  */
 export function completionScript(program: string, shell: Shell): string {
   const name = `_${program.replaceAll('-', '_')}`
@@ -132,8 +132,8 @@ complete -c ${program} -f -a '(_${name})'
 }
 
 /**
- * Before 7.3, PowerShell passes an empty word on only when it comes with quotes. It replaces the
- * whole word under the cursor, so a value keeps its flag in front.
+ * Before 7.3, PowerShell passes an empty argument only if it is quoted. It replaces the whole word
+ * under the cursor, so a completed value must repeat its `--flag=` prefix.
  */
 const powershellScript = (program: string): string =>
   `# ${program} for PowerShell: ${program} completion powershell | Out-String | Invoke-Expression

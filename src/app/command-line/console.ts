@@ -9,19 +9,19 @@ export interface Screen {
 }
 
 /**
- * Standard input and output of a command. Texts may hold any bytes (src/base/byte-text.ts), so that
- * keys and values come out as they are.
+ * Standard input and output of a command. Strings can carry arbitrary bytes (see `textFromBytes`),
+ * so binary keys and values pass through unchanged.
  */
 export interface Console {
   out(text: string): void
   err(text: string): void
   /** All of standard input. */
   readAll(): Promise<string>
-  /** The next line with its end; what is left without an end, or nothing, is undefined. */
+  /** The next line, including its newline. Undefined at end of input, even after a partial line. */
   readLine(): Promise<string | undefined>
-  /** Whether a person reads what is written, and no script. */
+  /** Whether standard output and standard error are both terminals. */
   readonly isTerminal: boolean
-  /** The terminal that a person types at and reads from; undefined where one of both is none. */
+  /** The terminal size; undefined unless input and output are both terminals. */
   readonly screen: Screen | undefined
 }
 
@@ -71,7 +71,7 @@ export class ProcessConsole implements Console {
     }
   }
 
-  /** Reads the next piece of the input; false at its end. */
+  /** Reads the next chunk. Returns false at end of input. */
   async #readMore(): Promise<boolean> {
     this.#input ??= process.stdin[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>
     const { done, value } = await this.#input.next()

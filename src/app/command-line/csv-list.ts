@@ -1,15 +1,15 @@
-/** Lists as Go's flag library reads them: one record of CSV. */
+/** List flags as pflag parses them: one CSV record. */
 import { type Parsed, refused, value } from '../config/go-value.js'
 
 const problem = (column: number, what: string): Parsed<never> =>
   refused(`parse error on line 1, column ${column}: ${what}`)
 
 const BARE = 'bare " in non-quoted field'
-const UNENDED = 'extraneous or missing " in quoted-field'
+const UNTERMINATED = 'extraneous or missing " in quoted-field'
 
 /**
- * The texts between the commas of the first line; quotes keep a comma, and `""` stands for `"`.
- * Blanks in front of a quote are passed over, where Go refuses the list: `"a", "b"`.
+ * Parses the first line as CSV: quotes protect commas, and `""` is a literal quote. Unlike Go, it
+ * accepts spaces before a quote: `"a", "b"`.
  */
 export function parseCsvList(text: string): Parsed<readonly string[]> {
   const line = text.replace(/^(?:\r?\n)+/, '').split(/\r?\n/, 1)[0] ?? ''
@@ -25,10 +25,10 @@ export function parseCsvList(text: string): Parsed<readonly string[]> {
       fields.push(field)
       at += field.length
     } else {
-      if (end === '') return problem(line.length + 1, UNENDED)
+      if (end === '') return problem(line.length + 1, UNTERMINATED)
       fields.push(quoted.replaceAll('""', '"'))
       at += start.length
-      if (at < line.length && line[at] !== ',') return problem(at, UNENDED)
+      if (at < line.length && line[at] !== ',') return problem(at, UNTERMINATED)
     }
     if (at >= line.length) return value(fields)
   }

@@ -1,4 +1,6 @@
-/** How many letters must be added, taken away or replaced to get from one word to the other. */
+/**
+ * Levenshtein distance: the number of insertions, deletions and substitutions between two words.
+ */
 export function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, at) => at)
   for (let at = 0; at < from.length; at++) {

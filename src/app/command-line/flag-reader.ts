@@ -1,14 +1,14 @@
 import { type Flag, FlagValues } from './flag.js'
 import { type Arguments, type FlagSet, PFLAG, readFlagWords } from './flag-words.js'
 
-/** The words of a command, taken apart. */
+/** The parsed flags and positional arguments of a command. */
 export interface ReadWords extends Arguments {
   readonly values: FlagValues
-  /** Warnings about deprecated flags, each with its end of line. */
+  /** Warnings about deprecated flags, each ending in a newline. */
   readonly warnings: string
 }
 
-/** Reads the words behind a command's name, as `pflag` does. Throws a UsageMistake. */
+/** Parses the arguments after the command name, as `pflag` does. Throws a UsageError. */
 export function readWords(flags: readonly Flag[], words: readonly string[]): ReadWords {
   const values = new FlagValues(flags)
   let warnings = ''

@@ -1,10 +1,10 @@
 /**
- * The one reader of flags. etcd's programs use two libraries: Go's `flag` for the member and for
- * etcdctl of the v2 API, `pflag` for all others. Each is a dialect here, with its error texts.
+ * The flag parser. etcd uses two libraries: Go's `flag` for the server and the v2 etcdctl, and
+ * `pflag` for everything else. Each is a dialect here, with its own error messages.
  */
 import { goQuote } from '../config/go-value.js'
 
-/** The words cannot be read as this command's; the message is in the words of etcd's library. */
+/** Invalid flags or arguments. The message matches that of etcd's flag library. */
 export class UsageMistake extends Error {}
 
 interface Named {
@@ -14,11 +14,11 @@ interface Named {
 
 /** The flags of a command, and where their values go. */
 export interface FlagSet<Flag extends Named> {
-  /** Only `pflag` asks for letters. */
+  /** Only `pflag` looks flags up by shorthand letter. */
   find(name: string, as: 'name' | 'letter'): Flag | undefined
-  /** Whether the flag means `true` as it stands. If not, it takes the `next` word as its value. */
+  /** Whether the bare flag means `true`. If not, it takes the `next` word as its value. */
   isSwitch(flag: Flag, next?: string): boolean
-  /** Stores a value, or returns why it is refused. `name` is the flag as it was typed. */
+  /** Stores a value, or returns why it is invalid. `name` is the flag as it was typed. */
   set(flag: Flag, text: string, name: string): string | undefined
 }
 
@@ -28,16 +28,16 @@ interface Typed<Flag> {
   readonly name: string
   /** Its value, if that is in the same word. */
   readonly attached: string | undefined
-  /** How an error text names it when its value is missing. */
+  /** The flag's name in the error message for a missing value. */
   readonly shown: string
 }
 
 export interface Dialect {
   /** Flags may follow arguments. Otherwise the first argument ends the flags. */
   readonly isInterspersed: boolean
-  /** Throws a UsageMistake when it reaches a flag that is not in the set. */
+  /** Throws a UsageError at the first unknown flag. */
   flagsIn<Flag extends Named>(word: string, flags: FlagSet<Flag>): Iterable<Typed<Flag>>
-  /** The error text for a value, up to the reason. */
+  /** The error message for an invalid value, without the reason. */
   invalid(typed: Typed<Named>, quotedText: string, isSwitch: boolean): string
 }
 
@@ -49,16 +49,16 @@ export function splitFlag(word: string): Pick<Typed<never>, 'name' | 'attached'>
   return name === undefined ? undefined : { name, attached }
 }
 
-function refuse(message: string): never {
+function reject(message: string): never {
   throw new UsageMistake(message)
 }
 
-/** One dash is the same as two, and a word has one flag. */
+/** `-name` and `--name` are equivalent, and each word holds one flag. */
 export const GO_FLAG: Dialect = {
   isInterspersed: false,
   flagsIn(word, flags) {
-    const { name, attached } = splitFlag(word) ?? refuse(`bad flag syntax: ${word}`)
-    const flag = flags.find(name, 'name') ?? refuse(`flag provided but not defined: -${name}`)
+    const { name, attached } = splitFlag(word) ?? reject(`bad flag syntax: ${word}`)
+    const flag = flags.find(name, 'name') ?? reject(`flag provided but not defined: -${name}`)
     return [{ flag, name, attached, shown: `-${name}` }]
   },
   invalid: ({ name }, text, isSwitch) =>
@@ -67,24 +67,24 @@ export const GO_FLAG: Dialect = {
       : `invalid value ${text} for flag -${name}`,
 }
 
-/** Two dashes begin a name. One dash begins letters: switches, then at most one with a value. */
+/** `--` starts a long name. `-` starts shorthands: booleans, then at most one with a value. */
 export const PFLAG: Dialect = {
   isInterspersed: true,
   *flagsIn(word, flags) {
     if (word.startsWith('--')) {
-      const { name, attached } = splitFlag(word) ?? refuse(`bad flag syntax: ${word}`)
-      const flag = flags.find(name, 'name') ?? refuse(`unknown flag: --${name}`)
+      const { name, attached } = splitFlag(word) ?? reject(`bad flag syntax: ${word}`)
+      const flag = flags.find(name, 'name') ?? reject(`unknown flag: --${name}`)
       yield { flag, name, attached, shown: `--${name}` }
       return
     }
     for (let rest = word.slice(1); rest !== ''; ) {
-      const [name, behind] = [rest.charAt(0), rest.slice(1)]
+      const [name, tail] = [rest.charAt(0), rest.slice(1)]
       const shown = `'${name}' in -${rest}`
-      const flag = flags.find(name, 'letter') ?? refuse(`unknown shorthand flag: ${shown}`)
-      const joined = behind === '' || flags.isSwitch(flag) ? undefined : behind
-      const attached = /^=./s.test(behind) ? behind.slice(1) : joined
+      const flag = flags.find(name, 'letter') ?? reject(`unknown shorthand flag: ${shown}`)
+      const joined = tail === '' || flags.isSwitch(flag) ? undefined : tail
+      const attached = /^=./s.test(tail) ? tail.slice(1) : joined
       yield { flag, name, attached, shown }
-      rest = attached === undefined ? behind : ''
+      rest = attached === undefined ? tail : ''
     }
   },
   invalid: ({ flag: { name, letter } }, text) =>
@@ -92,13 +92,13 @@ export const PFLAG: Dialect = {
 }
 
 export interface Arguments {
-  /** The words that are no flags, in order. */
+  /** The positional arguments, in order. */
   readonly args: readonly string[]
-  /** How many of `args` stood before `--`; undefined where there was none. */
+  /** The number of `args` before `--`; undefined if there is no `--`. */
   readonly argsBeforeDashes: number | undefined
 }
 
-/** Sets the flags among `words` from left to right. Throws a UsageMistake at the first mistake. */
+/** Sets the flags in `words` from left to right. Throws a UsageError at the first error. */
 export function readFlagWords<Flag extends Named>(
   dialect: Dialect,
   flags: FlagSet<Flag>,
@@ -109,10 +109,10 @@ export function readFlagWords<Flag extends Named>(
   const set = (typed: Typed<Flag>): void => {
     const { flag, name, attached, shown } = typed
     const given = attached ?? (flags.isSwitch(flag, rest[0]) ? 'true' : rest.shift())
-    const text = given ?? refuse(`flag needs an argument: ${shown}`)
+    const text = given ?? reject(`flag needs an argument: ${shown}`)
     const reason = flags.set(flag, text, name)
     if (reason === undefined) return
-    refuse(`${dialect.invalid(typed, goQuote(text), flags.isSwitch(flag))}: ${reason}`)
+    reject(`${dialect.invalid(typed, goQuote(text), flags.isSwitch(flag))}: ${reason}`)
   }
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (word === '--') return { args: [...args, ...rest], argsBeforeDashes: args.length }

@@ -1,4 +1,4 @@
-/** Flags as etcd's command lines declare and read them: GNU's form, with Go's values. */
+/** Flag declarations and values for etcd's tools: GNU-style syntax with Go's value formats. */
 import { goDuration } from '../../base/go-duration.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
 import {
@@ -18,11 +18,11 @@ import { parseCsvList } from './csv-list.js'
 /** One flag of a command. */
 export interface Flag {
   readonly name: string
-  /** For the short form, `-w`. The v2 API's commands have one of two letters, `-rw`. */
+  /** The shorthand, as in `-w`. The v2 commands have one with two letters, `-rw`. */
   readonly letter?: string
   /**
-   * Durations are read into milliseconds. `strings` is a list in CSV; `stringArray` has one text
-   * for each use of the flag.
+   * Durations are parsed to milliseconds. `strings` is a CSV list; `stringArray` collects one
+   * string per occurrence of the flag.
    */
   readonly type:
     | 'bool'
@@ -33,14 +33,14 @@ export interface Flag {
     | 'strings'
     | 'uint'
     | 'uint32'
-  /** As it would be typed. */
+  /** The default in command-line syntax. */
   readonly default: string
   readonly help: string
-  /** The command is refused without it. */
+  /** The command fails without this flag. */
   readonly isRequired?: boolean
   /** Works, but help does not show it. */
   readonly isHidden?: boolean
-  /** What to do instead; the flag works on, and help does not show it. */
+  /** What to use instead. The flag still works, but help does not show it. */
   readonly deprecated?: string
 }
 
@@ -51,7 +51,7 @@ const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
   ...['0', 'f', 'F', 'false', 'FALSE', 'False'].map((text) => [text, false] as const),
 ])
 
-/** The nearest number that is exact: whatever counts stays far below, so it means the same. */
+/** Clamps to the safe integer range. Real counts are far smaller, so the meaning is unchanged. */
 export const asCount = (read: number | bigint): number =>
   Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number(read), Number.MAX_SAFE_INTEGER))
 
@@ -63,14 +63,14 @@ function parseNumber(text: string, range: IntegerRange): Parsed<number> {
   return refused(`strconv.${called}: parsing ${goQuote(text)}: ${why}`)
 }
 
-/** Without empty items, which a comma at the end leaves: etcd's programs fail at them later. */
+/** Drops empty items, such as after a trailing comma. etcd's tools fail on them later. */
 function parseList(text: string): Parsed<readonly string[]> {
   const parsed = parseCsvList(text)
   if (parsed.kind === 'refused') return parsed
   return value(parsed.value.map((item) => item.trim()).filter((item) => item !== ''))
 }
 
-/** Reads what was typed for a flag; the reason of a refusal is in Go's words. */
+/** Parses a flag value. Error messages match Go's. */
 export function parseFlagValue(type: Flag['type'], text: string): Parsed<FlagValue> {
   switch (type) {
     case 'bool': {
@@ -97,12 +97,12 @@ export function parseFlagValue(type: Flag['type'], text: string): Parsed<FlagVal
   }
 }
 
-/** What was read: every flag of the command has a value. */
+/** The value of every flag of a command, given or default. */
 export class FlagValues {
   readonly #values: Map<string, FlagValue>
   readonly #given = new Set<string>()
 
-  /** The defaults. */
+  /** Starts with the defaults. */
   constructor(flags: readonly Flag[]) {
     this.#values = new Map(
       flags.map(({ name, type, default: text }) => {
@@ -113,7 +113,7 @@ export class FlagValues {
     )
   }
 
-  /** A list that is given again grows; the first one takes the place of the default. */
+  /** Sets a flag. The first value of a list replaces the default; later ones are appended. */
   give(name: string, given: FlagValue): void {
     const before = this.#given.has(name) ? this.#values.get(name) : undefined
     this.#given.add(name)
@@ -121,7 +121,7 @@ export class FlagValues {
     this.#values.set(name, grown)
   }
 
-  /** The same for a value as it was typed. Returns the reason if it is refused. */
+  /** Parses and sets a flag. Returns the reason if the value is invalid. */
   setText({ name, type }: Flag, text: string): string | undefined {
     const parsed = parseFlagValue(type, text)
     if (parsed.kind === 'refused') return parsed.reason
@@ -134,7 +134,7 @@ export class FlagValues {
     return this.#given.has(name)
   }
 
-  /** As it was read, whatever its type. */
+  /** The parsed value, of any type. */
   valueOf(name: string): FlagValue {
     const found = this.#values.get(name)
     invariant(found !== undefined, 'the flag is in the table', () => name)
@@ -174,8 +174,8 @@ export class FlagValues {
 }
 
 /**
- * A maker of flags of one type. It takes the name, with a letter if there is one, `write-out, w`;
- * the help; and the default as it would be typed.
+ * Creates a flag constructor for one type. The constructor takes the name with an optional
+ * shorthand (`write-out, w`), the help text and the default.
  */
 const flagsOf =
   <Preset extends string | number | boolean>(type: Flag['type'], none: Preset) =>

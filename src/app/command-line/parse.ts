@@ -14,17 +14,17 @@ import { type ReadWords, readWords } from './flag-reader.js'
 import { UsageMistake } from './flag-words.js'
 import { isListed } from './usage.js'
 
-/** What a command line asks for. */
+/** The result of parsing a command line. */
 export type Asked<Run> =
-  | Readonly<{ kind: 'run'; place: Place<Run>; run: Run; read: ReadWords }>
-  | Readonly<{ kind: 'help'; place: Place<Run> }>
+  | Readonly<{ kind: 'run'; commandPath: Place<Run>; run: Run; read: ReadWords }>
+  | Readonly<{ kind: 'help'; commandPath: Place<Run> }>
   /** `help` about a command that does not exist. */
-  | Readonly<{ kind: 'unknown-topic'; place: Place<Run>; topic: readonly string[] }>
-  | Readonly<{ kind: 'unknown-command'; place: Place<Run>; message: string }>
-  /** Flags or arguments are wrong: the usage of the command is shown. */
-  | Readonly<{ kind: 'mistake'; place: Place<Run>; message: string }>
+  | Readonly<{ kind: 'unknown-topic'; commandPath: Place<Run>; topic: readonly string[] }>
+  | Readonly<{ kind: 'unknown-command'; commandPath: Place<Run>; message: string }>
+  /** Invalid flags or arguments. The usage of the command is shown. */
+  | Readonly<{ kind: 'mistake'; commandPath: Place<Run>; message: string }>
 
-/** Mistyped letters up to which a command is still suggested. */
+/** Maximum edit distance at which a command is suggested. */
 const SUGGESTED_DISTANCE_MAX = 2
 
 const helpCommand = (program: string): Command<never> => ({
@@ -35,27 +35,29 @@ const helpCommand = (program: string): Command<never> => ({
     `Simply type ${program} help [path to command] for full details.`,
 })
 
-/** The program with the command `help` that every one with commands has. */
+/** Adds the `help` command to a program. */
 export function withHelp<Run>(root: Command<Run>): Command<Run> {
   return { ...root, commands: [...(root.commands ?? []), helpCommand(nameOf(root))] }
 }
 
-/** Reads the words behind the program's name. `root` is one that `withHelp` gave. */
+/** Parses the arguments after the program name. `root` must come from `withHelp`. */
 export function parseCommandLine<Run>(root: Command<Run>, words: readonly string[]): Asked<Run> {
-  const { place, words: rest, unknown } = findCommand(root, words)
+  const { commandPath, words: rest, unknown } = findCommand(root, words)
   if (unknown !== undefined) {
     const message = `unknown command ${goQuote(unknown)} for ${goQuote(nameOf(root))}`
-    return { kind: 'unknown-command', place, message: message + suggestions(root, unknown) }
+    return { kind: 'unknown-command', commandPath, message: message + suggestions(root, unknown) }
   }
-  const command = commandAt(place)
+  const command = commandAt(commandPath)
   try {
     const read =
-      command.takesAllWords === true ? unread(place, rest) : readWords(allFlags(place), rest)
-    if (read.values.isOn('help')) return { kind: 'help', place }
-    if (place.length === 2 && nameOf(command) === 'help') return helpAbout(root, read.args)
+      command.takesAllWords === true
+        ? withoutFlags(commandPath, rest)
+        : readWords(allFlags(commandPath), rest)
+    if (read.values.isOn('help')) return { kind: 'help', commandPath }
+    if (commandPath.length === 2 && nameOf(command) === 'help') return helpAbout(root, read.args)
     if (command.run === undefined) {
-      checkArguments(place, read.args)
-      return { kind: 'help', place }
+      checkArguments(commandPath, read.args)
+      return { kind: 'help', commandPath }
     }
     const missing = (command.flags ?? [])
       .filter(({ name, isRequired }) => isRequired === true && !read.values.isGiven(name))
@@ -64,18 +66,18 @@ export function parseCommandLine<Run>(root: Command<Run>, words: readonly string
     if (missing.length > 0) {
       throw new UsageMistake(`required flag(s) ${missing.join(', ')} not set`)
     }
-    checkArguments(place, read.args)
-    return { kind: 'run', place, run: command.run, read }
+    checkArguments(commandPath, read.args)
+    return { kind: 'run', commandPath, run: command.run, read }
   } catch (error) {
     if (!(error instanceof UsageMistake)) throw error
-    return { kind: 'mistake', place, message: error.message }
+    return { kind: 'mistake', commandPath, message: error.message }
   }
 }
 
-function checkArguments(place: Place<unknown>, args: readonly string[]): void {
-  const { takesNoArguments, choices } = commandAt(place)
+function checkArguments(commandPath: Place<unknown>, args: readonly string[]): void {
+  const { takesNoArguments, choices } = commandAt(commandPath)
   const [first] = args
-  const path = goQuote(pathOf(place))
+  const path = goQuote(pathOf(commandPath))
   if (takesNoArguments === true && first !== undefined) {
     throw new UsageMistake(`unknown command ${goQuote(first)} for ${path}`)
   }
@@ -86,18 +88,18 @@ function checkArguments(place: Place<unknown>, args: readonly string[]): void {
   }
 }
 
-const unread = (place: Place<unknown>, args: readonly string[]): ReadWords => ({
-  values: new FlagValues(allFlags(place)),
+const withoutFlags = (commandPath: Place<unknown>, args: readonly string[]): ReadWords => ({
+  values: new FlagValues(allFlags(commandPath)),
   args,
   argsBeforeDashes: undefined,
   warnings: '',
 })
 
 function helpAbout<Run>(root: Command<Run>, topic: readonly string[]): Asked<Run> {
-  const { place, unknown } = findCommand(root, topic)
+  const { commandPath, unknown } = findCommand(root, topic)
   return unknown === undefined
-    ? { kind: 'help', place }
-    : { kind: 'unknown-topic', place: [root], topic }
+    ? { kind: 'help', commandPath }
+    : { kind: 'unknown-topic', commandPath: [root], topic }
 }
 
 function suggestions(root: Command<unknown>, typed: string): string {
@@ -113,10 +115,12 @@ function suggestions(root: Command<unknown>, typed: string): string {
   return `\n\nDid you mean this?\n${near.map((name) => `\t${name}\n`).join('')}`
 }
 
-/** What the library itself writes to standard error about a mistake, before the program's word. */
+/** What cobra prints to standard error for a usage error, before the program's own message. */
 export function mistakeText(
   asked: Extract<Asked<unknown>, { kind: 'mistake' | 'unknown-command' }>,
 ): string {
   const line = `Error: ${asked.message}\n`
-  return asked.kind === 'mistake' ? line : `${line}Run '${pathOf(asked.place)} --help' for usage.\n`
+  return asked.kind === 'mistake'
+    ? line
+    : `${line}Run '${pathOf(asked.commandPath)} --help' for usage.\n`
 }

@@ -5,14 +5,14 @@ export const IN = 0
 export const OUT = 1
 export const ERR = 2
 
-/** After the reader of standard output has left: what a shell shows for SIGPIPE. */
+/** Exit code after standard output was closed by its reader: the shell's code for SIGPIPE. */
 const BROKEN_PIPE_CODE = 141
 const FAILED_CODE = 1
 
 /**
- * Writes all bytes before it returns: a process that ends next loses nothing. When standard output
- * fails, the process ends, so that half an output does not pass for a whole one. Messages that
- * standard error does not take are dropped.
+ * Writes synchronously, so that nothing is lost if the process exits next. A write error on
+ * standard output exits the process, so that truncated output is not mistaken for success. Write
+ * errors on standard error are ignored.
  */
 export function writeAll(file: number, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length; ) {
@@ -28,7 +28,7 @@ export function writeAll(file: number, bytes: Uint8Array): void {
         writeAll(ERR, Buffer.from(`Error: write /dev/stdout: ${reason}\n`))
         process.exit(FAILED_CODE)
       }
-      // The other end of a pipe that does not block has not read yet.
+      // A non-blocking pipe is full: wait 1 ms for its reader.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)
     }
   }

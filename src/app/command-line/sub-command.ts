@@ -1,6 +1,6 @@
 /**
- * Sub-commands of the daemon, `etcd gateway start --flag value`, as etcd reads them: help goes to
- * standard output, a mistake to standard error with the usage.
+ * Parses subcommands of the server, such as `etcd gateway start --flag value`. As in etcd, help
+ * goes to standard output, and errors go to standard error with the usage.
  */
 import { type Command, nameOf } from './command.js'
 import type { FlagValues } from './flag.js'
@@ -11,7 +11,7 @@ export type SubCommandOutcome =
   | Readonly<{ kind: 'run'; values: FlagValues }>
   | Readonly<{ kind: 'print'; stdout: string; stderr: string; exitCode: number }>
 
-/** Reads the words behind the command's own name. */
+/** Parses the arguments after the subcommand's name. */
 export function parseSubCommand(
   command: Command<true>,
   words: readonly string[],
@@ -20,8 +20,8 @@ export function parseSubCommand(
   const asked = parseCommandLine(etcd, [nameOf(command), ...words])
   if (asked.kind === 'run') return { kind: 'run', values: asked.read.values }
   if (asked.kind === 'mistake' || asked.kind === 'unknown-command') {
-    const stderr = `${mistakeText(asked)}${usageText(asked.place)}\n${asked.message}`
+    const stderr = `${mistakeText(asked)}${usageText(asked.commandPath)}\n${asked.message}`
     return { kind: 'print', stdout: '', stderr, exitCode: 1 }
   }
-  return { kind: 'print', stdout: helpText(asked.place), stderr: '', exitCode: 0 }
+  return { kind: 'print', stdout: helpText(asked.commandPath), stderr: '', exitCode: 0 }
 }

@@ -3,7 +3,7 @@
 export interface Table {
   readonly header: readonly string[]
   readonly rows: readonly (readonly string[])[]
-  /** The first column has names, which begin at one line. Default: cells end at one line. */
+  /** Left-aligns the first column, which holds names. By default all cells are right-aligned. */
   readonly isNamed?: boolean
 }
 

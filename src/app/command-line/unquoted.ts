@@ -1,6 +1,6 @@
 /**
- * The value of a variable without the quotes around it, and without what Windows puts at the end of
- * a line: shells and systemd take the quotes away, and `docker run --env-file` does not.
+ * Strips enclosing quotes and a trailing carriage return from an environment variable. Shells and
+ * systemd remove the quotes themselves, but `docker run --env-file` does not.
  */
 export function unquoted(given: string): string {
   const text = given.replace(/\r$/, '')

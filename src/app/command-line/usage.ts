@@ -1,4 +1,4 @@
-/** Help texts in the form of etcd's library for command lines (cobra). */
+/** Help output in the format of cobra, etcd's command-line library. */
 
 import { goDuration } from '../../base/go-duration.js'
 import { exhaustive } from '../../base/invariant.js'
@@ -16,13 +16,13 @@ import {
 } from './command.js'
 import type { Flag } from './flag.js'
 
-/** Least width of the column with the names of commands. */
+/** Minimum width of the command name column. */
 const NAME_WIDTH_MIN = 11
 const HELP = 'help'
 
 const isShown = (flag: Flag): boolean => flag.isHidden !== true && flag.deprecated === undefined
 
-/** Whether lists of commands have it: help itself they name apart. */
+/** Whether the command appears in command lists. `help` is handled separately. */
 export function isListed(command: Command<unknown>): boolean {
   if (command.deprecated !== undefined || command.isHidden === true) return false
   if (nameOf(command) === HELP) return false
@@ -58,13 +58,13 @@ function shownDefault(flag: Flag): string {
   return ZEROS.has(text) ? '' : ` (default ${text})`
 }
 
-/** What stands for the value of a flag: a word in backquotes in its help, or its type. */
+/** The placeholder for a flag's value: the backquoted word in its help, or else its type. */
 function valueName({ type, help }: Flag): string {
   const named = /`([^`]*)`/.exec(help)?.[1]
   return named ?? (type === 'bool' ? '' : type)
 }
 
-/** A line for each flag, with an end of line before it. */
+/** One line per visible flag, each preceded by a newline. */
 export function flagLines(flags: readonly Flag[]): string {
   const rows = flags.filter(isShown).map((flag) => {
     const letter = flag.letter === undefined ? '      ' : `  -${flag.letter}, `
@@ -79,14 +79,14 @@ export function flagLines(flags: readonly Flag[]): string {
 }
 
 /** `etcdutl defrag [flags]`. */
-export function useLine(place: Place<unknown>): string {
-  const above = place.slice(0, -1).map((command) => `${nameOf(command)} `)
-  const line = above.join('') + commandAt(place).use
-  const isWhole = commandAt(place).hidesFlags === true || line.includes('[flags]')
-  return allFlags(place).some(isShown) && !isWhole ? `${line} [flags]` : line
+export function useLine(commandPath: Place<unknown>): string {
+  const above = commandPath.slice(0, -1).map((command) => `${nameOf(command)} `)
+  const line = above.join('') + commandAt(commandPath).use
+  const isWhole = commandAt(commandPath).hidesFlags === true || line.includes('[flags]')
+  return allFlags(commandPath).some(isShown) && !isWhole ? `${line} [flags]` : line
 }
 
-/** The commands below by heading; those that no group names come last. */
+/** The subcommands by heading. Ungrouped commands come last. */
 export function groupedCommands<Run>({
   commands,
   groups = {},
@@ -125,31 +125,31 @@ export const sortedCommands = <Run>(
 const flagSection = (heading: string, flags: readonly Flag[]): string =>
   flags.some(isShown) ? `\n\n${heading}:${flagLines(flags)}` : ''
 
-/** The whole usage of a command, with an end of line. */
-export function usageText(place: Place<unknown>): string {
-  const command = commandAt(place)
+/** The full usage of a command, ending in a newline. */
+export function usageText(commandPath: Place<unknown>): string {
+  const command = commandAt(commandPath)
   const groups = (command.commands ?? []).some(isListed)
-  const hidden = sharedBy(place.filter(({ hidesSharedFlags }) => hidesSharedFlags === true))
+  const hidden = sharedBy(commandPath.filter(({ hidesSharedFlags }) => hidesSharedFlags === true))
   const isNamed = (flag: Flag): boolean => !hidden.includes(flag)
   const aliases = command.aliases ?? []
   return [
     'Usage:',
-    command.run === undefined ? '' : `\n  ${useLine(place)}`,
-    groups ? `\n  ${pathOf(place)} [command]` : '',
+    command.run === undefined ? '' : `\n  ${useLine(commandPath)}`,
+    groups ? `\n  ${pathOf(commandPath)} [command]` : '',
     aliases.length === 0 ? '' : `\n\nAliases:\n  ${[nameOf(command), ...aliases].join(', ')}`,
     command.examples === undefined ? '' : `\n\nExamples:\n${command.examples}`,
     groups ? commandLines(command) : '',
-    flagSection('Flags', ownFlags(place).filter(isNamed)),
-    flagSection('Global Flags', inheritedFlags(place).filter(isNamed)),
+    flagSection('Flags', ownFlags(commandPath).filter(isNamed)),
+    flagSection('Global Flags', inheritedFlags(commandPath).filter(isNamed)),
     groups
-      ? `\n\nUse "${pathOf(place)} [command] --help" for more information about a command.`
+      ? `\n\nUse "${pathOf(commandPath)} [command] --help" for more information about a command.`
       : '',
     '\n',
   ].join('')
 }
 
-/** What a command is for, and its usage. */
-export function helpText(place: Place<unknown>): string {
-  const { long, short } = commandAt(place)
-  return `${(long ?? short).trimEnd()}\n\n${usageText(place)}`
+/** The description of a command, followed by its usage. */
+export function helpText(commandPath: Place<unknown>): string {
+  const { long, short } = commandAt(commandPath)
+  return `${(long ?? short).trimEnd()}\n\n${usageText(commandPath)}`
 }

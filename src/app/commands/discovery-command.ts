@@ -17,7 +17,7 @@ import { parseServiceFlags, type ServiceFlags } from '../discovery/service-flags
 const TOKEN_BYTES = 16
 const FAILED_EXIT_CODE = 1
 
-/** The member that keeps the tokens when no cluster is named; it is the whole of its cluster. */
+/** Starts the embedded single-member cluster that stores the tokens when `--etcd` is not given. */
 async function startMember(flags: ServiceFlags, log: ProcessLog): Promise<EtcdServer> {
   const { dataDir, listenClientUrl: client, listenPeerUrl: peer } = flags
   const name = 'discovery'
@@ -86,7 +86,7 @@ async function serve(flags: ServiceFlags, log: ProcessLog): Promise<void> {
   }, log)
 }
 
-/** `etcd discovery serve`: resolves once it serves, or once it has said why it does not. */
+/** Runs `etcd discovery serve`. Resolves once it is serving or has reported a startup error. */
 export async function runDiscovery(argv: readonly string[]): Promise<void> {
   const outcome = parseServiceFlags(argv)
   if (outcome.kind === 'print') {

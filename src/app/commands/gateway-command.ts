@@ -13,8 +13,8 @@ import { checkListenAddress, gatewayCommand, remotesOf } from '../proxy/tcp/gate
 import { discoverEndpoints } from '../proxy/tcp/srv-endpoints.js'
 import { TcpProxy, type TcpRemote } from '../proxy/tcp/tcp-proxy.js'
 
-/** The start cannot go on; the text goes to standard output as it is, as etcd's does. */
-class Refusal extends Error {}
+/** A startup error whose message goes to standard output unchanged, as in etcd. */
+class StartupError extends Error {}
 
 async function findRemotes(values: FlagValues, log: ProcessLog): Promise<readonly TcpRemote[]> {
   const domain = values.text('discovery-srv')
@@ -31,15 +31,15 @@ async function findRemotes(values: FlagValues, log: ProcessLog): Promise<readonl
     if (found.length > 0) return found
   }
   const remotes = remotesOf(values.list('endpoints'))
-  if (remotes.kind === 'refused') throw new Refusal(remotes.line)
+  if (remotes.kind === 'refused') throw new StartupError(remotes.line)
   return remotes.value
 }
 
 async function start(values: FlagValues, log: ProcessLog): Promise<void> {
   const remotes = await findRemotes(values, log)
   const place = await checkListenAddress(values.text('listen-addr'), remotes)
-  if (place.kind === 'refused') throw new Refusal(place.line)
-  if (remotes.length === 0) throw new Refusal('no endpoints found\n')
+  if (place.kind === 'refused') throw new StartupError(place.line)
+  if (remotes.length === 0) throw new StartupError('no endpoints found\n')
   const retryDelayMs = values.number('retry-delay')
   const proxy = new TcpProxy({
     remotes,
@@ -52,7 +52,7 @@ async function start(values: FlagValues, log: ProcessLog): Promise<void> {
   proxy.start()
 }
 
-/** `etcd gateway`: resolves once it serves, or once it has said why it does not. */
+/** Runs `etcd gateway`. Resolves once it is serving or has reported a startup error. */
 export async function runGateway(argv: readonly string[]): Promise<void> {
   const outcome = parseSubCommand(gatewayCommand, argv)
   if (outcome.kind === 'print') {
@@ -66,7 +66,7 @@ export async function runGateway(argv: readonly string[]): Promise<void> {
     await start(outcome.values, log)
   } catch (error) {
     process.exitCode = 1
-    if (error instanceof Refusal) process.stdout.write(error.message)
+    if (error instanceof StartupError) process.stdout.write(error.message)
     else process.stderr.write(`${failureText(error)}\n`)
     return
   }

@@ -26,28 +26,27 @@ import { GrpcProxy } from '../proxy/grpc/grpc-proxy.js'
 import { grpcProxyCommand, grpcProxyProblem } from '../proxy/grpc/grpc-proxy-settings.js'
 import { discoverEndpoints } from '../proxy/tcp/srv-endpoints.js'
 
-/** How long connecting to a member may take, ms. */
 const DIAL_TIMEOUT_MS = 5000
-/** How long calls under way may take when the process stops, ms. */
+/** Grace period for in-flight calls at shutdown. */
 const DRAIN_GRACE_MS = 1000
-/** Largest request of a client, bytes: what a gRPC server of Go takes. */
+/** The default receive limit of a Go gRPC server. */
 const REQUEST_BYTES_MAX = 4 * 1024 * 1024
-/** Largest message that gRPC for Go takes, bytes. */
+/** The largest message that gRPC for Go accepts. */
 const MESSAGE_BYTES_MAX = 0x7fff_ffff
 
-/** Whether members are called over TLS whatever the scheme of their endpoints says. */
+/** Whether to use TLS towards the members, regardless of the scheme of their endpoints. */
 const hasUpstreamTls = (values: FlagValues): boolean =>
   ['cert', 'key', 'cacert'].some((name) => values.text(name) !== '') ||
   values.isOn('insecure-skip-tls-verify')
 
-/** A member takes the name in a certificate for a user, and the proxy's is not the client's. */
-function refuseNamedCertificate(file: string): void {
+/** Members treat a certificate's CN as a user name, so clients would act as the proxy's user. */
+function rejectCertificateWithCn(file: string): void {
   if (file === '') return
   const { subject } = new X509Certificate(readPath(file))
   if (/^CN=./m.test(subject ?? '')) throw new Error(`cert has non empty Common Name (CN): ${file}`)
 }
 
-/** How the members are called. */
+/** Client options for the upstream cluster. */
 function clusterOf(values: FlagValues, endpoints: readonly string[]): ClientOptions {
   const tls = {
     caFile: values.text('cacert'),
@@ -81,7 +80,7 @@ async function findEndpoints(values: FlagValues, log: ProcessLog): Promise<reado
   return found.length > 0 ? found.map(({ url }) => url) : values.list('endpoints')
 }
 
-/** How the members' pages are dialled. */
+/** Dial options for the members' HTTP endpoints. */
 function pageDial(values: FlagValues): DialOptions {
   const options = outgoingTls({
     certFile: values.text('cert'),
@@ -98,7 +97,7 @@ function pageDial(values: FlagValues): DialOptions {
 const tlsVersion = (text: string): TlsVersion | undefined =>
   text === 'TLS1.2' || text === 'TLS1.3' ? text : undefined
 
-/** What clients are shown; undefined = they come in plain text. */
+/** The server certificate for the client listener; undefined for plaintext. */
 async function listenIdentity(
   values: FlagValues,
   address: string,
@@ -156,7 +155,7 @@ function createProxy(values: FlagValues, endpoints: readonly string[], log: Proc
 }
 
 async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise<void>> {
-  refuseNamedCertificate(values.text('cert'))
+  rejectCertificateWithCn(values.text('cert'))
   const address = values.text('listen-addr')
   const split = splitHostPort(address)
   if (split.kind === 'refused') throw new Error(`listen tcp: ${split.reason}`)
@@ -223,7 +222,7 @@ const callLog = (
     log.info('finished call', { path, 'grpc-code': status, took: `${tookMs.toFixed(3)}ms` }),
 })
 
-/** `etcd grpc-proxy`: resolves once it serves, or once it has said why it does not. */
+/** Runs `etcd grpc-proxy`. Resolves once it is serving or has reported a startup error. */
 export async function runGrpcProxy(argv: readonly string[]): Promise<void> {
   const outcome = parseSubCommand(grpcProxyCommand, argv)
   if (outcome.kind === 'print') {

@@ -1,9 +1,9 @@
-/** Runs one sub-command with the words after its name; sets the exit code of the process. */
+/** Runs a subcommand with the arguments after its name, and sets the process exit code. */
 export type Command = (argv: readonly string[]) => Promise<void>
 
 /**
- * First words of the command line that name something other than a member (`etcd gateway start`),
- * and how each is loaded: only when it is asked for, so that a member's start does not pay for it.
+ * The subcommands, such as `etcd gateway start`. Each is loaded on demand, so that it does not slow
+ * down the startup of a member.
  */
 const loaders: Readonly<Record<string, () => Promise<Command>>> = {
   discovery: async () => (await import('./discovery-command.js')).runDiscovery,
@@ -12,10 +12,9 @@ const loaders: Readonly<Record<string, () => Promise<Command>>> = {
   'grpc-proxy': async () => (await import('./grpc-proxy-command.js')).runGrpcProxy,
 }
 
-/** The first words that name a sub-command. */
 export const commandNames: readonly string[] = Object.keys(loaders)
 
-/** The sub-command that the first word names; `undefined` when the words are those of a member. */
+/** The loader of the subcommand named `word`; undefined if the arguments are for a member. */
 export function findCommand(word: string | undefined): (() => Promise<Command>) | undefined {
   return word !== undefined && Object.hasOwn(loaders, word) ? loaders[word] : undefined
 }

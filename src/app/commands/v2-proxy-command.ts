@@ -18,30 +18,29 @@ import { UrlListeners } from '../daemon/url-listeners.js'
 import { ClusterFile } from '../proxy/v2/cluster-file.js'
 import { V2Proxy } from '../proxy/v2/v2-proxy.js'
 
-/** How long a member may take to name the members of its cluster, ms. */
+/** Timeout for fetching the member list from a peer. */
 const MEMBERS_TIMEOUT_MS = 10_000
-/** What stands for "no limit" where there must be one, ms: the longest that a timer can wait. */
+/** Stands in for "no timeout": the longest delay that a timer supports. */
 const NO_LIMIT_MS = 2 ** 31 - 1
 
 export interface V2ProxyStart {
   readonly config: ServerConfig
   readonly log: Log
   /**
-   * The peer URLs of the cluster; asked only when this proxy has not kept them from an earlier
-   * life. What it throws ends the start.
+   * Finds the cluster's peer URLs. Only called if the proxy has none saved from an earlier run. A
+   * rejection aborts startup.
    */
   readonly findPeerUrls: () => Promise<readonly string[]>
 }
 
-/** A v2 proxy that serves. */
 export interface RunningV2Proxy {
   readonly addresses: readonly string[]
   stop(): Promise<void>
 }
 
 /**
- * The peer URLs that `--initial-cluster` names, or those of the members that met at a v2 discovery
- * service. Rejects when there are none to be had.
+ * The peer URLs from `--initial-cluster`, or of the members registered with the v2 discovery
+ * service. Rejects if they cannot be determined.
  */
 export async function initialPeerUrls(config: ServerConfig, log: Log): Promise<readonly string[]> {
   const { members, problem } = await findCluster(config, log)
@@ -49,7 +48,9 @@ export async function initialPeerUrls(config: ServerConfig, log: Log): Promise<r
   return [...members.values()].flatMap(urlTexts).sort()
 }
 
-/** How one side is dialled: `tls.isAuto` servers have certificates that no authority signed. */
+/**
+ * Dial options for peer or client URLs. With `isAuto`, the servers' certificates are self-signed.
+ */
 function dialOptions(config: ServerConfig, tls: TlsConfig, isAuto: boolean): DialOptions {
   const options = outgoingTls({
     certFile: tls.clientCertFile || tls.certFile,
@@ -66,7 +67,7 @@ function dialOptions(config: ServerConfig, tls: TlsConfig, isAuto: boolean): Dia
   }
 }
 
-/** The members' client URLs, found through their peer URLs, which are kept up to date on disk. */
+/** Fetches the members' client URLs through their peer URLs, and keeps the peer URLs on disk. */
 class MemberList {
   readonly #file: ClusterFile
   readonly #log: Log
@@ -85,7 +86,7 @@ class MemberList {
     this.#peerUrls = options.peerUrls
   }
 
-  /** Empty when no member answers. */
+  /** Empty if no member responds. */
   async clientUrls(): Promise<readonly string[]> {
     const from = this.#peerUrls
     const found = await fetchMembers(
@@ -99,11 +100,11 @@ class MemberList {
       this.#log.warn('failed to get cluster from remote peers', { 'peer-urls': from, error })
       return []
     }
-    this.#keep(members.flatMap(({ peerUrls }) => peerUrls).sort())
+    this.#save(members.flatMap(({ peerUrls }) => peerUrls).sort())
     return members.flatMap(({ clientUrls }) => clientUrls).sort()
   }
 
-  #keep(peerUrls: readonly string[]): void {
+  #save(peerUrls: readonly string[]): void {
     try {
       this.#file.write(peerUrls)
     } catch (error) {
@@ -137,8 +138,8 @@ async function knownPeerUrls(start: V2ProxyStart, file: ClusterFile): Promise<re
 }
 
 /**
- * Starts the process as a v2 proxy (`--proxy`, or beyond the size of a cluster that was discovered)
- * and listens on the client URLs. Resolves once it serves; rejects with etcd's reason.
+ * Starts a v2 proxy on the client URLs, for `--proxy` or when a discovered cluster is already full.
+ * Resolves once it is serving; rejects with etcd's error message.
  */
 export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy> {
   const { config, log } = start
@@ -158,7 +159,7 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     ...v2Proxy,
     mode: v2Proxy.mode === 'readonly' ? 'readonly' : 'on',
     findUrls: () => list.clientUrls(),
-    // Without a certificate for clients, the peers' is shown to both.
+    // Without a client certificate, the peer certificate is used for both.
     dial: dialOptions(config, isClientTlsEmpty ? peerTls : clientTls, clientTls.isAuto),
     corsOrigins: config.corsOrigins,
     entropy: systemEntropy,

@@ -2,9 +2,9 @@ import { type Parsed, refused, value } from './go-value.js'
 
 const KINDS = ['simple', 'jwt', ''] as const
 
-/** What `--auth-token` asks for: the kind of token, and options that mean something to it alone. */
+/** The parsed `--auth-token`: the token type and its options. */
 export interface AuthTokenConfig {
-  /** '' = no tokens: only certificates name a user. */
+  /** Empty disables tokens: users are then identified by certificate only. */
   readonly kind: (typeof KINDS)[number]
   readonly options: ReadonlyMap<string, string>
 }

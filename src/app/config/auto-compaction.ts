@@ -3,14 +3,14 @@ import type { Settings } from './settings.js'
 
 const HOUR_MS = 3_600_000
 
-/** Which history is compacted away without a request; the retentions are more than 0. */
+/** The auto-compaction policy. Retentions are positive. */
 export type AutoCompaction =
   | Readonly<{ kind: 'off' }>
   | Readonly<{ kind: 'periodic'; retentionMs: number }>
-  /** So many revisions before the current one are kept. */
+  /** Keeps this many revisions before the current one. */
   | Readonly<{ kind: 'revision'; retentionRevisions: number }>
 
-/** Reads the two flags together. As in etcd, what is no count is read as a duration. */
+/** Combines the mode and retention flags. As in etcd, a non-integer is parsed as a duration. */
 export function autoCompaction(settings: Settings): Parsed<AutoCompaction> {
   const mode = settings.get('auto-compaction-mode')
   const hours = settings.get('experimental-auto-compaction-retention')

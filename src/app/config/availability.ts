@@ -1,7 +1,7 @@
 /**
- * What settings can ask for and this version does not do: the reason, and what a start makes of it.
- * A flag or gate names its feature (`feature`); help, docs and the checks of a start read it here.
- * A feature that is built loses its line in `shortfalls`; nothing else needs a change.
+ * Features that a setting can request, and what happens if this version lacks one. A flag or gate
+ * names its `feature`; help, docs and startup checks read this table. To mark a feature as
+ * implemented, delete its line in `shortfalls`.
  */
 const features = [
   'bbolt-free-list',
@@ -20,9 +20,10 @@ const features = [
 export type Feature = (typeof features)[number]
 
 /**
- * Why a feature cannot be had. A setting that asks for it
- * - `warns` where going on without it changes no answer and no stored byte: one warning names all;
- * - `refuses` where clients or data would meet something other than what the operator asked for.
+ * Why a feature is unsupported, and the effect of requesting it:
+ * - `warns` if ignoring it changes no response and no stored data. One warning lists all such
+ *   settings.
+ * - `refuses` if clients or data would get something other than what the operator configured.
  */
 export interface Shortfall {
   readonly effect: 'warns' | 'refuses'
@@ -45,7 +46,7 @@ const shortfalls: Partial<Readonly<Record<Feature, Shortfall>>> = {
   'v2-over-v3': refuses(notYet('the v2 API over the v3 store')),
 }
 
-/** Why this feature cannot be had, or `undefined` when it is there. */
+/** Why this feature is unsupported, or undefined if it is supported. */
 export function shortfallOf(feature: Feature | undefined): Shortfall | undefined {
   return feature === undefined ? undefined : shortfalls[feature]
 }

@@ -1,5 +1,5 @@
-/** Beginnings of etcd's errors that do not name the flag, and the flag that each is about. */
-const BLAMED: readonly (readonly [string, string])[] = [
+/** Prefixes of etcd's error messages that do not name their flag, and that flag. */
+const FLAG_BY_ERROR: readonly (readonly [string, string])[] = [
   ['unknown logger option ', '--logger'],
   ['multi logoutput ', '--log-outputs'],
   ['open sink ', '--log-outputs'],
@@ -17,7 +17,7 @@ const BLAMED: readonly (readonly [string, string])[] = [
   ['auth: invalid auth options', '--auth-token'],
 ]
 
-/** The flag that an error is about; undefined when the text names it, or none is known. */
+/** The flag that caused an error. Undefined if the message names it or the flag is unknown. */
 export function blamedFlag(error: string): string | undefined {
-  return BLAMED.find(([start]) => error.startsWith(start))?.[1]
+  return FLAG_BY_ERROR.find(([start]) => error.startsWith(start))?.[1]
 }

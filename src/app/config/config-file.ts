@@ -5,15 +5,15 @@ import { parseGoYaml, type YamlMap, type YamlNode, YamlScalar } from './go-yaml.
 import { parseServerUrls, uniqueUrls } from './server-url.js'
 import { type FlagValue, parseFlagText, type Settings } from './settings.js'
 
-/** How reading the file ended. `exit` is for what etcd prints without its logger. */
+/** The result of reading the file. `exit` is for errors that etcd prints without its logger. */
 export type ConfigFileOutcome =
-  /** `unknownKeys` are those that no setting has, with the maps around them. */
+  /** `unknownKeys` has the dotted paths of keys that match no setting. */
   Readonly<{ kind: 'applied'; unknownKeys: readonly string[] }> | Refusal
 type Refusal =
   | Readonly<{ kind: 'refused'; error: string }>
   | Readonly<{ kind: 'exit'; stderr: string; exitCode: number }>
 
-/** Keys of the file by their lower-cased path: a flag, or a map of further keys. */
+/** The file's keys by lower-case path: either a flag or a nested map. */
 const flagsByPath = new Map<string, FlagDefinition>()
 const mapPaths = new Set<string>()
 for (const flag of knownFlags) {
@@ -26,7 +26,7 @@ for (const flag of knownFlags) {
 const isTopLevelKey = (key: string): boolean =>
   flagsByPath.has(key.toLowerCase()) || mapPaths.has(key.toLowerCase())
 
-/** Go's names of the structs the maps are decoded into: etcd shows them in its errors. */
+/** The Go struct that each map is decoded into. etcd's error messages name it. */
 const STRUCTS: Readonly<Record<string, string>> = {
   'client-transport-security': 'embed.securityConfig',
   'peer-transport-security': 'embed.securityConfig',
@@ -72,7 +72,7 @@ function jsonKind(node: YamlNode): string {
   return type === 'bigint' ? 'number' : type
 }
 
-/** Keys whose text etcd reads by itself, in a struct that its errors name. */
+/** Keys that etcd decodes in a separate struct, `configJSON`, which its error messages name. */
 const TEXT_KEYS: ReadonlySet<string | undefined> = new Set([
   ...['listen-peer-urls', 'listen-client-urls', 'listen-client-http-urls', 'feature-gates'],
   ...['initial-advertise-peer-urls', 'advertise-client-urls', 'cors', 'host-whitelist'],
@@ -91,7 +91,7 @@ class Mismatch extends Error {
   }
 }
 
-/** A number that fits the type; `undefined` for all else. Durations are whole nanoseconds. */
+/** The number if it fits the type, else undefined. Durations are integer nanoseconds. */
 function exactNumber({ value }: YamlScalar, type: string): number | undefined {
   const range = RANGES[type]
   const isWhole = typeof value === 'bigint' || Number.isInteger(value)
@@ -104,19 +104,19 @@ function exactNumber({ value }: YamlScalar, type: string): number | undefined {
 const textOf = (node: YamlNode): string | undefined =>
   node instanceof YamlScalar ? node.text : undefined
 
-/** The texts of a list; `undefined` when a list or a map is in it. */
+/** The items of a list as strings; undefined if it contains a list or a map. */
 function readTexts(nodes: readonly YamlNode[]): readonly string[] | undefined {
   const texts = nodes.map(textOf)
   return texts.every((text) => text !== undefined) ? texts : undefined
 }
 
-/** Kinds of flags for which the file may have a list in place of a text with commas. */
+/** Flag kinds that accept a YAML list instead of a comma-separated string. */
 const COMMA_LISTS: readonly FlagKind[] = ['urls', 'origins', 'set', 'list']
 
 /**
- * The value of a node as etcd reads it. Where etcd refuses a text that can mean one thing only, the
- * flag's own reading counts: `5s` for a duration, `true` in quotes, a name that is a number, one
- * word for a list. Other texts are parsed later (applyText).
+ * Decodes a node as etcd does. Where etcd rejects an unambiguous value, the flag's own parser is
+ * used: `5s` for a duration, a quoted `true`, a numeric name, a single item for a list. Other
+ * strings are parsed later, by `applyText`.
  */
 function readNode(flag: FlagDefinition, node: YamlNode, path: string): FlagValue {
   const type = goType(flag)
@@ -142,7 +142,7 @@ type UnknownKeys = string[]
 
 const isNull = (node: YamlNode): boolean => node instanceof YamlScalar && node.value === null
 
-/** Walks one map of the file in the order of its keys sorted. */
+/** Walks one map of the file in sorted key order. */
 function walk(map: YamlMap, prefix: string, found: Found, unknown: UnknownKeys): void {
   const entries = [...map].sort(([left], [right]) => (left < right ? -1 : 1))
   for (const [key, node] of entries) {
@@ -187,7 +187,7 @@ function applyUrls(found: Found, settings: Settings): string | undefined {
 }
 
 /**
- * Parses the texts that etcd checks after decoding. Some of its refusals are printed without its
+ * Parses the strings that etcd validates after decoding. It prints some of these errors without its
  * logger.
  */
 function applyText(flag: FlagDefinition, text: string, settings: Settings): Refusal | undefined {
@@ -214,9 +214,9 @@ function applyText(flag: FlagDefinition, text: string, settings: Settings): Refu
 }
 
 /**
- * Reads a YAML file into fresh `settings`. Keys are the flag names, some inside maps; case does not
- * matter; unknown keys are only named; durations are whole nanoseconds or texts; `null` leaves the
- * default.
+ * Loads a YAML file into fresh `settings`. Keys are case-insensitive flag names, some in nested
+ * maps. Unknown keys are only reported. Durations are integer nanoseconds or strings. `null` keeps
+ * the default.
  */
 export function applyConfigFile(text: string, settings: Settings): ConfigFileOutcome {
   const read = parseGoYaml(text, isTopLevelKey)

@@ -5,8 +5,8 @@ function utf16(bytes: Buffer, isBigEndian: boolean): string {
   return (isBigEndian ? whole.swap16() : whole).toString('utf16le')
 }
 
-/** The line and the value of the first byte that is no UTF-8. */
-function firstStranger(bytes: Buffer): { line: number; byte: string } {
+/** The line number and value of the first invalid UTF-8 byte. */
+function firstInvalidByte(bytes: Buffer): { line: number; byte: string } {
   const replaced = Buffer.from(bytes.toString('utf8'))
   let at = 0
   while (at < bytes.length && bytes[at] === replaced[at]) at++
@@ -18,8 +18,8 @@ function firstStranger(bytes: Buffer): { line: number; byte: string } {
 }
 
 /**
- * The text of a configuration file: UTF-8, or UTF-16 as PowerShell's `>` writes it. A file in an
- * older encoding is refused: a name with replacement characters would be the member's for good.
+ * Decodes a configuration file: UTF-8, or UTF-16 as PowerShell's `>` writes it. Other encodings are
+ * rejected, because a name with replacement characters would be stored permanently.
  */
 export function decodeConfigText(file: string | Uint8Array): Parsed<string> {
   if (typeof file === 'string') return value(file)
@@ -27,13 +27,13 @@ export function decodeConfigText(file: string | Uint8Array): Parsed<string> {
   const [first, second] = bytes
   if (first === 0xff && second === 0xfe) return value(utf16(bytes.subarray(2), false))
   if (first === 0xfe && second === 0xff) return value(utf16(bytes.subarray(2), true))
-  // Without a mark, a zero beside the first character shows which half comes first.
+  // Without a byte order mark, the zero byte of the first character shows the byte order.
   if (second === 0 && first !== 0 && first !== undefined) return value(utf16(bytes, false))
   if (first === 0 && second !== 0 && second !== undefined) return value(utf16(bytes, true))
   try {
     return value(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
   } catch {
-    const { line, byte } = firstStranger(bytes)
+    const { line, byte } = firstInvalidByte(bytes)
     return refused(
       `line ${line}: byte ${byte} is not UTF-8; the file has another encoding, such as Latin-1. ` +
         'Save it as UTF-8',

@@ -33,8 +33,8 @@ const PAIRS = [
 ] as const
 
 /**
- * Where a listener is open to every network (0.0.0.0) and nothing was said about what to advertise,
- * advertises the detected host instead of localhost. Returns what to log.
+ * If a listener binds 0.0.0.0 and its advertised URL is the default, advertises the detected host
+ * instead of localhost. Returns the lines to log.
  */
 export function applyDefaultHost(settings: Settings, detectHost: DetectHost): readonly Notice[] {
   let used: string | undefined

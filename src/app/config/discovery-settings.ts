@@ -1,6 +1,6 @@
 import type { Settings } from './settings.js'
 
-/** Where a new member learns of the others; the checks before allow one way at most. */
+/** How a new member discovers its peers. Validation allows at most one method. */
 export function discoveryConfig(settings: Settings) {
   const url = settings.get('discovery')
   if (url !== '') {
@@ -8,7 +8,7 @@ export function discoveryConfig(settings: Settings) {
       kind: 'v2',
       url,
       proxy: settings.get('discovery-proxy'),
-      /** What a member does that finds the cluster full. */
+      /** What to do if the cluster is already full. */
       fallback: settings.get('discovery-fallback'),
     } as const
   }

@@ -10,15 +10,15 @@ import type { Settings } from './settings.js'
 export type Environment = Readonly<Record<string, string | undefined>>
 
 const VERSION_VARIABLE = 'ETCD_VERSION'
-/** etcd reads it first on machines that it is not tested on. This program runs on any. */
+/** etcd requires this variable on unsupported architectures. It is accepted and ignored here. */
 const ARCHITECTURE_VARIABLE = 'ETCD_UNSUPPORTED_ARCH'
 const SHADOWED =
   'conflicting environment variable is shadowed by corresponding command-line flag ' +
   '(either unset environment variable or disable flag))'
 
 /**
- * Settings whose quotes are part of the value: passwords, and folders, since a member that was
- * started with such a folder has its data there.
+ * Settings whose quotes are part of the value: passwords, and directories, because an existing
+ * member may already have its data under the quoted name.
  */
 const KEEPS_QUOTES: ReadonlySet<string> = new Set<FlagName>([
   ...(['data-dir', 'wal-dir', 'backup-dir'] as const),
@@ -30,16 +30,16 @@ const valueOfVariable = ({ name }: FlagDefinition, environment: Environment): st
   return KEEPS_QUOTES.has(name) ? text : unquoted(text)
 }
 
-/** How reading the environment ended; the notices are to be logged in any case. */
+/** The result of reading the environment. The notices must be logged in every case. */
 export type EnvironmentOutcome =
   | Readonly<{ kind: 'applied'; notices: readonly Notice[] }>
   | Readonly<{ kind: 'conflict'; notices: readonly Notice[] }>
   | Readonly<{ kind: 'refused'; notices: readonly Notice[]; error: string }>
 
 /**
- * Gives every flag that the command line does not have the value of its variable. As in etcd, a
- * flag and a variable that say different things end the start, an unknown variable with our prefix
- * is a warning, and of several bad values the last one by flag name is reported.
+ * Sets each flag that is not on the command line from its environment variable. As in etcd, a
+ * conflict between flag and variable is fatal, an unknown `ETCD_` variable is a warning, and of
+ * several invalid values the last in flag name order is reported.
  */
 export function applyEnvironment(settings: Settings, environment: Environment): EnvironmentOutcome {
   const notices: Notice[] = []
@@ -81,24 +81,22 @@ export function applyEnvironment(settings: Settings, environment: Environment): 
   return error === undefined ? { kind: 'applied', notices } : { kind: 'refused', notices, error }
 }
 
-/**
- * The setting that replaced this one. Where the variables of both are set, only the newer counts.
- */
+/** The setting that replaced this one. If both variables are set, the newer one wins. */
 const successorOf = ({ successor = '' }: FlagDefinition): FlagDefinition | undefined =>
   findFlag(successor)
 
 function isReplaced(settings: Settings, flag: FlagDefinition, environment: Environment): boolean {
   const newer = successorOf(flag)
-  // --feature-gates holds many settings; adoptOlderNames finds out whether this one is among them.
+  // --feature-gates holds many settings; `applyDeprecatedFlags` checks whether this is one of them.
   if (newer === undefined || newer.kind === 'gates') return false
   return settings.isGiven(newer.name) || valueOfVariable(newer, environment) !== ''
 }
 
-/** The password of the user root, as images of etcd take it. The daemon reads these elsewhere. */
+/** The root password, as etcd container images accept it. The server reads these elsewhere. */
 const PASSWORD_VARIABLES = ['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE']
 const isSecret = (variable: string): boolean => /PASSWORD|SECRET/.test(variable)
 
-/** A warning for each variable with our prefix that was not read, with what to set in its place. */
+/** A warning for each unused `ETCD_` variable, naming its replacement if there is one. */
 function unknownVariables(environment: Environment, known: ReadonlySet<string>): readonly Notice[] {
   const notices: Notice[] = []
   for (const [variable, text] of Object.entries(environment)) {

@@ -2,17 +2,17 @@ import type { Feature } from './availability.js'
 import { goQuote, type Parsed, parseBoolean, refused, value } from './go-value.js'
 
 interface Gate {
-  /** An alpha gate is off and a beta gate is on unless something is said. */
+  /** By default, alpha gates are off and beta gates are on. */
   readonly stage: 'alpha' | 'beta'
-  /** What it switches on: a full sentence. */
+  /** What the gate enables, as a full sentence. */
   readonly help: string
   /** The first version of etcd that has the gate. */
   readonly since: '3.6' | '3.7'
-  /** The boolean flag of etcd 3.4 to 3.6 that did the same. It works on (older-names.ts). */
+  /** The equivalent boolean flag of etcd 3.4 to 3.6, which is still accepted. */
   readonly older?: string
-  /** What the gate asks for, where that may be missing (availability.ts). */
+  /** The feature that the gate requests, if it may be unsupported. */
   readonly feature?: Feature
-  /** Value by which it asks for that. Default true. */
+  /** The gate value that requests the feature. Default: true. */
   readonly asksBy?: boolean
 }
 
@@ -79,7 +79,7 @@ export type GateName = keyof typeof featureGates
 
 const WHOLE_STAGES: Readonly<Record<string, Gate['stage']>> = { AllAlpha: 'alpha', AllBeta: 'beta' }
 
-/** The gates with all that is known of each, in a fixed order. */
+/** The gates with their definitions, in a fixed order. */
 export const gateEntries: readonly (readonly [GateName, Gate])[] = Object.entries(
   featureGates,
 ) as readonly (readonly [GateName, Gate])[]
@@ -87,7 +87,7 @@ export const gateEntries: readonly (readonly [GateName, Gate])[] = Object.entrie
 const isGate = (name: string): boolean =>
   Object.hasOwn(featureGates, name) || Object.hasOwn(WHOLE_STAGES, name)
 
-/** Reads `Name=true,Other=false`; empty parts are skipped. Texts are those of etcd 3.7. */
+/** Parses `Name=true,Other=false`, skipping empty items. Error messages match etcd 3.7. */
 export function parseFeatureGates(text: string): Parsed<Readonly<Record<string, boolean>>> {
   const gates: Record<string, boolean> = {}
   for (const part of text.split(',')) {
@@ -107,7 +107,7 @@ export function parseFeatureGates(text: string): Parsed<Readonly<Record<string, 
   return unknown === undefined ? value(gates) : refused(`unrecognized feature gate: ${unknown}`)
 }
 
-/** Whether a gate is on: set by name, else with its stage, else the stage's default. */
+/** Whether a gate is enabled: by its name, else by `AllAlpha` or `AllBeta`, else by default. */
 export function isGateOn(given: Readonly<Record<string, boolean>>, name: GateName): boolean {
   const { stage } = featureGates[name]
   const whole = stage === 'alpha' ? given.AllAlpha : given.AllBeta
@@ -120,7 +120,7 @@ interface GateState {
   readonly isOn: boolean
 }
 
-/** Every gate as the metrics have it, those that stand for a whole stage too. */
+/** The state of every gate for the metrics, including `AllAlpha` and `AllBeta`. */
 export function gateStates(given: Readonly<Record<string, boolean>>): readonly GateState[] {
   return [
     { name: 'AllAlpha', stage: 'ALPHA', isOn: given.AllAlpha ?? false },
@@ -132,7 +132,7 @@ export function gateStates(given: Readonly<Record<string, boolean>>): readonly G
   ]
 }
 
-/** The gates that were set, by name or with their stage, as the log has them. */
+/** The gates that were set by name or by stage, formatted for the log. */
 export function gatesText(given: Readonly<Record<string, boolean>>): string {
   const isSet = ({ name, stage }: GateState): boolean =>
     given[name] !== undefined || given[stage === 'ALPHA' ? 'AllAlpha' : 'AllBeta'] !== undefined

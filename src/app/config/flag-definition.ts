@@ -3,17 +3,18 @@ import type { NumberUnit } from './number-spellings.js'
 import type { ServerUrl } from './server-url.js'
 
 /**
- * What a flag's value is and how Go's flag package and etcd read it.
- * - text, boolean, duration (`1h2m3s`): as they say
- * - integer (64 bits, signed), unsigned (64 bits), uint32
- * - urls: comma list of server URLs, sorted, each once
- * - origins: `*` or a comma list of URLs, kept as texts
- * - list: comma list in the order given; set: comma list, sorted, each once
+ * The type of a flag's value, which determines how it is parsed.
+ * - text, boolean, duration (`1h2m3s`)
+ * - integer (signed 64-bit), unsigned (64-bit), uint32
+ * - urls: comma-separated server URLs, sorted and deduplicated
+ * - origins: `*` or comma-separated URLs, kept as strings
+ * - list: comma-separated, in the given order
+ * - set: comma-separated, sorted and deduplicated
  * - choice: one of `choices`
- * - gates: `Name=true|false`, separated by commas
- * - address: `IP:port`, of etcd 2.x
- * - ignored: every value is accepted without effect; takes no separate word
- * - removed: every value is refused
+ * - gates: comma-separated `Name=true|false`
+ * - address: `IP:port`, as in etcd 2.x
+ * - ignored: accepts any value without effect; does not consume the next argument
+ * - removed: rejects any value
  */
 export type FlagKind =
   | 'text'
@@ -52,32 +53,32 @@ export interface FlagValues {
   readonly removed: boolean
 }
 
-/** Versions of etcd whose flags were compared; `2.3` stands for all before it too. */
+/** The etcd versions whose flags were compared. `2.3` includes all earlier versions. */
 export type EtcdVersion = '2.3' | '3.4' | '3.5' | '3.6' | '3.7'
 
 /**
- * One flag as the tables have it. The command line, the environment, the YAML file, the settings of
- * an embedded member, the help and the docs come from it.
+ * One row of the flag table. The command line, environment, YAML file, embedding settings, help and
+ * docs are all derived from it.
  */
 export interface FlagRow {
   /** As typed, without dashes. The environment variable is `ETCD_` + upper case with `_`. */
   readonly name: string
   readonly kind: FlagKind
-  /** Text form of the default, as one would type it. Absent: `false` for a boolean, else ''. */
+  /** The default in command-line syntax. If omitted: `false` for a boolean, otherwise empty. */
   readonly default?: string
-  /** What it does: full sentences, one per line. Absent = not shown by `--help`. */
+  /** The description, in full sentences. Without it, `--help` hides the flag. */
   readonly help?: string
   /** The first version of etcd that has the flag; absent = etcd has none. */
   readonly since?: EtcdVersion
-  /** The last one; absent = it still has it. */
+  /** The last etcd version that has the flag. Omitted if etcd still has it. */
   readonly until?: EtcdVersion
-  /** The version of this project that brought a flag which etcd does not have. */
+  /** For a flag that etcd lacks: the version of this project that added it. */
   readonly own?: string
-  /** What differs from etcd beyond that: a full sentence. */
+  /** Any other difference from etcd, as a full sentence. */
   readonly differs?: string
-  /** Names that the flag had in earlier versions of etcd. They work on (older-names.ts). */
+  /** The flag's names in earlier etcd versions, which are still accepted. */
   readonly older?: readonly string[]
-  /** Shown by `--help` in place of `default`, where the default is worked out later. */
+  /** Shown by `--help` instead of `default`, if the default is computed later. */
   readonly shown?: string
   /**
    * Path of keys in the YAML file; the flag's own name when absent; `false` = not settable there.
@@ -87,22 +88,23 @@ export interface FlagRow {
   readonly yamlList?: true
   /** Type that etcd names when the YAML value does not fit. */
   readonly goType?: string
-  /** What a whole number counts. */
+  /** The unit of an integer flag. */
   readonly unit?: NumberUnit
   /** The legal values of a `choice`. */
   readonly choices?: readonly string[]
   /**
-   * `unread`: only etcd 2 read the variable. Later ones pass it over, and other programs use the
-   * name. `lenient`: etcd 3.4 read it last, so a value that cannot be read ends no start.
+   * `unread`: only etcd 2 read the variable. Later versions ignore it, and other programs use the
+   * name. `lenient`: etcd 3.4 was the last to read it, so an invalid value does not prevent
+   * startup.
    */
   readonly variable?: 'unread' | 'lenient'
-  /** The setting that replaced it: the warning about its variable names it. */
+  /** The setting that replaced this one, named in the warning about its variable. */
   readonly successor?: string
-  /** What the flag asks for, where that may be missing (availability.ts). */
+  /** The feature that the flag requests, if it may be unsupported. */
   readonly feature?: Feature
 }
 
-/** One flag with all that its row left to the rule. */
+/** A flag row with its defaults filled in. */
 export interface FlagDefinition extends FlagRow {
   readonly default: string
   readonly help: string

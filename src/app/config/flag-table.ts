@@ -8,7 +8,7 @@ import { memberFlags } from './flags-member.js'
 import { loggingFlags, monitoringFlags, tracingFlags } from './flags-operation.js'
 import { authFlags, securityFlags } from './flags-security.js'
 
-/** The groups of `--help` and the docs: those of etcd 3.7, in its order, and two of the past. */
+/** The groups in `--help` and the docs: those of etcd 3.7 in its order, then two legacy groups. */
 const groups = [
   ['Member', memberFlags],
   ['Clustering', clusteringFlags],
@@ -53,14 +53,14 @@ export const flagGroups: readonly (readonly [heading: string, flags: readonly Na
 /** Every flag of the server by its newest name, in the same order. */
 export const flagTable: readonly NamedFlag[] = flagGroups.flatMap(([, flags]) => flags)
 
-/** An older name of a setting, as a flag that can be read like the others. */
+/** A deprecated name of a setting, which is parsed like any other flag. */
 export interface OlderFlag extends FlagDefinition {
   readonly successor: FlagName
   /** The feature gate that it switches; its successor is then `feature-gates`. */
   readonly gate?: GateName
 }
 
-/** Names that settings had before; adoptOlderNames puts their values in the place of the newer. */
+/** The deprecated names. `applyDeprecatedFlags` copies their values to the current flags. */
 export const olderFlags: readonly OlderFlag[] = [
   ...flagTable.flatMap((flag) =>
     (flag.older ?? []).map(
@@ -80,7 +80,7 @@ export const olderFlags: readonly OlderFlag[] = [
   }),
 ]
 
-/** Every flag by every name that can be given. */
+/** All accepted flags, under current and deprecated names. */
 export const knownFlags: readonly FlagDefinition[] = [...flagTable, ...olderFlags]
 
 const flagsByName = new Map(knownFlags.map((flag) => [flag.name, flag]))

@@ -1,6 +1,6 @@
 import type { FlagRow } from './flag-definition.js'
 
-/** The cluster: first start, discovery, rules that all members should share. */
+/** Bootstrap, discovery, and settings that should be equal on all members. */
 export const clusteringFlags = [
   {
     name: 'initial-advertise-peer-urls',

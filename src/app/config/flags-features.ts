@@ -1,6 +1,6 @@
 import type { FlagRow } from './flag-definition.js'
 
-/** Background work, and limits that few change. */
+/** Background tasks and rarely changed limits. */
 export const featuresFlags = [
   {
     name: 'corrupt-check-time',

@@ -1,6 +1,6 @@
 import type { FlagRow } from './flag-definition.js'
 
-/** One member: places, sizes, timing, limits. */
+/** Settings of a single member: directories, listeners, timing and limits. */
 export const memberFlags = [
   {
     name: 'name',
@@ -28,8 +28,8 @@ export const memberFlags = [
     default: '100000',
     since: '2.3',
     goType: 'uint64',
-    // Measured: with 10,000, a put takes a member with 20,000 v2 keys 1.7 times as much processor
-    // time, and no member needs less memory or starts sooner.
+    // Measured with 20,000 v2 keys: at 10,000, a put takes 1.7 times the CPU time, and no member
+    // uses less memory or starts faster.
     differs:
       'etcd 3.6 and 3.7 default to 10000, to save memory. Here that saves no memory, and each ' +
       'snapshot writes all v2 keys. Large entries trigger a snapshot sooner, after 32 MiB.',

@@ -1,6 +1,6 @@
 import type { FlagRow } from './flag-definition.js'
 
-/** What others see of the member. */
+/** Profiling and metrics. */
 export const monitoringFlags = [
   {
     name: 'enable-pprof',
@@ -23,7 +23,6 @@ export const monitoringFlags = [
   },
 ] as const satisfies readonly FlagRow[]
 
-/** The log. */
 export const loggingFlags = [
   {
     name: 'logger',
@@ -79,7 +78,6 @@ export const loggingFlags = [
   },
 ] as const satisfies readonly FlagRow[]
 
-/** Traces of requests. */
 export const tracingFlags = [
   {
     name: 'enable-distributed-tracing',

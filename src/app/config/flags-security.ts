@@ -194,7 +194,7 @@ export const securityFlags = [
   },
 ] as const satisfies readonly FlagRow[]
 
-/** Users, their tokens, and what is written down of them. */
+/** Authentication tokens, passwords and the audit log. */
 export const authFlags = [
   {
     name: 'auth-token',

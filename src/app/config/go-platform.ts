@@ -1,4 +1,4 @@
-/** Where this program runs, in Go's words: for `etcd --version` and the log's first lines. */
+/** The platform under Go's names, for `etcd --version` and the startup log. */
 const SYSTEMS: Readonly<Record<string, string>> = { win32: 'windows' }
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' }
 

@@ -1,9 +1,9 @@
 /**
- * The text that Go's `net/url` makes of a URL after reading it. The ids of members and clusters are
- * made of these texts, so a member with another text is another member to those that run etcd.
+ * Reproduces how Go's `net/url` serializes a parsed URL. Member and cluster ids are hashes of these
+ * strings, so any difference would give a member another id than etcd computes.
  */
 
-/** What stands as it is in a part of a URL; everything else becomes `%XX`. Sets of characters. */
+/** The characters that stay unescaped in each part of a URL. All others become `%XX`. */
 const KEPT = {
   user: 'A-Za-z0-9\\-_.~$&+,;=',
   host: 'A-Za-z0-9\\-_.~!$&\'()*+,;=:\\[\\]<>"',
@@ -15,17 +15,17 @@ type Part = keyof typeof KEPT
 
 const others = (kept: string): RegExp => new RegExp(`[^${kept}]`, 'g')
 
-const strangers: Readonly<Record<Part, RegExp>> = {
+const NEEDS_ESCAPE: Readonly<Record<Part, RegExp>> = {
   user: others(KEPT.user),
   host: others(KEPT.host),
   path: others(KEPT.path),
   fragment: others(KEPT.fragment),
 }
 
-/** A path or fragment of these alone was encoded by its author, and stays as it is. */
+/** A path or fragment with only these characters is already encoded and stays unchanged. */
 const ENCODED = /^[A-Za-z0-9\-_.~!$&'()*+,;=:@[\]%/]*$/
 
-/** One character a byte, as Go sees a text. */
+/** One character per byte, because Go strings are byte sequences. */
 const toBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1')
 
 const decodeBytes = (bytes: string): string =>
@@ -35,11 +35,11 @@ const decodeBytes = (bytes: string): string =>
 
 const encodeBytes = (bytes: string, part: Part): string =>
   bytes.replace(
-    strangers[part],
+    NEEDS_ESCAPE[part],
     (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
   )
 
-/** One part of a URL as Go writes it again. */
+/** Re-encodes one part of a URL as Go does. */
 export function reencode(raw: string, part: Part): string {
   const bytes = toBytes(raw)
   if ((part === 'path' || part === 'fragment') && ENCODED.test(bytes)) return raw

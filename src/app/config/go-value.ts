@@ -1,9 +1,9 @@
 /**
- * Values as Go's `strconv`, `flag` and `time` packages read and print them. Operators and tools
- * know these forms and texts from etcd, so they are kept to the letter.
+ * Parses and formats values as Go's `strconv`, `flag` and `time` packages do. Operators and tools
+ * know these formats and messages from etcd, so they must match exactly.
  */
 
-/** A value that was read, or why it could not be (Go's words, without a prefix). */
+/** A parsed value, or Go's error message without a prefix. */
 export type Parsed<T> =
   | Readonly<{ kind: 'value'; value: T }>
   | Readonly<{ kind: 'refused'; reason: string }>
@@ -25,8 +25,8 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
 
 const PLAIN = /^[ !#-[\]-~]*$/
 /**
- * Whether Go takes it to be visible; beyond ASCII no blank is. The expression is made when it is
- * needed first: that takes a millisecond.
+ * Whether Go considers the character printable; non-ASCII spaces are not. The regular expression is
+ * compiled on first use, which takes a millisecond.
  */
 const isVisible = (character: string): boolean =>
   /^[ -~\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(character)
@@ -34,14 +34,12 @@ const hex = (code: number, digits: number): string => code.toString(16).padStart
 
 function escapeOf(code: number): string {
   if (code < 0x20 || code === 0x7f) return `\\x${hex(code, 2)}`
-  // A byte that is no UTF-8 (src/base/byte-text.ts).
+  // An invalid UTF-8 byte, as `textFromBytes` represents it.
   if (code >= 0xdc80 && code <= 0xdcff) return `\\x${hex(code - 0xdc00, 2)}`
   return code > 0xffff ? `\\U${hex(code, 8)}` : `\\u${hex(code, 4)}`
 }
 
-/**
- * Go's `%q` of a string: double quotes; what cannot be seen, and bytes that are no text, escaped.
- */
+/** Go's `%q`: double quotes, with unprintable characters and invalid bytes escaped. */
 export function goQuote(text: string): string {
   if (PLAIN.test(text)) return `"${text}"`
   let quoted = ''
@@ -82,7 +80,7 @@ export const UINT32: IntegerRange = { min: 0n, max: 2n ** 32n - 1n }
 const DIGITS =
   /^(?:0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO]?(?:_?[0-7])+|0|[1-9](?:_?[0-9])*)$/
 
-/** The exact value, or what is wrong with the text. */
+/** The exact value, or the kind of error. */
 export function readInteger(text: string, range: IntegerRange): bigint | 'syntax' | 'range' {
   const isSigned = range.min < 0n
   const isNegative = isSigned && text.startsWith('-')

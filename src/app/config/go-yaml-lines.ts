@@ -1,11 +1,11 @@
 /**
- * The lines of a YAML file that Go's parser takes, put so that the `yaml` package takes them too.
- * Go reads one document and stops where it ends, whatever follows. Inside brackets and quotes it
- * does not care how far a line is indented; the package does, so they are moved to the right.
+ * Preprocesses YAML so that the `yaml` package accepts what Go's parser accepts. Go reads one
+ * document and ignores whatever follows. It also ignores indentation inside brackets and quotes,
+ * which the package does not, so such lines are indented further.
  */
 
-/** What a line is in: brackets that are open, and the quote that is. */
-interface Inside {
+/** The scanner state: the depth of open brackets, and the open quote. */
+interface ScanState {
   depth: number
   quote: '"' | "'" | ''
 }
@@ -14,58 +14,58 @@ const KEY =
   /(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|[^\s"'[\]{},#&*!|>%@`][^:]*(?::(?!\s|$)[^:]*)*?)\s*:(?=\s|$)/
 const ENTRY = new RegExp(`^( *)((?:[-?] +)*)(${KEY.source})?\\s*(?:[&!]\\S*\\s+)*`)
 
-/** Follows a line from `at` to its end, or to where the outermost bracket or quote closes. */
-function follow(line: string, at: number, inside: Inside): void {
+/** Scans a line from `at` to its end, or until the outermost bracket or quote closes. */
+function scan(line: string, at: number, state: ScanState): void {
   let isWordStart = true
   for (let index = at; index < line.length; index++) {
     const character = line[index] ?? ''
-    if (inside.quote === '"' && character === '\\') index++
-    else if (inside.quote !== '') {
-      if (character !== inside.quote) continue
-      if (inside.quote === "'" && line[index + 1] === "'") index++
-      else inside.quote = ''
+    if (state.quote === '"' && character === '\\') index++
+    else if (state.quote !== '') {
+      if (character !== state.quote) continue
+      if (state.quote === "'" && line[index + 1] === "'") index++
+      else state.quote = ''
       isWordStart = false
-    } else if ((character === '"' || character === "'") && isWordStart) inside.quote = character
+    } else if ((character === '"' || character === "'") && isWordStart) state.quote = character
     else if (character === '#' && /^$|\s/.test(line[index - 1] ?? '')) return
     else if (character === '[' || character === '{') {
-      inside.depth++
+      state.depth++
       isWordStart = true
     } else if (character === ']' || character === '}') {
-      inside.depth--
+      state.depth--
       isWordStart = false
     } else if (!/\s/.test(character)) isWordStart = character === ',' || character === ':'
-    if (inside.depth === 0 && inside.quote === '') return
+    if (state.depth === 0 && state.quote === '') return
   }
 }
 
-/** Whether the value that begins at `at` is a text of the lines below. */
-const isBlockText = (line: string, at: number): boolean =>
+/** Whether the value at `at` starts a block scalar. */
+const isBlockScalar = (line: string, at: number): boolean =>
   /^[|>][-+0-9]*\s*(?:#.*)?$/.test(line.slice(at))
 
-/** From this size on, what stands under keys that are no settings is left out. */
+/** From this size on, content under unknown top-level keys is dropped. */
 const LARGE_CHARACTERS = 2 ** 18
 
-/** Whether the part that begins with this top-level key can be left out. */
-type IsUnasked = (key: string) => boolean
+/** Whether the content under this top-level key can be dropped. */
+type IsDroppable = (key: string) => boolean
 
-/** No part of a small text is left out, nor of one where an alias may name it. */
-function leaveOutOf(text: string, isAsked: IsAsked): IsUnasked {
+/** Nothing is dropped from a small file, or from one that may use anchors or aliases. */
+function leaveOutOf(text: string, isNeeded: IsAsked): IsDroppable {
   if (text.length < LARGE_CHARACTERS || /(?:^|[\s[{,])[&*]\S/.test(text)) return () => false
-  return (key) => !isAsked(key.replace(/^["']|["']?\s*:$/g, ''))
+  return (key) => !isNeeded(key.replace(/^["']|["']?\s*:$/g, ''))
 }
 
-/** Whether the part under a top-level key is needed. */
+/** Whether the content under a top-level key is needed. */
 export type IsAsked = (key: string) => boolean
 
-/** The first document of a text; `undefined` when its end comes before it has begun. */
-export function firstDocumentLines(text: string, isAsked: IsAsked): string | undefined {
-  const isUnasked = leaveOutOf(text, isAsked)
+/** The first YAML document; undefined if an end marker precedes any content. */
+export function firstDocumentLines(text: string, isNeeded: IsAsked): string | undefined {
+  const isDroppable = leaveOutOf(text, isNeeded)
   let isLeftOut = false
   const lines: string[] = []
-  const inside: Inside = { depth: 0, quote: '' }
-  /** How far lines inside brackets and quotes are moved. */
+  const state: ScanState = { depth: 0, quote: '' }
+  /** Extra indentation for lines inside brackets and quotes. */
   let moved = ''
-  /** A text of lines goes on while they are indented more than this. */
+  /** A block scalar continues while lines are indented more than this. */
   let textIndent: number | undefined
   let firstIndent: number | undefined
   let hasMarker = false
@@ -83,9 +83,9 @@ export function firstDocumentLines(text: string, isAsked: IsAsked): string | und
       lines.push(line)
       continue
     }
-    if (inside.depth > 0 || inside.quote !== '') {
+    if (state.depth > 0 || state.quote !== '') {
       lines.push(isLeftOut ? '' : moved + line)
-      follow(line, 0, inside)
+      scan(line, 0, state)
       continue
     }
     lines.push(isLeftOut ? '' : line)
@@ -101,15 +101,15 @@ export function firstDocumentLines(text: string, isAsked: IsAsked): string | und
     const entry = ENTRY.exec(line)
     const [whole = '', blanks = '', marks = '', key] = entry ?? []
     if (indent === firstIndent && marks === '' && key !== undefined) {
-      isLeftOut = isUnasked(key)
+      isLeftOut = isDroppable(key)
       lines[lines.length - 1] = isLeftOut ? '' : line
     }
-    if (isBlockText(line, whole.length)) {
+    if (isBlockScalar(line, whole.length)) {
       const column = blanks.length + marks.length
       textIndent = key === undefined ? column - (/[-?] +$/.exec(marks)?.[0].length ?? 1) : column
     } else if (/^["'[{]/.test(line.slice(whole.length))) {
       moved = ' '.repeat(whole.length + 1)
-      follow(line, whole.length, inside)
+      scan(line, whole.length, state)
     }
   }
   return lines.join('\n')

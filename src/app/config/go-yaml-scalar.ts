@@ -1,7 +1,7 @@
-/** What a word of YAML stands for by the rules of Go's yaml.v2, which are neither 1.1 nor 1.2. */
+/** Resolves YAML scalars by the rules of Go's yaml.v2, which match neither YAML 1.1 nor 1.2. */
 import { INT64, type Parsed, readInteger, refused, UINT64, value } from './go-value.js'
 
-/** Whole numbers are bigints, so that none is rounded before it is checked. */
+/** Integers are bigints, so that they are not rounded before the range check. */
 export type ScalarValue = string | number | bigint | boolean | null
 
 const NAMED = new Map<string, ScalarValue>([
@@ -21,7 +21,7 @@ const NAMED = new Map<string, ScalarValue>([
 
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/
 
-/** A float that fits; Go takes one that does not for a text. */
+/** Go treats a float that overflows as a string. */
 function parseFloat64(text: string): number | undefined {
   const read = FLOAT.test(text) ? Number(text) : Number.NaN
   return Number.isFinite(read) ? read : undefined
@@ -38,7 +38,7 @@ function parseNumber(text: string): number | bigint | undefined {
   return parseFloat64(plain)
 }
 
-/** The value of an unquoted word. Dates, `12:30` and `1e999` are texts; `on` and `y` are true. */
+/** Resolves a plain scalar. Dates, `12:30` and `1e999` are strings; `on` and `y` are true. */
 export function resolvePlain(text: string): ScalarValue {
   const named = NAMED.get(text)
   return named === undefined ? (parseNumber(text) ?? text) : named
@@ -53,7 +53,7 @@ function tagOf(read: ScalarValue): string {
   return typeof read === 'number' ? 'float' : 'str'
 }
 
-/** The value of a word that carries a tag, such as `!!str 12`. */
+/** Resolves a tagged scalar, such as `!!str 12`. */
 export function resolveTagged(tag: string, text: string): Parsed<ScalarValue> {
   const wanted = tag.startsWith(PREFIX) ? tag.slice(PREFIX.length) : '!'
   if (wanted === 'binary') {

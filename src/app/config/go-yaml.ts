@@ -1,16 +1,16 @@
 /**
- * YAML as etcd reads it: with Go's yaml.v2 behind sigs.k8s.io/yaml. The `yaml` package finds the
- * structure; what a plain word means, and what a file may look like, is decided here by Go's rules.
+ * Parses YAML as etcd does, through sigs.k8s.io/yaml and Go's yaml.v2. The `yaml` package parses
+ * the structure; scalar resolution and the accepted syntax follow Go's rules.
  */
 import { createRequire } from 'node:module'
 import type * as Yaml from 'yaml'
 import { firstDocumentLines, type IsAsked } from './go-yaml-lines.js'
 import { resolvePlain, resolveTagged, type ScalarValue } from './go-yaml-scalar.js'
 
-/** Loaded when there is a file to read. */
+/** The `yaml` package is loaded only when there is a file to read. */
 const requireLater = createRequire(import.meta.url)
 
-/** One word or quoted text: what it means to Go, and how it was written, without quotes. */
+/** A scalar: its resolved value, and its source text without quotes. */
 export class YamlScalar {
   readonly value: ScalarValue
   readonly text: string
@@ -24,20 +24,22 @@ export class YamlScalar {
 export type YamlMap = ReadonlyMap<string, YamlNode>
 export type YamlNode = YamlScalar | YamlMap | readonly YamlNode[]
 
-/** The first document of a text, or the first problem in Go's manner. */
+/** The first document, or the first error in Go's style. */
 export type YamlOutcome =
   | Readonly<{ kind: 'read'; root: YamlNode }>
   | Readonly<{ kind: 'refused'; problem: string }>
 
-/** Nodes that aliases may add to a document, so that a few lines cannot fill the memory. */
+/**
+ * Maximum number of nodes that aliases may expand to, so that a small file cannot exhaust memory.
+ */
 const ALIASED_NODES_MAX = 100_000
 
-/** What Go's parser refuses wherever it stands. */
+/** Control characters, which Go's parser rejects anywhere. */
 const CONTROL = /[^\t\n\r\x20-\x7e\x85\xa0-\ufffd]/
 
 class YamlProblem extends Error {}
 
-/** Turns the package's nodes into ours, with the anchors of one document in hand. */
+/** Converts the package's nodes of one document to ours, resolving aliases. */
 class Reader {
   readonly #yaml: typeof Yaml
   readonly #document: Yaml.Document.Parsed
@@ -78,7 +80,7 @@ class Reader {
     return read
   }
 
-  /** The last of equal keys wins; `<<` writes the keys of other maps where it stands. */
+  /** The last duplicate key wins. A `<<` merge inserts its keys at its own position. */
   #readMap(map: Yaml.YAMLMap): YamlMap {
     const nodes = new Map<string, YamlNode>()
     for (const { key, value } of map.items) {
@@ -96,7 +98,7 @@ class Reader {
   }
 
   #merge(node: unknown, nodes: Map<string, YamlNode>): void {
-    // Of several maps the first one counts most, so it is written last.
+    // The first of several merged maps has priority, so it is written last.
     const maps = this.#yaml.isSeq(node) ? [...node.items].reverse() : [node]
     for (const map of maps) {
       const read = this.read(map)
@@ -112,7 +114,7 @@ function isMergeKey(key: unknown): boolean {
   return source === '<<' && (type === 'PLAIN' || tag === 'tag:yaml.org,2002:merge')
 }
 
-/** Go adds no line break to a text of lines that ends with the file itself, without one. */
+/** Go adds no newline to a block scalar at the end of a file that has no final newline. */
 function textOf({ value, source = '', type, range }: Yaml.Scalar, bareEnd: number): string {
   const text = typeof value === 'string' ? value : source
   const isBare = type?.startsWith('BLOCK') === true && (range?.[1] ?? 0) >= bareEnd
@@ -129,20 +131,20 @@ function readScalar(scalar: Yaml.Scalar, bareEnd: number): YamlScalar {
   }
   if (type !== 'PLAIN') return new YamlScalar(text, text)
   const read = resolvePlain(text)
-  // JSON, which etcd makes of the file before it looks, has no such number.
+  // etcd converts the file to JSON first, which has no NaN or infinity.
   if (typeof read === 'number' && !Number.isFinite(read))
     throw new YamlProblem(`json: unsupported value: ${text}`)
   return new YamlScalar(read, text)
 }
 
 /**
- * Reads the first document of `text`. Of a large one, what stands under top-level keys that are not
- * asked for is left out: the `yaml` package needs seconds for a megabyte.
+ * Parses the first document of `text`. In a large file, content under top-level keys that are not
+ * needed is dropped, because the `yaml` package takes seconds per megabyte.
  */
-export function parseGoYaml(text: string, isAsked: IsAsked = () => true): YamlOutcome {
+export function parseGoYaml(text: string, isNeeded: IsAsked = () => true): YamlOutcome {
   const refuse = (problem: string): YamlOutcome => ({ kind: 'refused', problem })
   if (CONTROL.test(text)) return refuse('yaml: control characters are not allowed')
-  const first = firstDocumentLines(text, isAsked)
+  const first = firstDocumentLines(text, isNeeded)
   if (first === undefined) return refuse('yaml: did not find expected node content')
   const yaml = requireLater('yaml') as typeof Yaml
   const lines = new yaml.LineCounter()

@@ -4,7 +4,7 @@ import type { FlagDefinition } from './flag-definition.js'
 import { flagGroups, olderFlags } from './flag-table.js'
 import { newerName } from './older-names.js'
 
-/** What a wrong command line prints on stderr, and `--help` in front of the flags. */
+/** Printed to standard error after a usage error, and by `--help` before the flags. */
 export const usageText = `Usage:
 
   etcd [flags]
@@ -37,7 +37,7 @@ export function shownDefault(flag: FlagDefinition): string {
   return `'${flag.shown ?? flag.default}'`
 }
 
-/** What the help says about a flag that this version does not obey; '' for all others. */
+/** The help note for an unsupported flag; empty for all others. */
 function remark(flag: FlagDefinition): string {
   const shortfall = shortfallOf(flag.feature)
   if (shortfall === undefined) return ''
@@ -64,7 +64,7 @@ export function flagsText(): string {
   }
   parts.push('', 'Older flag names, which still work:')
   for (const flag of olderFlags) {
-    // A second spelling is for files that have it.
+    // List only the first deprecated name. A second spelling exists for old configuration files.
     if ((flag.older?.[0] ?? flag.name) === flag.name)
       parts.push(`  --${flag.name} = ${newerName(flag)}`)
   }

@@ -12,16 +12,16 @@ import {
 /** URLs by member name; those of a name are sorted, duplicates kept. */
 export type UrlsByName = ReadonlyMap<string, readonly ServerUrl[]>
 
-/** The members that found the cluster, from `--initial-cluster`. */
+/** The initial members, from `--initial-cluster`. */
 export interface InitialCluster {
   readonly text: string
   /** Empty while `problem` is set. */
   readonly members: UrlsByName
-  /** Why the text cannot be read, in etcd's words. */
+  /** etcd's error message if the flag is invalid. */
   readonly problem: string | undefined
 }
 
-/** What a first start is checked by. */
+/** The settings that are checked at bootstrap. */
 interface FirstStart {
   readonly name: string
   readonly initialCluster: InitialCluster
@@ -30,8 +30,8 @@ interface FirstStart {
 }
 
 /**
- * Reads `name=url,name=url`. A repeated name gathers its URLs; empty parts are skipped; a part
- * without `=` has an empty URL, which is refused as every bad URL is.
+ * Parses `name=url,name=url`. A repeated name collects several URLs, and empty items are skipped.
+ * An item without `=` has an empty URL, which is rejected like any invalid URL.
  */
 export function parseUrlsByName(text: string): Parsed<UrlsByName> {
   const texts = new Map<string, string[]>()
@@ -59,7 +59,7 @@ export function formatUrlsByName(members: UrlsByName): string {
   return pairs.sort().join(',')
 }
 
-/** Reads `--initial-cluster` without refusing it yet: a member with data never needs it. */
+/** Parses `--initial-cluster` but defers any error: a member with data never uses the flag. */
 export function createInitialCluster(text: string): InitialCluster {
   const parsed = parseUrlsByName(text)
   return parsed.kind === 'value'
@@ -68,8 +68,8 @@ export function createInitialCluster(text: string): InitialCluster {
 }
 
 /**
- * Finds the IP address and port of a `host:port` whose host is a name other than `localhost`.
- * Rejects when it cannot; it decides itself how long it tries.
+ * Resolves the host name of a `host:port`, other than `localhost`, to an IP address. Rejects on
+ * failure. The implementation decides how long to retry.
  */
 export type ResolveHost = (hostAndPort: string) => Promise<string>
 
@@ -88,7 +88,7 @@ async function resolvedText(url: ServerUrl, resolveHost: ResolveHost): Promise<s
   return url.text.replace(url.host, () => resolved)
 }
 
-/** Why two lists of URLs name different places, or `undefined`: by text first, then resolved. */
+/** How two URL lists differ, or undefined. Compares the strings first, then resolved addresses. */
 async function urlsDifference(
   advertised: readonly ServerUrl[],
   inCluster: readonly ServerUrl[],
@@ -149,10 +149,10 @@ export function hasDuplicateUrl(members: UrlsByName): boolean {
 }
 
 /**
- * The checks of a first start that need nothing but the configuration, in etcd's order. For a new
- * cluster: the own name is listed, with the advertised URLs (names are resolved when the texts
- * differ), no URL comes twice. For joining: name and duplicates only. Not to be called when the
- * member has data already.
+ * The bootstrap checks that need only the configuration, in etcd's order. For a new cluster: this
+ * member is listed with its advertised URLs (host names are resolved if the strings differ), and no
+ * URL is duplicated. For a joining member: only the name and duplicates. Must not be called if the
+ * member already has data.
  */
 export async function checkInitialCluster(
   config: FirstStart,

@@ -3,7 +3,7 @@ import { parseEndpoint } from '../../client/endpoint.js'
 import { readInviteToken } from '../../core/auth/invite.js'
 import type { Settings } from './settings.js'
 
-/** The running cluster that a member without data joins by itself. */
+/** The running cluster that a member without data joins automatically. */
 export interface JoinConfig {
   /** Client or peer URLs of its members; at least one. */
   readonly urls: readonly string[]
@@ -20,7 +20,7 @@ const joinUrls = (settings: Settings): readonly string[] =>
     .map((url) => url.trim())
     .filter((url) => url !== '')
 
-/** The running cluster to join; undefined = the member begins as the other flags say. */
+/** The cluster to join; undefined without `--join`. */
 export function joinConfig(settings: Settings): JoinConfig | undefined {
   const urls = joinUrls(settings)
   if (urls.length === 0) return undefined
@@ -36,14 +36,14 @@ export function joinConfig(settings: Settings): JoinConfig | undefined {
   }
 }
 
-/** What begins a member in another way. */
-const OTHER_WAYS = ['discovery', 'discovery-srv', 'discovery-token'] as const
+/** Bootstrap flags that conflict with `--join`. */
+const CONFLICTING_FLAGS = ['discovery', 'discovery-srv', 'discovery-token'] as const
 
-/** Why the settings for joining do not fit together, or with the others. */
+/** The error message if the join settings are invalid or conflict with others. */
 export function joinProblem(settings: Settings): string | undefined {
   const config = joinConfig(settings)
   if (config === undefined) return undefined
-  const other = OTHER_WAYS.find((name) => settings.get(name) !== '')
+  const other = CONFLICTING_FLAGS.find((name) => settings.get(name) !== '')
   if (other !== undefined) return `--join and --${other} are mutually exclusive: remove one of them`
   if (settings.isGiven('initial-cluster-state') && settings.get('initial-cluster-state') === 'new')
     return '--join requires a running cluster: remove --initial-cluster-state=new'

@@ -1,18 +1,18 @@
 import { isIP } from 'node:net'
 import { type ServerUrl, splitHostPort } from './server-url.js'
 
-/** Whether other machines can answer to this IP address. */
+/** Whether other machines can reach this IP address. */
 function isReachable(host: string): boolean {
   if (isIP(host) === 4) return !host.startsWith('127.') && host !== '0.0.0.0'
   if (isIP(host) !== 6) return false
-  // The URL parser writes every form of an IPv6 address in one way; it knows no zones.
+  // The URL parser normalizes IPv6 addresses, but does not support zones.
   const { hostname } = new URL(`http://[${host.replace(/%.*/, '')}]`)
   return hostname !== '[::]' && hostname !== '[::1]' && !hostname.startsWith('[::ffff:7f')
 }
 
 /**
- * The address that calls to peers leave from: the first advertised one that is an IP address and no
- * loopback, so that a peer meets the address that our certificate names.
+ * The source address for peer connections: the first advertised non-loopback IP address. Peers then
+ * see the address that our certificate names.
  */
 export function memberLocalAddress(advertised: readonly ServerUrl[]): string | undefined {
   for (const url of advertised) {

@@ -1,14 +1,14 @@
-/** When and how the log file is put aside, from `--log-rotation-config-json`. */
+/** The parsed `--log-rotation-config-json`. */
 export interface LogRotation {
-  /** Size from which a new file is begun, megabytes; 0 = 100. */
+  /** File size that triggers rotation; 0 means 100. */
   readonly megabytesMax: number
-  /** Age at which a file put aside is removed, days; 0 = never. */
+  /** Age at which rotated files are deleted; 0 means never. */
   readonly daysMax: number
-  /** How many files put aside are kept; 0 = all. */
+  /** Number of rotated files to retain; 0 means all. */
   readonly filesMax: number
-  /** Names have the machine's time instead of UTC. */
+  /** Use local time instead of UTC in file names. */
   readonly isLocalTime: boolean
-  /** Files put aside are compressed. */
+  /** Compress rotated files. */
   readonly isCompressed: boolean
 }
 
@@ -33,7 +33,7 @@ function goKind(value: unknown): string {
 const fits = (value: unknown, type: 'int' | 'bool'): boolean =>
   type === 'int' ? Number.isInteger(value) : typeof value === 'boolean'
 
-/** Reads the rules. Gives a text in etcd's words when they cannot be read. */
+/** Parses the settings. Returns etcd's error message if they are invalid. */
 export function parseLogRotation(text: string): LogRotation | string {
   let given: unknown
   try {

@@ -1,13 +1,13 @@
-/** Severity of a log line; `fatal` is followed by the end of the process. */
+/** Severity of a log line. The process exits after `fatal`. */
 export type NoticeLevel = 'info' | 'warn' | 'error' | 'fatal'
 
 /**
- * Something to log once the logger exists. The configuration is read before the logger is known,
- * so it collects its lines; the caller writes them in order, shaped as zap does.
+ * A deferred log line. The configuration is read before the logger exists, so its lines are
+ * collected, and the caller logs them in order.
  */
 export interface Notice {
   readonly level: NoticeLevel
-  /** The `msg` of the line: etcd's words. */
+  /** The `msg` field of the line. */
   readonly message: string
   /** The fields after `msg`, in order. */
   readonly fields: Readonly<Record<string, string | number | readonly string[]>>

@@ -1,13 +1,13 @@
 import { type IntegerRange, type Parsed, parseDurationMs, parseInteger, value } from './go-value.js'
 
-/** What a whole number counts, where people write a unit behind it. */
+/** The unit of an integer flag, which users may write as a suffix. */
 export type NumberUnit = 'bytes' | 'ms' | 's'
 
 const BINARY: Readonly<Record<string, number>> = { K: 2 ** 10, M: 2 ** 20, G: 2 ** 30, T: 2 ** 40 }
 
-/** The number that a text can only mean; undefined = it could be several, or none. */
+/** The number if the text is unambiguous; otherwise undefined. */
 function onlyMeaning(text: string, unit: NumberUnit | undefined): number | undefined {
-  // Templates write large numbers so: 8.589934592e+09.
+  // Templates print large numbers like this: 8.589934592e+09.
   if (/^\d+(?:\.\d+)?e\+\d\d$/.test(text)) return Number(text)
   if (unit === undefined) return undefined
   if (unit === 'bytes') {
@@ -20,8 +20,8 @@ function onlyMeaning(text: string, unit: NumberUnit | undefined): number | undef
 }
 
 /**
- * A whole number as Go reads it, and in other spellings that can mean one number only: `8GiB` and
- * `8.589934592e+09` bytes, `1s` for 1000 ms.
+ * Parses an integer as Go does, and also accepts unambiguous alternatives: `8GiB` or
+ * `8.589934592e+09` for bytes, `1s` for 1000 ms.
  */
 export function parseCount(
   text: string,
@@ -37,7 +37,7 @@ export function parseCount(
 
 const DECIMAL: Readonly<Record<string, number>> = { K: 1e3, M: 1e6, G: 1e9, T: 1e12 }
 
-/** How to write a number that was refused; undefined = nothing like a number. */
+/** A hint on how to write a rejected number; undefined if the text does not resemble a number. */
 export function spellingOf(text: string, unit: NumberUnit | undefined): string | undefined {
   const plain = text.replace(/[ ,'.](?=\d{3}(?!\d))/g, '')
   if (plain !== text && /^\d+$/.test(plain)) return `write ${plain}`

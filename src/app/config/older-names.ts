@@ -2,11 +2,11 @@ import { findFlag, type OlderFlag, olderFlags } from './flag-table.js'
 import { type Notice, notice } from './notice.js'
 import type { Settings } from './settings.js'
 
-/** What to write in place of an older name. */
+/** The replacement for a deprecated name. */
 export const newerName = ({ successor, gate }: OlderFlag): string =>
   `--${successor}${gate === undefined ? '' : `=${gate}`}`
 
-/** Why an older name is refused: the newer one is given too. The texts are those of etcd 3.6. */
+/** The error if a deprecated name and its replacement are both given. Messages match etcd 3.6. */
 function conflict(older: OlderFlag, settings: Settings): string | undefined {
   const { name, successor, gate } = older
   if (gate === undefined) {
@@ -23,8 +23,8 @@ function conflict(older: OlderFlag, settings: Settings): string | undefined {
 }
 
 /**
- * Moves the values that were given by older names to the newer ones, so that all other code knows
- * only these. Returns the one warning that lists them, or the reason of a refusal.
+ * Copies values from deprecated names to the current ones, so that other code only sees the latter.
+ * Returns one warning that lists them, or an error message.
  */
 export function adoptOlderNames(settings: Settings): readonly Notice[] | string {
   const given = olderFlags.filter(({ name }) => settings.isGiven(name))

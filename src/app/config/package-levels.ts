@@ -31,13 +31,13 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   5: 'debug',
 }
 
-/** What etcd's documents call a package that has had another name since 2.2. */
+/** A package name in etcd's documentation that was renamed in etcd 2.2. */
 const OLDER_NAMES: Readonly<Record<string, string>> = { security: 'etcdserver/auth' }
 
-/** Stands for all packages that are not named. */
+/** Matches all packages that are not listed. */
 const ALL = '*'
 
-/** Reads `etcdserver=WARNING,*=DEBUG`, by package. Texts are those of etcd 3.4. */
+/** Parses `etcdserver=WARNING,*=DEBUG`. Error messages match etcd 3.4. */
 function parsePackageLevels(text: string): Parsed<ReadonlyMap<string, LogLevel>> {
   const levels = new Map<string, LogLevel>()
   for (const part of text === '' ? [] : text.split(',')) {
@@ -52,13 +52,13 @@ function parsePackageLevels(text: string): Parsed<ReadonlyMap<string, LogLevel>>
   return value(levels)
 }
 
-/** The level of each package that has one of its own; `*` = of the others. */
+/** The log level by package. `*` applies to all other packages. */
 export function packageLevels(settings: Settings): ReadonlyMap<string, LogLevel> {
   const parsed = parsePackageLevels(settings.get('log-package-levels'))
   return parsed.kind === 'value' ? parsed.value : new Map()
 }
 
-/** As in etcd 3.4, a value that cannot be read only warns: default levels are used. */
+/** As in etcd 3.4, an invalid value only causes a warning, and the default levels are used. */
 export function packageLevelNotices(settings: Settings): readonly Notice[] {
   const parsed = parsePackageLevels(settings.get('log-package-levels'))
   const flag = '--log-package-levels'
@@ -66,10 +66,10 @@ export function packageLevelNotices(settings: Settings): readonly Notice[] {
     const text = `couldn't parse log level string: ${parsed.reason}, continuing with default levels`
     return [notice('warn', text, { flag })]
   }
-  const strangers = [...parsed.value.keys()].filter(
+  const unknownPackages = [...parsed.value.keys()].filter(
     (name) => name !== ALL && !logPackages.has(name),
   )
-  if (strangers.length === 0) return []
-  const fields = { flag, unknown: strangers, known: [...logPackages].sort() }
+  if (unknownPackages.length === 0) return []
+  const fields = { flag, unknown: unknownPackages, known: [...logPackages].sort() }
   return [notice('warn', 'ignoring log levels of unknown packages', fields)]
 }

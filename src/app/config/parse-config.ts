@@ -26,15 +26,15 @@ import { ADVERTISE_CLIENT_MISSING, startProblem, verifySettings } from './verify
 export type ConfigOutcome =
   /** Log the notices and serve. */
   | Readonly<{ kind: 'run'; config: ServerConfig; notices: readonly Notice[] }>
-  /** Print and end; nothing is logged. */
+  /** Print and exit. Nothing is logged. */
   | Readonly<{ kind: 'print'; stdout: string; stderr: string; exitCode: number }>
-  /** Log the notices, print `stderr` if there is one, and end. */
+  /** Log the notices, print `stderr` if present, and exit. */
   | Readonly<{ kind: 'refuse'; notices: readonly Notice[]; stderr?: string; exitCode: number }>
 
 /** Reads a file; throws what Node's fs throws. */
 export type ReadFile = (path: string) => string | Uint8Array
 
-/** The four lines of `--version`; scripts cut the first one. */
+/** The four lines of `--version`. Scripts parse the first. */
 function versionText(): string {
   const { version, system, architecture } = goPlatform
   return [
@@ -46,7 +46,7 @@ function versionText(): string {
   ].join('\n')
 }
 
-/** Help that was asked for goes to stdout as a whole, so that it can be searched and paged. */
+/** Requested help goes entirely to standard output, so that it can be searched and paged. */
 const helpOutcome = (): ConfigOutcome => ({
   kind: 'print',
   stdout: `${usageText}\n${flagsText()}`,
@@ -54,19 +54,19 @@ const helpOutcome = (): ConfigOutcome => ({
   exitCode: 0,
 })
 
-/** The error, with the flag that it is about where its text leaves that out, and what helps. */
+/** Log fields for an error: the message, the offending flag if the message omits it, and a hint. */
 function failureFields(error: string): Notice['fields'] {
   const [flag, hint] = [blamedFlag(error), startHint(error)]
   return { error, ...(flag === undefined ? {} : { flag }), ...(hint === undefined ? {} : { hint }) }
 }
 
-/** How etcd reports that it could not start: the words are its own, whatever the error. */
+/** The lines that etcd logs for a failed start. The messages are the same for every error. */
 export function startFailureNotices(error: string): readonly Notice[] {
   const fields = failureFields(error)
   const { hint } = fields
   return [
     notice('warn', 'failed to start etcd', fields),
-    // Most people read the last line only, whose words are about discovery in any case.
+    // Repeat the hint: most people read only the last line, which always blames discovery.
     notice('fatal', 'discovery failed', hint === undefined ? { error } : { error, hint }),
   ]
 }
@@ -77,7 +77,7 @@ function verifyFailureNotices(error: string): readonly Notice[] {
   return [failed, notice('warn', 'advertise client URLs are not set', { error })]
 }
 
-/** Why Node could not read the file, in the words of Go. */
+/** The file error, worded as in Go. */
 function fileProblem(path: string, thrown: unknown): string {
   const code = thrown instanceof Error && 'code' in thrown ? thrown.code : undefined
   switch (code) {
@@ -92,7 +92,7 @@ function fileProblem(path: string, thrown: unknown): string {
   }
 }
 
-/** Without a choice of bootstrap the default is one member; a discovery service replaces it. */
+/** Discovery and `--join` replace the default single-member `--initial-cluster`. */
 function clearInitialCluster(settings: Settings): void {
   const flag = findFlag('initial-cluster')
   const isDefault =
@@ -113,13 +113,13 @@ interface Start {
   readonly detectHost: DetectHost
   /** To be logged before anything else. */
   readonly first: readonly Notice[]
-  /** The line that names the arguments. */
+  /** The log line with the command-line arguments. */
   readonly running: Notice
-  /** To be logged once the settings hold. */
+  /** To be logged once the settings have passed validation. */
   readonly loaded: readonly Notice[]
 }
 
-/** The checks after reading: etcd's own first, then what this version does not have. */
+/** Validates the settings: etcd's checks first, then those for unsupported features. */
 function conclude(start: Start): ConfigOutcome {
   const { settings, running, loaded } = start
   const first = [...start.first, ...readNotices(settings)]
@@ -205,10 +205,10 @@ function parseFile(
 }
 
 /**
- * Reads the configuration of a server: command line, then environment, or instead of both a YAML
- * file. Nothing is logged or printed here; the outcome says what to do, in etcd's order and words.
- * `argv` has neither the program's name nor a subcommand. `detectHost` finds the address to
- * advertise when the listeners are open to every network (default-host.ts).
+ * Reads the server configuration from the command line and environment, or from a YAML file
+ * instead. Logs and prints nothing: the outcome says what to do, with etcd's messages in etcd's
+ * order. `argv` excludes the program name and any subcommand. `detectHost` finds the address to
+ * advertise when the listeners bind 0.0.0.0.
  */
 export function parseServerConfig(
   argv: readonly string[],

@@ -17,8 +17,8 @@ function socketsAt(port: number): ReadonlySet<string> {
 }
 
 /**
- * The process that listens on a port of this machine: `nginx (process 12)`. Undefined where it
- * cannot be found: that takes Linux, and root for the processes of other users.
+ * The process that listens on a local port: `nginx (process 12)`. Undefined if it cannot be found.
+ * The lookup needs Linux, and root for other users' processes.
  */
 export function portHolder(port: number): string | undefined {
   try {
@@ -28,7 +28,7 @@ export function portHolder(port: number): string | undefined {
       return `${readFileSync(`/proc/${pid}/comm`, 'utf8').trim()} (process ${pid})`
     }
   } catch {
-    // Not Linux, or the process has ended meanwhile.
+    // Not Linux, or the process has exited.
   }
   return undefined
 }

@@ -2,7 +2,7 @@ import { editDistance } from '../command-line/edit-distance.js'
 import { flagsInNameOrder } from './flag-table.js'
 import { startHint } from './start-hint.js'
 
-/** A mistyped flag is recognized with up to this many wrong letters. */
+/** Maximum edit distance at which a flag is suggested. */
 const DISTANCE_MAX = 2
 
 function nearestFlag(typed: string): string | undefined {
@@ -14,8 +14,8 @@ function nearestFlag(typed: string): string | undefined {
 }
 
 /**
- * What stands below the usage: the reason again, since the first line may have scrolled out of a
- * small terminal, and the flag that was probably meant.
+ * The text after the usage: the error again, because it may have scrolled out of a small terminal,
+ * and a suggested flag or a hint.
  */
 export function refusalHint(message: string): string {
   const unknown = /^flag provided but not defined: -(.+)$/.exec(message)?.[1]

@@ -6,19 +6,19 @@ import type { Log } from '../../ports/log.js'
 import type { ResolveHost } from './initial-cluster.js'
 import { splitHostPort } from './server-url.js'
 
-/** As long as etcd tries to resolve the URLs of a new cluster. */
+/** How long etcd retries resolving the URLs of a new cluster. */
 const RESOLVE_DEADLINE_MS = 30_000
 const RETRY_INTERVAL_MS = 1000
 
-/** The system's reason in Go's words; a look-up dials nothing. */
+/** The error worded as in Go, without the `dial tcp` prefix. */
 function reasonOf(error: unknown): string {
   const known = error instanceof Error ? error : new Error(String(error))
   return networkErrorText(known).replace(/^dial tcp: /, '')
 }
 
 /**
- * Resolves by DNS, once a second until 30 s have passed; then rejects with the last reason. Each
- * failure is logged: an operator who mistyped a name need not wait for the end.
+ * Resolves through DNS, retrying every second for 30 s, then rejects with the last error. Each
+ * failure is logged, so that an operator sees a mistyped name immediately.
  */
 export const dnsResolver =
   (

@@ -22,7 +22,7 @@ const BCRYPT_COST_DEFAULT = 10
 const NO_COMPACTION = { kind: 'off' } as const
 const SIMPLE_TOKENS: AuthTokenConfig = { kind: 'simple', options: new Map() }
 
-/** For settings whose 0 stands for the default. */
+/** For settings where 0 selects the default. */
 const orDefault = (given: number, whenZero: number): number => (given > 0 ? given : whenZero)
 
 /** For timeouts that reach plain Node.js timers, whose maximum of 24 days also means "never". */
@@ -35,7 +35,7 @@ function logLevel(settings: Settings): LogLevel {
   return LOG_LEVELS.find((level) => level === given) ?? 'info'
 }
 
-/** The rules of --log-rotation-config-json; undefined = they cannot be read. */
+/** The parsed --log-rotation-config-json; undefined if it is invalid. */
 function logRotation(settings: Settings) {
   const rules = parseLogRotation(settings.get('log-rotation-config-json'))
   return typeof rules === 'string' ? undefined : rules
@@ -47,16 +47,14 @@ function logConfig(settings: Settings) {
     level: logLevel(settings),
     packageLevels: packageLevels(settings),
     format: settings.get('log-format') === 'console' ? 'console' : 'json',
-    /** `stderr`, `stdout` or paths: not empty, sorted, each once. */
+    /** `stderr`, `stdout` or file paths. Never empty; sorted and deduplicated. */
     outputs: [...new Set(outputs)].sort(),
-    /** undefined = the file is never put aside. */
+    /** Undefined if rotation is disabled. */
     rotation: settings.get('enable-log-rotation') ? logRotation(settings) : undefined,
   } as const
 }
 
-/**
- * The text of --initial-cluster in force: made from the name and the advertised URLs if untouched.
- */
+/** The effective --initial-cluster. The default is derived from the name and advertised URLs. */
 function initialClusterText(settings: Settings): string {
   const text = settings.get('initial-cluster')
   const name = settings.get('name')
@@ -81,7 +79,7 @@ function identity(settings: Settings) {
     advertiseClientUrls: settings.get('advertise-client-urls'),
     /** To be checked by checkInitialCluster, at the first start only. */
     initialCluster: createInitialCluster(initialClusterText(settings)),
-    // A member that joins never begins a cluster of its own, also when its log is still empty.
+    // A joining member never bootstraps its own cluster, even if its WAL is still empty.
     initialClusterState: join === undefined ? settings.get('initial-cluster-state') : 'existing',
     initialClusterToken: settings.get('initial-cluster-token'),
     discovery: discoveryConfig(settings),
@@ -102,7 +100,7 @@ function security(settings: Settings) {
     cipherSuites: settings.get('cipher-suites'),
     certificateRecheckIntervalMs: settings.get('certificate-recheck-interval'),
     tlsVersionMin: lowest === 'TLS1.3' ? lowest : 'TLS1.2',
-    /** undefined = the highest there is. */
+    /** Undefined selects the highest supported version. */
     tlsVersionMax: highest === 'TLS1.2' || highest === 'TLS1.3' ? highest : undefined,
     selfSignedCertValidityYears: Math.min(
       settings.get('self-signed-cert-validity') || 1,
@@ -117,7 +115,7 @@ function security(settings: Settings) {
       output: settings.get('audit-log'),
       level: settings.get('audit-log-level'),
       blocksOnFailure: settings.get('audit-log-on-failure') === 'block',
-      /** Its file is put aside also where the log is not. */
+      /** The audit log is rotated even without --enable-log-rotation. */
       rotation: logRotation(settings),
     },
     bcryptCost: cost >= 4 && cost <= 31 ? cost : BCRYPT_COST_DEFAULT,
@@ -131,7 +129,7 @@ function backupConfig(settings: Settings) {
     location,
     intervalMs: settings.get('backup-interval'),
     retention: settings.get('backup-retention'),
-    /** How late the log behind the stores may be; 0 = it is not kept. */
+    /** Maximum lag of the WAL archive; 0 disables the archive. */
     logIntervalMs: settings.get('backup-log-interval'),
   } as const
 }
@@ -146,7 +144,7 @@ function storage(settings: Settings) {
     snapshotCatchupEntries: settings.get('snapshot-catchup-entries'),
     snapshotFilesMax: settings.get('max-snapshots'),
     walFilesMax: settings.get('max-wals'),
-    /** undefined = the store may grow without limit. */
+    /** Undefined means no quota. */
     quotaBackendBytes: quotaBytes < 0 ? undefined : quotaBytes || QUOTA_BYTES_DEFAULT,
     backendBatchIntervalMs: orDefault(settings.get('backend-batch-interval'), 100),
     backendBatchChangesMax: orDefault(settings.get('backend-batch-limit'), 10_000),
@@ -156,10 +154,10 @@ function storage(settings: Settings) {
     compactionBatchRevisionsMax: orDefault(settings.get('compaction-batch-limit'), 1000),
     compactionSleepIntervalMs: orDefault(settings.get('compaction-sleep-interval'), 10),
     corruptionChecks: {
-      /** Whether the store is compared with those of the peers before serving. */
+      /** Whether to compare data with the peers before serving. */
       atStart: isGateOn(gates, 'InitialCorruptCheck'),
       intervalMs: settings.get('corrupt-check-time'),
-      /** Between two comparisons of the hashes that compactions make; 0 = none. */
+      /** Interval between comparisons of compaction hashes; 0 disables them. */
       compactionIntervalMs: isGateOn(gates, 'CompactHashCheck')
         ? settings.get('compact-hash-check-time')
         : 0,
@@ -178,7 +176,7 @@ function consensus(settings: Settings) {
     electionTimeoutMs: settings.get('election-timeout'),
     raftReadTimeoutMs: peerTimeoutMs(settings.get('raft-read-timeout')),
     raftWriteTimeoutMs: peerTimeoutMs(settings.get('raft-write-timeout')),
-    /** Address that calls to peers leave from; undefined = the system's choice. */
+    /** Source address for peer connections; undefined lets the system choose. */
     peerLocalAddress: isGateOn(gates, 'SetMemberLocalAddr')
       ? memberLocalAddress(settings.get('initial-advertise-peer-urls'))
       : undefined,
@@ -192,7 +190,7 @@ function consensus(settings: Settings) {
   } as const
 }
 
-/** Undefined = no flag names it, and another source may. */
+/** Undefined if the flag is not given, so that another source can supply the value. */
 function givenText(
   settings: Settings,
   name: 'distributed-tracing-address' | 'distributed-tracing-service-name',
@@ -206,14 +204,14 @@ function tracingConfig(settings: Settings) {
     address: givenText(settings, 'distributed-tracing-address'),
     serviceName: givenText(settings, 'distributed-tracing-service-name'),
     instanceId: settings.get('distributed-tracing-instance-id'),
-    /** Of requests that belong to no trace; 0 = only clients begin traces. */
+    /** Sampling rate for requests without a parent trace. With 0, only clients start traces. */
     samplesPerMillion: settings.get('distributed-tracing-sampling-rate'),
   } as const
 }
 
 function service(settings: Settings) {
   const stage = settings.get('v2-deprecation')
-  // As in etcd, the stages that would drop v2 keys count as the one that refuses them.
+  // As in etcd, the stages that would drop v2 keys are treated as `write-only`.
   const isKept = stage === 'not-yet' || stage === 'write-only-skip-check'
   const v2Deprecation = isKept ? stage : 'write-only'
   return {
@@ -231,10 +229,10 @@ function service(settings: Settings) {
     ),
     warningApplyDurationMs: settings.get('warning-apply-duration'),
     warningUnaryRequestDurationMs: orDefault(settings.get('warning-unary-request-duration'), 300),
-    /** Negative = as many as fit the processors. */
+    /** Negative: chosen from the number of CPU cores. */
     clientThreads: settings.get('client-threads'),
     memoryLimitBytes: Math.max(0, settings.get('memory-limit')),
-    /** Debug lines bring the profiles too, as in etcd. */
+    /** Debug logging also enables pprof, as in etcd. */
     enablePprof: settings.get('enable-pprof') || logLevel(settings) === 'debug',
     tracing: tracingConfig(settings),
     reusePort: settings.get('socket-reuse-port'),
@@ -243,7 +241,7 @@ function service(settings: Settings) {
     enableConsole: settings.get('enable-console') && settings.get('enable-grpc-gateway'),
     enableV2: settings.get('enable-v2') && v2Deprecation === 'not-yet',
     v2Deprecation,
-    /** Those that were set: gateStates has all. */
+    /** Only the gates that were set. `gateStates` lists all. */
     featureGates: settings.get('feature-gates'),
     v2Proxy: {
       mode: settings.get('proxy'),
@@ -257,7 +255,7 @@ function service(settings: Settings) {
   } as const
 }
 
-/** Builds the configuration out of settings that passed every check. */
+/** Builds the configuration from validated settings. */
 export function buildConfig(settings: Settings) {
   return {
     ...identity(settings),
@@ -269,8 +267,8 @@ export function buildConfig(settings: Settings) {
 }
 
 /**
- * All settings of the process: checked, complete, never changed. What a field means, and its
- * default, is in the flag's row of the table; what 0 and undefined stand for here, above.
+ * The validated, complete and immutable server configuration. The flag table documents each field
+ * and its default. The comments above explain special values such as 0 and undefined.
  */
 export type ServerConfig = ReturnType<typeof buildConfig>
 

@@ -4,7 +4,7 @@ import { goQuote, type Parsed, refused, value } from './go-value.js'
 
 /** One URL to listen on, to advertise or to find a peer at. It has no path, except for a socket. */
 export interface ServerUrl {
-  /** Canonical text: as Go writes the URL again. Two URLs are equal when this is. */
+  /** The canonical form, as Go serializes it. URLs are compared by this string. */
   readonly text: string
   readonly scheme: 'http' | 'https' | 'unix' | 'unixs'
   /**
@@ -24,7 +24,7 @@ export interface GoUrl {
   readonly path: string
   /** What follows the `?`, without it; '' when there is nothing. */
   readonly query: string
-  /** Canonical text: as Go writes the URL again. */
+  /** The canonical form, as Go serializes it. */
   readonly text: string
 }
 
@@ -39,7 +39,7 @@ function splitScheme(raw: string): { scheme: string; rest: string } | undefined 
   return { scheme: found[1].toLowerCase(), rest: raw.slice(found[0].length) }
 }
 
-/** Why `net/url` would refuse this authority (without user info), or `undefined`. */
+/** Why `net/url` would reject this authority (without user info), or `undefined`. */
 function hostProblem(host: string): string | undefined {
   const isBracketed = host.startsWith('[')
   const close = host.lastIndexOf(']')
@@ -47,7 +47,7 @@ function hostProblem(host: string): string | undefined {
   const colon = host.indexOf(':')
   const port = isBracketed ? host.slice(close + 1) : colon < 0 ? '' : host.slice(colon)
   if (port !== '' && !/^:\d*$/.test(port)) return `invalid port ${goQuote(port)} after host`
-  // A host may write letters beyond ASCII this way, and the `%` before a zone, but nothing else.
+  // A host may percent-encode only non-ASCII bytes and the `%` before a zone.
   const badEscape = BAD_ESCAPE.exec(host) ?? /%(?!25)[0-7][0-9a-fA-F]/.exec(host)
   if (badEscape !== null) return `invalid URL escape ${goQuote(badEscape[0])}`
   const character = /[^a-zA-Z0-9\-_.~!$&'()*+,;=:[\]<>"%\u0080-\uffff]/u.exec(host)
@@ -57,7 +57,7 @@ function hostProblem(host: string): string | undefined {
 
 const BAD_ESCAPE = /%(?![0-9a-fA-F]{2}).{0,2}/
 
-/** Why `net/url` would refuse the parts beside the host, or `undefined`. */
+/** Why `net/url` would reject the parts other than the host, or `undefined`. */
 function partsProblem(user: string | undefined, rest: readonly string[]): string | undefined {
   if (user !== undefined && !/^[\w\-.:~!$&'()*+,;=%@]*$/.test(user))
     return 'net/url: invalid userinfo'
@@ -66,7 +66,7 @@ function partsProblem(user: string | undefined, rest: readonly string[]): string
   return first === undefined ? undefined : `invalid URL escape ${goQuote(first)}`
 }
 
-/** The part of `net/url.Parse` that the URLs of a configuration can meet, with its texts. */
+/** The subset of `net/url.Parse` that configuration URLs need, with its error messages. */
 export function parseGoUrl(raw: string): Parsed<GoUrl> {
   if ([...raw].some((character) => character < ' ' || character === '\u007f')) {
     return failed(raw, 'net/url: invalid control character in URL')
@@ -125,7 +125,7 @@ export function splitHostPort(address: string): Parsed<{ host: string; port: str
   return value({ host, port: address.slice(colon + 1) })
 }
 
-/** Reads one server URL; blanks around it are dropped. Texts are etcd's. */
+/** Parses one server URL, ignoring surrounding spaces. Error messages match etcd's. */
 export function parseServerUrl(given: string): Parsed<ServerUrl> {
   const raw = given.trim()
   const parsed = parseGoUrl(raw)
@@ -155,7 +155,7 @@ export function sortUrls(urls: readonly ServerUrl[]): readonly ServerUrl[] {
   return [...urls].sort(byText)
 }
 
-/** Reads a list of URL texts: sorted, duplicates kept. An empty list is refused. */
+/** Parses and sorts a list of URLs, keeping duplicates. An empty list is an error. */
 export function parseServerUrls(texts: readonly string[]): Parsed<readonly ServerUrl[]> {
   if (texts.length === 0) return refused('no valid URLs given')
   const urls: ServerUrl[] = []
@@ -172,7 +172,6 @@ export function uniqueUrls(urls: readonly ServerUrl[]): readonly ServerUrl[] {
   return urls.filter((url, index) => urls[index - 1]?.text !== url.text)
 }
 
-/** The texts of a list of URLs. */
 export function urlTexts(urls: readonly ServerUrl[]): readonly string[] {
   return urls.map((url) => url.text)
 }
@@ -187,9 +186,7 @@ export function isSocket(url: ServerUrl): boolean {
   return url.scheme === 'unix' || url.scheme === 'unixs'
 }
 
-/**
- * Why these URLs cannot be listened on, or `undefined`: a name other than localhost is no address.
- */
+/** Why these URLs cannot be bound, or `undefined`. The host must be an IP address or localhost. */
 export function bindProblem(urls: readonly ServerUrl[]): string | undefined {
   for (const url of urls) {
     if (isSocket(url)) continue

@@ -1,4 +1,4 @@
-/** What the log says about settings that are taken, in the words of etcd 3.7. */
+/** Log lines about accepted settings, worded as in etcd 3.7. */
 import { isGateOn } from './feature-gates.js'
 import { flagTable } from './flag-table.js'
 import { type Notice, notice } from './notice.js'
@@ -10,12 +10,12 @@ import { tlsNotices } from './tls-settings.js'
 
 const REQUEST_BYTES_RECOMMENDED = 10 * 1024 ** 2
 
-/** To be logged as soon as the settings are read, whether the start goes on or not. */
+/** To be logged as soon as the settings are read, even if startup then fails. */
 export function readNotices(settings: Settings): readonly Notice[] {
   const texts = (['raft-read-timeout', 'raft-write-timeout'] as const)
     .filter((name) => settings.get(name) < 5000)
     .map((name) => `${name} increased to minimum value: 5s`)
-  // etcd warns of it. Here the flag stays.
+  // Logged as in etcd, although the flag remains supported here.
   if (settings.isGiven('max-snapshots'))
     texts.push('--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.')
   return texts.map((text) => notice('info', text))

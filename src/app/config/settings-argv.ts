@@ -4,15 +4,15 @@ import type { FlagDefinition } from './flag-definition.js'
 import { flagTable, olderFlags } from './flag-table.js'
 import { legacyFlags, proxyFlags } from './flags-legacy.js'
 
-/** What the program around a member decides: the log, and what belongs to a process. */
-const OF_THE_PROGRAM = /^(config-file|version|logger|log-.*|enable-log-rotation)$/
-const OF_THE_PAST: ReadonlySet<string> = new Set(
+/** Flags that the embedding program controls: logging and process-level options. */
+const PROCESS_FLAGS = /^(config-file|version|logger|log-.*|enable-log-rotation)$/
+const LEGACY_FLAGS: ReadonlySet<string> = new Set(
   [...proxyFlags, ...legacyFlags].map(({ name }) => name),
 )
 
-/** Whether a program that has a member in itself can give this flag as a setting. */
+/** Whether an embedding program can pass this flag as a setting. */
 const isSetting = ({ name, feature }: FlagDefinition): boolean =>
-  !OF_THE_PROGRAM.test(name) && !OF_THE_PAST.has(name) && shortfallOf(feature) === undefined
+  !PROCESS_FLAGS.test(name) && !LEGACY_FLAGS.has(name) && shortfallOf(feature) === undefined
 
 /** `data-dir` → `dataDir`. */
 export const settingName = (flagName: string): string =>
@@ -20,7 +20,7 @@ export const settingName = (flagName: string): string =>
 
 /** The flags that are settings, by the name of the setting, in the order of help and docs. */
 export const settingFlags: ReadonlyMap<string, FlagDefinition> = new Map(
-  // Of the older names, settings had only those that are feature gates now.
+  // The only deprecated names that were ever settings are those that are now feature gates.
   [...flagTable, ...olderFlags.filter(({ gate }) => gate !== undefined)]
     .filter(isSetting)
     .map((flag) => [settingName(flag.name), flag]),
@@ -38,8 +38,8 @@ function textOf({ kind }: FlagDefinition, value: unknown): string {
 }
 
 /**
- * The settings as the command line would give them, so that the same code reads and checks both.
- * What is undefined or an empty list is not given. Throws for a name that is no setting.
+ * Converts settings to command-line arguments, so that the same code parses and validates both.
+ * Undefined values and empty lists are skipped. Throws for an unknown setting.
  */
 export function settingsArgv(settings: EtcdSettings): readonly string[] {
   return Object.entries(settings).flatMap(([name, value]) => {

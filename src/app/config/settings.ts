@@ -31,7 +31,7 @@ const sortedSet = (items: readonly string[]): readonly string[] => [...new Set(i
 
 function parseChoice(flag: FlagDefinition, text: string): Parsed<string> {
   if (flag.choices?.includes(text) === true) return value(text)
-  // etcd reads this one as a list, and names the word that does not belong there.
+  // For --v2-deprecation, etcd's error message includes the value.
   return refused(`invalid value${flag.name === 'v2-deprecation' ? ` ${goQuote(text)}` : ''}`)
 }
 
@@ -40,7 +40,7 @@ function parseUrls(text: string): Parsed<readonly ServerUrl[]> {
   return urls.kind === 'refused' ? urls : value(uniqueUrls(urls.value))
 }
 
-/** `*`, or URLs as texts; sorted, each once. */
+/** `*`, or URLs as strings, sorted and deduplicated. */
 export function parseOrigins(text: string): Parsed<readonly string[]> {
   if (text === '*') return value(['*'])
   const urls = parseUrls(text)
@@ -114,8 +114,8 @@ function isSameValue(left: FlagValue, right: FlagValue): boolean {
 }
 
 /**
- * The value of every flag while it is being found out: the default until the command line, the
- * environment or the file sets another.
+ * The value of every flag while the configuration is read: its default until the command line, the
+ * environment or the file sets it.
  */
 export class Settings {
   readonly #values = new Map<string, FlagValue>()
@@ -128,14 +128,14 @@ export class Settings {
     for (const flag of knownFlags) this.#values.set(flag.name, defaultValue(flag))
   }
 
-  /** The value in force. */
+  /** The current value. */
   get<Name extends FlagName>(name: Name): ValueOf<Name> {
     const found = this.#values.get(name)
     // The table says which type belongs to which name, and `set` stores nothing else.
     return found as ValueOf<Name>
   }
 
-  /** The same for a flag that is only known at run time, by an older name too. */
+  /** Like `get`, for a flag that is only known at run time. Accepts deprecated names. */
   valueOf(flag: FlagDefinition): FlagValue {
     return this.#values.get(flag.name)
   }
@@ -145,12 +145,12 @@ export class Settings {
     return this.#given.has(name)
   }
 
-  /** Whether the value in force is another than the default. */
+  /** Whether the current value differs from the default. */
   isChanged(flag: FlagDefinition): boolean {
     return !isSameValue(this.#values.get(flag.name), defaultValue(flag))
   }
 
-  /** Whether `text` would leave the flag at the value that it has. */
+  /** Whether `text` parses to the flag's current value. */
   has(flag: FlagDefinition, text: string): boolean {
     const parsed = parseFlagText(flag, text)
     return parsed.kind === 'value' && isSameValue(parsed.value, this.#values.get(flag.name))
@@ -163,8 +163,8 @@ export class Settings {
   }
 
   /**
-   * Reads and stores the text of a flag; the reason when it is not legal. Two habits of etcd's URL
-   * lists are kept: an empty text, and a single URL that the list has already, change nothing.
+   * Parses and stores a value, or returns why it is invalid. As in etcd, a URL list is left
+   * unchanged by an empty string or by a single URL that it already contains.
    */
   setText(flag: FlagDefinition, text: string): string | undefined {
     const isKept = flag.kind === 'urls' && (text === '' || this.#hasUrl(flag, text))
@@ -174,7 +174,7 @@ export class Settings {
     }
     const parsed = parseFlagText(flag, text)
     if (parsed.kind === 'refused') return parsed.reason
-    // Gates of a repeated flag add up.
+    // Repeated --feature-gates flags accumulate.
     const isPart = flag.kind === 'gates'
     this.set(
       flag,
@@ -183,7 +183,7 @@ export class Settings {
     return undefined
   }
 
-  /** Stores what other flags say about this one, which does not count as given itself. */
+  /** Stores a value derived from other flags. The flag does not count as given. */
   derive(flag: FlagDefinition, text: string): string | undefined {
     const parsed = parseFlagText(flag, text)
     if (parsed.kind === 'refused') return parsed.reason

@@ -1,4 +1,4 @@
-/** What helps against a refused setting or a failed start; etcd's own text stays in front. */
+/** Hints for an invalid setting or a failed start. They follow etcd's own error message. */
 import { environmentName, type FlagDefinition } from './flag-definition.js'
 import { knownFlags } from './flag-table.js'
 import { spellingOf } from './number-spellings.js'
@@ -14,13 +14,13 @@ const withScheme = (address: string): string | undefined =>
       ? undefined
       : `add a scheme to the URL: http://${address}`
 
-function takenPort(place: string, port: string): string {
+function portInUseHint(host: string, port: string): string {
   const holder = portHolder(Number(port))
   const who = holder === undefined ? 'another process' : holder
-  return `${place}:${port} is in use by ${who}: stop that process, or choose another port`
+  return `${host}:${port} is in use by ${who}: stop that process, or choose another port`
 }
 
-/** Dashes that text processors make of `--`. */
+/** Dashes that word processors substitute for `--`. */
 const ODD_DASH = /^[\u2010-\u2015\u2212]+/
 
 function strayWord(word: string): string {
@@ -30,7 +30,7 @@ function strayWord(word: string): string {
   return 'flags start with --, and values that contain spaces must be quoted'
 }
 
-/** By the text of the error. */
+/** Matched against the error message. */
 const HINTS: readonly (readonly [RegExp, Hint])[] = [
   [/parse "([^"]*)": first path segment in URL cannot contain colon/, withScheme],
   [/URL scheme must be http, https, unix, or unixs: (.*)$/, withScheme],
@@ -42,7 +42,7 @@ const HINTS: readonly (readonly [RegExp, Hint])[] = [
       'listen on an IP address of this machine or on 0.0.0.0; use host names in the advertised ' +
       'URLs',
   ],
-  [/^listen tcp (.*):(\d+): bind: address already in use/, takenPort],
+  [/^listen tcp (.*):(\d+): bind: address already in use/, portInUseHint],
   [
     /^listen tcp (.*):\d+: bind: cannot assign requested address/,
     (host) => `this machine has no address ${host}: use 0.0.0.0 to listen on all interfaces`,
@@ -58,8 +58,8 @@ const HINTS: readonly (readonly [RegExp, Hint])[] = [
   [/time: unknown unit "d" in duration "(\d+)d"/, (days) => `write ${Number(days) * 24}h`],
 ]
 
-/** A value that cannot be read, on the command line or in the environment. */
-const REFUSED = /^invalid (?:boolean )?value "(.*?)" for (?:flag )?-?([\w.-]+): (.*)$/s
+/** The error for an invalid value on the command line or in the environment. */
+const INVALID_VALUE = /^invalid (?:boolean )?value "(.*?)" for (?:flag )?-?([\w.-]+): (.*)$/s
 
 function valueHint(flag: FlagDefinition, text: string): string | undefined {
   switch (flag.kind) {
@@ -83,9 +83,9 @@ function valueHint(flag: FlagDefinition, text: string): string | undefined {
   }
 }
 
-/** What helps against an error; undefined = its own text says it. */
+/** A hint for an error; undefined if there is nothing to add. */
 export function startHint(error: string): string | undefined {
-  const [, text = '', name = ''] = REFUSED.exec(error) ?? []
+  const [, text = '', name = ''] = INVALID_VALUE.exec(error) ?? []
   const flag = knownFlags.find((one) => one.name === name || environmentName(one.name) === name)
   const ofValue = flag === undefined ? undefined : valueHint(flag, text)
   if (ofValue !== undefined) return ofValue

@@ -4,27 +4,27 @@ import { type Notice, notice } from './notice.js'
 import { isSecure, type ServerUrl } from './server-url.js'
 import type { Settings } from './settings.js'
 
-/** TLS of the client listeners, or of peer listeners and connections to peers; '' = none. */
+/** TLS settings of the client side or the peer side. An empty path means no file. */
 export interface TlsConfig {
   /** Certificate and key are read again on each handshake. */
   readonly certFile: string
   readonly keyFile: string
-  /** What is shown as a client; '' = as above. */
+  /** The certificate for outgoing connections. Empty: `certFile` and `keyFile`. */
   readonly clientCertFile: string
   readonly clientKeyFile: string
   /** Read once, at start. */
   readonly trustedCaFile: string
   /**
-   * Whether the operator asked for certificates by name. Only then does a client's name its user. A
-   * trustedCaFile alone makes the other side show one too.
+   * Whether client certificate authentication was explicitly enabled. Only then does a certificate
+   * identify a user. A `trustedCaFile` alone also makes the other side present a certificate.
    */
   readonly certAuth: boolean
-  /** Names of which a certificate must carry one; empty = any. */
+  /** A certificate must carry one of these names. Empty allows any. */
   readonly allowedCommonNames: readonly string[]
   readonly allowedHostnames: readonly string[]
-  /** Read again when it changed. */
+  /** Reloaded when it changes. */
   readonly revocationListFile: string
-  /** Whether to make a certificate at start; false when files are given. */
+  /** Whether to generate a self-signed certificate at startup. False if files are given. */
   readonly isAuto: boolean
   readonly skipClientSanVerification: boolean
 }
@@ -32,7 +32,7 @@ export interface TlsConfig {
 const withoutEmpty = (texts: readonly string[]): readonly string[] =>
   texts.filter((text) => text !== '')
 
-/** As in etcd, a side that makes its own certificate has no authority and asks for none. */
+/** As in etcd, auto-TLS has no CA and requests no client certificate. */
 const AUTOMATIC = {
   isAuto: true,
   clientCertFile: '',
@@ -113,7 +113,7 @@ function allowedProblem(tls: TlsConfig): string | undefined {
   )
 }
 
-/** The first suite that has no meaning, as etcd words it. */
+/** etcd's error message for the first unknown cipher suite. */
 export function cipherProblem(names: readonly string[]): string | undefined {
   const unknown = names.find((name) => opensslCipherName(name) === undefined)
   return unknown === undefined ? undefined : `unexpected TLS cipher suite ${goQuote(unknown)}`

@@ -11,7 +11,7 @@ import { advertiseProblem, bindProblem, urlTexts } from './server-url.js'
 import type { Settings } from './settings.js'
 import { clientTlsProblem, peerTlsProblem } from './tls-settings.js'
 
-/** Why the settings are refused: etcd's text; a `panic` ends the process without a log line. */
+/** Why the settings are invalid, in etcd's words. A `panic` exits without a log line. */
 export type SettingsProblem = Readonly<{ kind: 'error' | 'panic'; text: string }>
 
 type Check = (settings: Settings) => string | undefined
@@ -44,7 +44,7 @@ const clientThreads: Check = (settings) => {
     : `--client-threads must be between -1 and ${CLIENT_THREADS_MAX}`
 }
 
-/** The outputs in force. */
+/** The effective log outputs. */
 export function logOutputs(settings: Settings): readonly string[] {
   const outputs = settings.get('log-outputs')
   return outputs.length === 0 ? ['default'] : outputs
@@ -130,7 +130,7 @@ const bootstrap: Check = (settings) => {
     endpoints.length > 0,
   ]
   if (ways.filter((isSet) => isSet).length > 1) {
-    // etcd 3.6 lists "discovery" too, the service of the v2 API, which 3.7 has not.
+    // etcd 3.6 also lists "discovery", the v2 service, which 3.7 removed.
     const v2 = settings.get('discovery') === '' ? '' : ' "discovery",'
     const choice = `"initial-cluster",${v2} "discovery-endpoints" or "discovery-srv"`
     return `multiple discovery or bootstrap flags are set. Choose one of ${choice}`
@@ -169,7 +169,9 @@ const timing: Check = (settings) => {
   return `--election-timeout[${election}ms] is too long, and should be set less than 50000ms`
 }
 
-/** A node that may become a proxy needs no client URL of its own. In a file the default counts. */
+/**
+ * A node that may become a proxy needs no advertised client URL. With a file, the default applies.
+ */
 const advertiseClient: Check = (settings) => {
   if (settings.source === 'file') return undefined
   const isMissing =
@@ -247,7 +249,7 @@ export function verifySettings(settings: Settings): SettingsProblem | undefined 
   return firstProblem(afterLevel, settings)
 }
 
-/** What etcd finds wrong only while it starts; the process logs it and ends with status 1. */
+/** Errors that etcd detects only during startup. The process logs them and exits with status 1. */
 export function startProblem(settings: Settings): string | undefined {
   const tls = peerTlsProblem(settings) ?? clientTlsProblem(settings)
   if (tls !== undefined) return tls
@@ -256,7 +258,7 @@ export function startProblem(settings: Settings): string | undefined {
   const token = parseAuthToken(settings.get('auth-token'))
   if (token.kind === 'refused') return token.reason
   const stage = settings.get('v2-deprecation')
-  // The API is on by default; only asking for both is a contradiction.
+  // The v2 API is on by default, so only an explicit --enable-v2 conflicts.
   const asksForV2 = settings.isGiven('enable-v2') && settings.get('enable-v2')
   if (!asksForV2 || stage === 'not-yet') return undefined
   return `--enable-v2 and --v2-deprecation=${stage} are mutually exclusive`

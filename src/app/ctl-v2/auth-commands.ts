@@ -1,4 +1,4 @@
-/** Commands about users and roles of the v2 API. */
+/** The user, role and auth commands of the v2 API. */
 import type { ClusterClient } from '../../client/v2/cluster-client.js'
 import {
   getRole,
@@ -17,14 +17,14 @@ import { askPassword } from '../ctl/password.js'
 import { orRefuse, refuse, type V2Command, type V2Session } from './command.js'
 import { connect, debugEndpoints } from './connect.js'
 
-/** With --debug etcd's commands about users print the endpoints twice. */
+/** With --debug, etcd's auth commands print the endpoints twice. */
 async function connectForAuth(session: V2Session): Promise<ClusterClient> {
   const client = await connect(session)
   debugEndpoints(session, client)
   return client
 }
 
-/** Runs `work` for the one name that was given, and prints what it gives. */
+/** Builds a handler that requires one name, runs `work` and prints its result. */
 const withName =
   (
     missing: string,

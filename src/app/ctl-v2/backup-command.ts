@@ -4,7 +4,7 @@ import { orRefuse, type V2Command, type V2Session } from './command.js'
 const V2_ONLY =
   'the backup contains only v2 keys; to include v3 keys, stop the member and use --with-v3'
 
-/** The same backup as that of `etcdutl`. */
+/** Shares its implementation with `etcdutl backup`. */
 async function backup({ values, console }: V2Session): Promise<void> {
   const { backUp, backupOptionsOf } = await import('../utl/backup.js')
   const { consoleLog } = await import('../utl/console-log.js')

@@ -4,20 +4,20 @@ import type { Console } from '../command-line/console.js'
 import type { FlagValues } from '../command-line/flag.js'
 import type { Environment } from '../ctl/environment.js'
 
-/** What a command is given. */
+/** The context of a running v2 command. */
 export interface V2Session {
   readonly args: readonly string[]
   readonly values: FlagValues
-  /** The flags in front of the command's name. */
+  /** The global flags, which precede the command name. */
   readonly global: FlagValues
   readonly console: Console
   readonly environment: Environment
 }
 
-/** A command, or a group of them. Its `run` resolves with nothing when all went well. */
+/** A command or a command group. `run` resolves on success. */
 export type V2Command = Command<(session: V2Session) => Promise<void>>
 
-/** Ends the program with this code; the text, if any, goes to standard error as it is. */
+/** Exits with this code. The message, if any, goes to standard error unchanged. */
 export class V2Exit extends Error {
   override readonly name = 'V2Exit'
   readonly exitCode: number
@@ -37,10 +37,10 @@ export const V2_EXIT = {
   notHealthy: 5,
 } as const
 
-/** Ends the command with this line and code 1. */
+/** An error that prints this line and exits with code 1. */
 export const refuse = (text: string): V2Exit => new V2Exit(V2_EXIT.badArguments, `${text}\n`)
 
-/** Runs a step. A failure ends the command with its text behind `before`, without `Error:`. */
+/** Runs a step. An error fails the command with `before` and its message, without `Error:`. */
 export async function orRefuse<T>(step: () => Promise<T>, before = ''): Promise<T> {
   try {
     return await step()

@@ -11,11 +11,11 @@ import { askPassword } from '../ctl/password.js'
 import { refuse, V2_EXIT, V2Exit, type V2Session } from './command.js'
 import { cureLine } from './cures.js'
 
-/** `host:port`, which Go takes for a URL without a scheme, and refuses. */
+/** A bare `host:port`, which Go's URL parser rejects. */
 const BARE_ADDRESS = /^(?:\[[^\]]+\]|[^:/[\]]+):\d+$/
 const DEFAULT_ENDPOINTS = 'http://127.0.0.1:2379,http://127.0.0.1:4001'
 
-/** The first that is given: a flag, or the variable that stands for it. */
+/** The first of these flags or environment variables that is set. */
 function given(
   { global, environment }: V2Session,
   pairs: readonly (readonly [flag: string, variable: string])[],
@@ -58,7 +58,7 @@ async function endpointsOf(session: V2Session): Promise<readonly string[]> {
   })
 }
 
-/** Reads a list like the commands of the v3 API: quotes and a trailing comma are allowed. */
+/** Parses a list as the v3 commands do: quotes and a trailing comma are allowed. */
 function endpointsIn(text: string): readonly string[] {
   const parsed = parseCsvList(text)
   const all = parsed.kind === 'value' ? parsed.value : text.split(',')
@@ -85,7 +85,7 @@ async function credentialsOf(
 const curlOf = ({ method, url, body }: SentRequest): string =>
   `curl -X ${method} ${url.href}${body === undefined ? '' : ` -d ${goQuote(body)}`}`
 
-/** A client by the global flags, for the endpoints that they name. */
+/** A client for exactly the endpoints in the global flags. */
 export async function connectAsGiven(session: V2Session): Promise<ClusterClient> {
   const { global, console } = session
   const endpoints = await endpointsOf(session)
@@ -105,7 +105,7 @@ export async function connectAsGiven(session: V2Session): Promise<ClusterClient>
   }
 }
 
-/** The same with the endpoints that the members advertise, unless `--no-sync` is on. */
+/** A client for the endpoints that the members advertise, unless `--no-sync` is set. */
 export async function connect(session: V2Session): Promise<ClusterClient> {
   const { global, console } = session
   const client = await connectAsGiven(session)
@@ -148,11 +148,11 @@ async function synchronize(client: ClusterClient, { console }: V2Session): Promi
   }
 }
 
-/** A failure as most commands print it. */
+/** Formats an error as most commands print it. */
 export function failureLines(error: unknown): string {
   const detail = error instanceof NoReply && error.detail !== '' ? `${error.detail}\n` : ''
   const text = failureText(error)
-  // The answer that was no JSON may say more than the error.
-  const answer = error instanceof Error && typeof error.cause === 'string' ? error.cause : ''
-  return `Error:  ${text}\n${detail}${cureLine(text + answer)}`
+  // A response body that is not JSON may explain more than the error does.
+  const body = error instanceof Error && typeof error.cause === 'string' ? error.cause : ''
+  return `Error:  ${text}\n${detail}${cureLine(text + body)}`
 }

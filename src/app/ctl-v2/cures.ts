@@ -1,5 +1,5 @@
-/** Advice for errors of the v2 API's client, by a part of their text. */
-const CURES: readonly (readonly [part: RegExp, cure: string])[] = [
+/** Hints for errors of the v2 client, matched against the error message. */
+const HINTS: readonly (readonly [part: RegExp, hint: string])[] = [
   [
     /HTTP request to an HTTPS server|^unexpected status code 400/,
     'The endpoint uses TLS: use https:// and pass --ca-file=FILE.',
@@ -16,8 +16,8 @@ const CURES: readonly (readonly [part: RegExp, cure: string])[] = [
   ],
 ]
 
-/** The line of advice for an error; '' = none. */
+/** The hint line for an error, or an empty string. */
 export function cureLine(text: string): string {
-  const cure = CURES.find(([part]) => part.test(text))?.[1]
-  return cure === undefined ? '' : `${cure}\n`
+  const hint = HINTS.find(([part]) => part.test(text))?.[1]
+  return hint === undefined ? '' : `${hint}\n`
 }

@@ -1,4 +1,4 @@
-/** Flags as the v2 API's etcdctl reads them: Go's own, with one dash or two. */
+/** Flag parsing for the v2 etcdctl: Go's `flag` syntax, with one or two dashes. */
 import { type Flag, FlagValues } from '../command-line/flag.js'
 import type { ReadWords } from '../command-line/flag-reader.js'
 import {
@@ -9,7 +9,7 @@ import {
   UsageMistake,
 } from '../command-line/flag-words.js'
 
-/** A flag that was given by its name and its letter. */
+/** A flag was given by both its name and its shorthand. */
 export class TwoForms extends UsageMistake {}
 
 export const findFlag = (flags: readonly Flag[], word: string): Flag | undefined =>
@@ -20,8 +20,8 @@ export const isFlag = (flags: readonly Flag[], word: string): boolean =>
   findFlag(flags, splitFlag(word)?.name ?? '') !== undefined
 
 /**
- * Flags may stand behind arguments: they are put in front. The word behind a flag goes with it,
- * also behind a switch, where it is an argument all the same.
+ * Moves flags before the positional arguments. The word after a flag moves with it, even after a
+ * boolean flag, where it remains a positional argument.
  */
 export function flagsFirst(flags: readonly Flag[], words: readonly string[]): readonly string[] {
   const first: string[] = []
@@ -40,7 +40,7 @@ export function flagsFirst(flags: readonly Flag[], words: readonly string[]): re
   return [...first, ...rest]
 }
 
-/** Reads flags up to the first word that is none. Throws a UsageMistake. */
+/** Parses flags up to the first positional argument. Throws a UsageError. */
 export function readFlags(
   flags: readonly Flag[],
   words: readonly string[],

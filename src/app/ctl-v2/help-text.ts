@@ -1,4 +1,4 @@
-/** Help in the form of the library that the v2 API's etcdctl was made with. */
+/** Help output in the format of etcd's v2 etcdctl. */
 import { nameOf } from '../command-line/command.js'
 import { type Flag, switchFlag } from '../command-line/flag.js'
 import type { V2Command } from './command.js'
@@ -38,7 +38,7 @@ export function programHelp(program: V2Command, flags: readonly Flag[], version:
   ].join('\n\n')
 }
 
-/** Help of one command; `path` is how it is called, the program's name first. */
+/** The help of one command. `path` is its full name, starting with the program. */
 export function commandHelp(path: string, command: V2Command): string {
   const { use, short, long, flags = [], commands } = command
   if (commands !== undefined) {

@@ -7,7 +7,7 @@ import { numberFlag, textFlag, textsFlag } from '../command-line/flag.js'
 import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, failureLines } from './connect.js'
 
-/** Shorter times to live are raised to this, so that keys outlive the import, seconds. */
+/** Shorter TTLs are raised to this, so that keys outlive the import. */
 const TTL_S_MIN = 300
 const CLIENTS_MAX = 1000
 
@@ -32,7 +32,7 @@ interface Entry {
   readonly ttlS: number | undefined
 }
 
-/** The keys below `node`, without hidden ones: those have a `_` in front, and must be named. */
+/** The keys under `node`. Hidden keys, which start with `_`, must be requested with --hidden. */
 function entriesBelow(node: TreeNode, nowMs: number): readonly Entry[] {
   const found: Entry[] = []
   const rest = [node]
@@ -84,7 +84,9 @@ async function importSnapshot(session: V2Session): Promise<void> {
   console.out(`finished importing ${entries.length} keys\n`)
 }
 
-/** etcdctl 2.3 has this command. That of 3.4, whose help this program prints, has not. */
+/**
+ * Hidden from help: etcdctl 2.3 has this command, but the help follows etcdctl 3.4, which does not.
+ */
 export const importCommand: V2Command = {
   use: 'import [arguments...]',
   short: 'import a snapshot to a cluster',

@@ -16,7 +16,7 @@ const TTL: Flag = numberFlag('ttl', 'key time-to-live in seconds')
 const SORT: Flag = switchFlag('sort', 'returns result in sorted order')
 const QUORUM: Flag = switchFlag('quorum, q', 'require quorum for get request')
 
-/** Prints the answer in the form that `--output` names. */
+/** Prints a response in the `--output` format. */
 export function printResponse({ console, global }: V2Session, response: KeyResponse): void {
   const { action, node, prevNode, index } = response
   const { key = '', value = '', createdIndex = 0, modifiedIndex = 0, ttl = 0 } = node
@@ -65,7 +65,7 @@ async function ask(session: V2Session, what: V2Ask): Promise<KeyResponse> {
   }
 }
 
-/** On a terminal: a line that says whether the v3 API has the missing key. */
+/** In a terminal, returns a hint if the v3 API has the missing key. */
 async function hintFor(session: V2Session, client: ClusterClient): Promise<string> {
   if (!session.console.isTerminal) return ''
   const { hintAtV3 } = await import('../ctl/other-api.js')
@@ -142,7 +142,7 @@ async function make(session: V2Session): Promise<void> {
   printResponse(session, await ask(session, { method: 'POST', path, body }))
 }
 
-/** Makes or changes a directory. */
+/** Creates or updates a directory. */
 const writeDirectory =
   (prevExist: 'true' | 'false' | undefined) =>
   async (session: V2Session): Promise<void> => {

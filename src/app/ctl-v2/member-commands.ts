@@ -101,7 +101,7 @@ async function update(session: V2Session): Promise<void> {
   session.console.out(`Updated member with ID ${id} in cluster\n`)
 }
 
-/** Whether the member at this URL says that it is healthy. Rejects when it does not answer. */
+/** Whether the member at this URL reports itself healthy. Rejects if it does not respond. */
 async function healthAt(client: ClusterClient, url: string): Promise<boolean> {
   const { body } = await client.askAt(url, { method: 'GET', path: '/health', isQuiet: true })
   const { health } = JSON.parse(body) as { readonly health?: unknown }

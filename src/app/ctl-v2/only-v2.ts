@@ -1,6 +1,6 @@
 /**
- * Command lines that only the v2 API can mean, typed without `ETCDCTL_API=2`, as old documents have
- * them: `etcdctl set /a b`, `etcdctl cluster-health`.
+ * Runs v2-only commands that are typed without `ETCDCTL_API=2`, as in older documentation: `etcdctl
+ * set /a b`, `etcdctl cluster-health`.
  */
 import { nameOf } from '../command-line/command.js'
 import type { Console } from '../command-line/console.js'
@@ -14,7 +14,7 @@ import { HELP_FLAG } from './help-text.js'
 import { etcdctlV2, GLOBAL_FLAGS } from './program.js'
 import { runV2 } from './run.js'
 
-/** Flags of the v3 API that the v2 API has by another name. */
+/** v3 flags and their v2 names. */
 const RENAMED: ReadonlyMap<string, string> = new Map([
   ['cacert', 'ca-file'],
   ['cert', 'cert-file'],
@@ -27,14 +27,14 @@ const RENAMED: ReadonlyMap<string, string> = new Map([
   ['command-timeout', 'total-timeout'],
 ])
 
-/** The same for variables. */
+/** v3 environment variables and their v2 names. */
 const VARIABLES = [
   ['ETCDCTL_CACERT', 'ETCDCTL_CA_FILE'],
   ['ETCDCTL_CERT', 'ETCDCTL_CERT_FILE'],
   ['ETCDCTL_KEY', 'ETCDCTL_KEY_FILE'],
 ] as const
 
-/** The words behind its key are a command of their own, with flags of its own. */
+/** The arguments after this command's key are another command line, with its own flags. */
 const TAKES_COMMAND = 'exec-watch'
 
 interface GivenFlag {
@@ -45,11 +45,11 @@ interface GivenFlag {
 
 interface Line {
   readonly flags: readonly GivenFlag[]
-  /** The command and what is its own. */
+  /** The command with its own flags and arguments. */
   readonly words: readonly string[]
 }
 
-/** Reads the global flag of either API at `at`; undefined = there is none. */
+/** Parses a global flag of either API at index `at`. Returns undefined if there is none. */
 function globalFlag(
   words: readonly string[],
   at: number,
@@ -61,8 +61,8 @@ function globalFlag(
   return { flag: { name, value: words[at + 1] ?? '' }, next: at + 2 }
 }
 
-/** Takes global flags out, also from behind the command, where the v3 API has them too. */
-function takeApart(all: readonly string[]): Line {
+/** Extracts the global flags, including those after the command name, where v3 allows them. */
+function splitGlobalFlags(all: readonly string[]): Line {
   const flags: GivenFlag[] = []
   const words: string[] = []
   let own: readonly Flag[] = []
@@ -86,8 +86,8 @@ function takeApart(all: readonly string[]): Line {
   return { flags, words }
 }
 
-/** The words in front of the command, as the v2 API has them. */
-function frontWords(flags: readonly GivenFlag[], environment: Environment): readonly string[] {
+/** Translates the global flags to v2 syntax. */
+function v2GlobalArgs(flags: readonly GivenFlag[], environment: Environment): readonly string[] {
   const givenAs = (name: string, variable: string): string =>
     flags.findLast((flag) => flag.name === name)?.value ?? environment[variable] ?? ''
   const password = givenAs('password', 'ETCDCTL_PASSWORD')
@@ -110,18 +110,18 @@ function variablesOf(environment: Environment): Environment {
 }
 
 /**
- * Runs such a line and returns its exit code; undefined = the command is one of the v3 API, or
- * unknown.
+ * Runs a v2-only command and returns its exit code. Returns undefined for a v3 command or an
+ * unknown one.
  */
 export async function runOnlyV2(
   all: readonly string[],
   environment: Environment,
   console?: Console,
 ): Promise<number | undefined> {
-  const { flags, words } = takeApart(all)
+  const { flags, words } = splitGlobalFlags(all)
   const topic = words[0] === 'help' ? words[1] : words[0]
   const isInV2 = etcdctlV2.commands?.some((command) => nameOf(command) === topic) === true
   const isInV3 = etcdctl.commands?.some((command) => nameOf(command) === topic) === true
   if (!isInV2 || isInV3) return undefined
-  return runV2([...frontWords(flags, environment), ...words], variablesOf(environment), console)
+  return runV2([...v2GlobalArgs(flags, environment), ...words], variablesOf(environment), console)
 }

@@ -10,7 +10,7 @@ import { watchCommands } from './watch-commands.js'
 
 const DEPRECATED = 'DEPRECATED - "--endpoints" should be used instead'
 
-/** Flags in front of the command's name. */
+/** The global flags, which precede the command name. */
 export const GLOBAL_FLAGS: readonly Flag[] = [
   switchFlag('debug', 'output cURL commands which can be used to reproduce the request'),
   switchFlag('no-sync', "don't synchronize cluster information before sending request"),

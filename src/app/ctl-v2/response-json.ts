@@ -1,7 +1,7 @@
 import { quoteGo } from '../../base/go-json.js'
 import type { KeyNode, KeyResponse } from '../../client/v2/v2-keys.js'
 
-/** JSON as etcd's client writes a node again. */
+/** Encodes a node as etcd's v2 client does. */
 function nodeJson({ key = '', value = '', nodes, ...node }: KeyNode): string {
   const { dir, createdIndex = 0, modifiedIndex = 0, expiration, ttl = 0 } = node
   return `{${[

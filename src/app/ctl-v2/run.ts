@@ -15,8 +15,8 @@ const HELP_WORDS: readonly (string | undefined)[] = ['help', 'h']
 const noHelp = (topic: string): V2Exit =>
   new V2Exit(V2_EXIT.noHelp, `No help topic for '${topic}'\n`)
 
-/** The group of commands that has been reached, and how it is called. */
-interface Place {
+/** The current command group, with its full name and help text. */
+interface CommandGroup {
   readonly path: string
   readonly group: V2Command
   readonly help: string
@@ -33,9 +33,9 @@ class Run {
     this.#global = global
   }
 
-  /** The first word names a command of the group, help, or nothing. */
-  async choose(place: Place, [name, ...words]: readonly string[]): Promise<void> {
-    const { path, group, help } = place
+  /** Dispatches on the first word: a command of the group, `help`, or nothing. */
+  async choose(current: CommandGroup, [name, ...words]: readonly string[]): Promise<void> {
+    const { path, group, help } = current
     const find = (wanted: string | undefined): V2Command | undefined =>
       group.commands?.find((one) => nameOf(one) === wanted)
     const command = find(name)
@@ -79,7 +79,7 @@ class Run {
   }
 }
 
-/** A mistake shows the help, and ends the program. */
+/** Parses flags. On a usage error, prints the help and throws a V2Exit. */
 function readOrExplain(
   console: Console,
   asked: {
@@ -104,7 +104,7 @@ function readOrExplain(
   }
 }
 
-/** Runs the words behind the program's name; gives the exit code. */
+/** Runs a v2 command line and returns its exit code. */
 export async function runV2(
   words: readonly string[],
   environment: Environment,

@@ -1,4 +1,4 @@
-/** Commands that wait for changes of keys. */
+/** The `watch` and `exec-watch` commands. */
 import { spawn } from 'node:child_process'
 import { type KeyResponse, keyPath, nextEvent } from '../../client/v2/v2-keys.js'
 import { type Flag, numberFlag, switchFlag } from '../command-line/flag.js'

@@ -1,4 +1,4 @@
-/** Sizes as people type them: factors by unit. */
+/** Size units and their factors. */
 const UNITS: Readonly<Record<string, number>> = {
   '': 1,
   b: 1,
@@ -13,7 +13,7 @@ const UNITS: Readonly<Record<string, number>> = {
   gib: 2 ** 30,
 }
 
-/** Bytes of `200MB`, `1.5GiB` or `4096`; undefined when it is no size. */
+/** Parses `200MB`, `1.5GiB` or `4096` to bytes. Returns undefined for an invalid size. */
 export function parseByteSize(text: string): number | undefined {
   const [, digits, unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]*)$/i.exec(text.trim()) ?? []
   const factor = UNITS[unit.toLowerCase()]

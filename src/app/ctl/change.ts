@@ -5,7 +5,7 @@ import { messageAnswer } from './answers/answer.js'
 import { headerFields } from './answers/texts.js'
 import type { Session } from './session.js'
 
-interface Headed {
+interface WithHeader {
   readonly header: ResponseHeader | undefined
 }
 
@@ -13,14 +13,14 @@ export interface Change<Request, Response> {
   readonly method: CalledMethod<Request, Response>
   readonly codec: Codec<Response, Response>
   readonly request: Request
-  /** Printed once the change is made, without its end of line. */
+  /** The success message, without a newline. */
   readonly done: string
-  /** Whether it can be printed as fields, which etcd has for some changes only. */
+  /** Whether `--write-out=fields` is supported. etcd supports it for some changes only. */
   readonly hasFields?: boolean
 }
 
-/** Sends a change to the cluster, and prints that it is made. */
-export async function makeChange<Request, Response extends Headed>(
+/** Sends a user or role change to the cluster and prints the result. */
+export async function makeChange<Request, Response extends WithHeader>(
   session: Session,
   { method, codec, request, done, hasFields = true }: Change<Request, Response>,
 ): Promise<void> {

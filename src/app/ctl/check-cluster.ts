@@ -14,12 +14,12 @@ import { ProgressBar } from './progress-bar.js'
 import { residentBytes } from './resident-bytes.js'
 import type { Session } from './session.js'
 
-/** Timeout of each call behind the load, ms. */
+/** Timeout of each cleanup call after the load. */
 const CLEANUP_TIMEOUT_MS = 30_000
 const PERFORMANCE_S = 60
 const SLOWEST_S_MAX = 0.5
 const DEVIATION_S_MAX = 0.1
-/** Part of the wanted rate that must be reached. */
+/** Fraction of the target rate that must be reached. */
 const RATE_SHARE_MIN = 0.9
 
 type Load = 's' | 'm' | 'l' | 'xl'
@@ -33,7 +33,7 @@ const ALIASES: Readonly<Record<string, Load>> = {
   xl: 'xl',
   xLarge: 'xl',
 } as const
-/** Wanted puts a second, and the number of clients. */
+/** Target puts per second, and the number of clients. */
 const PERFORMANCE: Readonly<Record<Load, readonly [number, number]>> = {
   s: [150, 50],
   m: [1000, 200],
@@ -56,8 +56,8 @@ function loadOf({ flags }: Session): Load {
 }
 
 /**
- * Creates the clients, each with a connection of its own. Fails if the prefix has keys already: the
- * check deletes them at its end.
+ * Creates the clients, each with its own connection. Fails if the prefix already has keys, because
+ * the check deletes the prefix afterwards.
  */
 async function prepare(session: Session, count: number, hint: string): Promise<EtcdClient[]> {
   const prefix = session.flags.text('prefix')
@@ -78,7 +78,7 @@ function rangeOf(prefix: string): { readonly key: Uint8Array; readonly rangeEnd:
   return { key, rangeEnd: prefixEnd(key) }
 }
 
-/** Deletes the keys of the check, and compacts and defragments if that is wanted. */
+/** Deletes the check's keys, then compacts and defragments if requested. */
 async function cleanUp(session: Session): Promise<void> {
   const { console, flags } = session
   const client = await session.client()
@@ -138,17 +138,17 @@ export async function checkPerformance(session: Session): Promise<void> {
   await cleanUp(session)
   const { perSecond, slowestS, deviationS } = report
   const rate = Math.floor(perSecond) + 1
-  const isFast = perSecond / limit > RATE_SHARE_MIN
-  const isQuick = slowestS <= SLOWEST_S_MAX
+  const isThroughputOk = perSecond / limit > RATE_SHARE_MIN
+  const isLatencyOk = slowestS <= SLOWEST_S_MAX
   const isSteady = deviationS <= DEVIATION_S_MAX
   const [slowest, deviation] = [slowestS, deviationS].map((one) => `${one.toFixed(6)}s`)
-  const isGood = report.failures.size === 0 && isFast && isQuick && isSteady
+  const isGood = report.failures.size === 0 && isThroughputOk && isLatencyOk && isSteady
   console.out(
     failureLines(report) +
-      (isFast
+      (isThroughputOk
         ? `PASS: Throughput is ${rate} writes/s\n`
         : `FAIL: Throughput too low: ${rate} writes/s\n`) +
-      (isQuick
+      (isLatencyOk
         ? `PASS: Slowest request took ${slowest}\n`
         : `Slowest request took too long: ${slowest}\n`) +
       (isSteady ? `PASS: Stddev is ${deviation}\n` : `Stddev too high: ${deviation}\n`) +

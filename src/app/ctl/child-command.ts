@@ -3,10 +3,10 @@ import { constants } from 'node:os'
 import { systemReason } from '../../base/system-reason.js'
 import type { Environment } from './environment.js'
 
-/** Why a command that was run did not end well, as Go words it. */
+/** Why a child process failed, worded as in Go. */
 export interface ChildFailure {
   readonly text: string
-  /** Of the command itself, 255 after a signal; undefined where it was not run. */
+  /** The child's exit code, or 255 after a signal. Undefined if it could not be started. */
   readonly exitCode: number | undefined
 }
 
@@ -34,8 +34,8 @@ function startFailure(program: string, error: NodeJS.ErrnoException): string {
 }
 
 /**
- * Runs a command to its end, with this process's output as its own and no input. Resolves with why
- * it failed.
+ * Runs a command without input and with this process's output. Resolves when it exits: to the
+ * failure, or to undefined on success.
  */
 export function runChild(
   [program = '', ...args]: readonly string[],

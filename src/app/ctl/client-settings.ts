@@ -1,4 +1,4 @@
-/** What the global flags say about how to reach a cluster. */
+/** Builds client options from the global flags. */
 import { failureText } from '../../base/failure-text.js'
 import type { ClientOptions } from '../../client/client.js'
 import { badArguments, CommandFailure, EXIT } from '../command-line/command-failure.js'
@@ -12,10 +12,7 @@ interface Credentials {
   readonly password?: string
 }
 
-/**
- * `name`, `name:password`, or a name and a password beside it; a password that is missing is asked
- * for.
- */
+/** Accepts `name:password`, or a name with a separate password. Prompts if there is no password. */
 export async function userFrom(
   console: Console,
   given: Required<Credentials> & { readonly prompt: string },
@@ -28,17 +25,17 @@ export async function userFrom(
   return { user, password: await askPassword(console, prompt) }
 }
 
-interface TlsWords {
+interface TlsFlags {
   readonly certFile: string
   readonly keyFile: string
   readonly caFile: string
   readonly serverName?: string
   readonly skipVerify?: boolean
-  /** Whether connections are in plain text when no file is given. */
+  /** Whether to use plaintext when no TLS file is given. */
   readonly isInsecure: boolean
 }
 
-export function tlsFrom({ isInsecure, ...tls }: TlsWords): ClientOptions['tls'] {
+export function tlsFrom({ isInsecure, ...tls }: TlsFlags): ClientOptions['tls'] {
   const { certFile, keyFile, caFile, serverName = '' } = tls
   if ((certFile === '') !== (keyFile === '')) {
     throw badArguments(
@@ -63,7 +60,7 @@ function tlsOf(flags: FlagValues, endpoints: readonly string[]): ClientOptions['
     caFile: flags.text('cacert'),
     serverName: flags.isOn('insecure-discovery') ? '' : flags.text('discovery-srv'),
     skipVerify,
-    // etcd's program ignores --insecure-skip-tls-verify where only the URL asks for TLS.
+    // etcd's etcdctl ignores --insecure-skip-tls-verify when only the URL scheme selects TLS.
     isInsecure: flags.isOn('insecure-transport') && !(skipVerify && isSecure),
   })
 }
@@ -84,8 +81,9 @@ async function discoveredEndpoints(
 }
 
 /**
- * Accepts lists with blanks or semicolons too, and the brackets that templates print around a list.
- * Only the path of a socket may have such characters. A comma at the end adds no endpoint.
+ * Also accepts spaces and semicolons as separators, a trailing comma, and the brackets that
+ * templates print around a list. Lists with a unix socket are split at commas only, because a
+ * socket path may contain those characters.
  */
 function namedEndpoints(flags: FlagValues): readonly string[] {
   const all = flags.list('endpoints').join(',')
@@ -108,7 +106,7 @@ export async function clientSettings(
   })
   const endpoints = discovered.length > 0 ? discovered : namedEndpoints(flags)
   return {
-    // Only the login has this limit, as in etcd's client: calls have a limit of their own.
+    // As in etcd's client, the dial timeout applies only to authentication. Calls have their own.
     ...(user.user === undefined ? {} : { dialTimeoutMs: flags.number('dial-timeout') }),
     endpoints,
     keepAliveTimeMs: flags.number('keepalive-time'),

@@ -5,30 +5,30 @@ import { Turn } from '../../client/turn.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import { aborted } from './signals.js'
 
-/** Timeout of one call, ms. The command goes on waiting for its turn. */
+/** Timeout of a single call. The wait for ownership itself is unlimited. */
 const CALL_MS = 5000
 
 export interface TurnOfCommand {
   readonly name: string
   readonly value: string
   readonly ttlSeconds: number
-  /** The command's error when its lease ends before its turn comes. */
+  /** The error message if the lease expires before ownership is acquired. */
   readonly expired: string
-  /** Aborted when the command is asked to end. */
+  /** Aborted by SIGINT or SIGTERM. */
   readonly ended: AbortSignal
 }
 
-/** The first place in the queue of a lock or an election, for as long as a command runs. */
+/** Ownership of a lock or an election, held while a command runs. */
 export interface HeldTurn {
   readonly key: Uint8Array
-  /** Aborted when the lease ends: another client may have its turn then. */
+  /** Aborted when the lease expires. Another client may then be the owner. */
   readonly lost: AbortSignal
-  /** Resolves to whether the turn was lost; to false when a signal ends the command. */
+  /** Resolves to true when ownership is lost, or to false when a signal stops the command. */
   readonly isLost: () => Promise<boolean>
   readonly release: () => Promise<void>
 }
 
-/** Waits for its turn; a signal ends the wait, and the command with it. */
+/** Waits for ownership. A signal cancels the wait and fails the command. */
 export async function holdTurn(client: EtcdClient, wanted: TurnOfCommand): Promise<HeldTurn> {
   const { ttlSeconds, expired, ended } = wanted
   const lease = await Lease.grant(client, ttlSeconds, {})

@@ -3,9 +3,9 @@ import { goQuote } from '../config/go-value.js'
 
 export interface DiscoveryOptions {
   readonly domain: string
-  /** Of a cluster among several of the domain; may be empty. */
+  /** Selects one of several clusters in the domain. May be empty. */
   readonly name: string
-  /** Whether URLs without TLS are taken too. */
+  /** Whether to accept URLs without TLS. */
   readonly isInsecure: boolean
 }
 
@@ -14,7 +14,7 @@ export async function discoverEndpoints(
   { domain, name, isInsecure }: DiscoveryOptions,
   console: Console,
 ): Promise<readonly string[]> {
-  // Few commands need it.
+  // Loaded on demand: few invocations need DNS discovery.
   const { MachineDns } = await import('../discovery/dns-lookups.js')
   const { clientEndpoints } = await import('../discovery/client-endpoints.js')
   const lookup = { domain, serviceName: name, lookups: new MachineDns(), random: Math.random }

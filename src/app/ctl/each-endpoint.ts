@@ -6,7 +6,7 @@ import { CommandFailure } from '../command-line/command-failure.js'
 import { cureFor, remedyFor } from './hints.js'
 import type { Session } from './session.js'
 
-/** The endpoints that were given; with `--cluster` all that members advertise. */
+/** The given endpoints or, with `--cluster`, the client URLs of all members. */
 export async function endpointsOf(session: Session): Promise<readonly string[]> {
   const { endpoints } = await session.settings()
   if (!session.flags.isOn('cluster')) return endpoints
@@ -18,7 +18,7 @@ export async function endpointsOf(session: Session): Promise<readonly string[]> 
   return members.flatMap(({ clientURLs }) => clientURLs)
 }
 
-/** A client that speaks to this endpoint only. */
+/** A client for this endpoint only. */
 export async function clientOf(session: Session, endpoint: string): Promise<EtcdClient> {
   return session.connectTo({ ...(await session.settings()), endpoints: [endpoint] })
 }
@@ -28,9 +28,7 @@ export interface EndpointAnswer<Response> {
   readonly response: Response
 }
 
-/**
- * The error text of one endpoint. A refused login ends the command: it would fail at all of them.
- */
+/** The error message for one endpoint. An authentication failure throws: all would reject it. */
 export function failureAt(session: Session, error: unknown): string {
   const failure = ClientError.from(error)
   if (failure.isLogin) throw session.failureOf(failure)
@@ -38,8 +36,8 @@ export function failureAt(session: Session, error: unknown): string {
 }
 
 /**
- * Asks each endpoint in turn. Failures go to standard error, in the words of `say`; the last one
- * is returned with the answers.
+ * Calls each endpoint in sequence. Failures are printed to standard error, formatted by `say`.
+ * Returns the responses and the last failure.
  */
 export async function askEach<Request, Response>(
   session: Session,
@@ -61,12 +59,10 @@ export async function askEach<Request, Response>(
   return { answers, failure }
 }
 
-/**
- * Ends the command with code 1 if a call failed. The errors are printed already; a hint follows.
- */
+/** Fails the command with code 1 if a call failed. The errors are already printed; adds a hint. */
 export function endIfFailed({ console, reached }: Session, failure: string | undefined): void {
   if (failure === undefined) return
-  const remedy = (console.isTerminal ? remedyFor : cureFor)(failure, reached)
-  if (remedy !== undefined) console.err(`${remedy}\n`)
+  const hint = (console.isTerminal ? remedyFor : cureFor)(failure, reached)
+  if (hint !== undefined) console.err(`${hint}\n`)
   throw new CommandFailure('')
 }

@@ -20,7 +20,7 @@ const unreadable = (reason: string): string => `environment variable is ignored:
 const isEqual = (left: FlagValue, right: FlagValue): boolean =>
   JSON.stringify(left) === JSON.stringify(right)
 
-/** What is wrong with a variable, as etcd's log has it. */
+/** A problem with an environment variable, as etcd logs it. */
 export interface VariableProblem {
   readonly level: 'warn' | 'fatal'
   readonly message: string
@@ -28,8 +28,8 @@ export interface VariableProblem {
 }
 
 /**
- * Sets each flag from its variable. Returns what is to be logged: a variable that contradicts its
- * flag ends the command, an unknown one does not.
+ * Sets each flag from its environment variable, and returns the problems to log. A variable that
+ * conflicts with its flag is fatal; an unknown or invalid one is a warning.
  */
 export function applyVariables(
   flags: readonly Flag[],

@@ -1,4 +1,4 @@
-/** The program `etcdctl`. */
+/** The entry point of `etcdctl`. */
 
 import { ProcessConsole } from '../command-line/console.js'
 import { unquoted } from '../command-line/unquoted.js'

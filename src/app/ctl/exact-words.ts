@@ -4,8 +4,8 @@ import { textFromBytes } from '../../base/byte-text.js'
 const REPLACEMENT = '\ufffd'
 
 /**
- * The words of the command line with all their bytes: Node.js has a U+FFFD for each that is no
- * UTF-8, and two keys would become one. Where the system does not show them, they stay as they are.
+ * The command-line arguments with their original bytes. Node.js replaces invalid UTF-8 with U+FFFD,
+ * which could make two keys equal. Without /proc, the arguments are returned unchanged.
  */
 export function exactWords(words: readonly string[]): readonly string[] {
   if (!words.some((word) => word.includes(REPLACEMENT))) return words

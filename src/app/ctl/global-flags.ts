@@ -1,6 +1,6 @@
 import { durationFlag, type Flag, numberFlag, switchFlag, textFlag } from '../command-line/flag.js'
 
-/** What every command takes, also from a variable: `ETCDCTL_ENDPOINTS` is `--endpoints`. */
+/** Flags of every command. Each has a variable: `ETCDCTL_ENDPOINTS` sets `--endpoints`. */
 export const GLOBAL_FLAGS: readonly Flag[] = [
   { name: 'endpoints', type: 'strings', default: '127.0.0.1:2379', help: 'gRPC endpoints' },
   switchFlag('debug', 'enable client-side debug logging'),

@@ -12,8 +12,8 @@ const SHORT_ESCAPES: Readonly<Record<string, number>> = {
   "'": 0x27,
   '"': 0x22,
 }
-/** A piece of a text in double quotes: an escape of a byte, one of a character, or plain text. */
-const PIECE = new RegExp(
+/** One token of a double-quoted string: a byte escape, a character escape, or plain text. */
+const TOKEN = new RegExp(
   [
     /\\x([0-9a-fA-F]{2})/,
     /\\([0-3][0-7]{2})/,
@@ -27,7 +27,9 @@ const PIECE = new RegExp(
   'gy',
 )
 
-/** The text that a Go literal stands for: `"a\n"` or one in backquotes; undefined = it is none. */
+/**
+ * Decodes a Go string literal in double quotes or backquotes. Returns undefined if it is invalid.
+ */
 export function goUnquote(literal: string): string | undefined {
   const raw = /^`([^`]*)`$/.exec(literal)?.[1]
   if (raw !== undefined) return raw
@@ -35,7 +37,7 @@ export function goUnquote(literal: string): string | undefined {
   const inside = literal.slice(1, -1)
   const parts: Uint8Array[] = []
   let end = 0
-  for (const match of inside.matchAll(PIECE)) {
+  for (const match of inside.matchAll(TOKEN)) {
     const [all, hex, octal, short, long, letter, plain] = match
     end = match.index + all.length
     const character = short ?? long
@@ -52,10 +54,7 @@ export function goUnquote(literal: string): string | undefined {
 
 const WORD = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g
 
-/**
- * The words of a line that was typed, quotes taken off; undefined where a quoted one cannot be
- * read.
- */
+/** Splits an input line into unquoted words. Returns undefined if a quoted word is invalid. */
 export function wordsOfLine(line: string): readonly string[] | undefined {
   const words: string[] = []
   for (const [word] of line.matchAll(WORD)) {
@@ -70,5 +69,5 @@ export function wordsOfLine(line: string): readonly string[] | undefined {
   return words
 }
 
-/** Whether a quote has no end: what follows it would be split into words of its own. */
+/** Whether the line has an unterminated quote, whose content would be split into separate words. */
 export const hasOpenQuote = (line: string): boolean => line.replace(WORD, '').trim() !== ''

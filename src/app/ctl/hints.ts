@@ -1,28 +1,28 @@
 /**
- * Hints that follow etcd's own error messages. Those about connections and logins are printed for
- * everyone, the others only at a terminal.
+ * Hints that follow etcd's error messages. Connection and authentication hints are always printed,
+ * the others only in a terminal.
  */
 import { type Command, nameOf } from '../command-line/command.js'
 import { editDistance } from '../command-line/edit-distance.js'
 import type { Flag } from '../command-line/flag.js'
 
-/** Letters by which a word may be mistyped and still be found. */
+/** Maximum edit distance at which a command or flag is suggested. */
 const DISTANCE_MAX = 2
 
-type Remedies = readonly (readonly [part: RegExp, remedy: string])[]
+type Hints = readonly (readonly [part: RegExp, hint: string])[]
 
-/** A serializable list of members needs no leader. */
-const ABSENT =
+/** A serializable member list works without a leader. */
+const START_MEMBERS =
   'List the members with `etcdctl member list --consistency=s`, and start those that are down.'
 
-/** Hints for errors that every command would get, by a part of the error's text. */
-const CURES: Remedies = [
+/** Hints for errors that would fail every command, matched against the error message. */
+const BLOCKING_HINTS: Hints = [
   [/user name is empty/, 'Authentication is enabled: pass --user NAME[:PASSWORD].'],
-  [/no leader/, `The cluster has no quorum. ${ABSENT}`],
+  [/no leader/, `The cluster has no quorum. ${START_MEMBERS}`],
 ]
 
-/** Hints for people, by a part of the error's text. */
-const REMEDIES: Remedies = [
+/** Hints for terminals only, matched against the error message. */
+const TERMINAL_HINTS: Hints = [
   [/permission denied/, "`etcdctl user get NAME --detail` shows a user's permissions."],
   [
     /database space exceeded/,
@@ -38,21 +38,21 @@ const REMEDIES: Remedies = [
   ],
 ]
 
-/** The last failed attempt to reach a member, which etcd's error texts leave out. */
+/** The last failed connection attempt, which etcd's error messages omit. */
 export interface Reached {
   readonly attempt: string
   readonly endpoints: readonly string[]
 }
 
-const remedyIn = (remedies: Remedies, message: string): string | undefined =>
-  remedies.find(([part]) => part.test(message))?.[1]
+const findHint = (hints: Hints, message: string): string | undefined =>
+  hints.find(([part]) => part.test(message))?.[1]
 
-/** Endpoints with this scheme in place of theirs. */
+/** The endpoints with their scheme replaced. */
 const withScheme = (scheme: string, endpoints: readonly string[]): string =>
   endpoints.map((one) => `${scheme}://${one.replace(/^[a-z]+:\/\//i, '')}`).join(',')
 
 /** A hint about the connection, if the last attempt shows what is wrong. */
-function connectionCure({ attempt, endpoints }: Reached): string | undefined {
+function connectionHint({ attempt, endpoints }: Reached): string | undefined {
   const where = endpoints.join(', ')
   const refusal = /connection refused|no such file/.exec(attempt)?.[0]
   if (refusal !== undefined) {
@@ -70,8 +70,8 @@ function connectionCure({ attempt, endpoints }: Reached): string | undefined {
     return `The certificate of ${where} is signed by an unknown CA: pass --cacert=FILE`
   }
   if (/legacy Common Name|certificate is (?:not )?valid for|any IP SANs/.test(attempt)) {
-    const cure = 'connect with a name that it lists, or reissue it with a matching subjectAltName'
-    return `The certificate of ${where} is not valid for that endpoint: ${cure}.`
+    const fix = 'connect with a name that it lists, or reissue it with a matching subjectAltName'
+    return `The certificate of ${where} is not valid for that endpoint: ${fix}.`
   }
   if (/proxy \S+, asked for/.test(attempt)) {
     return 'HTTPS_PROXY routes the connection through a proxy. To bypass it, set NO_PROXY=HOST,...'
@@ -79,7 +79,7 @@ function connectionCure({ attempt, endpoints }: Reached): string | undefined {
   if (/desc = context deadline exceeded$/.test(attempt)) {
     return (
       `${where} accepted the connection but did not respond in time; the cluster may have no ` +
-      `leader. ${ABSENT}`
+      `leader. ${START_MEMBERS}`
     )
   }
   if (/certificate required|bad certificate/.test(attempt)) {
@@ -88,13 +88,13 @@ function connectionCure({ attempt, endpoints }: Reached): string | undefined {
   return undefined
 }
 
-/** For people and scripts: until this is done, no command works. */
+/** A hint about an error that blocks every command. Also printed outside a terminal. */
 export const cureFor = (message: string, reached: Reached): string | undefined =>
-  remedyIn(CURES, message) ?? connectionCure(reached)
+  findHint(BLOCKING_HINTS, message) ?? connectionHint(reached)
 
-/** For people at a terminal. */
+/** Any hint about the error, for a terminal. */
 export function remedyFor(message: string, reached: Reached): string | undefined {
-  const known = remedyIn(REMEDIES, message) ?? cureFor(message, reached)
+  const known = findHint(TERMINAL_HINTS, message) ?? cureFor(message, reached)
   if (known !== undefined) return known
   const { attempt, endpoints } = reached
   const where = endpoints.join(', ')
@@ -105,8 +105,8 @@ export function remedyFor(message: string, reached: Reached): string | undefined
 }
 
 /**
- * The command that is most like an unknown one, out of those that etcd's program lacks: the error
- * message suggests the others.
+ * Suggests a similar command among those that etcd's etcdctl lacks. The error message itself
+ * suggests the others.
  */
 export function commandHint(message: string, program: Command<unknown>): string | undefined {
   const typed = /^unknown command "([^"]+)" for \S+$/.exec(message)?.[1]
@@ -119,7 +119,7 @@ export function commandHint(message: string, program: Command<unknown>): string 
   return typed === undefined || near === undefined ? undefined : `Did you mean ${nameOf(near)}?`
 }
 
-/** The known flag that is most like an unknown one. */
+/** Suggests a known flag that is similar to an unknown one. */
 export function flagHint(message: string, flags: readonly Flag[]): string | undefined {
   const typed = /^unknown flag: --(.+)$/.exec(message)?.[1]
   if (typed === undefined) return undefined

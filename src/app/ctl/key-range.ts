@@ -5,11 +5,11 @@ import type { FlagValues } from '../command-line/flag.js'
 
 export interface KeyRange {
   readonly key: Uint8Array
-  /** Empty: the one key. `\0`: all from the key on. */
+  /** Empty for a single key; `\0` for all keys from `key` on. */
   readonly rangeEnd: Uint8Array
 }
 
-/** The lowest key; as the end of a range it means that there is no end. */
+/** The smallest key. As a range end, it means unbounded. */
 const LOWEST = new Uint8Array(1)
 const ONE_KEY = new Uint8Array(0)
 

@@ -9,17 +9,16 @@ import { PutRequest } from '../../wire/rpc.js'
 
 export interface LoadOptions {
   readonly clients: readonly EtcdClient[]
-  /** What the keys begin with. */
   readonly prefix: string
   readonly keyBytes: number
   readonly valueBytes: number
-  /** Ends after so many puts … */
+  /** Stops after this many puts. */
   readonly puts?: number
-  /** … or by this signal. Those under way are waited for. */
+  /** Stops when aborted. Puts in flight are awaited. */
   readonly signal?: AbortSignal
-  /** Puts a second; default: as many as the clients get through. */
+  /** Target puts per second. Default: unlimited. */
   readonly perSecond?: number
-  /** After each answer. */
+  /** Called after each response or error. */
   readonly onPut?: () => void
 }
 
@@ -27,14 +26,14 @@ export interface LoadReport {
   readonly perSecond: number
   readonly slowestS: number
   readonly deviationS: number
-  /** Texts of failures, and how often each came. */
+  /** The count of each error message. */
   readonly failures: ReadonlyMap<string, number>
 }
 
-/** Random bytes in the first places of each key, so that they spread. */
+/** Random bytes after the prefix, which spread the keys. */
 const RANDOM_BYTES = 8
 
-/** Puts new keys by all clients at once, each of which has one request under way. */
+/** Puts new keys from all clients concurrently. Each client has one request in flight. */
 export async function runLoad(options: LoadOptions): Promise<LoadReport> {
   const { clients, prefix, keyBytes, valueBytes, signal, onPut } = options
   const { puts = Number.POSITIVE_INFINITY, perSecond = Number.POSITIVE_INFINITY } = options
@@ -46,7 +45,7 @@ export async function runLoad(options: LoadOptions): Promise<LoadReport> {
   const startedMs = performance.now()
   const isEnded = (): boolean => signal?.aborted === true
   let started = 0
-  // Each client waits for it.
+  // Every client adds a listener.
   if (signal !== undefined) setMaxListeners(0, signal)
 
   const putAll = async (client: EtcdClient): Promise<void> => {

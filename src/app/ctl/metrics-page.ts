@@ -4,7 +4,7 @@ import { TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../client/client.js'
 import { readPath } from '../../platform/pem-files.js'
 
-/** Longest page, in characters. Pages of metrics have some hundred thousand. */
+/** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
 const TEXT_MAX = 32 * 1024 * 1024
 
 export interface PageOptions {
@@ -12,13 +12,13 @@ export interface PageOptions {
   readonly timeoutMs: number
 }
 
-/** A page that a member serves beside its API, and what the connection says about the member. */
+/** A response from one of a member's HTTP endpoints, and what the connection reveals about it. */
 export interface MemberPage {
   readonly text: string
   readonly status: number
-  /** What its clock shows, in whole seconds; NaN without one. */
+  /** The time in the `Date` header, which has whole seconds; NaN if it is missing. */
   readonly dateMs: number
-  /** When the certificate that it shows to clients ends; undefined without TLS. */
+  /** When the server certificate expires; undefined without TLS. */
   readonly certificateEndMs: number | undefined
 }
 
@@ -27,7 +27,7 @@ function certificateEnd({ socket }: IncomingMessage): number | undefined {
   return end === undefined ? undefined : Date.parse(end)
 }
 
-/** A page of the member behind an endpoint. */
+/** Fetches an HTTP path from the member at `endpoint`. */
 export function memberPage(
   endpoint: string,
   path: string,
@@ -38,25 +38,25 @@ export function memberPage(
   const read = (file = ''): Buffer | undefined => (file === '' ? undefined : readPath(file))
   const files = { ca: read(tls?.caFile), cert: read(tls?.certFile), key: read(tls?.keyFile) }
   const options = { ...files, rejectUnauthorized: tls?.skipVerify !== true, timeout: timeoutMs }
-  const ask = url.startsWith('https:') ? httpsRequest : httpRequest
+  const send = url.startsWith('https:') ? httpsRequest : httpRequest
   return new Promise((resolve, reject) => {
-    const asked = ask(url, options, (response) => {
+    const request = send(url, options, (response) => {
       let text = ''
       const status = response.statusCode ?? 0
       const dateMs = Date.parse(response.headers.date ?? '')
       const certificateEndMs = certificateEnd(response)
-      response.setEncoding('utf8').on('data', (piece: string) => {
-        text += piece
-        if (text.length > TEXT_MAX) asked.destroy(new Error('the response is too large'))
+      response.setEncoding('utf8').on('data', (chunk: string) => {
+        text += chunk
+        if (text.length > TEXT_MAX) request.destroy(new Error('the response is too large'))
       })
       response.on('end', () => resolve({ text, status, dateMs, certificateEndMs }))
       response.on('error', reject)
     })
-    asked.on('timeout', () => asked.destroy(new Error('timeout')))
-    asked.on('error', reject).end()
+    request.on('timeout', () => request.destroy(new Error('timeout')))
+    request.on('error', reject).end()
   })
 }
 
-/** The metrics of the member behind an endpoint, as text. */
+/** Fetches the member's metrics in the Prometheus text format. */
 export const metricsPage = async (endpoint: string, options: PageOptions): Promise<string> =>
   (await memberPage(endpoint, '/metrics', options)).text

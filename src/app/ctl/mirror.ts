@@ -14,7 +14,7 @@ import {
   WatchCreateRequest,
 } from '../../wire/rpc.js'
 
-/** Keys that are read at once. */
+/** Number of keys per range request. */
 const PAGE_KEYS = 1000
 const LOWEST = new Uint8Array(1)
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
@@ -22,18 +22,18 @@ const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
 export interface MirrorOptions {
   readonly from: EtcdClient
   readonly to: EtcdClient
-  /** What the keys to copy begin with, and what takes its place in the copy. */
+  /** The source prefix, and the prefix that replaces it in the destination. */
   readonly prefixes: { readonly from: string; readonly to: string }
-  /** Most changes of one transaction; those of one revision stay together up to then. */
+  /** Maximum operations per transaction. Up to that limit, one revision is one transaction. */
   readonly txnOpsMax: number
 }
 
-/** Copies keys to another cluster, first all, then each change. Leases are not copied. */
+/** Copies all keys to another cluster, then follows their changes. Leases are not copied. */
 export class Mirror {
   readonly #options: MirrorOptions
   readonly #prefix: Uint8Array
   readonly #newPrefix: Uint8Array
-  /** Keys and changes that were copied. */
+  /** Number of keys and changes copied so far. */
   total = 0
 
   constructor(options: MirrorOptions) {
@@ -42,7 +42,7 @@ export class Mirror {
     this.#newPrefix = bytesFromText(options.prefixes.to)
   }
 
-  /** Runs until it fails. With a revision the changes from there on are copied, and no more. */
+  /** Runs until it fails. If `since` is positive, copies only the changes from that revision on. */
   async run(since: number): Promise<void> {
     const start = since > 0 ? since : (await this.#copyAll()) + 1
     await this.#follow(revision(start))
@@ -53,7 +53,7 @@ export class Mirror {
     return { key: this.#prefix, rangeEnd: prefixEnd(this.#prefix) }
   }
 
-  /** The revision that the copy is of. */
+  /** Copies all keys and returns the revision at which they were read. */
   async #copyAll(): Promise<number> {
     const { from, to } = this.#options
     let { key, rangeEnd } = this.#range

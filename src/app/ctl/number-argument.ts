@@ -9,9 +9,7 @@ import {
 
 const DIGITS = { 10: /^\d+$/, 16: /^[0-9a-fA-F]+$/ } as const
 
-/**
- * Reads an argument as Go's `strconv` does for one base; the reason of a refusal is in its words.
- */
+/** Parses an integer in the given base, with the rules and error messages of Go's `strconv`. */
 export function parseInBase(
   text: string,
   base: 10 | 16,

@@ -3,10 +3,7 @@ import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { Tools } from '../utl/tools.js'
 import type { Session } from './session.js'
 
-/**
- * Runs a command that moved to etcdutl, behind a notice about that. The code of etcdutl is loaded
- * only then.
- */
+/** Prints a notice, then runs a command that has moved to etcdutl. Its code is loaded on demand. */
 export async function runOffline(
   { console }: Session,
   notice: string,

@@ -1,6 +1,6 @@
-/** Flags and commands of the v2 API, and what the v3 API has for them. */
+/** Hints that map v2 flags and commands to their v3 equivalents. */
 
-/** Flags in front of a command. */
+/** v2 flags and their v3 equivalents. */
 const FLAGS: ReadonlyMap<string, string> = new Map([
   ['ca-file', '--cacert'],
   ['cert-file', '--cert'],
@@ -30,14 +30,14 @@ const COMMANDS: ReadonlyMap<string, string> = new Map([
   ['backup', 'snapshot save'],
 ])
 
-/** What to type instead, for an error about a flag or command; undefined = no suggestion. */
+/** Suggests the correct syntax for a usage error, or returns undefined. */
 export function rightWords(message: string): string | undefined {
   const flag = /^unknown (?:flag: --|shorthand flag: '.' in -)([\w-]+)/.exec(message)?.[1] ?? ''
   const flagHere = FLAGS.get(flag)
   if (flagHere !== undefined) {
     return `The v3 equivalent is ${flagHere}. For the v2 commands, set ETCDCTL_API=2.`
   }
-  // The v2 API's commands took one dash too, and etcd itself does.
+  // The v2 commands and the etcd server also accept long flags with a single dash.
   if (/^unknown shorthand/.test(message) && flag.length > 2) {
     return `Flags of more than one letter begin with two dashes: --${flag}`
   }

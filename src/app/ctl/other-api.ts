@@ -1,7 +1,6 @@
 /**
- * The v2 and the v3 API have keys and users of their own. After an empty answer, a person at a
- * terminal gets a hint if the other API has what was asked for. Scripts never cause the second
- * request.
+ * The v2 and v3 APIs have separate keys and users. After an empty result in a terminal, a hint says
+ * if the other API has the requested data. Scripts never trigger the extra request.
  */
 import { bytesFromText, textFromBytes } from '../../base/byte-text.js'
 import { prefixEnd } from '../../base/prefix-end.js'
@@ -11,14 +10,14 @@ import { METHODS } from '../../client/methods.js'
 import { RangeRequest } from '../../wire/rpc.js'
 import type { Session, Settings } from './session.js'
 
-/** A hint is not worth a longer wait, ms. */
+/** Kept short: a hint is not worth a long wait. */
 const HINT_TIMEOUT_MS = 1000
 
-/** What may be looked for. */
+/** What to look for. */
 type Wanted = Readonly<{ kind: 'key'; key: string }> | Readonly<{ kind: 'user' | 'role' }>
 
-/** The command that shows what the v2 API has; undefined = nothing. Throws when it cannot ask. */
-async function v2Words(settings: Settings, wanted: Wanted): Promise<string | undefined> {
+/** The v2 command that shows the matching data, or undefined if there is none. Throws on errors. */
+async function v2Command(settings: Settings, wanted: Wanted): Promise<string | undefined> {
   const { endpoints, tls, user, password = '' } = settings
   const { ClusterClient } = await import('../../client/v2/cluster-client.js')
   const { usualRoute } = await import('../../client/v2/http-route.js')
@@ -41,22 +40,22 @@ async function v2Words(settings: Settings, wanted: Wanted): Promise<string | und
   const { node } = await askKey(client, { method: 'GET', path: keyPath(wanted.key) })
   const { key, dir: isDirectory = false, nodes = [] } = node
   if (!isDirectory) return key === undefined ? undefined : `get ${wanted.key}`
-  // The root is always there.
+  // The root directory always exists.
   return nodes.length === 0 ? undefined : `ls ${wanted.key || '/'}`
 }
 
-/** Prints a hint at a terminal if the v2 API has what the v3 API lacks. */
+/** In a terminal, prints a hint if the v2 API has data that the v3 API lacks. */
 export async function hintAtV2(session: Session, wanted: Wanted): Promise<void> {
   const { console } = session
   if (!console.isTerminal) return
-  // The command has printed its answer: a hint that fails is left out.
-  const words = await v2Words(await session.settings(), wanted).catch(() => undefined)
+  // The command has already printed its result, so errors of the lookup are ignored.
+  const words = await v2Command(await session.settings(), wanted).catch(() => undefined)
   if (words !== undefined) {
     console.err(`The v2 API has matching data: ETCDCTL_API=2 etcdctl ${words}\n`)
   }
 }
 
-/** The same while a watch waits for a key that the v3 API does not have. */
+/** Like `hintAtV2`, for a watch on keys that do not exist in the v3 API. */
 export async function hintBesideWatch(
   session: Session,
   { key, rangeEnd }: Readonly<{ key: Uint8Array; rangeEnd: Uint8Array }>,
@@ -69,7 +68,7 @@ export async function hintBesideWatch(
   if (count === 0) await hintAtV2(session, { kind: 'key', key: textFromBytes(key) })
 }
 
-/** A hint for people if the v3 API has a key that the v2 API lacks; '' = none. */
+/** A hint if the v3 API has a key that the v2 API lacks; otherwise an empty string. */
 export async function hintAtV3(settings: ClientOptions, key: string): Promise<string> {
   let client: EtcdClient | undefined
   try {
@@ -90,5 +89,5 @@ export async function hintAtV3(settings: ClientOptions, key: string): Promise<st
   }
 }
 
-/** Key and end of a range that holds all keys. */
+/** Both the key and the end of the range of all keys. */
 const ALL = new Uint8Array(1)

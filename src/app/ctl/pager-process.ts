@@ -4,27 +4,27 @@ import { bytesFromText } from '../../base/byte-text.js'
 import type { Environment } from './environment.js'
 
 /**
- * Options of less: colours, an end behind the last line if all fits, and no clearing of the screen.
+ * Options for less: quit if the output fits on one screen, pass colours, do not clear the screen.
  */
 const LESS = 'FRX'
-/** A pager that has one of these needs a shell. */
-const SHELL_SIGNS = /[|&;<>()$`\\"'*?[#~=%]/
+/** A pager command with one of these characters is run through a shell. */
+const SHELL_METACHARACTERS = /[|&;<>()$`\\"'*?[#~=%]/
 
-/** Takes output to a pager. */
+/** The input of a running pager. */
 export interface Reader {
   readonly write: (text: string) => Promise<void>
-  /** Whether the pager has ended. */
+  /** Whether the pager has exited. */
   readonly hasLeft?: () => boolean
-  /** Waits until the pager ends. */
+  /** Closes the input and waits for the pager to exit. */
   readonly end?: () => Promise<void>
 }
 
-/** Starts the pager; undefined = there is no program of this name. */
+/** Starts the pager. Returns undefined if the program cannot be started. */
 export async function startPager(
   pager: string,
   environment: Environment,
 ): Promise<Reader | undefined> {
-  const words = SHELL_SIGNS.test(pager) ? ['sh', '-c', pager] : pager.trim().split(/\s+/)
+  const words = SHELL_METACHARACTERS.test(pager) ? ['sh', '-c', pager] : pager.trim().split(/\s+/)
   const [program = '', ...args] = words
   const child = spawn(program, args, {
     env: { LESS, ...environment },
@@ -39,9 +39,9 @@ export async function startPager(
 function readerOf(child: ChildProcess): Reader {
   const { stdin } = child
   const ended = new Promise((resolve) => child.once('close', resolve))
-  // Ctrl-C is for the pager while it has the terminal.
-  const stay = (): void => undefined
-  process.on('SIGINT', stay)
+  // Ctrl-C belongs to the pager while it controls the terminal.
+  const ignore = (): void => undefined
+  process.on('SIGINT', ignore)
   let hasLeft = stdin === null
   stdin
     ?.on('error', () => undefined)
@@ -57,7 +57,7 @@ function readerOf(child: ChildProcess): Reader {
     end: async () => {
       stdin?.end()
       await ended
-      process.off('SIGINT', stay)
+      process.off('SIGINT', ignore)
     },
   }
 }

@@ -1,11 +1,11 @@
-/** Long output at a terminal goes to a pager, by git's rules. Other output never does. */
+/** In a terminal, long output goes to a pager, following git's rules. */
 import type { Screen } from '../command-line/console.js'
 import type { Reader } from './pager-process.js'
 import type { Session } from './session.js'
 
 const DEFAULT_PAGER = 'less'
 
-/** Prints texts, by a pager if they do not fit on the screen. */
+/** Prints the strings, through a pager if they do not fit on the screen. */
 export async function page(
   { console, environment }: Pick<Session, 'console' | 'environment'>,
   texts: AsyncIterable<string> | Iterable<string>,
@@ -42,7 +42,7 @@ export async function page(
   }
 }
 
-/** Lines on the screen, long ones broken. */
+/** The number of screen rows that the text occupies, with wrapping. */
 function rowsOf(text: string, { columns }: Screen): number {
   const lines = text.split('\n')
   return lines.reduce((sum, line) => sum + Math.ceil(line.length / columns || 1), -1)

@@ -8,22 +8,19 @@ const CLEAR_LINE = '\x15'
 const END_OF_INPUT = '\x04'
 const INTERRUPT = '\x03'
 
-/**
- * Asks for a word that the terminal does not show. Where there is no terminal it is a line of
- * standard input.
- */
+/** Prompts for a password without echo. Without a terminal, reads a line from standard input. */
 export async function askPassword(console: Console, prompt: string): Promise<string> {
   const isTyped = process.stdin.isTTY === true
-  // First, as some type as soon as they see the prompt.
+  // Disable echo before the prompt: input may arrive as soon as the prompt appears.
   if (isTyped) process.stdin.setRawMode(true)
   console.out(prompt)
-  const answer = isTyped ? await typedInSecret() : await console.readLine()
+  const answer = isTyped ? await readWithoutEcho() : await console.readLine()
   console.out('\n')
   if (answer === undefined) throw new CommandFailure('EOF')
   return answer.replace(/\r?\n$/, '')
 }
 
-function typedInSecret(): Promise<string | undefined> {
+function readWithoutEcho(): Promise<string | undefined> {
   const { stdin } = process
   stdin.setEncoding('utf8').resume()
   return new Promise((resolve) => {
@@ -41,7 +38,8 @@ function typedInSecret(): Promise<string | undefined> {
         }
         if (character === INTERRUPT) {
           stop()
-          // As if the terminal had sent it: it ends the program, or a command in a shell.
+          // Raw mode suppresses SIGINT, so raise it here. It stops the program, or the current
+          // command in `etcdctl shell`.
           process.kill(process.pid, 'SIGINT')
           return
         }

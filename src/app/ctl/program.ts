@@ -46,9 +46,7 @@ const groups = {
   [OWN_COMMANDS]: ['capture', 'doctor', 'replay', 'shell', 'tenant', 'top'],
 }
 
-/**
- * Everything that `etcdctl` can be asked for. Suggestions for a mistyped word come in this order.
- */
+/** The command tree of `etcdctl`. Suggestions for a mistyped command follow this order. */
 export const etcdctl: Command<Run> = withHelp({
   use: 'etcdctl',
   short: 'A simple command line client for etcd3.',

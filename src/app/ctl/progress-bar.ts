@@ -20,7 +20,7 @@ export class ProgressBar {
     this.#show()
   }
 
-  /** The bar stays as it is. */
+  /** Leaves the bar on the screen and ends its line. */
   finish(): void {
     this.#console.out('\n')
   }

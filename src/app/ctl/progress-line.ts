@@ -1,24 +1,23 @@
 import { humanSize } from '../../base/human-size.js'
 
-/** How often a person can read a new figure, ms. */
+/** Minimum interval between updates. */
 const EVERY_MS = 100
 const CLEAR_LINE = '\r\x1b[K'
 
 export interface ProgressLine {
   show(done: number, all: number): void
-  /** Takes the line away. */
+  /** Erases the line. */
   end(): void
 }
 
 /**
- * A line on the terminal that shows how much is done, in bytes unless `text` words it otherwise;
- * nothing where there is no terminal.
+ * A progress line on standard error. `text` formats the amounts, by default as bytes. Does nothing
+ * without a terminal.
  */
 export function progressLine(what: string, text = humanSize): ProgressLine {
   const { stderr } = process
   if (stderr.isTTY !== true) return { show: () => undefined, end: () => undefined }
-  // Work that is done at once shows nothing, so that a program which reads the terminal gets the
-  // answer alone.
+  // Short operations print nothing, so a program that reads the terminal sees only the result.
   let shownAtMs = performance.now()
   let isShown = false
   return {

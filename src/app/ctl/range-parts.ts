@@ -4,12 +4,12 @@ import type { ClientStream } from '../../net/grpc/client-channel.js'
 import { type RangeRequest, RangeResponse, type RangeStreamResponse } from '../../wire/rpc.js'
 import type { Session } from './session.js'
 
-/** The error of a server that does not know the call. */
+/** The error from a server that does not implement RangeStream. */
 const NO_SUCH_CALL = /^unknown (method|service) /
 
 /**
- * A range in parts, as etcd 3.7 and this project send it; an older server is asked for all at once.
- * A failure ends the command.
+ * Streams a range in chunks, as etcd 3.7 and this project support. Falls back to a single Range
+ * call on older servers. An error fails the command.
  */
 export async function* rangeParts(
   session: Session,
@@ -35,7 +35,7 @@ export async function* rangeParts(
   }
 }
 
-/** The same once the first part is there, so that a request that is refused fails here. */
+/** Waits for the first chunk, so that a rejected request fails here. */
 export async function openedParts(
   parts: AsyncGenerator<RangeResponse, void, void>,
 ): Promise<AsyncIterable<RangeResponse>> {
@@ -46,7 +46,7 @@ export async function openedParts(
   })()
 }
 
-/** All parts as one response. */
+/** Merges all chunks into one response. */
 export async function wholeOf(
   parts: AsyncIterable<RangeResponse> | Iterable<RangeResponse>,
 ): Promise<RangeResponse> {
@@ -56,6 +56,6 @@ export async function wholeOf(
     for (const kv of part.kvs) all.push(kv)
     last = part
   }
-  // Only the last part has the rest.
+  // Only the last chunk carries the other fields.
   return { ...last, kvs: all }
 }

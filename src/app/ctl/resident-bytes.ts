@@ -3,13 +3,9 @@ import { metricsPage } from './metrics-page.js'
 import type { Settings } from './session.js'
 
 const METRIC = 'process_resident_memory_bytes'
-/** How long a member may take to show its metrics, ms. */
 const TIMEOUT_MS = 30_000
 
-/**
- * How much memory the process behind the first endpoint has, by its metrics; or why it is not
- * known.
- */
+/** The resident memory of the first endpoint's process from its metrics, or an error message. */
 export async function residentBytes({ endpoints, tls }: Settings): Promise<number | string> {
   const [endpoint = ''] = endpoints
   let text: string

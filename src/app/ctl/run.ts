@@ -21,11 +21,11 @@ export interface RunOptions {
   /** Creates clients. Default: they connect over the network. */
   readonly connect?: (options: ClientOptions) => EtcdClient
   readonly applyDefaults?: SessionOptions['applyDefaults']
-  /** Rejects with a CommandFailure to end the command from outside. */
+  /** Rejects with a CommandFailure to cancel the command from outside. */
   readonly interrupted?: Promise<never> | undefined
-  /** Tries a line with an unknown command elsewhere: its exit code, or undefined. */
+  /** Fallback for a command line that does not parse. Returns its exit code, or undefined. */
   readonly runElsewhere?: RunElsewhere | undefined
-  /** The process ends right behind the command, and its connections with it. */
+  /** The process exits right after the command, so connections need not be closed. */
   readonly endsProcess?: boolean
 }
 
@@ -36,7 +36,7 @@ const RED = '\x1b[31m'
 const DIM = '\x1b[2m'
 const PLAIN = '\x1b[0m'
 
-/** Runs one command line of the v3 API and gives its exit code. */
+/** Runs one command line of `program` and returns its exit code. */
 export async function runCommandLine(
   program: Command<Run>,
   words: readonly string[],
@@ -50,47 +50,50 @@ export async function runCommandLine(
   }
   switch (asked.kind) {
     case 'help':
-      console.out(`${helpText(asked.place)}${OPTIONS_HINT}`)
+      console.out(`${helpText(asked.commandPath)}${OPTIONS_HINT}`)
       return EXIT.ok
     case 'unknown-topic':
       console.err(`Unknown help topic [${asked.topic.map((word) => `\`${word}\``).join(' ')}]\n`)
-      console.err(usageText(asked.place))
+      console.err(usageText(asked.commandPath))
       return EXIT.ok
     case 'unknown-command':
     case 'mistake':
-      if (console.isTerminal) explainMistake(asked, options)
-      else reportMistake(asked, console)
+      if (console.isTerminal) explainUsageError(asked, options)
+      else reportUsageError(asked, console)
       return EXIT.error
     case 'run':
       return runCommand(asked, options)
   }
 }
 
-/** etcd has only a command for the version, but people often type a flag. */
+/** etcd has only a `version` command, but users often try a flag. */
 const isVersionAsked = ([word = '', ...more]: readonly string[]): boolean =>
   more.length === 0 && ['--version', '-version', '-v'].includes(word)
 
-type Mistake = Extract<Asked<Run>, { kind: 'mistake' | 'unknown-command' }>
+type UsageProblem = Extract<Asked<Run>, { kind: 'mistake' | 'unknown-command' }>
 
-/** Prints error and usage as etcd's program does, with a hint between them. */
-function reportMistake(asked: Mistake, console: Console): void {
-  const right = rightWords(asked.message)
-  console.err(`${mistakeText(asked)}${right === undefined ? '' : `${right}\n`}`)
-  if (asked.kind === 'mistake') console.err(`${usageText(asked.place)}\n`)
+/** Prints the error and usage as etcd's etcdctl does, with a hint between them. */
+function reportUsageError(asked: UsageProblem, console: Console): void {
+  const hint = rightWords(asked.message)
+  console.err(`${mistakeText(asked)}${hint === undefined ? '' : `${hint}\n`}`)
+  if (asked.kind === 'mistake') console.err(`${usageText(asked.commandPath)}\n`)
 }
 
-/** For people at a terminal: without the usage, which would push the error off the screen. */
-function explainMistake({ place, message }: Mistake, { console, environment }: RunOptions): void {
+/** For terminals: omits the usage, which would push the error off the screen. */
+function explainUsageError(
+  { commandPath, message }: UsageProblem,
+  { console, environment }: RunOptions,
+): void {
   const hint =
-    rightWords(message) ?? flagHint(message, allFlags(place)) ?? commandHint(message, place[0])
-  const help = `Run '${pathOf(place)} --help' for usage.`
-  const said = [message.trimEnd(), ...(hint === undefined ? [] : [hint]), help].join('\n')
-  console.err(errorText(said, environment))
+    rightWords(message) ??
+    flagHint(message, allFlags(commandPath)) ??
+    commandHint(message, commandPath[0])
+  const help = `Run '${pathOf(commandPath)} --help' for usage.`
+  const text = [message.trimEnd(), ...(hint === undefined ? [] : [hint]), help].join('\n')
+  console.err(errorText(text, environment))
 }
 
-/**
- * `Error: …` with the word in red and what follows the first line dimmed, unless NO_COLOR is set.
- */
+/** Formats `Error: …` with a red label and dimmed continuation lines, unless NO_COLOR is set. */
 function errorText(message: string, { NO_COLOR: noColor = '', TERM: term }: Environment): string {
   if (noColor !== '' || term === 'dumb') return `Error: ${message}\n`
   const [first = '', ...rest] = message.split('\n')
@@ -99,12 +102,12 @@ function errorText(message: string, { NO_COLOR: noColor = '', TERM: term }: Envi
 }
 
 async function runCommand(
-  { place, read, run }: Extract<Asked<Run>, { kind: 'run' }>,
+  { commandPath, read, run }: Extract<Asked<Run>, { kind: 'run' }>,
   options: RunOptions,
 ): Promise<number> {
   const { console, environment } = options
   console.err(read.warnings)
-  const session = new Session({ ...options, place, read })
+  const session = new Session({ ...options, commandPath, read })
   try {
     const { interrupted = session.ended } = options
     await Promise.race([run(session), session.ended, interrupted])
@@ -112,14 +115,14 @@ async function runCommand(
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error
     const { cause } = error
-    // etcd's client logs in first: without a login there is no connection, whatever the command.
+    // etcd's client authenticates while connecting, so a failed login is a connection error.
     const login = cause instanceof ClientError && cause.isLogin ? cause : undefined
     const exitCode = login === undefined ? error.exitCode : EXIT.badConnection
     const message = login?.goText ?? error.message
     if (message === '') return exitCode
-    const remedy = (console.isTerminal ? remedyFor : cureFor)(message, session.reached)
-    const said = remedy === undefined ? message : `${message}\n${remedy}`
-    console.err(console.isTerminal ? errorText(said, environment) : `Error: ${said}\n`)
+    const hint = (console.isTerminal ? remedyFor : cureFor)(message, session.reached)
+    const text = hint === undefined ? message : `${message}\n${hint}`
+    console.err(console.isTerminal ? errorText(text, environment) : `Error: ${text}\n`)
     return exitCode
   } finally {
     if (options.endsProcess !== true) await session.close()

@@ -17,28 +17,28 @@ import type { Reached } from './hints.js'
 
 export type Settings = Awaited<ReturnType<typeof clientSettings>>
 
-/** Runs one command. It ends well, or throws a CommandFailure. */
+/** A command handler. It resolves on success and throws a CommandFailure otherwise. */
 export type Run = (session: Session) => Promise<void>
 
-/** How a failed call ends the command. */
+/** How to report a failed call. */
 export interface FailureForm {
   readonly exitCode?: number
-  /** Makes the command's error of the server's. */
+  /** Builds the command's error message from the server's. */
   readonly said?: (text: string) => string
 }
 
 export interface SessionOptions {
-  readonly place: Place<Run>
+  readonly commandPath: Place<Run>
   readonly read: ReadWords
   readonly console: Console
   readonly environment: Environment
   /** Creates clients. Default: they connect over the network. */
   readonly connect?: ((options: ClientOptions) => EtcdClient) | undefined
-  /** Sets the global flags that were not typed. Default: from the variables. */
+  /** Sets the global flags that were not given. Default: from the environment. */
   readonly applyDefaults?: ((flags: FlagValues) => void) | undefined
 }
 
-/** What a running command uses: its words, the console, and clients of the cluster. */
+/** The context of a running command: its flags and arguments, the console, and cluster clients. */
 export class Session {
   readonly flags: FlagValues
   readonly args: readonly string[]
@@ -46,27 +46,27 @@ export class Session {
   readonly console: Console
   readonly environment: Environment
   readonly #options: SessionOptions
-  readonly #place: Place<Run>
+  readonly #commandPath: Place<Run>
   readonly #connect: (options: ClientOptions) => EtcdClient
   readonly #clients: EtcdClient[] = []
   #settings: Promise<Settings> | undefined
   #client: Promise<EtcdClient> | undefined
   #form: Form = 'simple'
-  #reached: Reached = { attempt: '', endpoints: [] }
-  /** Rejects when something that runs beside the command ends it. */
+  #lastAttempt: Reached = { attempt: '', endpoints: [] }
+  /** Rejects when a background task fails the command. */
   readonly ended: Promise<never>
-  /** Ends the command from beside it. */
+  /** Fails the command from a background task. */
   readonly end: (why: unknown) => void
 
   constructor(options: SessionOptions) {
-    const { place, read, console, environment } = options
+    const { commandPath, read, console, environment } = options
     this.flags = read.values
     this.args = read.args
     this.words = read
     this.console = console
     this.environment = environment
     this.#options = options
-    this.#place = place
+    this.#commandPath = commandPath
     this.#connect = options.connect ?? ((settings) => new EtcdClient(settings))
     let end: (why: unknown) => void = () => undefined
     this.ended = new Promise((_, reject) => {
@@ -79,22 +79,22 @@ export class Session {
 
   /** The root of the command tree that the running command belongs to. */
   get program(): Command<Run> {
-    return this.#place[0]
+    return this.#commandPath[0]
   }
 
-  /** The same for other words. */
+  /** A new session with other flags and arguments. */
   withWords(read: ReadWords): Session {
     return new Session({ ...this.#options, read })
   }
 
-  /** How to reach the cluster. The first call reads the variables. */
+  /** The connection settings. The first call reads the environment. */
   settings(): Promise<Settings> {
     this.#settings ??= this.#readSettings()
     return this.#settings
   }
 
   async #readSettings(): Promise<Settings> {
-    const flags = inheritedFlags(this.#place)
+    const flags = inheritedFlags(this.#commandPath)
     const { applyDefaults } = this.#options
     applyDefaults?.(this.flags)
     const problems =
@@ -110,18 +110,18 @@ export class Session {
       }
     }
     const settings = await clientSettings(this.flags, this.console)
-    this.#reached = { attempt: '', endpoints: settings.endpoints }
+    this.#lastAttempt = { attempt: '', endpoints: settings.endpoints }
     this.#form = formOf(this.flags)
     return settings
   }
 
-  /** The client of all endpoints. */
+  /** The shared client for all endpoints. */
   client(): Promise<EtcdClient> {
     this.#client ??= this.settings().then((settings) => this.connectTo(settings))
     return this.#client
   }
 
-  /** A client of its own, which ends with the session. */
+  /** Creates another client, which is closed with the session. */
   connectTo(settings: ClientOptions): EtcdClient {
     try {
       const client = this.#connect({ ...settings, log: this.#logOf(settings) })
@@ -134,26 +134,24 @@ export class Session {
     }
   }
 
-  /**
-   * Logs each failed attempt as etcd's client does; at a terminal it is kept for a hint instead.
-   */
+  /** Logs each failed attempt as etcd's client does. In a terminal, only records it for a hint. */
   #logOf(settings: ClientOptions): Log {
     const endpoints = [settings.endpoints ?? []].flat()
     const warn = (message: string, fields: LogFields = {}): void => {
       const { error = '' } = fields
-      this.#reached = { attempt: String(error), endpoints }
+      this.#lastAttempt = { attempt: String(error), endpoints }
       if (!this.console.isTerminal) this.log('warn', message, { logger: 'etcd-client', ...fields })
     }
     const silent = (): void => undefined
     return { isDebugEnabled: false, debug: silent, info: silent, warn, error: warn }
   }
 
-  /** Where the command asked, and what came of the last attempt that failed. */
+  /** The endpoints in use and the error of the last failed attempt. */
   get reached(): Reached {
-    return this.#reached
+    return this.#lastAttempt
   }
 
-  /** One call within `--command-timeout`; a failure ends the command with the server's words. */
+  /** Makes a unary call within `--command-timeout`. An error fails the command. */
   async ask<Request, Response>(
     method: CalledMethod<Request, Response>,
     request: Request,
@@ -167,13 +165,13 @@ export class Session {
     }
   }
 
-  /** What ends the command when a call has failed. */
+  /** Converts the error of a call to a CommandFailure. */
   failureOf(
     error: unknown,
     { exitCode = EXIT.error, said = (text) => text }: FailureForm = {},
   ): CommandFailure {
     const failure = ClientError.from(error)
-    // The login took too long.
+    // With a user, a deadline error counts as a login timeout.
     const isLate = failure.status === STATUS.DEADLINE_EXCEEDED && this.flags.text('user') !== ''
     if (isLate) return new CommandFailure(failure.goText, EXIT.badConnection, failure)
     return new CommandFailure(said(failure.goText), exitCode, failure)
@@ -183,12 +181,12 @@ export class Session {
     return this.#form
   }
 
-  /** Prints in the form that was asked for. */
+  /** Prints a result in the `--write-out` format. */
   print(answer: Printable): void {
     printResult(this.console, answer, this.#form, this.flags.isOn('hex'))
   }
 
-  /** A line of log on standard error, in the form of etcd's client. */
+  /** Writes a log line to standard error in the format of etcd's client. */
   log(level: 'info' | 'warn' | 'fatal', msg: string, fields: LogFields = {}): void {
     const ts = new Date().toISOString().replace('Z', '000Z')
     this.console.err(`${JSON.stringify({ level, ts, msg, ...fields })}\n`)

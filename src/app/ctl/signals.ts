@@ -1,10 +1,7 @@
-/** What asks a process to end. */
+/** The termination signals. */
 export const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/**
- * Runs work whose signal is aborted when the process is asked to end, which it survives until the
- * work is done.
- */
+/** Runs `work` with an AbortSignal that SIGINT and SIGTERM abort instead of killing the process. */
 export async function untilSignal<Result>(
   work: (ended: AbortSignal) => Promise<Result>,
 ): Promise<Result> {

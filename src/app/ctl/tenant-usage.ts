@@ -2,17 +2,17 @@ import { endpointsOf } from './each-endpoint.js'
 import { metricsPage } from './metrics-page.js'
 import type { Session } from './session.js'
 
-/** What a tenant uses, as members show it. */
+/** A tenant's usage, from the members' metrics. */
 export interface TenantUse {
   readonly bytes: number
   readonly keys: number
-  /** Of all endpoints that answered. */
+  /** Summed over all endpoints that responded. */
   readonly watches: number
 }
 
 const LINE = /^etcd_server_tenant_(bytes|keys|watches)\{tenant="([^"]+)"\} (\S+)$/gm
 
-/** Reads the series of one member. */
+/** Parses the tenant metrics of one member. */
 export function readTenantUse(page: string): ReadonlyMap<string, TenantUse> {
   const found = new Map<string, TenantUse>()
   for (const [, what = '', tenant = '', text] of page.matchAll(LINE)) {
@@ -23,8 +23,8 @@ export function readTenantUse(page: string): ReadonlyMap<string, TenantUse> {
 }
 
 /**
- * What each tenant uses: keys and bytes are the same at all members, watches are added up. Members
- * of etcd and those without metrics at their endpoint say nothing.
+ * The usage of each tenant. Keys and bytes are equal on all members; watches are summed. etcd
+ * members and endpoints without metrics contribute nothing.
  */
 export async function tenantUsage(session: Session): Promise<ReadonlyMap<string, TenantUse>> {
   const { tls } = await session.settings()

@@ -20,16 +20,15 @@ const RESULTS: Readonly<Record<string, Compare['result']>> = {
 
 const invalid = (message: string): CommandFailure => new CommandFailure(message, EXIT.invalidInput)
 
-/** Reads `mod("key") > "0"`: the parts behind the parenthesis. */
+/** Parses key, operator and value: the part of `mod("key") > "0"` after the opening parenthesis. */
 function partsOf(line: string, target: string, rest: string): readonly [string, string, string] {
   const keyWord = QUOTED.exec(rest)
   const key = goUnquote(keyWord?.[1] ?? '')
-  const behindKey = rest.slice(keyWord?.[0].length)
-  const operatorWord = key === undefined ? null : OPERATOR.exec(behindKey)
+  const afterKey = rest.slice(keyWord?.[0].length)
+  const operatorWord = key === undefined ? null : OPERATOR.exec(afterKey)
   const operator = operatorWord?.[1]
-  const behindOperator = behindKey.slice(operatorWord?.[0].length)
-  const value =
-    operator === undefined ? undefined : goUnquote(VALUE.exec(behindOperator)?.[1] ?? '')
+  const afterOperator = afterKey.slice(operatorWord?.[0].length)
+  const value = operator === undefined ? undefined : goUnquote(VALUE.exec(afterOperator)?.[1] ?? '')
   if (key !== undefined && operator !== undefined && value !== undefined) {
     return [key, operator, value]
   }

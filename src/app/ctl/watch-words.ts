@@ -2,7 +2,7 @@ import { badArguments } from '../command-line/command-failure.js'
 import type { ReadWords } from '../command-line/flag-reader.js'
 import type { Environment } from './environment.js'
 
-/** What `watch` is to look at, and the command to run for each event; empty = none. */
+/** The key or range to watch, and the command to run for each event (empty for none). */
 export interface WatchWords {
   readonly keys: readonly string[]
   readonly command: readonly string[]
@@ -18,7 +18,7 @@ export function watchVariables(environment: Environment): readonly string[] {
   )
 }
 
-/** Takes `[key [end]] [-- command]` apart; the key may come from the variables instead. */
+/** Parses `[key [end]] [-- command]`. The key may come from the environment instead. */
 export function watchWordsOf(words: ReadWords, variables: readonly string[]): WatchWords {
   const { args, argsBeforeDashes = args.length } = words
   const typed = args.slice(0, argsBeforeDashes)

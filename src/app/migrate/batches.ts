@@ -1,9 +1,9 @@
 import type { Item } from './v2-tree.js'
 
-/** What was copied of a key, and what the target made of it. */
+/** The source index and target revision of a copied key. */
 export interface Copied {
   readonly index: number
-  /** The target's revision of the key; `undefined` when it is not known whether it was written. */
+  /** The key's revision in the target; undefined if the outcome of its write is unknown. */
   readonly revision: number | undefined
 }
 
@@ -13,14 +13,14 @@ export type Change =
   | Readonly<{ kind: 'delete'; key: string; revision: number | undefined }>
 
 /**
- * Operations of one transaction: etcd's default limit (--max-txn-ops) is 128, and a deletion with
- * its condition is a transaction inside, which may have as many as the outer one leaves.
+ * Maximum operations per transaction. etcd's default limit (--max-txn-ops) is 128, and a
+ * conditional delete is a nested transaction, which needs one operation from that budget.
  */
 export const BATCH_CHANGES_MAX = 127
-/** Keys and values of one transaction, unless a single one is larger: etcd refuses 1.5 MiB. */
+/** Maximum bytes per transaction, unless one change is larger. etcd's request limit is 1.5 MiB. */
 export const BATCH_BYTES_MAX = 1024 * 1024
 
-/** What makes the target, which has `copied`, like the source, which has `items`. */
+/** The changes that bring the target (`copied`) up to date with the source (`items`). */
 export function changesTowards(
   items: ReadonlyMap<string, Item>,
   copied: ReadonlyMap<string, Copied>,
@@ -43,7 +43,7 @@ const bytesOf = (change: Change): number =>
     ? 3 * Buffer.byteLength(change.key)
     : 2 * Buffer.byteLength(change.item.key) + Buffer.byteLength(change.item.value)
 
-/** Cuts changes into transactions. */
+/** Splits changes into batches that each fit in one transaction. */
 export function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {
   let batch: Change[] = []
   let bytes = 0

@@ -17,23 +17,25 @@ export interface Identity {
   readonly strip: boolean
 }
 
-/** Keys of a transaction with their index; `null` = deleted. */
+/** The keys of a transaction with their source index; `null` for a delete. */
 type Announced = readonly (readonly [key: string, index: number | null])[]
 type Line =
-  /** Before a transaction: these keys may be in the target from now on. */
+  /** Written before a transaction: these keys may be in the target from now on. */
   | Readonly<{ begin: Announced }>
-  /** After it: the transaction that began last has this revision. */
+  /** Written after a transaction: the revision of the last one that began. */
   | Readonly<{ done: number }>
   | Readonly<{ copied: readonly [key: string, index: number, revision: number | null] }>
 
 const VERSION = 1
-/** The file is written anew when it has this many changes, and twice as many as keys. */
+/**
+ * The file is compacted after this many changes, or after twice as many as there are keys if more.
+ */
 const REWRITE_CHANGES_MIN = 10_000
 
 /**
- * What was copied, in memory and, with a path, in a file of JSON lines that survives `kill -9`:
- * each transaction is announced before and confirmed after, and both are synced. A torn last line
- * is a transaction that was not announced or not confirmed.
+ * Tracks what was copied, in memory and optionally in a JSON-lines file that survives `kill -9`.
+ * Each transaction is announced before it is sent and confirmed afterwards, and both records are
+ * synced. A torn last line means that the announcement or confirmation did not happen.
  */
 export class Journal {
   readonly #path: string | undefined
@@ -42,7 +44,7 @@ export class Journal {
   #file: number | undefined
   #changes = 0
 
-  /** Reads the file when it is there; throws when it belongs to another migration. */
+  /** Loads the file if it exists. Throws if it belongs to another migration. */
   constructor(path: string | undefined, identity: Identity) {
     this.#path = path
     this.#identity = identity
@@ -99,10 +101,10 @@ export class Journal {
       if ((thrown as { code?: unknown }).code === 'ENOENT') return
       throw thrown
     }
-    // What follows the last end of line was cut off by a crash.
-    const [head = '', ...lines] = text.slice(0, text.lastIndexOf('\n') + 1).split('\n')
-    if (head !== this.#head()) {
-      throw new Error(`${path} is the state of another migration: ${head.slice(0, 200)}`)
+    // Anything after the last newline is a torn write.
+    const [header = '', ...lines] = text.slice(0, text.lastIndexOf('\n') + 1).split('\n')
+    if (header !== this.#header()) {
+      throw new Error(`${path} is the state of another migration: ${header.slice(0, 200)}`)
     }
     let open: Announced = []
     for (const text of lines) {
@@ -125,16 +127,14 @@ export class Journal {
     }
   }
 
-  #head(): string {
+  #header(): string {
     return JSON.stringify({ version: VERSION, ...this.#identity })
   }
 
-  /**
-   * Writes what is known into a new file, which takes the place of the old one when it is whole.
-   */
+  /** Writes the current state to a new file, which atomically replaces the old one. */
   #rewrite(path: string): void {
     this.close()
-    const lines = [this.#head()]
+    const lines = [this.#header()]
     for (const [key, { index, revision }] of this.#copied) {
       lines.push(JSON.stringify({ copied: [key, index, revision ?? null] }))
     }

@@ -64,7 +64,7 @@ async function migrate(options: MigrateOptions): Promise<void> {
   }
 }
 
-/** What all v3 keys of the migration begin with. */
+/** The common prefix of all v3 keys that the migration writes. */
 function destinationOf({ prefix, strip }: MigrateOptions, isDirectory: boolean): string {
   if (strip || prefix === '/') return '/'
   return isDirectory ? `${prefix}/` : prefix
@@ -113,7 +113,7 @@ async function copy(parts: MigrationParts): Promise<void> {
   }
 }
 
-/** Until SIGINT or SIGTERM, which end it after the pass under way. */
+/** Runs until SIGINT or SIGTERM. The current pass is completed first. */
 async function follow(migration: Migration, from: Pass): Promise<void> {
   const ending = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ending.abort())

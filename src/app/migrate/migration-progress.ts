@@ -1,4 +1,4 @@
-/** Where progress goes: standard error, of which a terminal shows a bar. */
+/** The stream for progress output, normally standard error. */
 export interface ProgressStream {
   readonly isTTY?: boolean
   readonly columns?: number
@@ -9,9 +9,7 @@ const BAR_COLUMNS_MAX = 40
 const TERMINAL_INTERVAL_MS = 100
 const LINE_INTERVAL_MS = 5000
 
-/**
- * One pass over the keys: a bar that is drawn over itself on a terminal, else a line now and then.
- */
+/** Progress of one pass: a bar in a terminal, otherwise a line every few seconds. */
 export class Progress {
   readonly #stream: ProgressStream
   readonly #total: number
@@ -26,14 +24,14 @@ export class Progress {
     this.#shownAtMs = now()
   }
 
-  /** `count` more changes are in the target. */
+  /** Records that `count` more changes were written. */
   advance(count: number): void {
     this.#done += count
     const interval = this.#stream.isTTY === true ? TERMINAL_INTERVAL_MS : LINE_INTERVAL_MS
     if (this.#now() - this.#shownAtMs >= interval) this.#show()
   }
 
-  /** Shows the last state, if anything was to be done. */
+  /** Shows the final state, unless the pass had nothing to do. */
   end(): void {
     if (this.#total === 0) return
     this.#show()
@@ -48,8 +46,8 @@ export class Progress {
       this.#stream.write(`${text}\n`)
       return
     }
-    const room = (this.#stream.columns ?? 80) - text.length - 4
-    const columns = Math.max(0, Math.min(BAR_COLUMNS_MAX, room))
+    const available = (this.#stream.columns ?? 80) - text.length - 4
+    const columns = Math.max(0, Math.min(BAR_COLUMNS_MAX, available))
     const full = Math.round((columns * this.#done) / this.#total)
     this.#stream.write(`\r[${'#'.repeat(full)}${'-'.repeat(columns - full)}] ${text}`)
   }

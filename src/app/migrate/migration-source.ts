@@ -23,7 +23,7 @@ export interface V2Snapshot {
   readonly root: KeyNode
   readonly index: number
   readonly clusterId: string
-  /** When the answer came, ms since 1970 by this machine's clock. */
+  /** When the response arrived, in Unix milliseconds by the local clock. */
   readonly readAtMs: number
 }
 
@@ -32,7 +32,7 @@ const ROUNDS_MAX = 20
 const ROUND_PAUSE_MS = 500
 const TEXT_MAX = 300
 
-/** Reads a v2 tree through any of some members. */
+/** Reads a v2 tree from any of the given members. */
 export class V2Source {
   readonly #client: ClusterClient
   readonly #prefix: string
@@ -51,7 +51,7 @@ export class V2Source {
   /** Reads the whole tree through the leader, so that all acknowledged writes are in it. */
   async read(): Promise<V2Snapshot> {
     const query = { recursive: 'true', quorum: 'true' }
-    const reply = await this.#ask({ method: 'GET', path: keyPath(this.#prefix), query })
+    const reply = await this.#request({ method: 'GET', path: keyPath(this.#prefix), query })
     const readAtMs = Date.now()
     try {
       const found = readKeys({ ...reply, body: markLost(reply.body) })
@@ -67,7 +67,7 @@ export class V2Source {
   /** All users and roles; none where authentication was never set up. */
   async readUsers(): Promise<V2Users> {
     const list = async (name: 'roles' | 'users'): Promise<never[]> => {
-      const reply = await this.#ask({ method: 'GET', path: `/v2/auth/${name}` })
+      const reply = await this.#request({ method: 'GET', path: `/v2/auth/${name}` })
       if (reply.status !== 200) throw refusalOf(reply)
       return (JSON.parse(reply.body) as Record<string, never[] | null>)[name] ?? []
     }
@@ -75,20 +75,20 @@ export class V2Source {
   }
 
   /**
-   * Resolves when something below the prefix changed after `index`, when that may be so, and after
+   * Resolves when something under the prefix has or may have changed after `index`, and after
    * `withinMs` at the latest.
    */
   async changed(index: number, withinMs: number, signal: AbortSignal): Promise<void> {
     const untilMs = Date.now() + withinMs
     const wait = waitRequest({ path: keyPath(this.#prefix), index: index + 1, recursive: true })
     const ending = AbortSignal.any([signal, AbortSignal.timeout(withinMs)])
-    // The member may be gone, the history cleared, or the wait expired: the next read shows it.
+    // On any failure (member down, history cleared, timeout), the next read finds the changes.
     const reply = await this.#client.ask({ ...wait, signal: ending }).catch(() => undefined)
     if (reply?.status !== 200) await pause(Math.min(ROUND_PAUSE_MS, untilMs - Date.now()), signal)
   }
 
-  /** Repeats a request for some seconds until a member answers. */
-  async #ask(ask: V2Ask): Promise<V2Reply> {
+  /** Retries a request for several seconds until a member responds. */
+  async #request(ask: V2Ask): Promise<V2Reply> {
     for (let round = 1; ; round += 1) {
       try {
         return await this.#client.ask(ask)
@@ -105,8 +105,8 @@ const refusalOf = ({ status, body }: V2Reply): Error =>
   new Error(`the source answered ${status}: ${body.slice(0, TEXT_MAX).trim()}`)
 
 /**
- * The escape that etcd writes for any byte that is not UTF-8; it writes a true U+FFFD as it is.
- * Such an escape becomes a lone surrogate here, so that the key can be reported.
+ * etcd writes this escape for each invalid UTF-8 byte, and a real U+FFFD unescaped. The escape is
+ * turned into a lone surrogate here, so that the key can be reported.
  */
 const LOST = '\\ufffd'
 const markLost = (text: string): string =>

@@ -12,11 +12,11 @@ export interface Pass {
   readonly written: number
   readonly deleted: number
   readonly emptyDirectories: number
-  /** Keys that are not as in the source, which shows them only in part. */
+  /** Keys that differ from the source, because the v2 API does not return invalid UTF-8. */
   readonly altered: readonly string[]
-  /** Keys of the source now. */
+  /** Number of keys in the source. */
   readonly keys: number
-  /** Index of the source that the target is like. */
+  /** The source index that the target now matches. */
   readonly index: number
 }
 
@@ -28,19 +28,21 @@ export interface MigrationParts {
   readonly progress: ProgressStream
 }
 
-/** Passes until nothing changes any more: a source that is written to all the time has no end. */
+/** Limit on passes, because a source under continuous writes never converges. */
 export const PASSES_MAX = 10
-/** While following: at most this often the tree is read, and at least that often, ms. */
+/** Minimum and maximum interval between reads of the tree with --follow. */
 const FOLLOW_INTERVAL_MS_MIN = 1000
 const FOLLOW_INTERVAL_MS_MAX = 30_000
-/** While following, the tree is read again when a key would expire within this time, ms. */
+/** With --follow, the tree is read again this long before the next key expires. */
 const EXPIRY_AHEAD_MS = 3000
 
-/** gRPC's code for a lease that has ended; a transaction of puts finds nothing else missing. */
+/** The gRPC status for an expired lease. Nothing else in these transactions can cause it. */
 const NOT_FOUND = 5
 const LEASE_ATTEMPTS_MAX = 5
 
-/** What is cut off each key. A file has no name left without its prefix. */
+/**
+ * The prefix to strip from each key. Throws if the prefix is a key, which would be left unnamed.
+ */
 export function cutOf({ options }: Pick<MigrationParts, 'options'>, root: V2Snapshot): string {
   const { prefix, strip } = options
   if (!strip || prefix === '/') return ''
@@ -49,13 +51,13 @@ export function cutOf({ options }: Pick<MigrationParts, 'options'>, root: V2Snap
 }
 
 /**
- * Makes the target like the source, pass by pass. A pass reads the whole tree, compares it with
- * what was copied, and writes the difference in transactions. So every pass ends in keys that the
- * source had at the index of the pass, whatever was interrupted before.
+ * Copies the source to the target in passes. A pass reads the whole tree, compares it with what was
+ * copied, and writes the difference in transactions. So after each pass the target matches the
+ * source at that pass's index, regardless of earlier interruptions.
  */
 export class Migration {
   readonly #parts: MigrationParts
-  /** Leases by the second at which they end, so that keys that expire together share one. */
+  /** Leases by expiry second, so that keys that expire together share one. */
   readonly #leases = new Map<number, Awaited<ReturnType<V3Target['grant']>>>()
   #nextDeadlineMs = Number.POSITIVE_INFINITY
 
@@ -63,9 +65,7 @@ export class Migration {
     this.#parts = parts
   }
 
-  /**
-   * Passes until one finds nothing to do, PASSES_MAX at most; gives the sums, and whether it did.
-   */
+  /** Runs passes until one finds no changes, at most PASSES_MAX, and returns the totals. */
   async run(): Promise<Pass & { readonly isCaughtUp: boolean }> {
     let written = 0
     let deleted = 0
@@ -79,7 +79,7 @@ export class Migration {
   }
 
   /**
-   * Passes whenever something changed, until `signal`; `onPass` gets those that changed something.
+   * Runs a pass after each change until `signal` is aborted. Calls `onPass` for passes that wrote.
    */
   async follow(from: Pass, signal: AbortSignal, onPass: (pass: Pass) => void): Promise<void> {
     let { index } = from
@@ -128,7 +128,7 @@ export class Migration {
     }
   }
 
-  /** A lease may end between its grant and its use: then a new one is granted. */
+  /** If a lease expires between its grant and its use, retries with a new one. */
   async #write(batch: readonly Change[]): Promise<void> {
     const { target, journal } = this.#parts
     journal.begin(batch)
@@ -160,7 +160,7 @@ export class Migration {
   }
 }
 
-/** The keys of a snapshot under the names that they get. */
+/** The keys of a snapshot under their v3 names. */
 export function flattened(parts: Pick<MigrationParts, 'options'>, snapshot: V2Snapshot): Flattened {
   const { root, readAtMs } = snapshot
   return flattenTree(root, { readAtMs, cut: cutOf(parts, snapshot) })

@@ -14,20 +14,20 @@ export interface MigrateOptions {
   readonly from: readonly string[]
   /** Client URLs of members that serve the v3 API. */
   readonly to: readonly string[]
-  /** Path in the v2 tree, without a slash at its end unless it is `/`. */
+  /** A path in the v2 tree, without a trailing slash unless it is `/`. */
   readonly prefix: string
   readonly strip: boolean
   readonly isDryRun: boolean
   readonly overwrites: boolean
   readonly follows: boolean
-  /** Commands for users and roles are wanted, and no keys. */
+  /** Print commands that create users and roles instead of copying keys. */
   readonly printsUsers: boolean
   readonly statePath: string | undefined
   readonly fromCredentials: Credentials
   readonly toCredentials: Credentials
 }
 
-/** Ends the command with a text: help, or what is wrong with the flags. */
+/** Exits with a message: the help, or a usage error. */
 export class UsageEnd extends Error {
   override readonly name = 'UsageEnd'
   readonly exitCode: number
@@ -105,7 +105,7 @@ function read(argv: readonly string[]): FlagValues {
   throw new UsageEnd(stdout + stderr, exitCode === 0 ? 0 : USAGE_EXIT_CODE)
 }
 
-/** Reads the words behind `migrate-v2`. Throws UsageEnd for help and for what cannot be obeyed. */
+/** Parses the arguments after `migrate-v2`. Throws a UsageExit for help and for usage errors. */
 export function parseMigrateOptions(argv: readonly string[]): MigrateOptions {
   const values = read(argv)
   const given = (name: string) => (values.isGiven(name) ? values.text(name) : undefined)

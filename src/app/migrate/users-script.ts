@@ -11,14 +11,14 @@ export interface V2Users {
   readonly users: readonly V2User[]
 }
 
-/** The role of callers without a user. The v3 API has none: such callers may do nothing. */
+/** The v2 role of unauthenticated clients. In v3, such clients have no access to keys. */
 const GUEST = 'guest'
 const ROOT = 'root'
 
-/** For a shell: nothing in single quotes means anything. */
+/** Quotes a string for a POSIX shell. */
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
-/** A command with names as they are: one that begins with a dash is no flag. */
+/** Builds a command line. Inserts `--` if a name starts with a dash. */
 function command(words: string, ...names: readonly string[]): string {
   const end = names.some((name) => name.startsWith('-')) ? '-- ' : ''
   return `etcdctl ${words} ${end}${names.map(quoted).join(' ')}`
@@ -31,21 +31,22 @@ function keyOf(path: string, cut: string): string | undefined {
   return `${cut}/`.startsWith(path) ? '/' : undefined
 }
 
-function* rightsOf({ role, permissions }: V2Role, cut: string): Generator<string> {
+function* grantCommands({ role, permissions }: V2Role, cut: string): Generator<string> {
   const { read, write } = permissions.kv
   const paths = new Set([...(read ?? []), ...(write ?? [])])
   for (const path of [...paths].sort()) {
-    const right = `${read?.includes(path) ? 'read' : ''}${write?.includes(path) ? 'write' : ''}`
+    const access = `${read?.includes(path) ? 'read' : ''}${write?.includes(path) ? 'write' : ''}`
     const isPrefix = path.endsWith('*')
     const key = keyOf(isPrefix ? path.slice(0, -1) : path, cut)
-    // JSON keeps it on one line: the rest of a name would be a command.
+    // JSON escapes newlines. Otherwise the rest of a name would escape the comment and be executed.
     const named = `${JSON.stringify(role)}: ${JSON.stringify(path)}`
     if (key === undefined) yield `# role ${named} is not copied`
-    else yield command(`role grant-permission${isPrefix ? ' --prefix=true' : ''}`, role, right, key)
+    else
+      yield command(`role grant-permission${isPrefix ? ' --prefix=true' : ''}`, role, access, key)
   }
 }
 
-/** One command a line; `cut` is what the migration leaves out of each key. */
+/** Yields one command per line. `cut` is the prefix that the migration strips from each key. */
 export function* usersScript({ roles, users }: V2Users, cut: string): Generator<string> {
   for (const role of roles) {
     if (role.role === ROOT) continue
@@ -55,7 +56,7 @@ export function* usersScript({ roles, users }: V2Users, cut: string): Generator<
       continue
     }
     yield command('role add', role.role)
-    yield* rightsOf(role, cut)
+    yield* grantCommands(role, cut)
   }
   for (const one of users) {
     yield command('user add', one.user)

@@ -1,43 +1,42 @@
-/** Pure: what of a v2 tree becomes v3 keys. */
+/** Pure conversion of a v2 tree to v3 keys. */
 import type { KeyNode } from '../../client/v2/v2-keys.js'
 
-/** One v3 key to be. */
+/** A key to write to v3. */
 export interface Item {
-  /** The key in v3. */
   readonly key: string
   readonly value: string
-  /** Rises with each change of the v2 key, a refreshed time to live included. */
+  /** Increases with each change of the v2 key, including a TTL refresh. */
   readonly index: number
-  /** When it expires, by this machine's clock, ms since 1970; `undefined` = never. */
+  /** Expiry time in Unix milliseconds by the local clock; undefined if it never expires. */
   readonly deadlineMs: number | undefined
 }
 
 export interface Flattened {
   /** By key, in the order of the tree. */
   readonly items: ReadonlyMap<string, Item>
-  /** Directories without keys: v3 has no form for them. */
+  /** Empty directories, which v3 cannot represent. */
   readonly emptyDirectories: readonly string[]
   /**
-   * Keys with bytes that are not UTF-8, in name or value. The v2 API does not show them, so they
+   * Keys with invalid UTF-8 in their name or value. The v2 API does not return those bytes, so they
    * are copied as U+FFFD.
    */
   readonly altered: readonly string[]
 }
 
 export interface FlattenOptions {
-  /** When the tree was read, ms since 1970 by this machine's clock. */
+  /** When the tree was read, in Unix milliseconds by the local clock. */
   readonly readAtMs: number
-  /** What is cut off the beginning of each key; '' = nothing. */
+  /** The prefix to strip from each key. May be empty. */
   readonly cut: string
 }
 
-/** Directories nest by path, whose length the server bounds; far beyond what is in use. */
+/** A recursion limit far above real use. The server's path length limit also bounds the depth. */
 const DEPTH_MAX = 2000
 
 /**
- * The files of a tree as v3 keys. A directory that expires takes what is in it along, so a key
- * expires with the first of its directories. The index of a key is the newest of its own and those
- * of directories with a time to live: their refresh changes the key's time too.
+ * Converts the keys of a tree to v3 keys. An expiring directory deletes its content, so a key
+ * expires with its earliest ancestor. A key's index is the highest of its own and those of its
+ * ancestors with a TTL, because refreshing them also changes the key's expiry.
  */
 export function flattenTree(root: KeyNode, options: FlattenOptions): Flattened {
   const items = new Map<string, Item>()

@@ -21,10 +21,10 @@ import type { Credentials } from './options.js'
 const CALL_TIMEOUT_MS = 15_000
 const ATTEMPTS_MAX = 40
 const ATTEMPT_PAUSE_MS = 500
-/** An answer of etcd is never larger: a transaction of puts answers with a few bytes each. */
+/** Ample for any response: a transaction of puts returns a few bytes per key. */
 const RECEIVE_BYTES_MAX = 16 * 1024 * 1024
 
-/** How often a batch is sent while other clients keep changing its keys. */
+/** Maximum attempts for a batch while other clients keep changing its keys. */
 const CONFLICTS_MAX = 100
 const WITHIN = { timeoutMs: CALL_TIMEOUT_MS } as const
 
@@ -38,7 +38,7 @@ const RETRIED: ReadonlySet<number> = new Set([
 
 type Lease = LeaseGrantResponse['ID']
 
-/** Writes v3 keys through any of some members. */
+/** Writes v3 keys to any of the given members. */
 export class V3Target {
   readonly #client: EtcdClient
   /** The revision of the target in its latest response. */
@@ -55,7 +55,7 @@ export class V3Target {
     })
   }
 
-  /** Gives the id of the cluster, in hex, and its count of keys below a prefix. */
+  /** Returns the cluster id in hexadecimal and the number of keys under a prefix. */
   async open(prefix: string): Promise<{ readonly clusterId: string; readonly keys: number }> {
     const request = { ...boundsOf({ prefix }), countOnly: true }
     const { header, count } = await retried(() => this.#client.call(METHODS.range, request, WITHIN))

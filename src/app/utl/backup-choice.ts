@@ -14,18 +14,18 @@ async function entriesOf(
     const { entries } = decodeLogFile(content, { name, cluster: undefined })
     return new Map(entries.map(({ entry }) => [entry.index, entry]))
   } catch (error) {
-    // A file that cannot be read proves nothing here. A restore that needs it reports it.
+    // A corrupt file proves nothing here. If the restore needs it, the restore reports it.
     if (error instanceof DamagedBackup) return new Map()
     throw error
   }
 }
 
 /**
- * Whether two members archived the same entries, as members of one cluster do. Ids of members and
- * clusters do not show it: they follow from names and URLs. Each request in the log has a unique
- * id, so one that is in both archives is proof. False also when no entry is in both.
+ * Whether two timelines archived the same entries, as members of one cluster do. Member and cluster
+ * ids cannot prove that, because they are derived from names and URLs. Each request has a unique
+ * id, so an entry in both archives is proof. False if the archives do not overlap.
  */
-async function haveOneLog(target: BackupTarget, one: Line, other: Line): Promise<boolean> {
+async function shareEntries(target: BackupTarget, one: Line, other: Line): Promise<boolean> {
   for (const ours of one.logs.toReversed()) {
     const theirs = other.logs.findLast((log) => log.first <= ours.last && log.last >= ours.first)
     if (theirs === undefined) continue
@@ -42,18 +42,20 @@ async function haveOneLog(target: BackupTarget, one: Line, other: Line): Promise
   return false
 }
 
-/** `location` with the common beginning of some files behind it. */
+/** Appends the file name prefix of a member or chain to `location`. */
 function pathOf(location: string, shared: SharedName): string {
   const [address = '', query] = location.startsWith('s3://') ? location.split('?', 2) : [location]
   const path = `${address.replace(/\/+$/, '')}/${sharedName(shared)}`
   return query === undefined ? path : `${path}?${query}`
 }
 
-/** What to name in place of `location`, one a line, the newest first. */
-function choicesAmong(lines: readonly Line[], location: string): string {
-  const newest = lines.flatMap(({ member, chain, places }) => {
+/** Lists the paths that select each timeline, one per line, newest first. */
+function choicesAmong(timelines: readonly Line[], location: string): string {
+  const newest = timelines.flatMap(({ member, chain, places }) => {
     const last = places.at(-1)
-    const isAlone = lines.every((line) => line.chain === chain || line.member !== member)
+    const isAlone = timelines.every(
+      (timeline) => timeline.chain === chain || timeline.member !== member,
+    )
     return last === undefined
       ? []
       : [{ last, shared: { member, chain: isAlone ? undefined : chain } }]
@@ -68,9 +70,9 @@ function choicesAmong(lines: readonly Line[], location: string): string {
 }
 
 /**
- * The histories in these files that are of one cluster: one for each member that saved them. Throws
- * when there may be several clusters, or a cluster went on in two ways: what was restored could be
- * the state of another one. The error lists what can be named in place of `location`.
+ * The timelines in these files, one per member, if they all belong to one cluster. Throws if they
+ * may be from several clusters or the history has forked, because a restore could then pick the
+ * wrong state. The error lists the paths to use instead of `location`.
  */
 export async function chooseLines(
   target: BackupTarget,
@@ -83,22 +85,22 @@ export async function chooseLines(
     const content = await readSummed(target.read(name), name)
     seen.set(name, (JSON.parse(content.toString()) as { readonly seen: Seen }).seen)
   }
-  const lines = linesAmong(files, seen, only)
+  const timelines = linesAmong(files, seen, only)
   const clusters: Line[][] = []
-  for (const line of lines) {
+  for (const timeline of timelines) {
     let own: Line[] | undefined
     for (const cluster of clusters) {
       for (const other of cluster) {
-        if (own === undefined && (await haveOneLog(target, line, other))) own = cluster
+        if (own === undefined && (await shareEntries(target, timeline, other))) own = cluster
       }
     }
-    if (own === undefined) clusters.push([line])
-    else own.push(line)
+    if (own === undefined) clusters.push([timeline])
+    else own.push(timeline)
   }
-  if (clusters.length < 2) return lines
+  if (clusters.length < 2) return timelines
   const isOne = [
-    new Set(lines.map(({ root }) => root)),
-    new Set(lines.map(({ member }) => member)),
+    new Set(timelines.map(({ root }) => root)),
+    new Set(timelines.map(({ member }) => member)),
   ].some(({ size }) => size === 1)
   const problem = isOne
     ? 'a forked timeline, as caused by copying or rolling back a data directory'

@@ -33,11 +33,11 @@ export interface BackupOptions {
   readonly walDir: string
   readonly backupDir: string
   readonly backupWalDir: string
-  /** Without it only what the v2 API knows is kept. */
+  /** Without it, only v2 data is kept. */
   readonly withV3: boolean
 }
 
-/** The flags of `etcdutl backup`, which etcdctl of the v2 API has too. */
+/** Reads the flags of `etcdutl backup`, which the v2 `etcdctl backup` shares. */
 export function backupOptionsOf(values: FlagValues): BackupOptions {
   const [dataDir, backupDir] = [values.text('data-dir'), values.text('backup-dir')]
   return {
@@ -49,7 +49,7 @@ export function backupOptionsOf(values: FlagValues): BackupOptions {
   }
 }
 
-/** The only member that a backup names. It never runs: `--force-new-cluster` replaces it. */
+/** The only member listed in a backup. It never runs: `--force-new-cluster` replaces it. */
 function placeholder(): ClusterMember {
   return {
     id: memberId(randomBytes(8).readBigUInt64BE()),
@@ -79,7 +79,7 @@ function translateSnapshot(snapshot: Snapshot, member: ClusterMember): Snapshot 
   }
 }
 
-/** Why an entry is left out, as the log line says it; undefined for one that stays. */
+/** The log message for an entry that is dropped; undefined if the entry is kept. */
 function reasonToDrop(entry: Entry, withV3: boolean): string | undefined {
   if (entry.type !== 'EntryNormal') return 'ignoring EntryConfChange raft entry'
   const opened = openEntry(entry.data)
@@ -92,7 +92,7 @@ function reasonToDrop(entry: Entry, withV3: boolean): string | undefined {
   return withV3 ? undefined : 'ignoring v3 raft entry'
 }
 
-/** Entries keep their indexes: one that is left out becomes an empty entry. */
+/** A dropped entry becomes an empty entry, so that indexes are preserved. */
 function translateEntries(entries: readonly Entry[], withV3: boolean, log: Log): readonly Entry[] {
   return entries.map((entry) => {
     const reason = reasonToDrop(entry, withV3)
@@ -112,30 +112,30 @@ function storeChanges(member: ClusterMember): Map<string, BucketChange> {
   ])
 }
 
-/** Makes room for the backup's folder `member`; one that is empty may be there already. */
-function makeRoom(backupDir: string): void {
+/** Removes empty `member` directories from the output directory. Throws if one has content. */
+function clearOutput(backupDir: string): void {
   removeHalfMade(backupDir)
-  for (const folder of [snapPath(backupDir), walPath(backupDir), join(backupDir, 'member')]) {
-    if (nodeDisk.stat(folder) === undefined) continue
-    if (readdirSync(folder).length > 0) {
-      throw new CommandFailure(`backup-dir ${JSON.stringify(folder)} is not empty`)
+  for (const directory of [snapPath(backupDir), walPath(backupDir), join(backupDir, 'member')]) {
+    if (nodeDisk.stat(directory) === undefined) continue
+    if (readdirSync(directory).length > 0) {
+      throw new CommandFailure(`backup-dir ${JSON.stringify(directory)} is not empty`)
     }
-    rmdirSync(folder)
+    rmdirSync(directory)
   }
 }
 
 /**
- * The index up to which the log counts as committed when the store is not opened. Members of this
- * project write the commit index with the next entries only, so all entries count: the last ones
- * may have been acknowledged.
+ * The index up to which the WAL counts as committed when the backend is not opened. Members of this
+ * project write the commit index only with later entries, so all entries count: the last ones may
+ * have been acknowledged.
  */
 const committedWithoutStore = (dataDir: string): number =>
   hasOwnStore(dataDir) ? Number.MAX_SAFE_INTEGER : 0
 
 /**
- * Copies a member's data into a directory that `etcd --force-new-cluster` starts from. The store
- * of a member of this project goes over in etcd's format. v2 keys are in log and snapshots: without
- * v3 the member may run.
+ * Copies a member's data to a directory for `etcd --force-new-cluster`. A LevelDB backend is
+ * converted to etcd's format. v2 keys are in the WAL and snapshots, so the member may keep running
+ * if v3 data is not included.
  */
 export async function backUp(options: BackupOptions, access: StoreAccess): Promise<void> {
   const { dataDir, backupDir, backupWalDir, withV3 } = options
@@ -161,9 +161,9 @@ export async function backUp(options: BackupOptions, access: StoreAccess): Promi
       ]
       changes.set('meta', { puts })
     }
-    makeRoom(backupDir)
-    const place = { dataDir: backupDir, walDir: backupWalDir, log }
-    await writeDataDirectory(place, changedBuckets(kept, changes), () => ({
+    clearOutput(backupDir)
+    const paths = { dataDir: backupDir, walDir: backupWalDir, log }
+    await writeDataDirectory(paths, changedBuckets(kept, changes), () => ({
       metadata: read.metadata,
       entries: translateEntries(read.entries, withV3, log),
       hardState,

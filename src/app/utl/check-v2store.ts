@@ -18,17 +18,17 @@ function isCustom(entry: Entry): boolean {
   return opened.kind === 'v2' && clusterRequestOf(opened.request) === undefined
 }
 
-/** Throws when there is anything of the v2 API beside what the cluster keeps there itself. */
-export function checkV2Content(place: {
+/** Throws if the v2 store or the WAL has v2 content other than cluster metadata. */
+export function checkV2Content(paths: {
   readonly snapDir: string
   readonly walDir: string
   readonly log: Log
 }): void {
-  if (nodeDisk.stat(place.walDir) === undefined) {
-    throw goFailure('open', place.walDir, { code: 'ENOENT' })
+  if (nodeDisk.stat(paths.walDir) === undefined) {
+    throw goFailure('open', paths.walDir, { code: 'ENOENT' })
   }
-  if (!nodeDisk.list(place.walDir).some((name) => name.endsWith('.wal'))) return
-  const { snapshot, entries } = readMemberLog(place)
+  if (!nodeDisk.list(paths.walDir).some((name) => name.endsWith('.wal'))) return
+  const { snapshot, entries } = readMemberLog(paths)
   const tree = new V2Store()
   if (snapshot !== undefined) {
     const recovered = tree.recover(snapshot.data)

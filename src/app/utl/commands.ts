@@ -17,7 +17,7 @@ const requiredDir = (help: string): Flag => text('data-dir', help, { isRequired:
 
 const DEFAULT_CLUSTER = 'default=http://localhost:2380'
 const DEFAULT_PEER_URL = 'http://localhost:2380'
-/** etcd's default. This project maps no file: the flag changes nothing. */
+/** etcd's default. This project does not memory-map the backend, so the flag has no effect. */
 const MEMORY_MAP_BYTES = '10737418240'
 
 const restoreFlags: readonly Flag[] = [
@@ -245,7 +245,7 @@ const rescue: Command<Run> = {
 
 const FORMATS_HELP = 'set the output format (fields, json, protobuf, simple, table)'
 
-/** The program: etcd's own commands of 3.5 and later, and what only this project has. */
+/** The command tree: the commands of etcdutl 3.5 and later, plus this project's own. */
 export const etcdutl: Command<Run> = {
   use: 'etcdutl',
   short: 'An administrative command line tool for etcd3.',

@@ -12,7 +12,7 @@ import type { Run } from './tools.js'
 const values = {
   'write-out': FORMS,
   'etcd-version': ETCD_VERSIONS,
-  // The first that can be migrated is 3.5.
+  // 3.5 is the lowest migration target.
   'target-version': ETCD_VERSIONS.slice(1),
 }
 

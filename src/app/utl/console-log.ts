@@ -11,11 +11,16 @@ export function localTime(now: Date): string {
   return `${local}${minutes < 0 ? '-' : '+'}${two(away / 60)}:${two(away % 60)}`
 }
 
-/** The log of etcd's offline tools: columns with tabs between them, fields as JSON. */
+/** A logger in the format of etcd's offline tools: tab-separated columns, with fields as JSON. */
 export function consoleLog(write: (text: string) => void): Log {
   const line = (level: string, message: string, fields: LogFields = {}): void => {
-    const place = takeCallSite()
-    const columns = [localTime(new Date()), level, ...(place === undefined ? [] : [place]), message]
+    const callSite = takeCallSite()
+    const columns = [
+      localTime(new Date()),
+      level,
+      ...(callSite === undefined ? [] : [callSite]),
+      message,
+    ]
     const pairs = Object.entries(fields).map(
       ([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`,
     )
@@ -25,7 +30,7 @@ export function consoleLog(write: (text: string) => void): Log {
   return {
     isDebugEnabled: false,
     debug: () => {
-      // etcd's tools do not print it either.
+      // etcd's tools do not print debug lines either.
     },
     info: (message, fields) => line('info', message, fields),
     warn: (message, fields) => line('warn', message, fields),

@@ -20,7 +20,7 @@ import { databasePath, hasOwnStore, openDatabase, openOwnStore, snapPath } from 
 import { type BucketChange, changedBuckets } from './stored-rows.js'
 import { writeDatabase } from './write-files.js'
 
-/** Frees the disk space of deleted rows. The member must not run. */
+/** Frees the disk space of deleted rows. The member must be stopped. */
 export async function defragment(dataDir: string, access: StoreAccess): Promise<void> {
   const { log } = access
   const isOwn = hasOwnStore(dataDir)
@@ -49,8 +49,8 @@ async function compactOwn(dataDir: string, log: Log): Promise<void> {
 }
 
 /**
- * Writes etcd's database file anew beside itself, with these changes, and puts the new one in its
- * place. A crash leaves one of the two.
+ * Rewrites a bbolt file with these changes to a temporary file, then renames it into place. A crash
+ * leaves either the old or the new file.
  */
 export async function rewriteDatabase(
   dataDir: string,

@@ -9,24 +9,24 @@ import { etcdutl } from './commands.js'
 import { consoleLog } from './console-log.js'
 import type { Run, Terminal } from './tools.js'
 
-/** `etcdutl` with the words behind its name; gives the exit code. */
+/** Runs an `etcdutl` command line and returns its exit code. */
 export async function runUtl(
   words: readonly string[],
   terminal: Terminal = new ProcessConsole(),
 ): Promise<number> {
   const asked = parseCommandLine(withHelp(etcdutl), words)
-  const { deprecated, use } = commandAt(asked.place)
+  const { deprecated, use } = commandAt(asked.commandPath)
   if (deprecated !== undefined) {
     terminal.err(`Command "${use.split(' ', 1)[0]}" is deprecated, ${deprecated}\n`)
   }
   switch (asked.kind) {
     case 'help':
-      terminal.out(usageText(asked.place))
+      terminal.out(usageText(asked.commandPath))
       return EXIT.ok
     case 'unknown-topic':
       terminal.err(`Unknown help topic [${asked.topic.map((word) => `\`${word}\``).join(' ')}]\n`)
-      // etcd's library adds the flag only to the command that runs.
-      terminal.err(usageText(asked.place).replace(/^ {2}-h, --help .*\n/m, ''))
+      // cobra adds --help only to the command that runs.
+      terminal.err(usageText(asked.commandPath).replace(/^ {2}-h, --help .*\n/m, ''))
       return EXIT.ok
     case 'unknown-command':
       terminal.err(`${mistakeText(asked)}Error: ${asked.message}\n`)
@@ -51,9 +51,9 @@ export async function runUtl(
 
 /** Reports wrong arguments with the usage of the command, as etcd's tool does. */
 function explain(
-  { place, message }: { readonly place: Place<Run>; readonly message: string },
+  { commandPath, message }: { readonly commandPath: Place<Run>; readonly message: string },
   terminal: Terminal,
 ): number {
-  terminal.err(`Error: ${message}\n${usageText(place)}\nError: ${message}\n`)
+  terminal.err(`Error: ${message}\n${usageText(commandPath)}\nError: ${message}\n`)
   return EXIT.error
 }

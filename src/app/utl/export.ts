@@ -46,13 +46,13 @@ export interface Exported {
   readonly rows: number
 }
 
-function assertFree(folder: string): void {
-  if (!existsSync(folder)) return
-  if (nodeDisk.stat(folder)?.kind === 'directory' && readdirSync(folder).length === 0) return
-  throw new CommandFailure(`${JSON.stringify(folder)} exists and is not an empty directory`)
+function assertFree(directory: string): void {
+  if (!existsSync(directory)) return
+  if (nodeDisk.stat(directory)?.kind === 'directory' && readdirSync(directory).length === 0) return
+  throw new CommandFailure(`${JSON.stringify(directory)} exists and is not an empty directory`)
 }
 
-/** Changes for the store of an etcd of version `own`, which refuses later cluster versions. */
+/** Backend changes for etcd version `own`, which rejects higher cluster versions. */
 async function changesFor(
   store: StoredRows,
   own: Version,
@@ -70,9 +70,9 @@ async function changesFor(
 }
 
 /**
- * Writes a data directory that etcd starts from, out of one of this project: the same member of
- * the same cluster, with its log, keys, revisions, leases, users and v2 keys. The original stays as
- * it is. The member must not run, and only one of the two directories may go on.
+ * Converts a data directory of this project to etcd's format. The result is the same member of the
+ * same cluster, with its WAL, keys, revisions, leases, users and v2 keys. The source is not
+ * modified. The member must be stopped, and only one of the two directories may be used afterwards.
  */
 export async function exportDirectory(options: ExportOptions, log: Log): Promise<Exported> {
   const { dataDir, walDir, to, version } = options
@@ -96,8 +96,8 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
     const changes = await changesFor(store, own)
     const lowered = new LoweredLog(own)
     const { snapshot } = read
-    const place = { dataDir: to, walDir: options.toWalDir, log }
-    await writeDataDirectory(place, changedBuckets(store, changes), () => ({
+    const paths = { dataDir: to, walDir: options.toWalDir, log }
+    await writeDataDirectory(paths, changedBuckets(store, changes), () => ({
       metadata: read.metadata,
       hardState: provenState(read, applied),
       entries: read.entries.map((entry) => lowered.entry(entry)),

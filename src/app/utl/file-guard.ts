@@ -3,19 +3,19 @@ import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { CommandFailure } from '../command-line/command-failure.js'
 
-/** Exit code of `flock`, of util-linux and of BusyBox, when another program has the lock. */
+/** Exit code of `flock` (util-linux and BusyBox) when another process holds the lock. */
 const HELD_STATUS = 1
 const RETRY_MS = 250
-/** After this time a message says what this waits for. */
+/** After this time, a message explains the wait. */
 const SILENT_MS = 1000
-const CURE = 'Stop that etcd first, or work with a snapshot of it.'
-/** As etcd's tool has it. */
+const HINT = 'Stop that etcd first, or work with a snapshot of it.'
+/** The default of etcd's etcdutl. */
 const LOCK_TIMEOUT_MS = 10_000
 
 /** What commands need to open the files of a member. */
 export interface StoreAccess {
   readonly log: Log
-  /** How long to wait for an etcd that has locked its file; 0 = for ever. Default: 10 s. */
+  /** How long to wait for etcd's file lock; 0 waits forever. Default: 10 s. */
   readonly lockTimeoutMs?: number
 }
 
@@ -26,9 +26,9 @@ export interface DatabaseLock {
 }
 
 /**
- * Takes etcd's lock of a database file, and waits for a running etcd that has it. It is held until
- * the descriptor is closed. Where the machine has no `flock`, there is no lock to be had, and the
- * caller goes on: the user said that the file is not in use.
+ * Takes etcd's lock on a bbolt file, waiting if a running etcd holds it. The lock lasts until the
+ * descriptor is closed. Without the `flock` program, it returns without locking and relies on the
+ * user to have stopped etcd.
  */
 export async function lockDatabase(
   descriptor: number,
@@ -43,11 +43,11 @@ export async function lockDatabase(
     if (status !== HELD_STATUS) return
     if (timeoutMs > 0 && waitedMs >= timeoutMs) {
       throw new CommandFailure(
-        `failed to open database ${shown}: timeout: a running etcd has locked it. ${CURE}`,
+        `failed to open database ${shown}: timeout: a running etcd has locked it. ${HINT}`,
       )
     }
     if (waitedMs === SILENT_MS) {
-      process.stderr.write(`waiting for etcd to close and release its lock on ${shown}. ${CURE}\n`)
+      process.stderr.write(`waiting for etcd to close and release its lock on ${shown}. ${HINT}\n`)
     }
     await sleep(RETRY_MS)
   }

@@ -1,4 +1,4 @@
-/** The report of `inspect` as one page that loads and runs nothing. */
+/** Renders the `inspect` report as a self-contained HTML page without scripts. */
 import { factsOf, type Growth, growthSection, type Section, sectionsOf } from './inspect-report.js'
 import type { StoreUse } from './usage.js'
 
@@ -9,10 +9,10 @@ const ENTITIES: Readonly<Record<string, string>> = {
   '"': '&quot;',
   "'": '&#39;',
 }
-/** Keys are users' text and may contain HTML. */
+/** Keys are user data and may contain HTML. */
 const escaped = (text: string): string => text.replace(/[&<>"']/g, (one) => ENTITIES[one] ?? '')
 
-/** Nothing is loaded, and no script runs. */
+/** The Content Security Policy forbids scripts and external resources. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'"
 
 const STYLE = `
@@ -44,7 +44,7 @@ function sectionHtml({ title, columns, rows, weights }: Section): string {
 }
 
 export interface PageOptions {
-  /** Of the store: a path. */
+  /** The name of the inspected file or directory. */
   readonly name: string
   readonly top: number
   readonly growth: readonly Growth[] | undefined

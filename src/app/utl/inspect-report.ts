@@ -2,10 +2,10 @@ import { humanSize } from '../../base/human-size.js'
 import { tableText } from '../command-line/table.js'
 import type { KeyUse, PrefixUse, StoreUse } from './usage.js'
 
-/** Longer names are cut: they would make the table too wide. */
+/** Longer names are truncated to keep the table narrow. */
 const NAME_MAX = 60
 
-/** A key as one line of text, whatever bytes are in it. */
+/** Escapes and truncates a key, so that it fits on one line. */
 function shown(name: string): string {
   const plain = JSON.stringify(name).slice(1, -1).replaceAll('\\"', '"')
   return plain.length <= NAME_MAX ? plain : `${plain.slice(0, NAME_MAX - 1)}…`
@@ -14,12 +14,12 @@ function shown(name: string): string {
 const share = (part: number, whole: number): string =>
   `${whole === 0 ? 0 : Math.round((part / whole) * 100)}%`
 
-/** A table of the report. Those without rows are left out. */
+/** A table of the report. Empty tables are omitted. */
 export interface Section {
   readonly title: string
   readonly columns: readonly string[]
   readonly rows: readonly (readonly string[])[]
-  /** How long the bar of each row is in a chart, in any unit. */
+  /** The relative length of each row's bar in the HTML chart. */
   readonly weights: readonly number[]
 }
 
@@ -98,7 +98,7 @@ export function sectionsOf(use: StoreUse, top: number): readonly Section[] {
   ]
 }
 
-/** What a store holds, as tables for people. */
+/** The report as text tables. */
 export const usageText = (use: StoreUse, top: number): string =>
   factsOf(use)
     .map(([name, text]) => `${`${name}:`.padEnd(18)}${text}\n`)

@@ -1,14 +1,14 @@
-/** Where Kubernetes keeps its objects, unless its servers have another `--etcd-prefix`. */
+/** The default `--etcd-prefix` of the Kubernetes API server. */
 const ROOT = '/registry/'
 
 export interface KubernetesPlace {
   /** `pods`, `services/specs`, or with a group: `monitoring.coreos.com/prometheuses`. */
   readonly resource: string
-  /** Undefined for what is in none, such as nodes. */
+  /** Undefined for cluster-scoped objects, such as nodes. */
   readonly namespace: string | undefined
 }
 
-/** What an object is, by its key; undefined = the key is none of Kubernetes. */
+/** Extracts resource and namespace from a key. Returns undefined if it is not a Kubernetes key. */
 export function kubernetesPlace(key: string): KubernetesPlace | undefined {
   if (!key.startsWith(ROOT)) return undefined
   const parts = key.slice(ROOT.length).split('/')

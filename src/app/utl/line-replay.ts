@@ -9,17 +9,17 @@ import { CommandFailure } from '../command-line/command-failure.js'
 import { progressLine } from '../ctl/progress-line.js'
 import type { ReplayedStore } from './replayed-store.js'
 
-/** Smaller steps of a clock are ordinary corrections, ms. */
+/** Smaller clock steps count as routine corrections. */
 const TOLERATED_MS = 1000
 
-/** The state that a restore aims at; without both, the newest one. */
+/** The target of a restore. With neither field set, the latest state. */
 export interface Goal {
   /** 0 = none. */
   readonly toRevision: number
   readonly toTimeMs?: number | undefined
 }
 
-/** When something was saved: by the clock of then, and by that clock as it was set since. */
+/** The range of times for a record: its recorded time, and that time after later clock steps. */
 export interface Readings {
   readonly earliestMs: number
   readonly latestMs: number
@@ -33,11 +33,11 @@ export function readingsOf(
   return { earliestMs: Math.min(timeMs, correctedMs), latestMs: Math.max(timeMs, correctedMs) }
 }
 
-/** How far the log was applied, and why it ended there. */
+/** How far the WAL archive was replayed, and why the replay stopped. */
 export interface Reached {
   readonly isAtGoal: boolean
   readonly lastTimeMs: number | undefined
-  /** When the first entry was applied that is left out. */
+  /** When the first excluded entry was originally applied. */
   readonly nextTimeMs?: number
   readonly problem: string | undefined
 }
@@ -49,16 +49,16 @@ interface TimedEntry extends ArchivedEntry {
 const missing = (first: number, last: number, before: string): string =>
   `entries ${first} to ${last} are missing before ${before}`
 
-/** The entries of a line behind one of them, in order. Throws where they are damaged or missing. */
-async function* entriesBehind(
+/** The entries of a timeline after an index, in order. Throws at corrupt or missing entries. */
+async function* entriesAfter(
   target: BackupTarget,
   line: Line,
-  behind: number,
+  after: number,
 ): AsyncGenerator<TimedEntry> {
   const progress = progressLine('reading the WAL archive', String)
   try {
-    yield* entriesOf(target, line, behind, (index) => {
-      progress.show(index - behind, (line.logs.at(-1)?.last ?? index) - behind)
+    yield* entriesOf(target, line, after, (index) => {
+      progress.show(index - after, (line.logs.at(-1)?.last ?? index) - after)
     })
   } finally {
     progress.end()
@@ -68,10 +68,10 @@ async function* entriesBehind(
 async function* entriesOf(
   target: BackupTarget,
   line: Line,
-  behind: number,
+  after: number,
   onEntry: (index: number) => void,
 ): AsyncGenerator<TimedEntry> {
-  let index = behind
+  let index = after
   let cluster: ClusterId | undefined
   for (const { name, first, last, to, setMs } of line.logs) {
     if (Math.min(last, to) <= index) continue
@@ -85,20 +85,20 @@ async function* entriesOf(
       onEntry(index)
     }
   }
-  // Some of what is missing may have come before the goal.
+  // A later backup shows that entries are missing, and some may precede the target.
   const next = line.places.find((place) => place.index > index)
   if (next === undefined) return
   throw new Error(missing(index + 1, next.index, storeName(next.member, next.timeMs)))
 }
 
-/** The last entry that may have come before a time, though what is in front of it came later. */
+/** The last entry that may predate `toTimeMs` although an earlier entry has a later timestamp. */
 async function lastBefore(
   target: BackupTarget,
   line: Line,
-  from: { readonly behind: number; readonly latestMs: number; readonly toTimeMs: number },
+  from: { readonly after: number; readonly latestMs: number; readonly toTimeMs: number },
 ): Promise<number | undefined> {
   let found: number | undefined
-  for await (const { entry, readings } of entriesBehind(target, line, from.behind)) {
+  for await (const { entry, readings } of entriesAfter(target, line, from.after)) {
     const { earliestMs } = readings
     const isBefore = earliestMs <= from.toTimeMs
     if (isBefore && from.latestMs - earliestMs > TOLERATED_MS) found = entry.index
@@ -109,11 +109,11 @@ async function lastBefore(
 export interface ReplayBase {
   readonly target: BackupTarget
   readonly line: Line
-  /** The store that the log goes on from. */
+  /** The backup that the replay starts from. */
   readonly place: PlaceName
 }
 
-/** Applies the log up to the goal, or as far as it is whole. */
+/** Replays the WAL archive up to the target, or up to the first gap or corruption. */
 export async function replay(
   store: ReplayedStore,
   { target, line, place }: ReplayBase,
@@ -123,7 +123,7 @@ export async function replay(
   const isAtRevision = (): boolean => toRevision > 0 && store.revision >= toRevision
   const done = (): Reached => ({ isAtGoal: true, lastTimeMs, problem: undefined })
   if (isAtRevision()) return done()
-  const entries = entriesBehind(target, line, place.index)
+  const entries = entriesAfter(target, line, place.index)
   try {
     return await follow()
   } finally {
@@ -141,11 +141,11 @@ export async function replay(
       if (next.done === true) break
       const { entry, readings, timeMs } = next.value
       if (toTimeMs !== undefined && readings.latestMs > toTimeMs) {
-        const from = { behind: entry.index - 1, latestMs: readings.latestMs, toTimeMs }
+        const from = { after: entry.index - 1, latestMs: readings.latestMs, toTimeMs }
         const last = await lastBefore(target, line, from)
         if (last === undefined) return { ...done(), nextTimeMs: timeMs }
         const first = `revision ${store.revision}`
-        const rest = { behind: from.behind, last }
+        const rest = { after: from.after, last }
         throw ambiguous(toTimeMs, first, await revisionAt(store, { target, line }, rest))
       }
       await store.apply(entry)
@@ -157,8 +157,8 @@ export async function replay(
 }
 
 /**
- * Refuses a time that may be before the oldest store, or behind it: which one depends on the clock
- * that it was read from.
+ * Rejects a target time that is before or after the oldest backup, depending on which clock setting
+ * it refers to.
  */
 export async function refuseUnsure(
   store: ReplayedStore,
@@ -166,20 +166,20 @@ export async function refuseUnsure(
   toTimeMs: number,
 ): Promise<never> {
   const { latestMs } = readingsOf(place, line)
-  const from = { behind: place.index, latestMs, toTimeMs }
+  const from = { after: place.index, latestMs, toTimeMs }
   const last = (await lastBefore(target, line, from)) ?? place.index
   const first = `one that is no longer in any backup (the oldest has revision ${place.revision})`
-  const rest = { behind: place.index, last }
+  const rest = { after: place.index, last }
   throw ambiguous(toTimeMs, first, await revisionAt(store, { target, line }, rest))
 }
 
-/** Applies the log up to an entry; gives the revision that is reached. */
+/** Replays the WAL archive up to entry `last` and returns the resulting revision. */
 async function revisionAt(
   store: ReplayedStore,
   { target, line }: Omit<ReplayBase, 'place'>,
-  { behind, last }: { readonly behind: number; readonly last: number },
+  { after, last }: { readonly after: number; readonly last: number },
 ): Promise<number> {
-  for await (const { entry } of entriesBehind(target, line, behind)) {
+  for await (const { entry } of entriesAfter(target, line, after)) {
     if (entry.index > last) break
     await store.apply(entry)
   }

@@ -1,7 +1,7 @@
 /** A JavaScript `Set` has at most 2^24 members, which a large store can exceed. */
 const SETS = 64
 
-/** Counts the keys that exist after all rows of a store were read. Keeps each in memory. */
+/** Counts the keys that are live after all rows of a backend are read. Keeps them all in memory. */
 export class LivingKeys {
   readonly #sets = Array.from({ length: SETS }, () => new Set<string>())
 
@@ -17,7 +17,7 @@ export class LivingKeys {
     return this.#sets.reduce((sum, { size }) => sum + size, 0)
   }
 
-  /** By the last character, in which keys differ most. */
+  /** Shards by the last character, which varies most between keys. */
   #setOf(key: string): Set<string> | undefined {
     return this.#sets[(key.length === 0 ? 0 : key.charCodeAt(key.length - 1)) % SETS]
   }

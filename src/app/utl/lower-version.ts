@@ -13,21 +13,23 @@ import type { Entry, Snapshot } from '../../wire/raftpb.js'
 import { V2Request } from '../../wire/v2-request.js'
 
 /**
- * The last version that cannot read v3 requests about the cluster itself, such as its version. For
- * it they become v2 requests.
+ * The last version that cannot read cluster-level v3 requests, such as a cluster version update.
+ * For that version, they are converted to v2 requests.
  */
 const LAST_WITHOUT_V3_ENTRIES: Version = { major: 3, minor: 4, patch: 0, preRelease: '' }
 
-/** The version in a snapshot's v2 tree. Quotes in users' values are escaped: none looks like it. */
+/**
+ * Matches the version in a snapshot's v2 store. User values cannot match: their quotes are escaped.
+ */
 const STORED_VERSION = /("Path":"\/0\/version",[^{}]*?"Value":")([^"]*)"/
 
 const put = (path: string, value: string): Uint8Array =>
   V2Request.encode(V2Request.create({ Method: 'PUT', Path: path, Val: value }))
 
 /**
- * Lowers the cluster's version in a log and its snapshot, since etcd does not start when that is
- * later than its own. The first leader raises it again as soon as all members support more. An
- * entry that changes the v2 tree is replaced by one that does too: v2 indexes count these changes.
+ * Lowers the cluster version in WAL entries and snapshots, because etcd does not start if it is
+ * higher than its own. The first leader raises it again once all members support more. An entry
+ * that changes the v2 store is replaced by one that also does, because v2 indexes count changes.
  */
 export class LoweredLog {
   readonly #version: Version
@@ -57,7 +59,7 @@ export class LoweredLog {
     return version !== undefined && compareVersions(version, this.#version) > 0
   }
 
-  /** What replaces the entry's content; undefined when it can stay. */
+  /** The replacement data for an entry; undefined to keep it. */
   #contentFor(opened: EntryRequest): Uint8Array | undefined {
     if (opened.kind === 'v2') {
       const asked = clusterRequestOf(opened.request)
@@ -80,7 +82,7 @@ export class LoweredLog {
         return put(memberAttributesPath(memberID), encodeAttributes({ name, clientUrls }))
       }
       case 'downgradeInfoSet':
-        // etcd does not start while the cluster is downgraded to another version than its own.
+        // etcd does not start during a downgrade to a version other than its own.
         return takesV3 && !this.#isLater(opened.request.ver) ? undefined : new Uint8Array(0)
       default:
         return undefined

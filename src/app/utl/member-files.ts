@@ -12,7 +12,7 @@ import { WalError } from '../../store/wal/wal-error.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { CommandFailure } from '../command-line/command-failure.js'
 
-/** What a member's log holds from its newest snapshot on. */
+/** The content of a member's WAL from its newest snapshot on. */
 export interface ReadLog {
   readonly metadata: Uint8Array
   readonly hardState: HardState
@@ -30,16 +30,16 @@ export class MissingSnapshot extends CommandFailure {
   }
 }
 
-/** Reads log and snapshot without changing anything; a torn end is left out. */
-export function readMemberLog(place: {
+/** Reads the WAL and snapshot without modifying them. A torn tail is ignored. */
+export function readMemberLog(paths: {
   readonly snapDir: string
   readonly walDir: string
   readonly log: Log
 }): ReadLog {
-  const { snapDir, walDir, log } = place
-  const snapshot = newestSnapshot(place)
+  const { snapDir, walDir, log } = paths
+  const snapshot = newestSnapshot(paths)
   const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
-  const contents = readWalFrom(place, from)
+  const contents = readWalFrom(paths, from)
   if (!contents.isSnapshotFound && snapshot !== undefined) {
     log.warn('failed to find the match snapshot record', { ...from, srcWAL: walDir, snapDir })
   }
@@ -65,7 +65,7 @@ function readWalFrom(
   }
   try {
     const contents = readWal({ ...wal, from })
-    // A snapshot from the leader stands for entries that were never in this WAL.
+    // A snapshot received from the leader covers entries that were never in this WAL.
     if (contents.lastIndex > (contents.entries.at(-1) ?? from).index) assertNewest()
     return contents
   } catch (error) {
@@ -75,13 +75,13 @@ function readWalFrom(
   }
 }
 
-/** The newest sound snapshot that the log has a record of. Unlike a start, it renames no file. */
-function newestSnapshot(place: {
+/** The newest intact snapshot that has a WAL record. Unlike startup, this renames no files. */
+function newestSnapshot(paths: {
   readonly snapDir: string
   readonly walDir: string
   readonly log: Log
 }): Snapshot | undefined {
-  const { snapDir, walDir, log } = place
+  const { snapDir, walDir, log } = paths
   const files = new SnapshotFiles({ disk: nodeDisk, directory: snapDir, log })
   const spare = new SpareSnapshot(nodeDisk, dirname(snapDir)).read()
   const spareName = spare && snapshotName(spare.metadata)
@@ -100,8 +100,8 @@ function newestSnapshot(place: {
 }
 
 /**
- * The hard state with a commit index that covers what the store has applied. This project writes
- * that index with the next entries only, and etcd's `--force-new-cluster` drops entries above it.
+ * The hard state with a commit index that covers what the backend has applied. This project writes
+ * that index only with later entries, and etcd's `--force-new-cluster` drops entries above it.
  */
 export function provenState(read: ReadLog, applied: number): HardState {
   const last = read.entries.at(-1)?.index ?? read.snapshot?.metadata.index ?? ZERO_INDEX
@@ -109,7 +109,7 @@ export function provenState(read: ReadLog, applied: number): HardState {
   return { ...read.hardState, commit: logIndex(commit) }
 }
 
-/** Refuses a backend that the WAL does not continue: a copy of it could not be started. */
+/** Rejects a backend that the WAL does not continue: a copy of it could not be started. */
 export function assertStoreFits({ entries, snapshot }: ReadLog, applied: number): void {
   const needed = snapshot?.metadata.index ?? 0
   const last = entries.at(-1)?.index ?? needed

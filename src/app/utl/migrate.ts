@@ -30,12 +30,12 @@ import { type StoredRows, textRow, valueAt } from './stored-rows.js'
 export interface MigrateOptions {
   readonly dataDir: string
   readonly target: Version
-  /** Sets the version even when the migration is refused. */
+  /** Sets the version even if the migration is rejected. */
   readonly isForced: boolean
 }
 
 /**
- * Changes the storage version of a member that does not run, and nothing else: etcd 3.5, 3.6 and
+ * Changes the storage version of a stopped member. Nothing else changes, because etcd 3.5, 3.6 and
  * 3.7 have the same buckets.
  */
 export async function migrate(options: MigrateOptions, access: StoreAccess): Promise<void> {
@@ -61,7 +61,7 @@ export async function migrate(options: MigrateOptions, access: StoreAccess): Pro
   for (const { level, message, fields } of notes) log[level](message, fields)
 }
 
-/** The log lines for the migration; undefined when the store has this version already. */
+/** The log lines for the migration; undefined if the backend already has this version. */
 async function notesOn(
   store: OpenedDatabase | OpenedEngine,
   { dataDir, target, isForced }: MigrateOptions,
@@ -78,7 +78,7 @@ async function notesOn(
   }
 }
 
-/** A store of etcd 3.5 has a term and no version, one of 3.4 has neither. */
+/** A backend of etcd 3.5 has a term but no version; one of 3.4 has neither. */
 async function versionOf(store: StoredRows): Promise<Version> {
   const stored = await storageVersionIn(store)
   if (stored !== undefined) return stored

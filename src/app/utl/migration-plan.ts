@@ -1,4 +1,6 @@
-/** Decides whether a store can be migrated, in the words of etcd's tool. Changes nothing. */
+/**
+ * Decides whether a backend can be migrated, with the messages of etcd's etcdutl. Writes nothing.
+ */
 import { SERVER_VERSION } from '../../base/version.js'
 import {
   compareVersions,
@@ -18,12 +20,12 @@ import { INT64, readInteger } from '../config/go-value.js'
 const versionAt = (major: number, minor: number): Version => {
   return { major, minor, patch: 0, preRelease: '' }
 }
-/** The version of stores without a storage version: etcd writes one since 3.6. */
+/** The version assumed for a backend without a storage version, which etcd writes since 3.6. */
 export const FIRST_VERSION = versionAt(3, 5)
-/** Stores of later versions may have buckets that are not known here. */
+/** Backends of later versions may have unknown buckets. */
 const LAST_MINOR = parseVersion(SERVER_VERSION)?.minor ?? FIRST_VERSION.minor
 
-/** Reads `3.6`; refuses in etcd's words. */
+/** Parses a version such as `3.6`. Error messages match etcd's. */
 export function parseTarget(text: string): Version {
   const refuse = (reason: string): never => {
     throw new CommandFailure(reason, EXIT.badArguments)
@@ -56,11 +58,11 @@ export interface MigrationNote {
 export interface Migration {
   readonly current: Version
   readonly target: Version
-  /** The log from the newest snapshot on. The target version must know every entry. */
+  /** The WAL entries after the newest snapshot. The target version must support all of them. */
   readonly entries: readonly Entry[]
 }
 
-/** The log lines of a migration, one for each version. Throws when it is refused. */
+/** The log lines of a migration, one per version step. Throws if the migration is not possible. */
 export function planMigration({ current, target, entries }: Migration): readonly MigrationNote[] {
   const steps = stepsBetween(current, target)
   const needed = versionNeededBy(entries)
@@ -79,7 +81,7 @@ export function planMigration({ current, target, entries }: Migration): readonly
   }))
 }
 
-/** The log lines of a migration that was refused, and then forced. */
+/** The log lines of a migration that was rejected and then forced. */
 export function forcedMigration(target: Version, refusal: string): readonly MigrationNote[] {
   const tried: MigrationNote = {
     level: 'info',

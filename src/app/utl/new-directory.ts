@@ -7,23 +7,23 @@ import { CommandFailure, EXIT, goFailure } from '../command-line/command-failure
 import { UNFINISHED } from '../daemon/half-made.js'
 import { reservedPathProblem } from '../daemon/reserved-paths.js'
 
-/** Where a member's data are. */
+/** The directories of a member. */
 export interface DataPlace {
   readonly dataDir: string
   readonly walDir: string
 }
 
-/** What the file `member` contains while the directory is half-made. */
+/** The content of the marker file `member`, which exists while the directory is incomplete. */
 interface Marker {
   readonly process: number
-  /** A folder for the log that did not exist before, outside of the data directory. */
+  /** A WAL directory outside the data directory that this run creates. */
   readonly walDir: string | undefined
 }
 
 const markerPath = (dataDir: string): string => join(dataDir, 'member')
 
-const isInside = (folder: string, path: string): boolean =>
-  !relative(resolve(folder), resolve(path)).startsWith('..')
+const isInside = (directory: string, path: string): boolean =>
+  !relative(resolve(directory), resolve(path)).startsWith('..')
 
 const markerText = ({ process: id, walDir }: Marker): string =>
   'This data directory is half-made: etcdutl is at work here, or was cut off.\n' +
@@ -42,8 +42,8 @@ function readMarker(dataDir: string): Marker | undefined {
   }
 }
 
-/** In containers a process id is soon used again: our own one is that of an earlier run. */
-function isAtWork({ process: id }: Marker): boolean {
+/** Containers reuse process ids quickly, so our own id must stem from an earlier run. */
+function isRunning({ process: id }: Marker): boolean {
   if (id === 0 || id === process.pid) return false
   try {
     return process.kill(id, 0)
@@ -52,17 +52,17 @@ function isAtWork({ process: id }: Marker): boolean {
   }
 }
 
-/** Removes what a killed run has left. Throws while that run is still alive. */
+/** Removes the remains of a killed run. Throws if that run is still alive. */
 export function removeHalfMade(dataDir: string): void {
   const marker = readMarker(dataDir)
   if (marker === undefined) {
-    // It was killed between the last two steps.
+    // The run was killed between removing the marker and renaming the directory.
     const isLeft =
       existsSync(join(dataDir, UNFINISHED, 'member')) && !existsSync(markerPath(dataDir))
     if (isLeft) rmSync(join(dataDir, UNFINISHED), { recursive: true, force: true })
     return
   }
-  if (isAtWork(marker)) {
+  if (isRunning(marker)) {
     throw new CommandFailure(
       `process ${marker.process} writes ${JSON.stringify(dataDir)}: wait for it, or stop it and ` +
         'remove the directory',
@@ -82,9 +82,9 @@ export function assertOutputNamed(path: string, flag: string): void {
 const namesIn = (directory: string): readonly string[] =>
   statPath(directory)?.isDirectory() === true ? readdirSync(directory) : []
 
-function assertUsable(place: DataPlace): void {
-  const { dataDir, walDir } = place
-  const problem = reservedPathProblem(place)
+function assertUsable(paths: DataPlace): void {
+  const { dataDir, walDir } = paths
+  const problem = reservedPathProblem(paths)
   if (problem !== undefined) throw new CommandFailure(problem, EXIT.badArguments)
   if (namesIn(walDir).some((name) => name.endsWith('.wal'))) {
     throw new CommandFailure(
@@ -101,14 +101,14 @@ function assertUsable(place: DataPlace): void {
 }
 
 /**
- * Creates a data directory, complete or not at all. `fill` writes into a temporary folder, which is
- * renamed at the end. Until then a file has the name of the folder `member`, so that neither this
- * project nor etcd starts there. The directory may exist without a member in it. When `fill` fails,
- * everything is as before.
+ * Creates a data directory atomically. `fill` writes to a temporary directory, which is renamed at
+ * the end. Until then, a marker file occupies the name `member`, so that neither this project nor
+ * etcd starts there. The data directory may already exist if it holds no member. If `fill` fails,
+ * all changes are undone.
  */
 export async function makeDataDirectory<Result>(
   { dataDir, walDir }: DataPlace,
-  fill: (place: DataPlace) => Promise<Result>,
+  fill: (paths: DataPlace) => Promise<Result>,
 ): Promise<Result> {
   assertUsable({ dataDir, walDir })
   const isNew = !existsSync(dataDir)

@@ -13,7 +13,7 @@ export function rowOf({ key, value }: BoltEntry): Row | undefined {
   return { main: readMain(key), sub: readSub(key), isTombstone, value }
 }
 
-/** Gives an MVCC store the rows of a file, in order. What the store writes is ignored. */
+/** Feeds the rows of a backend file to an MVCC store, in order. Writes are ignored. */
 class FileRows implements RowStore {
   readonly #store: StoredRows
   readonly #meta: ReadonlyMap<string, Uint8Array>
@@ -94,7 +94,10 @@ function restoreEntry(keys: MvccStore, entry: BoltEntry): void {
   }
 }
 
-/** Refuses a row of bucket `key`. Damage may also show as a broken invariant. */
+/**
+ * The error for a corrupt row of bucket `key`. Corruption may also surface as an invariant
+ * violation.
+ */
 export function damagedRow(revision: number, error: unknown): CommandFailure {
   const why = error instanceof Error ? error.message : String(error)
   return new CommandFailure(

@@ -16,17 +16,17 @@ import { CommandFailure, goFailure } from '../command-line/command-failure.js'
 import { lockDatabase, type StoreAccess } from './file-guard.js'
 import type { StoredRows } from './stored-rows.js'
 
-/** etcd's database file, open for reading. */
+/** A bbolt file, open for reading. */
 export interface OpenedDatabase extends StoredRows {
   readonly file: BoltFile
 }
 
-/** Where the parts of a member's data are. */
+/** Paths within a data directory. */
 export const databasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db')
 export const snapPath = (dataDir: string): string => join(dataDir, 'member', 'snap')
 export const walPath = (dataDir: string): string => join(dataDir, 'member', 'wal')
 
-/** Refuses a path that does not exist, in Go's words. */
+/** Throws Go's `stat` error if the path does not exist. */
 export function assertThere(path: string): void {
   try {
     statSync(path)
@@ -35,7 +35,7 @@ export function assertThere(path: string): void {
   }
 }
 
-/** Opens a database file; waits for an etcd that has it, unless the caller has the lock already. */
+/** Opens a bbolt file. Waits for etcd's lock, unless the caller already holds it. */
 export async function openDatabase(
   path: string,
   access: Pick<StoreAccess, 'lockTimeoutMs'> | 'locked' = {},
@@ -68,25 +68,25 @@ function openFile(path: string): number {
   }
 }
 
-/** Whether a data directory has a store of this project. etcd's file may still be beside it. */
+/** Whether a data directory has a LevelDB backend. etcd's bbolt file may still exist next to it. */
 export function hasOwnStore(dataDir: string): boolean {
   return [LIVE, INSTALLING].some(
     (name) => statPath(join(dataDir, 'member', name))?.isDirectory() === true,
   )
 }
 
-/** LevelDB's messages when another process has the store open. */
+/** LevelDB's errors when another process has the backend open. */
 const HELD = /LOCK: Resource temporarily unavailable|LOCK: already held/
 
-/** A store of this project, which no other process can open meanwhile. */
+/** A LevelDB backend, opened exclusively. */
 export interface OpenedEngine extends StoredRows {
   readonly engine: KeyValueEngine
 }
 
-/** Opens the LevelDB store of a member that does not run. */
+/** Opens the LevelDB backend of a stopped member. */
 export async function openOwnStore(dataDir: string, log: Log): Promise<OpenedEngine> {
-  const folder = join(dataDir, 'member')
-  const engines = new LevelEngines(folder, log)
+  const directory = join(dataDir, 'member')
+  const engines = new LevelEngines(directory, log)
   const opened = await promised<{ readonly engine: KeyValueEngine }>((done) =>
     openEngine(engines, done),
   ).catch(async (error: unknown) => {
@@ -99,32 +99,32 @@ export async function openOwnStore(dataDir: string, log: Log): Promise<OpenedEng
   const snapshot = engine.snapshot()
   return {
     engine,
-    bytes: folderBytes(join(folder, LIVE)),
+    bytes: directoryBytes(join(directory, LIVE)),
     buckets: BUCKETS,
     rows: (bucket) => rowsOf(engine, bucket as Bucket, snapshot),
     close: async () => {
       snapshot.close()
       await promisedVoid((done) => engine.close(done))
       await engines.close()
-      giveToOwner(join(folder, LIVE))
+      restoreOwnership(join(directory, LIVE))
     },
   }
 }
 
 /**
- * Gives the files of a store to the owner of its folder. LevelDB creates files even when a store is
- * only read; after root did that, the member's user could not open its store any more.
+ * Changes the owner of the backend's files to that of its directory. LevelDB creates files even for
+ * reading; if root owned them, the member's user could no longer open the backend.
  */
-function giveToOwner(folder: string): void {
+function restoreOwnership(directory: string): void {
   if (process.getuid?.() !== 0) return
-  const { uid, gid } = statSync(folder)
-  for (const name of readdirSync(folder)) chownSync(join(folder, name), uid, gid)
+  const { uid, gid } = statSync(directory)
+  for (const name of readdirSync(directory)) chownSync(join(directory, name), uid, gid)
 }
 
-const folderBytes = (folder: string): number =>
-  readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0)
+const directoryBytes = (directory: string): number =>
+  readdirSync(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
 
-/** The store of a data directory, of this project or of etcd. */
+/** Opens the backend of a data directory, in either format. */
 export function openStoreOf(
   dataDir: string,
   access: StoreAccess,
@@ -134,7 +134,7 @@ export function openStoreOf(
     : openDatabase(databasePath(dataDir), access)
 }
 
-/** What a command is given: a database file, or the data directory of a member. */
+/** Opens a path argument: a bbolt file or a data directory. */
 export function openGiven(
   path: string,
   access: StoreAccess,

@@ -6,16 +6,16 @@ import { CommandFailure } from '../command-line/command-failure.js'
 import { rowOf } from './offline-store.js'
 import { type BucketChange, counterOf, type StoredRows, valueAt } from './stored-rows.js'
 
-/** Changes of some buckets, by their names. */
+/** Changes by bucket name. */
 export type Changes = Readonly<Partial<Record<'key' | 'lease' | 'meta', BucketChange>>>
 
 /**
- * Seconds that a lease gets when a restored key needs it and it has expired since. Without a lease
- * the key would never expire.
+ * TTL for a lease that a restored key needs but that has since expired. Without a lease, the key
+ * would never expire.
  */
 const REVIVED_TTL_S = 3600
 
-/** The leases of keys at a revision. Throws when the store's newest revision is lower. */
+/** The leases attached to keys at a revision. Throws for a future revision. */
 async function leasesAt(store: StoredRows, revision: number): Promise<ReadonlySet<LeaseId>> {
   const leaseOf = new Map<string, LeaseId>()
   let latest = 1
@@ -35,7 +35,7 @@ async function leasesAt(store: StoredRows, revision: number): Promise<ReadonlySe
 }
 
 /**
- * Changes that take a store back to an earlier revision: later rows are left out. Throws when that
+ * Changes that roll a backend back to an earlier revision by dropping later rows. Throws if that
  * revision was compacted.
  */
 export async function changesBackTo(

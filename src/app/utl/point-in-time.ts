@@ -28,19 +28,19 @@ import { afterClose } from './stored-rows.js'
 
 type Goal = Pick<RestoreOptions, 'path' | 'toRevision' | 'toTimeMs'>
 
-const isFolder = (path: string): boolean => statPath(path)?.isDirectory() === true
+const isDirectory = (path: string): boolean => statPath(path)?.isDirectory() === true
 
-/** Whether a state is to be found among the backups of a member, not in one snapshot alone. */
+/** Whether the restore needs a member's automatic backups, as opposed to a single snapshot file. */
 export async function isOfBackups({ path, toRevision, toTimeMs }: Goal): Promise<boolean> {
-  if (isObjectStore(path) || isFolder(path) || toTimeMs !== undefined) return true
+  if (isObjectStore(path) || isDirectory(path) || toTimeMs !== undefined) return true
   if (parseSharedName(basename(path)) !== undefined && !existsSync(path)) return true
   if (toRevision === 0 || parseBackupName(basename(path)) === undefined) return false
   const names = await (await openTarget(dirname(path))).list()
-  return isBehind(basename(path), names, { toRevision, toTimeMs })
+  return isTargetAfter(basename(path), names, { toRevision, toTimeMs })
 }
 
-/** Whether the goal is behind this store, so that the log is needed to get there. */
-function isBehind(
+/** Whether the target may lie after this backup, so that the WAL archive is needed. */
+function isTargetAfter(
   store: string,
   names: readonly string[],
   { toRevision, toTimeMs }: Omit<Goal, 'path'>,
@@ -51,35 +51,37 @@ function isBehind(
 
 const storeOf = ({ member, timeMs }: PlaceName): string => storeName(member, timeMs)
 
-interface Asked {
-  /** The folder of the backups. */
+interface BackupSelection {
+  /** The backup directory or object store prefix. */
   readonly location: string
-  /** One store that was named. */
+  /** The backup file, if the path names one. */
   readonly store?: string
-  /** The member or chain whose files were named by their common beginning. */
+  /** The member or chain, if the path ends in their file name prefix. */
   readonly only?: SharedName | undefined
 }
 
-/** The folder of the backups that a path leads to, and what of it was named. */
-export function splitPath(path: string): Asked {
+/** Splits a path into the backup location and the selection within it. */
+export function splitPath(path: string): BackupSelection {
   const [address = '', query] = isObjectStore(path) ? path.split('?', 2) : [path]
   const name = basename(address)
   const isStore = parseBackupName(name)?.kind === 'store'
   const only = parseSharedName(name)
-  if ((!isStore && only === undefined) || isFolder(path)) return { location: path }
-  const folder = dirname(address)
-  const location = query === undefined ? folder : `${folder}?${query}`
+  if ((!isStore && only === undefined) || isDirectory(path)) return { location: path }
+  const directory = dirname(address)
+  const location = query === undefined ? directory : `${directory}?${query}`
   return isStore ? { location, store: name } : { location, only }
 }
 
 interface Chosen {
   readonly line: Line
   readonly place: PlaceName
-  /** Whether the store is not behind the goal; not known where the clock was set. */
+  /**
+   * Whether the backup is at or before the target. `unsure` if a clock step makes that ambiguous.
+   */
   readonly isBefore: boolean | 'unsure'
 }
 
-/** The newest store of one history that is not behind the goal, or the oldest one. */
+/** The newest backup of a timeline that is not after the target, or else its oldest. */
 function chooseOn(line: Line, { toRevision, toTimeMs }: Goal): Chosen | undefined {
   const [oldest] = line.places
   if (oldest === undefined) return undefined
@@ -92,7 +94,7 @@ function chooseOn(line: Line, { toRevision, toTimeMs }: Goal): Chosen | undefine
     ([low, high], setMs) => [Math.min(low, setMs), Math.max(high, setMs)],
     [line.setMs, line.setMs],
   )
-  // Where the clock was set, something in front of a store may have a later time than the store.
+  // After a clock step, an entry before a backup can have a later timestamp than the backup.
   const place = line.places.findLast(
     (one) => readingsOf(one, line).latestMs + most - least <= toTimeMs,
   )
@@ -102,10 +104,10 @@ function chooseOn(line: Line, { toRevision, toTimeMs }: Goal): Chosen | undefine
   return { line, place: oldest, isBefore }
 }
 
-/** Of the histories of several members the one with the newest store that will do. */
-function choose(lines: readonly Line[], goal: Goal): Chosen {
+/** Among the timelines of several members, picks the newest suitable backup. */
+function choose(timelines: readonly Line[], goal: Goal): Chosen {
   const { path, toTimeMs } = goal
-  const found = lines
+  const found = timelines
     .flatMap((line) => chooseOn(line, goal) ?? [])
     .sort((a, b) => a.place.revision - b.place.revision)
   const [oldest] = found
@@ -131,8 +133,8 @@ function assertReached(reached: Reached, revision: number, { toRevision }: Goal)
   throw new CommandFailure(`${why}: ${end}${time}`)
 }
 
-/** The histories to choose from; with the name of a store, the one that it is part of. */
-async function linesThrough(
+/** The candidate timelines. If a backup file is named, only those that contain it. */
+async function timelinesContaining(
   named: string | undefined,
   target: BackupTarget,
   names: readonly string[],
@@ -142,54 +144,55 @@ async function linesThrough(
   const found = backupsAmong(names).places.find((place) => storeOf(place) === named)
   if (found === undefined) return []
   const { member, chain } = found
-  // The chain itself where it was left, and no later one goes on from it.
+  // Fall back to the backup's own chain if it was abandoned and no later chain continues it.
   for (const only of [
     { member, chain: undefined },
     { member, chain },
   ]) {
-    const lines = (await chooseLines(target, names, { ...asked, only })).flatMap((line) => {
+    const timelines = (await chooseLines(target, names, { ...asked, only })).flatMap((line) => {
       const places = line.places.filter((place) => storeOf(place) === named)
       return places.length === 0 ? [] : { ...line, places }
     })
-    if (lines.length > 0) return lines
+    if (timelines.length > 0) return timelines
   }
   return []
 }
 
-/** The path of a store's file; one from an object store is fetched into the folder first. */
-async function storeFile(target: BackupTarget, name: string, folder: string): Promise<string> {
-  const path = join(folder, 'store.db')
-  // What is read here is checked, and what was checked is used.
+/** Copies a backup into `directory`, verifying its checksum, and returns the path of the copy. */
+async function storeFile(target: BackupTarget, name: string, directory: string): Promise<string> {
+  const path = join(directory, 'store.db')
+  // Work on the verified copy, so that the bytes used are the bytes checked.
   await writeFile(path, summedContent(target.read(name), name), { mode: 0o600 })
   return path
 }
 
 /**
- * The state of a member at a revision or time, or its newest one: its newest store before that, and
- * the log behind it, applied in a store of its own in the place where the new directory is made.
+ * Rebuilds a member's state at a revision or time, or its latest state. Takes the newest backup
+ * before the target and replays the WAL archive on it, in a temporary backend inside the new data
+ * directory.
  */
 export async function openPointInTime(
   options: RestoreOptions,
   { log }: StoreAccess,
 ): Promise<RestoredContent> {
   const { location, store: named, only } = splitPath(options.path)
-  if (!isObjectStore(location) && !isFolder(location)) {
+  if (!isObjectStore(location) && !isDirectory(location)) {
     throw new CommandFailure(`${location} is not a backup directory`)
   }
   const target = await openTarget(location)
-  const folder = join(options.dataDir, 'replayed')
-  const remove = (): void => rmSync(folder, { recursive: true, force: true })
+  const directory = join(options.dataDir, 'replayed')
+  const remove = (): void => rmSync(directory, { recursive: true, force: true })
   try {
-    await mkdir(folder, { recursive: true, mode: 0o700 })
+    await mkdir(directory, { recursive: true, mode: 0o700 })
     const names = await target.list()
-    if (named !== undefined && !isBehind(named, names, options)) {
-      // As a file of this name would be restored.
-      const store = await openDatabase(await storeFile(target, named, folder))
+    if (named !== undefined && !isTargetAfter(named, names, options)) {
+      // No replay is needed: restore it like a plain snapshot file.
+      const store = await openDatabase(await storeFile(target, named, directory))
       const { toRevision } = options
       return { store: afterClose(store, remove), v2State: undefined, toRevision }
     }
-    const lines = await linesThrough(named, target, names, { location, only })
-    const chosen = choose(lines, options)
+    const timelines = await timelinesContaining(named, target, names, { location, only })
+    const chosen = choose(timelines, options)
     const { line, place, isBefore } = chosen
     log.info('restoring from the backups of a member', {
       store: storeOf(place),
@@ -198,9 +201,9 @@ export async function openPointInTime(
     })
     const snapshot = decodeSnapshotFile(await readSummed(target.read(place.name), place.name))
     const base = { ...chosen, target, snapshot }
-    const v2State = await replayInto(folder, base, options, log)
-    const store = await openOwnStore(folder, log)
-    // Where all backups are newer, their own history may reach back.
+    const v2State = await replayInto(directory, base, options, log)
+    const store = await openOwnStore(directory, log)
+    // If all backups are newer than the target, their MVCC history may still reach back to it.
     return {
       store: afterClose(store, remove),
       v2State,
@@ -215,14 +218,14 @@ export async function openPointInTime(
 }
 
 async function replayInto(
-  folder: string,
+  directory: string,
   base: Chosen & ReplayBase & { readonly snapshot: Snapshot },
   options: RestoreOptions,
   log: Log,
 ): Promise<Uint8Array> {
   const { target, place, snapshot } = base
-  const path = await storeFile(target, storeOf(place), folder)
-  const member = join(folder, 'member')
+  const path = await storeFile(target, storeOf(place), directory)
+  const member = join(directory, 'member')
   await mkdir(member, { mode: 0o700 })
   const store = await ReplayedStore.open(member, { path, snapshot }, log)
   try {

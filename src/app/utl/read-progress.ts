@@ -2,22 +2,22 @@ import type { BoltEntry } from '../../store/bolt/bolt-file.js'
 import { type ProgressLine, progressLine } from '../ctl/progress-line.js'
 import type { Rows, StoredRows } from './stored-rows.js'
 
-/** Bytes between two looks at the clock. */
+/** Bytes read between progress updates. */
 const BYTES_AT_ONCE = 256 * 1024
 
-/** Shows on the terminal how much of a store has been read; without one it does nothing. */
+/** Shows in a terminal how much of a backend has been read. Does nothing without a terminal. */
 export class ReadProgress {
   readonly #line: ProgressLine
   readonly #bytes: number
   #done = 0
 
-  /** `bytes` is about what all rows take. */
+  /** `bytes` is the approximate total size of the rows. */
   constructor(what: string, bytes: number) {
     this.#line = progressLine(what)
     this.#bytes = bytes
   }
 
-  /** The same store; reading its rows moves the line. */
+  /** Wraps a backend so that reading its rows advances the progress line. */
   of<Store extends Pick<StoredRows, 'buckets' | 'rows'>>(store: Store): Store {
     if (process.stderr.isTTY !== true) return store
     return { ...store, rows: (bucket: string) => this.#counted(store.rows(bucket)) }

@@ -13,24 +13,22 @@ import { LIVE } from '../../store/backend/engine-names.js'
 import { ConfState, type Entry, type Snapshot } from '../../wire/raftpb.js'
 import { copyDatabase } from '../daemon/copy-database.js'
 
-/** Changes after which the store is written; as a member does it. */
+/** Number of changes per backend commit, as in a member. */
 const BATCH_CHANGES_MAX = 10_000
-/** As a member has it by default: what leases last at least follows from it. */
+/** A member's default. The minimum lease TTL is derived from it. */
 const ELECTION_TIMEOUT_MS = 1000
 const LEARNERS_MAX = 1_000_000
-/** What the store was of does not matter: it becomes that of a new cluster. */
+/** The original cluster id is irrelevant: the backend will belong to a new cluster. */
 const NO_CLUSTER = 0n as ClusterId
 
 export interface ReplayBase {
-  /**
-   * The database file that the entries go on from; undefined = the store is in the folder already.
-   */
+  /** The bbolt file to start from; undefined if the backend is already in the directory. */
   readonly path: string | undefined
-  /** Membership and v2 keys as of the same entry, or an earlier one; undefined = of none. */
+  /** Membership and v2 keys as of the same entry or an earlier one; undefined if there are none. */
   readonly snapshot: Snapshot | undefined
 }
 
-/** A store that entries of the log are applied to, as a member does, but without any other. */
+/** A standalone backend to which Raft log entries are applied, as a member would apply them. */
 export class ReplayedStore {
   readonly #engines: LevelEngines
   readonly #state: ReplicatedState
@@ -55,9 +53,12 @@ export class ReplayedStore {
     })
   }
 
-  /** Copies a database file into a store in this folder, which must be empty then. */
-  static async open(folder: string, base: ReplayBase, log: Log): Promise<ReplayedStore> {
-    const engines = new LevelEngines(folder, log)
+  /**
+   * Opens the backend in `directory`. With `base.path`, imports that file; the directory must be
+   * empty.
+   */
+  static async open(directory: string, base: ReplayBase, log: Log): Promise<ReplayedStore> {
+    const engines = new LevelEngines(directory, log)
     if (base.path !== undefined)
       await copyDatabase(base.path, { engines, to: LIVE, indexOf: (found) => found })
     const engine = await promised<KeyValueEngine>((done) => engines.open(LIVE, done))
@@ -88,18 +89,18 @@ export class ReplayedStore {
     return this.#state.store.currentRevision
   }
 
-  /** The v2 tree, as snapshots have it. */
+  /** The v2 store in snapshot format. */
   get v2State(): Uint8Array {
     return this.#state.v2.saveNoCopy()
   }
 
-  /** Applies the next entry. Throws when it cannot be applied, or not be written. */
+  /** Applies the next entry. Throws if it cannot be applied or written. */
   async apply(entry: Entry): Promise<void> {
     await this.#replay.apply(entry)
     if (this.#failure !== undefined) throw this.#failure
   }
 
-  /** Writes what is left, and closes the store. */
+  /** Commits pending changes and closes the backend. */
   async close(): Promise<void> {
     await this.#passwords.close()
     await promisedVoid((done) => this.#state.backend.close(done))

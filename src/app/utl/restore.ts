@@ -46,15 +46,15 @@ export interface RestoreOptions {
   readonly token: string
   readonly skipsHashCheck: boolean
   readonly memoryMapBytes: number
-  /** Revisions to leave out, and to mark as compacted; 0 = none. */
+  /** Number of revisions to skip and mark as compacted; 0 for none. */
   readonly bumpRevision: number
-  /** Leaves out what came after this revision; 0 = the newest. */
+  /** Drops changes after this revision; 0 keeps all. */
   readonly toRevision: number
-  /** Leaves out what came after this time; undefined = nothing. */
+  /** Drops changes after this time; undefined keeps all. */
   readonly toTimeMs?: number | undefined
 }
 
-/** The new cluster, checked as at a first start. */
+/** The membership of the new cluster, validated as at bootstrap. */
 async function membershipOf(options: RestoreOptions, log: Log): Promise<Membership> {
   const own = parseServerUrls(options.peerUrls.split(','))
   if (own.kind === 'refused') throw new CommandFailure(own.reason)
@@ -89,10 +89,10 @@ function assertFree({ dataDir, walDir }: RestoreOptions): void {
   removeHalfMade(dataDir)
   let isFree = !existsSync(dataDir)
   try {
-    // A new volume has a folder of its own.
+    // A freshly formatted volume contains `lost+found`.
     isFree ||= readdirSync(dataDir).every((name) => name === 'lost+found')
   } catch {
-    // A file, or a folder that may not be read: not free either.
+    // A file or an unreadable directory cannot be used either.
   }
   if (!isFree) {
     const shown = JSON.stringify(dataDir)
@@ -101,7 +101,9 @@ function assertFree({ dataDir, walDir }: RestoreOptions): void {
   if (existsSync(walDir)) throw new CommandFailure(`wal-dir ${JSON.stringify(walDir)} exists`)
 }
 
-/** The revision up to which the backend is compacted. Throws when that is too high to run on. */
+/**
+ * The revision up to which the backend is compacted. Throws if it exceeds the supported maximum.
+ */
 async function compactedRevision(store: StoredRows, path: string): Promise<number> {
   let compacted = 0
   if (!store.buckets.includes('meta')) return compacted
@@ -144,7 +146,7 @@ async function bumped(
   }
 }
 
-/** Changes that make the saved store that of the new cluster. */
+/** Changes that adapt the saved backend to the new cluster. */
 async function changesFor(
   store: StoredRows,
   membership: Membership,
@@ -156,7 +158,7 @@ async function changesFor(
   const compacted = await compactedRevision(store, options.path)
   const past = toRevision > 0 ? await changesBackTo(store, toRevision, log) : {}
   const bump = bumpRevision > 0 ? await bumped(store, { by: bumpRevision, compacted }, log) : {}
-  const place = [
+  const position = [
     textRow('consistent_index', counterBytes(members.length)),
     textRow('term', counterBytes(1)),
   ]
@@ -166,11 +168,11 @@ async function changesFor(
     ['lease', past.lease ?? {}],
     ['members', { isEmptied: true, puts: rows }],
     ['members_removed', { isEmptied: true }],
-    ['meta', { puts: [...(bump.meta?.puts ?? []), ...place] }],
+    ['meta', { puts: [...(bump.meta?.puts ?? []), ...position] }],
   ])
 }
 
-/** The v2 tree without the members and the version of the old cluster. */
+/** The v2 store without the members and version of the old cluster. */
 function keysOfV2(state: Uint8Array | undefined): V2Store {
   const tree = new V2Store()
   if (state === undefined) return tree
@@ -205,12 +207,12 @@ async function writeLog(
   )
 }
 
-/** What a new cluster begins with. */
+/** The initial state of a new cluster. */
 export interface RestoredContent {
   readonly store: StoredRows
-  /** The v2 tree, as snapshots have it; undefined = none. */
+  /** The v2 store in snapshot format, if there is one. */
   readonly v2State: Uint8Array | undefined
-  /** Leaves out what came after this revision; 0 = the newest. */
+  /** Drops changes after this revision; 0 keeps all. */
   readonly toRevision: number
 }
 
@@ -237,9 +239,9 @@ async function writeRestored(
 }
 
 /**
- * Makes the data directory of one member of a new cluster out of a snapshot: keys, leases, users
- * and revisions are those of the snapshot, the members are those of `--initial-cluster`. etcd and
- * this project start from it. The directory gets its place when all of it is written.
+ * Creates the data directory of one member of a new cluster. Keys, leases, users and revisions come
+ * from the snapshot, and the members from `--initial-cluster`. Both etcd and this project can start
+ * from it. The directory appears atomically, once everything is written.
  */
 export async function restoreSnapshot(
   options: RestoreOptions,
@@ -260,10 +262,10 @@ export async function restoreSnapshot(
     'initial-memory-map-size': options.memoryMapBytes,
   }
   log.info('restoring snapshot', fields)
-  await makeDataDirectory(options, async (place) => {
-    const content = await open({ ...options, dataDir: place.dataDir }, access)
+  await makeDataDirectory(options, async (paths) => {
+    const content = await open({ ...options, dataDir: paths.dataDir }, access)
     try {
-      await writeRestored(content, membership, { ...options, ...place }, log)
+      await writeRestored(content, membership, { ...options, ...paths }, log)
     } finally {
       await content.store.close()
     }

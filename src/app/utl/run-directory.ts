@@ -1,4 +1,4 @@
-/** Commands about the data directory of a member that does not run. */
+/** Handlers for the commands that work on the data directory of a stopped member. */
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { ReadWords } from '../command-line/flag-reader.js'
 import { backUp, backupOptionsOf } from './backup.js'
@@ -12,7 +12,7 @@ import { assertThere, databasePath, hasOwnStore, snapPath, walPath } from './ope
 import type { Tools } from './tools.js'
 import { verifyDirectory } from './verify.js'
 
-/** Refuses a directory without a store, in etcd's words. */
+/** Throws etcd's error if the directory has no backend. */
 export function assertStore(dataDir: string): void {
   if (!hasOwnStore(dataDir)) assertThere(databasePath(dataDir))
 }

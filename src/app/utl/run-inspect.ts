@@ -1,4 +1,4 @@
-/** `etcdutl inspect`: what takes the space in a store. */
+/** `etcdutl inspect`: reports the space usage of a backend. */
 
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'

@@ -1,4 +1,4 @@
-/** Commands about snapshots and other files with a store in them. */
+/** Handlers for the commands that work on snapshot files. */
 import { failureText } from '../../base/failure-text.js'
 import { humanSize } from '../../base/human-size.js'
 import type { HashKvResult } from '../../core/mvcc/mvcc-store.js'
@@ -36,8 +36,8 @@ export function save(): Promise<void> {
   )
 }
 
-/** An answer of one row. `cells` by the titles of their columns, `fields` by their names. */
-const rowAnswer = (
+/** Output with a single row. `cells` is keyed by column title, `fields` by field name. */
+const rowOutput = (
   cells: Readonly<Record<string, string>>,
   fields: Readonly<Record<string, string | number>>,
   json: unknown,
@@ -51,8 +51,8 @@ const rowAnswer = (
   json: () => `${JSON.stringify(json)}\n`,
 })
 
-const statusAnswer = ({ hash, revision, totalKey, totalSize, version }: Status): Printable =>
-  rowAnswer(
+const statusOutput = ({ hash, revision, totalKey, totalSize, version }: Status): Printable =>
+  rowOutput(
     {
       hash: hash.toString(16),
       revision: String(revision),
@@ -64,8 +64,8 @@ const statusAnswer = ({ hash, revision, totalKey, totalSize, version }: Status):
     { hash, revision, totalKey, totalSize, version },
   )
 
-const hashAnswer = ({ hash, revision, compactRevision }: HashKvResult): Printable =>
-  rowAnswer(
+const hashOutput = ({ hash, revision, compactRevision }: HashKvResult): Printable =>
+  rowOutput(
     {
       hash: String(hash),
       'hash revision': String(revision),
@@ -82,20 +82,20 @@ export async function status(read: ReadWords, tools: Tools): Promise<void> {
   const store = await openGiven(path, tools)
   try {
     if ('file' in store) assertSound(store)
-    printResult(tools.terminal, statusAnswer(await statusOf(store)), form)
+    printResult(tools.terminal, statusOutput(await statusOf(store)), form)
   } finally {
     await store.close()
   }
 }
 
-/** The newest state to restore; revision 0 and no time = everything. */
-export interface UpTo {
+/** The restore target. Revision 0 and an empty time select the latest state. */
+export interface RestoreLimit {
   readonly revision: number
-  /** As RFC 3339 has it; '' = none. */
+  /** RFC 3339, or empty. */
   readonly time: string
 }
 
-function timeOf({ revision, time }: UpTo, log: Log): number | undefined {
+function timeOf({ revision, time }: RestoreLimit, log: Log): number | undefined {
   if (time === '') return undefined
   if (revision === 0) return wantedTime(time, Date.now(), log)
   throw new CommandFailure('--to-revision and --to-time are mutually exclusive', EXIT.badArguments)
@@ -104,7 +104,7 @@ function timeOf({ revision, time }: UpTo, log: Log): number | undefined {
 export async function restore(
   read: ReadWords,
   tools: Tools,
-  upTo: UpTo = { revision: 0, time: '' },
+  upTo: RestoreLimit = { revision: 0, time: '' },
 ): Promise<void> {
   const path = onlyArgument(read, 'snapshot restore')
   const { values } = read
@@ -136,14 +136,14 @@ export async function restore(
     tools,
     needsLog ? openPointInTime : undefined,
   )
-  await noteIfOfMember(path, tools.log)
+  await recordRestore(path, tools.log)
 }
 
-/** Backups that a member makes are noted as tried: `etcdctl doctor` asks for that. */
-async function noteIfOfMember(path: string, log: Log): Promise<void> {
+/** Records that a member's automatic backups were restored, which `etcdctl doctor` checks. */
+async function recordRestore(path: string, log: Log): Promise<void> {
   const { location, store, only } = splitPath(path)
-  const isFolder = statPath(path)?.isDirectory() === true
-  if (!isFolder && !isObjectStore(path) && store === undefined && only === undefined) return
+  const isDirectory = statPath(path)?.isDirectory() === true
+  if (!isDirectory && !isObjectStore(path) && store === undefined && only === undefined) return
   try {
     const target = await openTarget(location)
     try {
@@ -152,7 +152,7 @@ async function noteIfOfMember(path: string, log: Log): Promise<void> {
       target.close()
     }
   } catch (error) {
-    // Who may only read the backups can restore them all the same.
+    // Read-only access to the backups must be enough for a restore.
     log.info('could not record the restore in the backup location', { error: failureText(error) })
   }
 }
@@ -167,7 +167,7 @@ export async function hashKv(read: ReadWords, tools: Tools): Promise<void> {
   const store = await openGiven(path, tools)
   try {
     const found = await hashOfKeys(store, read.values.number('rev'))
-    printResult(tools.terminal, hashAnswer(found), form)
+    printResult(tools.terminal, hashOutput(found), form)
   } finally {
     await store.close()
   }

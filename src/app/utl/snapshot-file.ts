@@ -5,9 +5,8 @@ import { CommandFailure, goFailure } from '../command-line/command-failure.js'
 import { progressLine } from '../ctl/progress-line.js'
 
 const SUM_BYTES = 32
-/** Pages are a multiple of this, so what is left over can only be the checksum. */
+/** Page sizes are multiples of this, so any remainder is the checksum. */
 const SECTOR_BYTES = 512
-/** Bytes that are read at once. */
 const READ_BYTES = 1024 * 1024
 
 /**

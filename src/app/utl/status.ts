@@ -12,12 +12,12 @@ import { ReadProgress } from './read-progress.js'
 import { storageVersionIn } from './storage-version.js'
 import { counterOf, type StoredRows } from './stored-rows.js'
 
-/** What `snapshot status` says about a store. */
+/** The result of `snapshot status`. */
 export interface Status {
   /** CRC-32C over names, keys and values of all buckets. */
   readonly hash: number
   readonly revision: number
-  /** Keys that are there at this revision. */
+  /** Number of live keys at this revision. */
   readonly totalKey: number
   readonly totalSize: number
   /** The storage version, `3.7.0`; empty before 3.6. */
@@ -26,7 +26,7 @@ export interface Status {
   readonly rows: number
 }
 
-/** Walks the whole store once, and shows on a terminal how far it is. */
+/** Scans the whole backend once, showing progress in a terminal. */
 export async function statusOf(store: StoredRows): Promise<Status> {
   const progress = new ReadProgress('reading the backend', store.bytes)
   try {
@@ -40,7 +40,7 @@ async function statusOfRows(store: StoredRows): Promise<Status> {
   let hash = 0
   let lastRevision: Uint8Array = new Uint8Array(0)
   let rows = 0
-  const living = new LivingKeys()
+  const liveKeys = new LivingKeys()
   const encoder = new TextEncoder()
   for (const bucket of store.buckets) {
     const name = encoder.encode(bucket)
@@ -51,22 +51,22 @@ async function statusOfRows(store: StoredRows): Promise<Status> {
       rows += 1
       if (bucket !== 'key') continue
       lastRevision = key
-      if (key.length === TOMBSTONE_KEY_BYTES) living.delete(keyIn({ key, value }))
-      else living.put(keyIn({ key, value }))
+      if (key.length === TOMBSTONE_KEY_BYTES) liveKeys.delete(keyIn({ key, value }))
+      else liveKeys.put(keyIn({ key, value }))
     }
   }
   const version = await storageVersionIn(store)
   return {
     hash,
     revision: counterOf(lastRevision),
-    totalKey: living.size,
+    totalKey: liveKeys.size,
     totalSize: store.bytes,
     version: version === undefined ? '' : formatVersion(version),
     rows,
   }
 }
 
-/** The key that a row of bucket `key` is about. */
+/** The user key stored in a row of bucket `key`. */
 function keyIn({ key, value }: BoltEntry): string {
   try {
     return readStoredKey(value)
@@ -78,7 +78,7 @@ function keyIn({ key, value }: BoltEntry): string {
 /** A truncated file has a problem on each missing page; the first ones are enough. */
 const PROBLEMS_SHOWN_MAX = 20
 
-/** Refuses a damaged database file, and lists the damage as etcd does. */
+/** Throws for a corrupt bbolt file, listing the problems as etcd does. */
 export function assertSound({ file }: OpenedDatabase): void {
   const problems = checkDatabase(file)
   if (problems.length === 0) return

@@ -1,9 +1,9 @@
-/** The storage version: the row of bucket `meta` that names the version of etcd a store is for. */
+/** The storage version: the row of bucket `meta` that says which etcd version a backend is for. */
 import { parseVersion, type Version } from '../../core/membership/cluster-version.js'
 import { STORAGE_VERSION_KEY, storageVersionText } from '../../core/membership/membership-rows.js'
 import { type BucketChange, type StoredRows, textRow, valueAt } from './stored-rows.js'
 
-/** Undefined for stores of etcd before 3.6, and when the row is not a version, as in etcd. */
+/** Undefined for backends before etcd 3.6 and, as in etcd, if the row is not a valid version. */
 export async function storageVersionIn(
   store: Pick<StoredRows, 'rows'>,
 ): Promise<Version | undefined> {

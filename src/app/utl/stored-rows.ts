@@ -4,9 +4,9 @@ import type { BucketSource } from '../../store/bolt/database-writer.js'
 
 export type Rows = AsyncIterable<BoltEntry> | Iterable<BoltEntry>
 
-/** The content of a member's store, of etcd or of this project. */
+/** Read access to a member's backend, in bbolt or LevelDB format. */
 export interface StoredRows {
-  /** What the store takes on the disk, or would take when whole. */
+  /** The size of the backend on disk. For a truncated file, the size that it should have. */
   readonly bytes: number
   /** Names of the buckets, in bytewise order. */
   readonly buckets: readonly string[]
@@ -15,7 +15,7 @@ export interface StoredRows {
   close(): Promise<void>
 }
 
-/** The same store; `afterwards` runs once it is closed. */
+/** Wraps a backend so that `afterwards` runs once it is closed. */
 export const afterClose = (store: StoredRows, afterwards: () => void): StoredRows => ({
   ...store,
   close: () => store.close().then(afterwards),
@@ -23,20 +23,20 @@ export const afterClose = (store: StoredRows, afterwards: () => void): StoredRow
 
 const encoder = new TextEncoder()
 
-/** A row whose key is a text. */
+/** A row with a string key. */
 export const textRow = (key: string, value: Uint8Array | string): BoltEntry => ({
   key: encoder.encode(key),
   value: typeof value === 'string' ? encoder.encode(value) : value,
 })
 
-/** A number as etcd's buckets have it: 8 bytes, the highest first. */
+/** Encodes a number as etcd's buckets do: 8 bytes, big-endian. */
 export function counterBytes(value: number): Uint8Array {
   const bytes = new Uint8Array(8)
   new DataView(bytes.buffer).setBigUint64(0, BigInt(value))
   return bytes
 }
 
-/** 17 bytes, as `key` and the marks of a compaction have it. */
+/** The 17-byte revision encoding of bucket `key` and of the compaction markers. */
 export function revisionBytes(main: number): Uint8Array {
   const bytes = new Uint8Array(17)
   bytes.set(counterBytes(main))
@@ -44,7 +44,7 @@ export function revisionBytes(main: number): Uint8Array {
   return bytes
 }
 
-/** The first counter of a row's key or value; 0 where it is too short to have one. */
+/** Decodes the first 8 bytes as a big-endian number. Returns 0 if there are fewer. */
 export function counterOf(bytes: Uint8Array | undefined): number {
   if (bytes === undefined || bytes.length < 8) return 0
   return Number(new DataView(bytes.buffer, bytes.byteOffset, 8).getBigUint64(0))
@@ -52,14 +52,14 @@ export function counterOf(bytes: Uint8Array | undefined): number {
 
 /** How a bucket of a copy differs from the original. */
 export interface BucketChange {
-  /** Leaves the bucket's own rows out. */
+  /** Drops all original rows. */
   readonly isEmptied?: boolean
   readonly puts?: readonly BoltEntry[]
   /** Whether a row of the original is copied. Default: all are. */
   readonly keeps?: (key: Uint8Array) => boolean
 }
 
-/** The buckets of a store with changes, for a new database file. */
+/** The buckets of a backend with changes applied, as input for a new bbolt file. */
 export function changedBuckets(
   store: Pick<StoredRows, 'buckets' | 'rows'>,
   changes: ReadonlyMap<string, BucketChange>,
@@ -102,7 +102,7 @@ async function* merged(rows: Rows, puts: readonly BoltEntry[]): AsyncGenerator<B
   yield* puts.slice(next)
 }
 
-/** One row of a small bucket. */
+/** Looks up one key by scanning. For small buckets only. */
 export async function valueAt(
   store: Pick<StoredRows, 'rows'>,
   bucket: string,

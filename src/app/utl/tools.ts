@@ -5,10 +5,10 @@ import type { StoreAccess } from './file-guard.js'
 /** Where a command writes. */
 export type Terminal = Pick<Console, 'out' | 'err'>
 
-/** What every command is given. */
+/** The context of a running command. */
 export interface Tools extends StoreAccess {
   readonly terminal: Terminal
 }
 
-/** Does the work of one command; resolves when it is done, rejects with a CommandFailure. */
+/** A command handler. It resolves on success and rejects with a CommandFailure. */
 export type Run = (read: ReadWords, tools: Tools) => Promise<void>

@@ -7,27 +7,27 @@ import { kubernetesPlace } from './kubernetes-place.js'
 import { rowOf } from './offline-store.js'
 import { counterOf, type StoredRows, valueAt } from './stored-rows.js'
 
-/** What one key takes, with all of its revisions. */
+/** The space used by one key and all its revisions. */
 export interface KeyUse {
   readonly key: string
   readonly revisions: number
-  /** Of all revisions. */
+  /** Size of all revisions. */
   readonly bytes: number
-  /** Of the newest one; 0 for a key that was deleted. */
+  /** Size of the latest revision; 0 for a deleted key. */
   readonly currentBytes: number
 }
 
-/** What the keys below one prefix take. */
+/** The space used by the keys under one prefix. */
 export interface PrefixUse {
   readonly prefix: string
-  /** Those that live now. */
+  /** Number of live keys. */
   readonly keys: number
   readonly revisions: number
   readonly bytes: number
   readonly currentBytes: number
 }
 
-/** Living keys whose newest revision takes up to so many bytes. */
+/** A histogram bucket of live keys by the size of their latest revision. */
 export interface SizeClass {
   readonly upToBytes: number | undefined
   readonly keys: number
@@ -50,9 +50,9 @@ export interface StoreUse {
   readonly tombstones: number
   readonly bytes: number
   readonly currentBytes: number
-  /** All of them, largest first. */
+  /** All prefixes, largest first. */
   readonly prefixes: readonly PrefixUse[]
-  /** By resource and by namespace; empty where Kubernetes keeps nothing. */
+  /** Usage by resource and by namespace. Empty if there are no Kubernetes keys. */
   readonly kubernetes: {
     readonly resources: readonly PrefixUse[]
     readonly namespaces: readonly PrefixUse[]
@@ -68,9 +68,9 @@ export interface StoreUse {
 }
 
 export interface UsageOptions {
-  /** Parts of a path that make a prefix: `/registry/pods/` has two. */
+  /** Path segments per prefix: `/registry/pods/` has two. */
   readonly depth: number
-  /** How many keys and leases are named. */
+  /** Number of keys and leases to list. */
   readonly top: number
 }
 
@@ -83,7 +83,7 @@ interface Seen {
   lease: bigint
 }
 
-/** Reads the whole store once. Keeps an entry for each key in memory. */
+/** Scans the whole backend once. Keeps an entry for each key in memory. */
 export async function measureStore(store: StoredRows, options: UsageOptions): Promise<StoreUse> {
   const seen = new Map<string, Seen>()
   let [revision, revisions, tombstones, bytes] = [1, 0, 0, 0]
@@ -104,7 +104,7 @@ export async function measureStore(store: StoredRows, options: UsageOptions): Pr
     if (row.isTombstone) tombstones += 1
   }
   const compacted = await valueAt(store, 'meta', 'finishedCompactRev')
-  const living = [...seen.values()].filter(({ currentBytes }) => currentBytes > 0)
+  const live = [...seen.values()].filter(({ currentBytes }) => currentBytes > 0)
   const uses = [...seen].map(([key, use]) => ({ ...use, key }))
   return {
     revision,
@@ -112,22 +112,22 @@ export async function measureStore(store: StoredRows, options: UsageOptions): Pr
     tombstones,
     bytes,
     compactRevision: compacted === undefined ? -1 : counterOf(compacted),
-    keys: living.length,
-    deletedKeys: seen.size - living.length,
-    currentBytes: sum(living.map(({ currentBytes }) => currentBytes)),
+    keys: live.length,
+    deletedKeys: seen.size - live.length,
+    currentBytes: sum(live.map(({ currentBytes }) => currentBytes)),
     prefixes: groupsIn(uses, (key) => pathPrefix(key, options.depth)),
     kubernetes: {
       resources: groupsIn(uses, (key) => kubernetesPlace(key)?.resource),
       namespaces: groupsIn(uses, (key) => kubernetesPlace(key)?.namespace),
     },
-    sizes: sizesIn(living),
+    sizes: sizesIn(live),
     largest: topOf(uses, options.top, ({ currentBytes }) => currentBytes),
     mostRevised: topOf(
       uses.filter((use) => use.revisions > 1),
       options.top,
       (use) => use.revisions,
     ),
-    leases: await leasesIn(store, living, options.top),
+    leases: await leasesIn(store, live, options.top),
   }
 }
 
@@ -171,10 +171,10 @@ function groupsIn(
   return [...found.values()].sort((a, b) => b.bytes - a.bytes)
 }
 
-function sizesIn(living: readonly Seen[]): readonly SizeClass[] {
+function sizesIn(live: readonly Seen[]): readonly SizeClass[] {
   return [...SIZES, undefined].map((upToBytes, at) => {
     const above = at === 0 ? 0 : (SIZES[at - 1] ?? 0)
-    const own = living.filter(({ currentBytes: size }) => {
+    const own = live.filter(({ currentBytes: size }) => {
       return size > above && (upToBytes === undefined || size <= upToBytes)
     })
     return { upToBytes, keys: own.length, bytes: sum(own.map(({ currentBytes }) => currentBytes)) }
@@ -183,11 +183,11 @@ function sizesIn(living: readonly Seen[]): readonly SizeClass[] {
 
 async function leasesIn(
   store: StoredRows,
-  living: readonly Seen[],
+  live: readonly Seen[],
   top: number,
 ): Promise<StoreUse['leases']> {
   const attached = new Map<bigint, number>()
-  for (const { lease } of living) attached.set(lease, (attached.get(lease) ?? 0) + 1)
+  for (const { lease } of live) attached.set(lease, (attached.get(lease) ?? 0) + 1)
   const leases: LeaseUse[] = []
   for await (const { value } of store.rows('lease')) {
     const { ID, TTL } = parseLeaseRow(value)

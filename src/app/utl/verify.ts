@@ -7,19 +7,19 @@ import { openStoreOf, snapPath } from './open-store.js'
 import { assertSound, statusOf } from './status.js'
 import { counterOf, valueAt } from './stored-rows.js'
 
-/** What was found sound. */
+/** Summary of a data directory that passed verification. */
 export interface Verified {
   readonly revision: number
   readonly rows: number
-  /** The last entry that the store has, of those that the log has. */
+  /** The index of the last entry applied to the backend. */
   readonly consistentIndex: number
   readonly lastIndex: number
 }
 
 /**
- * Checks everything that a start would rely on: each record of the log and each snapshot by its
- * checksum, each page or table of the store, and that the store is neither older than the snapshot
- * nor newer than the log. Throws at the first damage.
+ * Checks everything that startup relies on: the checksums of WAL records and snapshots, each page
+ * or table of the backend, and that the backend is neither older than the snapshot nor newer than
+ * the WAL. Throws at the first problem.
  */
 export async function verifyDirectory(
   options: { readonly dataDir: string; readonly walDir: string },

@@ -4,15 +4,15 @@ import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import { localTime } from './console-log.js'
 
 const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i
-/** Clocks of two machines differ by so much, ms. */
+/** Tolerated clock skew between machines. */
 const TOLERATED_MS = 1000
 
 const refuse = (reason: string): CommandFailure => new CommandFailure(reason, EXIT.badArguments)
 
 /**
- * The time of `--to-time`, Unix ms. A mistaken time zone would restore the state of another hour,
- * perhaps with the mistake that is to be undone. So a future time is refused, and the log shows how
- * long ago the time was, and what it is in local time.
+ * Parses `--to-time` to Unix milliseconds. A wrong time zone would restore the wrong hour, possibly
+ * after the bad write. So a future time is rejected, and the log shows the time in the local zone
+ * and how long ago it was.
  */
 export function wantedTime(text: string, nowMs: number, log: Log): number {
   const timeMs = RFC_3339.test(text) ? Date.parse(text) : Number.NaN

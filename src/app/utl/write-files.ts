@@ -33,22 +33,22 @@ export async function writeDatabase(path: string, buckets: readonly BucketSource
   nodeDisk.syncDirectory(dirname(path))
 }
 
-/** The log of a member and the snapshot that it goes on from. */
+/** A member's WAL content and the snapshot that it starts from. */
 export interface MemberLogContent {
-  /** `etcdserverpb.Metadata`: who the member is. */
+  /** The encoded `etcdserverpb.Metadata`: member id and cluster id. */
   readonly metadata: Uint8Array
   readonly entries: readonly Entry[]
   readonly hardState: HardState
-  /** Without one the log is read from its beginning. */
+  /** Without a snapshot, the WAL is read from its beginning. */
   readonly snapshot: Snapshot | undefined
 }
 
-/** Writes snapshot file and log into folders that have none; resolves when they are durable. */
+/** Writes a new snapshot file and WAL. Resolves when they are durable. */
 export async function writeMemberLog(
-  place: { readonly snapDir: string; readonly walDir: string; readonly log: Log },
+  paths: { readonly snapDir: string; readonly walDir: string; readonly log: Log },
   content: MemberLogContent,
 ): Promise<void> {
-  const { snapDir, walDir, log } = place
+  const { snapDir, walDir, log } = paths
   const { metadata, entries, hardState, snapshot } = content
   makeDurableDirectory(nodeDisk, dirname(walDir))
   const wal = Wal.create({ disk: nodeDisk, directory: walDir, metadata, log })
@@ -63,11 +63,11 @@ export async function writeMemberLog(
   const save = (): Promise<true> =>
     promisedVoid((done) => wal.save({ hardState, entries, mustSync: true }, done))
   try {
-    // A log has no gaps: the snapshot's record comes before entries that continue it.
-    const isBehind = (entries[0]?.index ?? 1) > 1
-    if (isBehind) await saveSnapshot()
+    // A WAL must not have gaps, so the snapshot record precedes the entries that continue it.
+    const followsSnapshot = (entries[0]?.index ?? 1) > 1
+    if (followsSnapshot) await saveSnapshot()
     await save()
-    if (!isBehind) await saveSnapshot()
+    if (!followsSnapshot) await saveSnapshot()
   } finally {
     await promisedVoid((done) => wal.close(done))
   }

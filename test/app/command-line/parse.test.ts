@@ -74,7 +74,7 @@ test.each([
 ])('%s runs', (line, path, args) => {
   const asked = ask(line)
   if (asked.kind !== 'run') throw new Error(asked.kind)
-  expect([pathOf(asked.place), asked.read.args]).toEqual([path, args])
+  expect([pathOf(asked.commandPath), asked.read.args]).toEqual([path, args])
 })
 
 test('knows which words stood before the dashes', () => {
@@ -92,7 +92,7 @@ test.each([
   ['get a -h', 'tool get'],
 ])('%j asks for help', (line, path) => {
   const asked = ask(line)
-  expect([asked.kind, pathOf(asked.place)]).toEqual(['help', path])
+  expect([asked.kind, pathOf(asked.commandPath)]).toEqual(['help', path])
 })
 
 test.each([
@@ -122,7 +122,7 @@ test('a flag on its way out works, with a word about it', () => {
 })
 
 test('usage of a command and of the program', () => {
-  expect(usageText(ask('defrag -h').place)).toBe(`Usage:
+  expect(usageText(ask('defrag -h').commandPath)).toBe(`Usage:
   tool defrag [flags]
 
 Flags:
@@ -133,7 +133,7 @@ Flags:
 Global Flags:
   -w, --write-out string   the output format (default "simple")
 `)
-  expect(usageText(ask('').place)).toBe(`Usage:
+  expect(usageText(ask('').commandPath)).toBe(`Usage:
   tool [command]
 
 Available Commands:
@@ -168,5 +168,5 @@ test.each([
 ])('%s is about %s: before the command is found, every flag takes a word', (line, path) => {
   const asked = parseCommandLine(tool, line.split(' '))
   expect(asked.kind).toBe('help')
-  if (asked.kind === 'help') expect(pathOf(asked.place)).toBe(path)
+  if (asked.kind === 'help') expect(pathOf(asked.commandPath)).toBe(path)
 })

@@ -10,15 +10,15 @@ import { headerFields, quotedLine } from './texts.js'
 
 export interface Health {
   readonly endpoint: string
-  /** As Go prints a span. */
+  /** A duration in Go's format. */
   readonly took: string
-  /** Why it is not healthy; '' = it is. */
+  /** Empty if the endpoint is healthy. */
   readonly error: string
 }
 
 const commaLines = ({ rows }: Table): string => rows.map((row) => `${row.join(', ')}\n`).join('')
 
-/** Those that are not healthy are no part of the simple form: they go to standard error. */
+/** The simple format omits unhealthy endpoints, which are reported on standard error. */
 export const healthAnswer = (found: readonly Health[]): Printable => ({
   simple: () =>
     found
@@ -54,7 +54,7 @@ export const healthAnswer = (found: readonly Health[]): Printable => ({
 
 type Statuses = readonly EndpointAnswer<StatusResponse>[]
 
-/** How much of the file is free, as whole percents. */
+/** The unused share of the backend, in whole percent. */
 const unusedPercent = ({ dbSize, dbSizeInUse }: StatusResponse): number =>
   dbSize === 0 ? 0 : 100 - Math.floor((dbSizeInUse * 100) / dbSize)
 
@@ -98,7 +98,7 @@ const statusFields = ({ endpoint, response }: Statuses[number], isHex: boolean):
   '\n'
 
 /** A list with each endpoint, and its response under `name`. */
-function answersJson(
+function responsesJson(
   answers: readonly EndpointAnswer<unknown>[],
   name: string,
   table: Parameters<typeof structJson>[0],
@@ -113,7 +113,7 @@ function answersJson(
 export const statusesAnswer = (answers: Statuses): Printable => ({
   simple: () => commaLines(statusTable(answers)),
   fields: (isHex) => answers.map((answer) => statusFields(answer, isHex)).join(''),
-  json: () => answersJson(answers, 'Status', StatusResponse),
+  json: () => responsesJson(answers, 'Status', StatusResponse),
   table: () => statusTable(answers),
 })
 
@@ -139,6 +139,6 @@ export const hashesAnswer = (answers: Hashes): Printable => ({
           '\n',
       )
       .join(''),
-  json: () => answersJson(answers, 'HashKV', HashKVResponse),
+  json: () => responsesJson(answers, 'HashKV', HashKVResponse),
   table: () => hashTable(answers),
 })

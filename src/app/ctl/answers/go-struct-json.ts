@@ -1,6 +1,6 @@
 /**
- * Responses as JSON in the form of Go's encoding/json on the structs of etcd's API: numbers are
- * plain, enums are numbers, and each oneof is an object with the name of what it holds.
+ * Encodes responses as Go's encoding/json encodes etcd's API structs: numbers are unquoted, enums
+ * are numeric, and a oneof is an object keyed by the name of its field.
  */
 
 import { jsonFieldsOf } from '../../../api/gateway/json-names.js'

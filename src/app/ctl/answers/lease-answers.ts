@@ -1,6 +1,6 @@
 /**
- * Output about leases. Go's client has structs of its own for these, in which the header's fields
- * stand beside the others; as protobuf they are the header alone.
+ * Output of the lease commands. The Go client has its own structs for these responses, which embed
+ * the header's fields. Their protobuf form is only the header.
  */
 import { textFromBytes } from '../../../base/byte-text.js'
 import {
@@ -14,12 +14,12 @@ import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { bytesJson, structMembers } from './go-struct-json.js'
 import { headerFields, leaseLine, leaseText, quotedLine } from './texts.js'
 
-interface Headed {
+interface WithHeader {
   readonly header: ResponseHeader | undefined
 }
 
-function leaseAnswer(
-  { header }: Headed,
+function leaseOutput(
+  { header }: WithHeader,
   texts: Readonly<{
     simple: () => string
     fields: (isHex: boolean) => string
@@ -37,7 +37,7 @@ function leaseAnswer(
 
 export const grantAnswer = (response: LeaseGrantResponse): Printable => {
   const { ID, TTL } = response
-  return leaseAnswer(response, {
+  return leaseOutput(response, {
     simple: () => `lease ${leaseText(ID)} granted with TTL(${TTL}s)\n`,
     fields: (isHex) => leaseLine('ID', ID, isHex) + fieldLine('TTL', TTL),
     members: () => `"ID":${ID},"TTL":${TTL},"Error":""`,
@@ -46,7 +46,7 @@ export const grantAnswer = (response: LeaseGrantResponse): Printable => {
 
 export const keepAliveAnswer = (response: LeaseKeepAliveResponse): Printable => {
   const { ID, TTL } = response
-  return leaseAnswer(response, {
+  return leaseOutput(response, {
     simple: () => `lease ${leaseText(ID)} keepalived with TTL(${TTL})\n`,
     fields: (isHex) => leaseLine('ID', ID, isHex) + fieldLine('TTL', TTL),
     members: () => `"ID":${ID},"TTL":${TTL}`,
@@ -59,7 +59,7 @@ export const timeToLiveAnswer = (
 ): Printable => {
   const { ID, TTL, grantedTTL, keys } = response
   const attached = () => `, attached keys([${keys.map(textFromBytes).join(' ')}])`
-  return leaseAnswer(response, {
+  return leaseOutput(response, {
     simple: () =>
       grantedTTL === 0 && TTL === -1
         ? `lease ${leaseText(ID)} already expired\n`
@@ -78,7 +78,7 @@ export const timeToLiveAnswer = (
 
 export const leasesAnswer = (response: LeaseLeasesResponse): Printable => {
   const ids = response.leases.map(({ ID }) => ID)
-  return leaseAnswer(response, {
+  return leaseOutput(response, {
     simple: () => `found ${ids.length} leases\n${ids.map((id) => `${leaseText(id)}\n`).join('')}`,
     fields: (isHex) => ids.map((id) => leaseLine('ID', id, isHex)).join(''),
     members: () => `"leases":[${ids.map((id) => `{"id":${id}}`).join(',')}]`,

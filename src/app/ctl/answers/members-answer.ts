@@ -29,7 +29,7 @@ const fields = ({ header, members }: MemberListResponse, isHex: boolean): string
     )
     .join('')
 
-/** A member whose id is a text; what is empty is left out. */
+/** A member as JSON with a hexadecimal id. Empty fields are omitted. */
 function hexMember({ ID, name, peerURLs, clientURLs, isLearner }: Member): string {
   const members = [
     `"ID":"${idToHex(ID)}"`,
@@ -41,15 +41,15 @@ function hexMember({ ID, name, peerURLs, clientURLs, isLearner }: Member): strin
   return `{${members.join(',')}}`
 }
 
-/** A response about members. */
-interface AboutMembers {
+/** A response of the membership API. */
+interface MembershipResponse {
   readonly header: ResponseHeader | undefined
-  /** The one that was added. */
+  /** The member that was added. */
   readonly member?: Member | undefined
   readonly members: readonly Member[]
 }
 
-function hexJson({ header, member, members }: AboutMembers): string {
+function hexJson({ header, member, members }: MembershipResponse): string {
   const { clusterId = 0n, memberId = 0n, revision = 0, raftTerm = 0 } = header ?? {}
   const head = [
     `"cluster_id":"${idToHex(clusterId)}","member_id":"${idToHex(memberId)}"`,
@@ -60,14 +60,14 @@ function hexJson({ header, member, members }: AboutMembers): string {
   return `{"header":{${head.join(',')}},${added}"members":[${members.map(hexMember).join(',')}]}\n`
 }
 
-/** What is printed of a response about members; as JSON its ids are texts where `--hex` is on. */
-export function aboutMembers<Response extends AboutMembers>(
+/** Output for a membership response. With `--hex`, ids in JSON are hexadecimal strings. */
+export function aboutMembers<Response extends MembershipResponse>(
   codec: Codec<Response, Response>,
   response: Response,
   texts: Pick<Printable, 'simple' | 'fields' | 'table'>,
 ): Printable {
-  const answer = messageAnswer(codec, response, texts)
-  return { ...answer, json: (isHex) => (isHex ? hexJson(response) : (answer.json?.(false) ?? '')) }
+  const output = messageAnswer(codec, response, texts)
+  return { ...output, json: (isHex) => (isHex ? hexJson(response) : (output.json?.(false) ?? '')) }
 }
 
 export const membersAnswer = (response: MemberListResponse): Printable =>

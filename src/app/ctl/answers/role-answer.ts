@@ -8,7 +8,7 @@ import { headerFields, quotedLine } from './texts.js'
 
 const OPEN_END = '\0'
 
-/** A range of keys, with its parenthesis where it has an end. */
+/** Formats a key range. Only a bounded range has a closing parenthesis. */
 export const rangeWords = (key: string, end: string): string =>
   end === OPEN_END ? `[${key}, <open ended>` : `[${key}, ${end})`
 
@@ -19,7 +19,7 @@ function permissionLine({ key, rangeEnd }: Permission): string {
   return `\t${rangeWords(from, to)}${isPrefix ? ` (prefix ${from})` : ''}\n`
 }
 
-/** The role root has every right without a permission of its own. */
+/** The root role has full access without any explicit permission. */
 const ALL_KEYS = `\t${rangeWords('', OPEN_END)}\n`
 
 function text(role: string, permissions: readonly Permission[]): string {
@@ -42,7 +42,7 @@ export const roleAnswer = (role: string, response: AuthRoleGetResponse): Printab
       response.perm
         .map(
           ({ permType, key, rangeEnd }) =>
-            // Two blanks, as etcd has them here only.
+            // etcd prints two spaces in this field only.
             '"PermType" :  ' +
             `${permType}\n${quotedLine('Key', key)}${quotedLine('RangeEnd', rangeEnd)}`,
         )

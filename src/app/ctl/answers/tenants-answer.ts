@@ -6,7 +6,7 @@ import type { TenantUse } from '../tenant-usage.js'
 
 type Uses = ReadonlyMap<string, TenantUse>
 
-/** `12 of 100`; `-` where no member said what is used. */
+/** `12 of 100`, with `-` if no member reported the usage. */
 const share = (
   used: number | undefined,
   most: number | undefined,
@@ -26,7 +26,7 @@ const tableOf = (tenants: readonly Tenant[], uses: Uses): Table => ({
   }),
 })
 
-/** Tenants with their limits, and what they use. */
+/** Tenants with their limits and usage. */
 export function tenantsAnswer(tenants: readonly Tenant[], uses: Uses): Printable {
   const table = (): Table => tableOf(tenants, uses)
   return {

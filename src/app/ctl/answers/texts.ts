@@ -1,4 +1,4 @@
-/** How etcdctl writes keys, headers and ids. */
+/** Formats keys, headers and ids for the `simple` and `fields` output. */
 import { textFromBytes } from '../../../base/byte-text.js'
 import { idToHex } from '../../../base/ids.js'
 import type { KeyValue } from '../../../wire/mvccpb.js'
@@ -32,7 +32,7 @@ export const quotedLine = (name: string, value: string | Uint8Array): string =>
 export const idLine = (name: string, id: bigint, isHex: boolean): string =>
   fieldLine(name, isHex ? idToHex(id) : id)
 
-/** The id of a lease with all its digits. */
+/** A lease id, zero-padded to 16 characters. */
 export function leaseText(id: bigint): string {
   const digits = (id < 0n ? -id : id).toString(16)
   return id < 0n ? `-${digits.padStart(15, '0')}` : digits.padStart(16, '0')
@@ -41,7 +41,7 @@ export function leaseText(id: bigint): string {
 export const leaseLine = (name: string, id: bigint, isHex: boolean): string =>
   fieldLine(name, isHex ? leaseText(id) : id)
 
-/** Answers that are not about keys have no revision. */
+/** The revision is omitted if it is zero, as in responses that do not concern keys. */
 export function headerFields(header: ResponseHeader | undefined, isHex: boolean): string {
   const { clusterId = 0n, memberId = 0n, revision = 0, raftTerm = 0 } = header ?? {}
   return (
@@ -52,7 +52,7 @@ export function headerFields(header: ResponseHeader | undefined, isHex: boolean)
   )
 }
 
-/** `prefix`: `Prev` for what was there before. */
+/** `prefix` is `Prev` for a previous key-value pair. */
 export const keyValueFields = (kv: KeyValue, isHex: boolean, prefix = ''): string =>
   quotedLine(`${prefix}Key`, kv.key) +
   fieldLine(`${prefix}CreateRevision`, kv.createRevision) +

@@ -5,7 +5,7 @@ import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { structJson } from './go-struct-json.js'
 import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from './texts.js'
 
-/** Whether a response has no event and only shows that the watch works. */
+/** Whether the response is a progress notification. */
 export const isProgress = ({
   events,
   canceled,

@@ -1,4 +1,4 @@
-/** `etcdctl capture`: what clients ask the members, into a file. */
+/** `etcdctl capture`: records the client requests that members receive. */
 import { type FileHandle, open } from 'node:fs/promises'
 import { idToHex } from '../../../base/ids.js'
 import type { EtcdClient } from '../../../client/client.js'
@@ -21,12 +21,12 @@ const CALLS: CalledMethod<Encodable<typeof CallsRequest>, CallsResponse> = {
   request: CallsRequest,
   response: CallsResponse,
 }
-/** Keys are names, so only the owner may read them. */
+/** Readable by the owner only: keys can reveal names. */
 const FILE_MODE = 0o600
-/** Clients of each endpoint are numbered from a multiple of this. */
+/** The client numbers of each endpoint start at a multiple of this. */
 const CLIENTS_EACH = 1_000_000
 
-const unable = (endpoint: string, error: unknown): CommandFailure => {
+const captureFailure = (endpoint: string, error: unknown): CommandFailure => {
   const { status, goText } = ClientError.from(error)
   const why =
     status === STATUS.UNIMPLEMENTED
@@ -41,10 +41,14 @@ interface Counts {
   lost: number
 }
 
-/** Writes the calls of one member until it ends or `signal` says so. */
+/** Records the calls of one member until the stream ends or `signal` is aborted. */
 async function captureFrom(
   { client, endpoint, index }: { client: EtcdClient; endpoint: string; index: number },
-  { file, cover, counts }: { file: FileHandle; cover: KeyCover | undefined; counts: Counts },
+  {
+    file,
+    anonymizer,
+    counts,
+  }: { file: FileHandle; anonymizer: KeyCover | undefined; counts: Counts },
   signal: AbortSignal,
 ): Promise<void> {
   const stream = client.stream(CALLS, { signal })
@@ -55,13 +59,13 @@ async function captureFrom(
       counts.calls += calls.length
       counts.lost += lost
       const lines = calls.map((call) => {
-        const line = lineOf(call, cover)
+        const line = lineOf(call, anonymizer)
         return `${JSON.stringify({ ...line, client: line.client + index * CLIENTS_EACH })}\n`
       })
       if (lines.length > 0) await file.write(lines.join(''))
     }
   } catch (error) {
-    if (!signal.aborted) throw unable(endpoint, error)
+    if (!signal.aborted) throw captureFailure(endpoint, error)
   }
 }
 
@@ -74,7 +78,7 @@ export async function runCapture(session: Session): Promise<void> {
   const clients = await Promise.all(endpoints.map((endpoint) => clientOf(session, endpoint)))
   const { header } = await session.ask(METHODS.status, {})
   const isPlain = session.flags.isOn('plain-keys')
-  const head: CaptureHead = {
+  const fileHeader: CaptureHead = {
     format: 'etcd-capture-1',
     startedAt: new Date().toISOString(),
     clusterId: idToHex(header?.clusterId ?? 0n),
@@ -85,13 +89,13 @@ export async function runCapture(session: Session): Promise<void> {
     throw goFailure('open', path, error)
   })
   const counts: Counts = { calls: 0, lost: 0 }
-  const target = { file, cover: isPlain ? undefined : new KeyCover(), counts }
+  const target = { file, anonymizer: isPlain ? undefined : new KeyCover(), counts }
   try {
-    await file.write(`${JSON.stringify(head)}\n`)
+    await file.write(`${JSON.stringify(fileHeader)}\n`)
     await untilSignal(async (asked) => {
-      const enough = new AbortController()
-      const timer = setTimeout(() => enough.abort(), session.flags.number('for'))
-      const signal = AbortSignal.any([asked, enough.signal])
+      const stop = new AbortController()
+      const timer = setTimeout(() => stop.abort(), session.flags.number('for'))
+      const signal = AbortSignal.any([asked, stop.signal])
       try {
         await Promise.all(
           endpoints.map((endpoint, index) => {
@@ -101,7 +105,7 @@ export async function runCapture(session: Session): Promise<void> {
         )
       } finally {
         clearTimeout(timer)
-        enough.abort()
+        stop.abort()
       }
     })
   } finally {

@@ -1,4 +1,4 @@
-/** The file of a capture: a line of JSON about it, and one for each call. */
+/** The capture file format: a JSON header line, then one JSON line per call. */
 import { GRPC_CODES } from '../../../base/grpc-codes.js'
 import { METHODS } from '../../../client/methods.js'
 import type { CapturedCall } from '../../../wire/capturepb.js'
@@ -23,7 +23,7 @@ export interface CapturedLine {
   readonly client: number
   readonly stream?: number
   readonly ended?: boolean
-  /** Absent where it may hold secrets. */
+  /** Omitted if the request may contain secrets. */
   readonly request?: PlainMessage
   readonly requestBytes?: number
   readonly tookMs?: number
@@ -51,13 +51,13 @@ export function methodOf(
 
 const KEYS = new Set(['key', 'name'])
 
-/** A message in which each key is covered, at any depth. */
-function covered(codec: Codec<unknown, unknown>, message: unknown, cover: KeyCover): unknown {
+/** A copy of the message with every key anonymized, at any depth. */
+function anonymized(codec: Codec<unknown, unknown>, message: unknown, cover: KeyCover): unknown {
   const values = message as Readonly<Record<string, unknown>>
   const change = (name: string, value: unknown): unknown => {
     const table = codec.fields[name]?.message?.()
     if (Array.isArray(value)) return value.map((one) => change(name, one))
-    if (table !== undefined && value !== undefined) return covered(table, value, cover)
+    if (table !== undefined && value !== undefined) return anonymized(table, value, cover)
     if (!(value instanceof Uint8Array)) return value
     if (name === 'rangeEnd') return cover.coverEnd(value)
     return KEYS.has(name) ? cover.cover(value) : value
@@ -70,13 +70,13 @@ function covered(codec: Codec<unknown, unknown>, message: unknown, cover: KeyCov
 function requestOf(call: CapturedCall, cover: KeyCover | undefined): PlainMessage | undefined {
   const codec = methodOf(shortName(call.method))?.request
   if (codec === undefined || call.ended) return undefined
-  // A request without fields is as empty as one that is not shown.
+  // An empty request with a nonzero size was withheld by the server.
   if (call.request.length === 0 && call.requestBytes > 0) return undefined
   const message = codec.decode(call.request)
-  return plainOf(codec, cover === undefined ? message : covered(codec, message, cover))
+  return plainOf(codec, cover === undefined ? message : anonymized(codec, message, cover))
 }
 
-/** One call as it stands in the file. */
+/** Converts a captured call to its line in the file. */
 export function lineOf(call: CapturedCall, cover: KeyCover | undefined): CapturedLine {
   const request = requestOf(call, cover)
   const { stream, requestBytes, tookMicros, revision } = call

@@ -1,71 +1,76 @@
-/** What a replay found: how long callers waited there and here. */
+/** The result of a replay: captured and replayed latencies by method. */
 import { quoteGo } from '../../../base/go-json.js'
 import type { Printable } from '../../command-line/printable.js'
 
-interface Waits {
-  readonly thereMs: number[]
-  readonly hereMs: number[]
-  failedThere: number
-  failedHere: number
+interface Latencies {
+  readonly capturedMs: number[]
+  readonly replayedMs: number[]
+  capturedFailures: number
+  replayedFailures: number
 }
 
 export interface ReplayTotals {
   readonly replayed: number
   readonly leftOut: number
   readonly tookMs: number
-  /** How much later than planned a call began at worst. */
+  /** The largest delay of a call behind its schedule. */
   readonly latestMs: number
 }
 
-const SHARES = { p50: 0.5, p99: 0.99, max: 1 } as const
+const QUANTILES = { p50: 0.5, p99: 0.99, max: 1 } as const
 
-function summary(waitsMs: readonly number[]): Record<keyof typeof SHARES, number> {
-  const sorted = Float64Array.from(waitsMs).sort()
-  const part = (share: number): number => {
-    const found = sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? 0
+function summary(latenciesMs: readonly number[]): Record<keyof typeof QUANTILES, number> {
+  const sorted = Float64Array.from(latenciesMs).sort()
+  const part = (quantile: number): number => {
+    const found = sorted[Math.max(0, Math.ceil(sorted.length * quantile) - 1)] ?? 0
     return Number(found.toFixed(2))
   }
-  return { p50: part(SHARES.p50), p99: part(SHARES.p99), max: part(SHARES.max) }
+  return { p50: part(QUANTILES.p50), p99: part(QUANTILES.p99), max: part(QUANTILES.max) }
 }
 
 export class ComparedWaits {
-  readonly #byCall = new Map<string, Waits>()
+  readonly #byCall = new Map<string, Latencies>()
 
-  #of(call: string): Waits {
+  #of(call: string): Latencies {
     const known = this.#byCall.get(call)
     if (known !== undefined) return known
-    const waits: Waits = { thereMs: [], hereMs: [], failedThere: 0, failedHere: 0 }
-    this.#byCall.set(call, waits)
-    return waits
+    const latencies: Latencies = {
+      capturedMs: [],
+      replayedMs: [],
+      capturedFailures: 0,
+      replayedFailures: 0,
+    }
+    this.#byCall.set(call, latencies)
+    return latencies
   }
 
   add(
     call: string,
-    there: { ms: number; failed: boolean },
-    here: { ms: number; failed: boolean },
+    original: { ms: number; failed: boolean },
+    replay: { ms: number; failed: boolean },
   ): void {
-    const waits = this.#of(call)
-    waits.thereMs.push(there.ms)
-    waits.hereMs.push(here.ms)
-    if (there.failed) waits.failedThere += 1
-    if (here.failed) waits.failedHere += 1
+    const latencies = this.#of(call)
+    latencies.capturedMs.push(original.ms)
+    latencies.replayedMs.push(replay.ms)
+    if (original.failed) latencies.capturedFailures += 1
+    if (replay.failed) latencies.replayedFailures += 1
   }
 
   answer({ replayed, leftOut, tookMs, latestMs }: ReplayTotals): Printable {
     const rows = [...this.#byCall].sort(([one], [other]) => (one < other ? -1 : 1))
-    const columns = rows.map(([call, waits]) => ({
+    const columns = rows.map(([call, latencies]) => ({
       call,
-      count: waits.hereMs.length,
-      captured: { ...summary(waits.thereMs), failed: waits.failedThere },
-      replayed: { ...summary(waits.hereMs), failed: waits.failedHere },
+      count: latencies.replayedMs.length,
+      captured: { ...summary(latencies.capturedMs), failed: latencies.capturedFailures },
+      replayed: { ...summary(latencies.replayedMs), failed: latencies.replayedFailures },
     }))
     const table = {
       header: [
         ...['call', 'count', 'captured p50 ms', 'p99', 'max', 'failed'],
         ...['replayed p50 ms', 'p99', 'max', 'failed'],
       ],
-      rows: columns.map(({ call, count, captured, replayed: here }) =>
-        [call, count, ...Object.values(captured), ...Object.values(here)].map(String),
+      rows: columns.map(({ call, count, captured, replayed: replay }) =>
+        [call, count, ...Object.values(captured), ...Object.values(replay)].map(String),
       ),
       isNamed: true,
     }

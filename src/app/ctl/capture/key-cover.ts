@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { prefixEnd } from '../../../base/prefix-end.js'
 
 const SECRET_BYTES = 32
-/** Beginnings of keys that are remembered, so that most keys need no new hash. */
+/** Maximum number of cached key prefixes. The cache saves most of the hashing. */
 const NODES_MAX = 500_000
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
 const SLASH = 0x2f
@@ -14,9 +14,9 @@ interface Node {
 }
 
 /**
- * Replaces keys by letters that say nothing, as long as they were. Keys with a common beginning
- * keep one, so the range of a prefix still has the same keys. Slashes and zero bytes stay.
- * The secret is drawn anew each time and not kept, so that no one can look a name up later.
+ * Replaces each key with pseudorandom letters of the same length. Shared prefixes stay shared, so a
+ * prefix range still selects the same keys. Slashes and zero bytes are kept. The secret is random
+ * for each capture and is not stored, so keys cannot be looked up later.
  */
 export class KeyCover {
   #root: Node
@@ -34,10 +34,10 @@ export class KeyCover {
     })
   }
 
-  /** The end of a range; that of a prefix becomes the end of the covered prefix. */
+  /** Anonymizes a range end. The end of a prefix maps to the end of the anonymized prefix. */
   coverEnd(end: Uint8Array): Uint8Array {
     const last = end.at(-1) ?? 0
-    // No end, and the end of all keys.
+    // An empty end (single key) and `\0` (unbounded) stay unchanged.
     if (last === 0) return end
     return prefixEnd(this.cover(end.with(-1, last - 1)))
   }

@@ -1,4 +1,4 @@
-/** Messages as JSON that people read and change: bytes as text, and only what is no default. */
+/** Converts messages to and from editable JSON: bytes become strings, and defaults are omitted. */
 import { bytesFromText, textFromBytes } from '../../../base/byte-text.js'
 import type { Codec, Field } from '../../../wire/codec.js'
 
@@ -37,7 +37,7 @@ export function plainOf({ fields }: Table, message: unknown): PlainMessage {
   )
 }
 
-/** How JSON writes the values of a field. */
+/** The JSON type of a field's values. */
 function expectedOf({ scalar }: Field<unknown>): 'string' | 'boolean' | 'number' | 'object' {
   switch (scalar) {
     case 'message':
@@ -68,7 +68,7 @@ function valueFrom(name: string, field: Field<unknown>, plain: unknown): unknown
   return table === undefined ? plain : messageFrom(table, plain as PlainMessage)
 }
 
-/** The message that `plainOf` gave. Throws an Error that names what cannot be read. */
+/** The inverse of `plainOf`. Throws an Error that names the invalid field. */
 export function messageFrom(
   table: Pick<Codec<unknown, unknown>, 'fields' | 'create'>,
   plain: PlainMessage,

@@ -1,4 +1,4 @@
-/** `etcdctl replay`: the calls of a capture, made again on another cluster. */
+/** `etcdctl replay`: sends the calls of a capture to another cluster. */
 import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { failureText } from '../../../base/failure-text.js'
@@ -16,14 +16,14 @@ import { ComparedWaits } from './compared-waits.js'
 import { messageFrom } from './message-text.js'
 import { type Elsewhere, replayedRequest } from './replayed-request.js'
 
-/** Calls that can be made again. Others change who is a member or a user, or depend on answers. */
+/** The calls that can be replayed. The others change members or users, or depend on responses. */
 const REPLAYED =
   /^(?:KV\/.*|Lease\/.*|Watch\/Watch|Cluster\/MemberList|Maintenance\/Status|Auth\/AuthStatus)$/
-/** Captured clients have a connection each, up to this many. */
+/** Each captured client gets its own connection, up to this many. */
 const CLIENTS_MAX = 200
-/** Calls that wait for their answers at a time; those after them begin late. */
-const UNDER_WAY_MAX = 10_000
-/** Of leases that were granted before the capture, seconds. */
+/** Maximum number of calls in flight. Further calls start late. */
+const IN_FLIGHT_MAX = 10_000
+/** TTL in seconds for leases that were granted before the capture started. */
 const OLD_LEASE_TTL = 60
 
 type Stream = ClientStream<unknown, unknown>
@@ -38,7 +38,7 @@ class Replay implements Elsewhere {
   readonly #clients: EtcdClient[] = []
   readonly #leases = new Map<bigint, Promise<never>>()
   readonly #streams = new Map<string, Promise<Stream>>()
-  readonly #underWay = new Set<Promise<void>>()
+  readonly #inFlight = new Set<Promise<void>>()
 
   constructor(connect: () => EtcdClient) {
     this.#connect = connect
@@ -61,7 +61,7 @@ class Replay implements Elsewhere {
     return granted
   }
 
-  /** Begins a call; its answer is waited for elsewhere. */
+  /** Starts a call without waiting for its response. */
   async begin(line: CapturedLine): Promise<void> {
     const method = methodOf(line.call)
     const isShown = line.request !== undefined || line.ended === true
@@ -69,16 +69,16 @@ class Replay implements Elsewhere {
       this.leftOut += 1
       return
     }
-    while (this.#underWay.size >= UNDER_WAY_MAX) await Promise.race(this.#underWay)
+    while (this.#inFlight.size >= IN_FLIGHT_MAX) await Promise.race(this.#inFlight)
     const request = messageFrom(method.request, line.request ?? {})
     const made = line.stream === undefined ? this.#call(line, request) : this.#step(line, request)
-    const settled = made.finally(() => this.#underWay.delete(settled))
-    this.#underWay.add(settled)
+    const settled = made.finally(() => this.#inFlight.delete(settled))
+    this.#inFlight.add(settled)
   }
 
-  /** Waits for all answers, and ends the streams. */
+  /** Waits for all responses, then cancels the streams. */
   async finish(): Promise<void> {
-    await Promise.all(this.#underWay)
+    await Promise.all(this.#inFlight)
     for (const stream of this.#streams.values()) (await stream).cancel()
   }
 
@@ -86,31 +86,31 @@ class Replay implements Elsewhere {
     const method = methodOf(line.call) as unknown as CalledMethod<unknown, unknown>
     const client = this.#clientOf(line.client)
     let startedMs = 0
-    const answering = replayedRequest(line, captured, this).then((request) => {
+    const responding = replayedRequest(line, captured, this).then((request) => {
       startedMs = performance.now()
       return client.call(method, request)
     })
-    // Known at once: the next line may need the lease.
+    // Register the lease immediately: the next line may need it.
     if (line.call === 'Lease/LeaseGrant' && line.lease !== undefined) {
-      const granted = answering.then((response) => (response as { ID: never }).ID)
-      // Its failure is counted below; who needs the lease fails with it.
+      const granted = responding.then((response) => (response as { ID: never }).ID)
+      // The failure is counted below. Calls that need the lease fail too.
       granted.catch(() => undefined)
       this.#leases.set(BigInt(line.lease), granted)
     }
     let failed = false
     try {
-      const { header } = (await answering) as { readonly header?: ResponseHeader }
+      const { header } = (await responding) as { readonly header?: ResponseHeader }
       this.revision = Math.max(this.revision, header?.revision ?? 0)
     } catch (error) {
       ClientError.from(error)
       failed = true
     }
     this.replayed += 1
-    const there = { ms: line.tookMs ?? 0, failed: line.status !== undefined }
-    this.waits.add(line.call, there, { ms: performance.now() - startedMs, failed })
+    const original = { ms: line.tookMs ?? 0, failed: line.status !== undefined }
+    this.waits.add(line.call, original, { ms: performance.now() - startedMs, failed })
   }
 
-  /** A request of a stream, or its end. Its answers are read and not judged. */
+  /** Sends a request on a stream, or closes the stream. Responses are read and discarded. */
   async #step(line: CapturedLine, captured: unknown): Promise<void> {
     const id = `${line.client}/${line.stream}`
     const known = this.#streams.get(id)
@@ -138,12 +138,12 @@ interface NumberedLine {
   readonly line: CapturedLine
 }
 
-function parseHead(path: string, line: string | undefined): CaptureHead {
+function parseHeader(path: string, line: string | undefined): CaptureHead {
   try {
     const head = JSON.parse(line ?? '') as Partial<CaptureHead>
     if (head.format === 'etcd-capture-1') return head as CaptureHead
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new CommandFailure(`${path} is not an \`etcdctl capture\` file`)
 }
@@ -157,7 +157,7 @@ async function* textsOf(path: string): AsyncGenerator<string> {
   }
 }
 
-/** The calls of a file. The last line may be torn, when the capture was killed. */
+/** The calls in a file. Tolerates a truncated last line, as left by a killed capture. */
 async function* callsOf(path: string, texts: AsyncIterable<string>): AsyncGenerator<NumberedLine> {
   let number = 1
   let torn: CommandFailure | undefined
@@ -172,11 +172,14 @@ async function* callsOf(path: string, texts: AsyncIterable<string>): AsyncGenera
   }
 }
 
-/** Calls are written when they end. Gives them as they began, unless one took longer than this. */
+/**
+ * Calls are recorded when they finish. `inStartOrder` restores the order in which they started,
+ * except for calls that took longer than this.
+ */
 const REORDERED_MS = 5000
 const REORDERED_LINES = 1000
 
-async function* asBegun(calls: AsyncIterable<NumberedLine>): AsyncGenerator<NumberedLine> {
+async function* inStartOrder(calls: AsyncIterable<NumberedLine>): AsyncGenerator<NumberedLine> {
   let held: NumberedLine[] = []
   let newestMs = 0
   const take = (untilMs: number): readonly NumberedLine[] => {
@@ -217,11 +220,11 @@ export async function runReplay(session: Session): Promise<void> {
   const speed = speedOf(session)
   const texts = textsOf(path)
   const first = await texts.next()
-  await checkCluster(session, path, parseHead(path, first.value ?? undefined))
+  await checkCluster(session, path, parseHeader(path, first.value ?? undefined))
   const settings = await session.settings()
   const replay = new Replay(() => session.connectTo(settings))
   const startedMs = performance.now()
-  for await (const { number, line } of asBegun(callsOf(path, texts))) {
+  for await (const { number, line } of inStartOrder(callsOf(path, texts))) {
     const dueMs = startedMs + line.atMs / speed
     const earlyMs = dueMs - performance.now()
     if (earlyMs > 1) await sleep(earlyMs)

@@ -1,24 +1,24 @@
-/** Makes of a captured request one that does the same work on another cluster. */
+/** Adapts a captured request so that it causes the same work on another cluster. */
 import { randomBytes } from 'node:crypto'
 import { revision as toRevision } from '../../../base/ids.js'
 import type * as rpc from '../../../wire/rpc.js'
 import type { CapturedLine } from './captured-line.js'
 
-/** Values are parts of this; longer ones are made by themselves. */
+/** Values are slices of a random buffer of this size. Longer ones are generated separately. */
 const POOL_BYTES = 2 * 1024 * 1024
 const VALUE_BYTES_MAX = 64 * 1024 * 1024
 
-/** What replaying knows of the other cluster. */
+/** The state of the target cluster during a replay. */
 export interface Elsewhere {
-  /** The newest revision that an answer named. */
+  /** The highest revision seen in a response. */
   readonly revision: number
-  /** The lease that stands for a captured one. */
+  /** The target's lease that corresponds to a captured lease. */
   readonly leaseOf: (captured: bigint) => Promise<rpc.PutRequest['lease']>
 }
 
 let pool: Buffer | undefined
 
-/** Bytes that do not compress, as many as the digits in `length` say. */
+/** An incompressible value. `length` holds its size as decimal digits. */
 function valueWith(length: Uint8Array): Uint8Array {
   const text = Buffer.from(length).toString()
   const bytes = Number(text === '' ? 0 : text)
@@ -32,12 +32,12 @@ function valueWith(length: Uint8Array): Uint8Array {
 
 type Shift = (asked: number) => ReturnType<typeof toRevision>
 
-/** A revision as far behind the newest one as it was there; 0 stays "now". */
+/** Maps a revision to one that lags the target's current revision equally. 0 still means latest. */
 const shiftFrom =
-  (line: CapturedLine, elsewhere: Elsewhere): Shift =>
+  (line: CapturedLine, target: Elsewhere): Shift =>
   (asked) => {
     if (asked <= 0) return toRevision(0)
-    return toRevision(Math.max(1, elsewhere.revision - ((line.revision ?? 0) - asked)))
+    return toRevision(Math.max(1, target.revision - ((line.revision ?? 0) - asked)))
   }
 
 const rangeOf = (range: rpc.RangeRequest, shift: Shift): rpc.RangeRequest => ({
@@ -49,36 +49,35 @@ const rangeOf = (range: rpc.RangeRequest, shift: Shift): rpc.RangeRequest => ({
   maxCreateRevision: shift(range.maxCreateRevision),
 })
 
-const putOf = async (put: rpc.PutRequest, elsewhere: Elsewhere): Promise<rpc.PutRequest> => ({
+const putOf = async (put: rpc.PutRequest, target: Elsewhere): Promise<rpc.PutRequest> => ({
   ...put,
   value: valueWith(put.value),
-  lease: await elsewhere.leaseOf(put.lease),
+  lease: await target.leaseOf(put.lease),
 })
 
 async function operationOf(
   operation: rpc.RequestOp,
   shift: Shift,
-  elsewhere: Elsewhere,
+  target: Elsewhere,
 ): Promise<rpc.RequestOp> {
   const { requestRange, requestPut, requestTxn } = operation
   if (requestRange !== undefined)
     return { ...operation, requestRange: rangeOf(requestRange, shift) }
-  if (requestPut !== undefined)
-    return { ...operation, requestPut: await putOf(requestPut, elsewhere) }
+  if (requestPut !== undefined) return { ...operation, requestPut: await putOf(requestPut, target) }
   if (requestTxn === undefined) return operation
   return {
     ...operation,
-    requestTxn: await txnOf(requestTxn, { shift, elsewhere, succeeded: true }),
+    requestTxn: await txnOf(requestTxn, { shift, target, succeeded: true }),
   }
 }
 
-/** The conditions ask for the same keys, and hold where those that were captured did. */
+/** The rewritten comparisons read the same keys and have the same outcome as the captured ones. */
 async function txnOf(
   { compare, success, failure }: rpc.TxnRequest,
-  { shift, elsewhere, succeeded }: { shift: Shift; elsewhere: Elsewhere; succeeded: boolean },
+  { shift, target, succeeded }: { shift: Shift; target: Elsewhere; succeeded: boolean },
 ): Promise<rpc.TxnRequest> {
   const all = (operations: readonly rpc.RequestOp[]): Promise<rpc.RequestOp[]> =>
-    Promise.all(operations.map((one) => operationOf(one, shift, elsewhere)))
+    Promise.all(operations.map((one) => operationOf(one, shift, target)))
   const none = { createRevision: undefined, modRevision: undefined, value: undefined }
   return {
     compare: compare.map((one) => ({
@@ -94,23 +93,23 @@ async function txnOf(
   }
 }
 
-/** The request of a unary call for the other cluster. */
+/** Adapts a captured request to the target cluster. */
 export async function replayedRequest(
   line: CapturedLine,
   request: unknown,
-  elsewhere: Elsewhere,
+  target: Elsewhere,
 ): Promise<unknown> {
-  const shift = shiftFrom(line, elsewhere)
+  const shift = shiftFrom(line, target)
   switch (line.call) {
     case 'KV/Range':
     case 'KV/RangeStream':
       return rangeOf(request as rpc.RangeRequest, shift)
     case 'KV/Put':
-      return putOf(request as rpc.PutRequest, elsewhere)
+      return putOf(request as rpc.PutRequest, target)
     case 'KV/Txn':
       return txnOf(request as rpc.TxnRequest, {
         shift,
-        elsewhere,
+        target,
         succeeded: line.succeeded === true || line.status !== undefined,
       })
     case 'KV/Compact': {
@@ -118,13 +117,13 @@ export async function replayedRequest(
       return { ...compaction, revision: shift(compaction.revision) }
     }
     case 'Lease/LeaseGrant':
-      // The server chooses: the captured id may be taken there.
+      // Let the server choose the id: the captured one may be in use on the target.
       return { ...(request as rpc.LeaseGrantRequest), ID: 0n }
     case 'Lease/LeaseRevoke':
     case 'Lease/LeaseKeepAlive':
     case 'Lease/LeaseTimeToLive': {
       const about = request as rpc.LeaseRevokeRequest
-      return { ...about, ID: await elsewhere.leaseOf(about.ID) }
+      return { ...about, ID: await target.leaseOf(about.ID) }
     }
     case 'Watch/Watch': {
       const { createRequest } = request as rpc.WatchRequest

@@ -30,7 +30,7 @@ async function list(session: Session): Promise<void> {
   print(session, await session.ask(METHODS.alarm, AlarmRequest.create({})))
 }
 
-/** Ends every alarm that is on, one by one. */
+/** Deactivates all active alarms, one at a time. */
 async function disarm(session: Session): Promise<void> {
   if (session.args.length > 0) throw badArguments('alarm disarm command accepts no arguments')
   const { alarms } = await session.ask(METHODS.alarm, AlarmRequest.create({}))

@@ -12,7 +12,7 @@ function takeNoArguments({ args }: Session, verb: string): void {
   if (args.length > 0) throw badArguments(`auth ${verb} command does not accept any arguments`)
 }
 
-/** Gives the user root its role first, where that is all that is missing. */
+/** If the root user lacks the root role, creates and grants it, then retries. */
 async function enable(session: Session): Promise<void> {
   takeNoArguments(session, 'enable')
   try {

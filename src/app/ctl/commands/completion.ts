@@ -15,7 +15,7 @@ import type { ReadWords } from '../../command-line/flag-reader.js'
 import { FORMS } from '../../command-line/output-forms.js'
 import type { Run } from '../session.js'
 
-/** Keys that are offered at most, and how long a member may take to name them, ms. */
+/** Maximum number of keys to offer, and the timeout for fetching them. */
 const KEYS_MAX = 50
 const KEYS_TIMEOUT_MS = 1000
 
@@ -40,7 +40,9 @@ async function keysFrom(client: EtcdClient, begun: string): Promise<readonly str
   return kvs.map((kv) => textFromBytes(kv.key)).filter((text) => !/[\n\t]/.test(text))
 }
 
-/** What fits the last word; `clientFor` reaches the cluster that the typed flags name. */
+/**
+ * Candidates for the last word. `clientFor` connects to the cluster that the typed flags select.
+ */
 export const ctlCandidates = (
   program: Command<Run>,
   words: readonly string[],
@@ -48,8 +50,8 @@ export const ctlCandidates = (
 ): Promise<readonly Candidate[]> =>
   candidatesFor(program, words, {
     values: VALUES,
-    argumentsOf: async (place, { typed, args, begun }) => {
-      const takesKey = place.length === 2 && TAKE_KEYS.has(nameOf(commandAt(place)))
+    argumentsOf: async (commandPath, { typed, args, begun }) => {
+      const takesKey = commandPath.length === 2 && TAKE_KEYS.has(nameOf(commandAt(commandPath)))
       return takesKey && args.length === 0 ? keysFrom(await clientFor(typed), begun) : []
     },
   })

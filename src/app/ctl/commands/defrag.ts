@@ -6,7 +6,7 @@ import { clientOf, endIfFailed, endpointsOf, failureAt } from '../each-endpoint.
 import { runOffline } from '../offline.js'
 import type { Run, Session } from '../session.js'
 
-/** A directory that no member uses. */
+/** Defragments the data directory of a stopped member. */
 const defragDirectory = (session: Session, dataDir: string): Promise<void> =>
   runOffline(session, 'Use `etcdutl defrag` instead.', async (tools) => {
     const { assertStore } = await import('../../utl/run-directory.js')

@@ -12,10 +12,10 @@ import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from '.
 import { keyRangeOf } from '../key-range.js'
 import type { Run, Session } from '../session.js'
 
-/** Two keys are easily taken for a list, and all between them go: time to interrupt the command. */
-const SECOND_THOUGHTS_MS = 2000
+/** Two keys are easily mistaken for a list, but delete a whole range. Allow time for Ctrl-C. */
+const RANGE_DELETE_DELAY_MS = 2000
 
-/** The request of `del` with these words; transactions have it too. */
+/** Builds the request of `del`. Also used by `txn`. */
 export async function deleteRequestOf(
   { values: flags, args }: ReadWords,
   console: Console,
@@ -28,7 +28,7 @@ export async function deleteRequestOf(
         'interrupt the command within next 2 seconds to cancel. You can provide `--range` flag ' +
         'to avoid the delay.\n',
     )
-    await sleep(SECOND_THOUGHTS_MS)
+    await sleep(RANGE_DELETE_DELAY_MS)
   }
   return DeleteRangeRequest.create({ ...range, prevKv: flags.isOn('prev-kv') })
 }

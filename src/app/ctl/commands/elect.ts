@@ -11,7 +11,7 @@ import type { Run, Session } from '../session.js'
 import { untilSignal } from '../signals.js'
 import { rangeAnswer } from './get.js'
 
-/** How long the others wait when this program has died, seconds. */
+/** Lease TTL: how long other candidates wait after this process has died. */
 const TTL_S = 60
 
 async function run(session: Session): Promise<void> {
@@ -41,7 +41,7 @@ async function run(session: Session): Promise<void> {
 
 interface Election {
   readonly name: string
-  /** Aborted when the command is asked to end. */
+  /** Aborted by SIGINT or SIGTERM. */
   readonly ended: AbortSignal
 }
 
@@ -64,11 +64,11 @@ async function campaign(
 ): Promise<void> {
   const client = await session.client()
   const expired = 'elect: session expired'
-  const turn = await holdTurn(client, { ...election, ttlSeconds: TTL_S, expired })
-  const response = await client.call(METHODS.range, RangeRequest.create({ key: turn.key }))
+  const ownership = await holdTurn(client, { ...election, ttlSeconds: TTL_S, expired })
+  const response = await client.call(METHODS.range, RangeRequest.create({ key: ownership.key }))
   session.print(rangeAnswer(response, { isHex: session.flags.isOn('hex') }))
-  if (await turn.isLost()) throw new CommandFailure(expired)
-  await turn.release()
+  if (await ownership.isLost()) throw new CommandFailure(expired)
+  await ownership.release()
 }
 
 export const electCommand: Command<Run> = {

@@ -17,7 +17,7 @@ import type { Run, Session } from '../session.js'
 
 const PERMISSION_DENIED = 'etcdserver: permission denied'
 
-/** Whether an endpoint takes a linearizable read, and no alarm is on. */
+/** An endpoint is healthy if it serves a linearizable read and no alarm is active. */
 async function checkHealth(session: Session, endpoint: string): Promise<Health> {
   const startedMs = performance.now()
   const took = () => goDuration(performance.now() - startedMs)
@@ -27,7 +27,7 @@ async function checkHealth(session: Session, endpoint: string): Promise<Health> 
     await client.call(METHODS.range, RangeRequest.create({ key: Buffer.from('health') }), options)
   } catch (error) {
     const { goText } = ClientError.from(error)
-    // A member that refuses the read is healthy.
+    // A member that denies permission for the read is still healthy.
     if (goText !== PERMISSION_DENIED) return { endpoint, took: took(), error: goText }
   }
   const tookRead = took()

@@ -15,7 +15,7 @@ import { page } from '../pager.js'
 import { openedParts, rangeParts, wholeOf } from '../range-parts.js'
 import type { Run, Session } from '../session.js'
 
-/** From which length on a part of the output is written. */
+/** Output is flushed when it reaches this length. */
 const PART_LENGTH = 1 << 16
 
 const ORDERS: Readonly<Record<string, RangeRequest['sortOrder']>> = {
@@ -42,7 +42,7 @@ function chosen<Choice>(
   throw new CommandFailure(`bad sort ${what} ${given}`, EXIT.badFeature)
 }
 
-/** The request of `get` with these words; transactions have it too. */
+/** Builds the request of `get`. Also used by `txn`. */
 export function rangeRequestOf({ values: flags, args }: ReadWords): RangeRequest {
   const range = keyRangeOf(flags, args, 'get')
   const isKeysOnly = flags.isOn('keys-only')
@@ -71,7 +71,7 @@ export function rangeRequestOf({ values: flags, args }: ReadWords): RangeRequest
     limit: flags.number('limit'),
     revision: revision(Math.max(flags.number('rev'), 0)),
     sortTarget,
-    // Keys come in this order by themselves; asked for it, a server would collect them all first.
+    // This is the natural order. Requesting it would make the server buffer all keys first.
     sortOrder: sortTarget === 'KEY' && order === 'ASCEND' ? 'NONE' : order,
     serializable: consistency === 's',
     minCreateRevision: revision(flags.number('min-create-rev')),
@@ -100,7 +100,7 @@ export const rangeAnswer = (response: RangeResponse, form: KeyValueForm): Printa
 
 type Parts = AsyncIterable<RangeResponse> | readonly RangeResponse[]
 
-/** Texts of a bounded length: all keys together may be longer than a text can be. */
+/** Yields the output in chunks: all keys together can exceed the maximum string length. */
 async function* textsOf(parts: Parts, form: KeyValueForm): AsyncGenerator<string, void, void> {
   for await (const { kvs } of parts) {
     let text = ''

@@ -18,8 +18,8 @@ import { headerFields, leaseText } from '../answers/texts.js'
 import { parseInBase } from '../number-argument.js'
 import type { Run, Session } from '../session.js'
 
-/** How long the first answer may take beside connecting, ms, as in etcd's client. */
-const UNHEARD_MS = 1000
+/** Time allowed for the first response on top of the dial timeout, as in etcd's client. */
+const FIRST_RESPONSE_MS = 1000
 
 const CONNECTION = { exitCode: EXIT.badConnection }
 
@@ -77,10 +77,10 @@ async function keepAlive(session: Session): Promise<void> {
   const client = await session.client()
   const isOnce = session.flags.isOn('once')
   try {
-    // The remaining time is not known before the first answer. --once has no limit.
+    // The remaining TTL is unknown until the first response. --once has no timeout.
     const dialMs = session.flags.number('dial-timeout')
-    const unheardMs = isOnce ? Number.POSITIVE_INFINITY : dialMs + UNHEARD_MS
-    const life = new LeaseLife(leaseNowMs() + unheardMs)
+    const firstResponseMs = isOnce ? Number.POSITIVE_INFINITY : dialMs + FIRST_RESPONSE_MS
+    const life = new LeaseLife(leaseNowMs() + firstResponseMs)
     for await (const response of client.keepAlive(ID, { life })) {
       session.print(keepAliveAnswer(response))
       if (isOnce) return

@@ -10,7 +10,7 @@ import type { Run, Session } from '../session.js'
 import { untilSignal } from '../signals.js'
 import { rangeAnswer } from './get.js'
 
-/** How long a lock outlives its holder, seconds. */
+/** Default lease TTL: how long a lock outlives its holder. */
 const TTL_S = 10
 
 async function run(session: Session): Promise<void> {
@@ -26,44 +26,44 @@ async function run(session: Session): Promise<void> {
   }
 }
 
-interface Wanted {
+interface LockRequest {
   readonly name: string
   readonly command: readonly string[]
   readonly ended: AbortSignal
 }
 
-async function hold(session: Session, { name, command, ended }: Wanted): Promise<void> {
+async function hold(session: Session, { name, command, ended }: LockRequest): Promise<void> {
   const client = await session.client()
-  const turn = await holdTurn(client, {
+  const ownership = await holdTurn(client, {
     name,
     ended,
     value: '',
     ttlSeconds: session.flags.number('ttl'),
     expired: 'mutex: session is expired',
   })
-  const { key } = turn
+  const { key } = ownership
   const { header, kvs, ...rest } = await client.call(METHODS.range, RangeRequest.create({ key }))
   if (kvs.length === 0) throw new CommandFailure('mutex: session is expired')
   if (command.length > 0) {
     const { runChild } = await import('../child-command.js')
-    // The command goes on, as with etcd's program; the log has a warning.
+    // As in etcd's etcdctl, the child keeps running if the lock is lost. A warning is logged.
     const warn = (): void =>
       session.log('warn', 'session expired: another client may hold the lock now', { lock: name })
-    turn.lost.addEventListener('abort', warn)
+    ownership.lost.addEventListener('abort', warn)
     const failure = await runChild(command, {
       ETCD_LOCK_KEY: textFromBytes(key),
       ETCD_LOCK_REV: String(header?.revision ?? 0),
       ...session.environment,
     })
-    turn.lost.removeEventListener('abort', warn)
-    await turn.release()
+    ownership.lost.removeEventListener('abort', warn)
+    await ownership.release()
     if (failure === undefined) return
     throw new CommandFailure(failure.text, failure.exitCode ?? EXIT.error)
   }
   const form = { isHex: session.flags.isOn('hex') }
   session.print(rangeAnswer({ header, kvs, ...rest }, form))
-  if (await turn.isLost()) throw new CommandFailure('session expired')
-  await turn.release()
+  if (await ownership.isLost()) throw new CommandFailure('session expired')
+  await ownership.release()
 }
 
 export const lockCommand: Command<Run> = {

@@ -6,9 +6,9 @@ import { tlsFrom, userFrom } from '../client-settings.js'
 import { Mirror } from '../mirror.js'
 import type { Run, Session } from '../session.js'
 
-/** How often the number of changes so far is printed, ms. */
+/** Interval at which the number of copied changes is printed. */
 const TOTAL_EVERY_MS = 30_000
-/** As many as a server takes in one transaction by default. */
+/** The server's default for --max-txn-ops. */
 const TXN_OPS_MAX = 128
 
 function prefixesOf({ flags }: Session): { readonly from: string; readonly to: string } {

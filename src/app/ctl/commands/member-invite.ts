@@ -10,10 +10,10 @@ import { badArguments, CommandFailure } from '../../command-line/command-failure
 import { durationFlag } from '../../command-line/flag.js'
 import type { Run, Session } from '../session.js'
 
-/** Longest name of a member in an invite: the whole is one user name. */
+/** Maximum length of the member name, because the whole invite is stored as one user name. */
 const NAME_LENGTH_MAX = 256
 const DAY_MS = 86_400_000
-/** Longest validity: everyone who finds an invite can join the cluster. */
+/** Maximum validity, because anyone who obtains an invite can join the cluster. */
 const TTL_MS_MAX = 30 * DAY_MS
 
 function memberName({ args }: Session): string {
@@ -30,7 +30,7 @@ function ttlMs({ flags }: Session): number {
   throw badArguments(`--ttl must be between 1s and ${goDuration(TTL_MS_MAX)}`)
 }
 
-/** An invite is of use only where authentication is on. etcd 3.4 has no call that shows it. */
+/** An invite is only useful if authentication is enabled. etcd 3.4 has no AuthStatus call. */
 async function assertNeeded(session: Session): Promise<void> {
   const client = await session.client()
   const timeoutMs = session.flags.number('command-timeout')
@@ -44,7 +44,7 @@ async function assertNeeded(session: Session): Promise<void> {
   )
 }
 
-/** Invites that no one used in time. */
+/** Deletes invites that expired unused. */
 async function removeExpired(session: Session): Promise<void> {
   const { users } = await session.ask(METHODS.userList, {})
   const nowSeconds = Date.now() / 1000

@@ -10,7 +10,7 @@ import { badArguments, CommandFailure } from '../../command-line/command-failure
 import { messageAnswer } from '../answers/answer.js'
 import type { Run, Session } from '../session.js'
 
-/** How often a cluster that is settling is asked, and the time between, ms. */
+/** Retry limit and interval while the cluster temporarily rejects membership changes. */
 const ATTEMPTS_MAX = 15
 const PAUSE_MS = 1000
 
@@ -20,7 +20,7 @@ function nameArgument({ args }: Session): string {
   return name
 }
 
-/** A client of all endpoints but that of the leaving member, which may stop before it answers. */
+/** A client for all endpoints except the leaving member, which may stop before it responds. */
 async function clientOfOthers(session: Session, leaving: Member): Promise<EtcdClient> {
   const settings = await session.settings()
   const isItsOwn = (endpoint: string): boolean =>
@@ -33,8 +33,10 @@ async function clientOfOthers(session: Session, leaving: Member): Promise<EtcdCl
     : session.connectTo({ ...settings, endpoints: others })
 }
 
-/** Writes do not wait for an election when the leader has handed over before it goes. */
-async function handOver(
+/**
+ * Transfers leadership away from the leaving member, so that writes do not wait for an election.
+ */
+async function transferLeadership(
   session: Session,
   leaving: Member,
   voters: readonly Member[],
@@ -45,12 +47,12 @@ async function handOver(
   const settings = await session.settings()
   const client = session.connectTo({ ...settings, endpoints: leaving.clientURLs })
   const timeoutMs = session.flags.number('command-timeout')
-  // Without it there is an election, as when any leader is removed.
+  // If the transfer fails, an election follows, as when any leader is removed.
   await client.call(METHODS.moveLeader, { targetID: next.ID }, { timeoutMs }).catch(() => undefined)
 }
 
-/** For some seconds after any change, and during elections, the cluster refuses the next one. */
-const SETTLING: ReadonlySet<string> = new Set([
+/** Transient errors: during elections, and for a few seconds after a membership change. */
+const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   errors.UNHEALTHY_CLUSTER.message,
   errors.NO_LEADER.message,
   errors.LEADER_CHANGED.message,
@@ -64,10 +66,10 @@ async function remove(session: Session, leaving: Member): Promise<MemberRemoveRe
       return await client.call(METHODS.memberRemove, { ID: leaving.ID }, { timeoutMs })
     } catch (error) {
       const { message } = ClientError.from(error)
-      // An earlier attempt may have removed it, with its answer lost.
+      // An earlier attempt may have succeeded although its response was lost.
       const isGone = attempt > 1 && message === errors.MEMBER_NOT_FOUND.message
       if (isGone) return MemberRemoveResponse.decode(new Uint8Array(0))
-      if (!SETTLING.has(message) || attempt >= ATTEMPTS_MAX) throw session.failureOf(error)
+      if (!TRANSIENT_ERRORS.has(message) || attempt >= ATTEMPTS_MAX) throw session.failureOf(error)
       await sleep(PAUSE_MS)
     }
   }
@@ -89,7 +91,7 @@ async function leave(session: Session): Promise<void> {
   const voters = members.filter(({ isLearner }) => !isLearner)
   if (!leaving.isLearner && voters.length === 1)
     throw new CommandFailure(`${name} is the only voting member: it cannot leave`)
-  if (!leaving.isLearner) await handOver(session, leaving, voters)
+  if (!leaving.isLearner) await transferLeadership(session, leaving, voters)
   const response = await remove(session, leaving)
   const simple = (): string => `Member ${name} (${idToHex(leaving.ID)}) left the cluster\n`
   session.print(messageAnswer(MemberRemoveResponse, response, { simple }))

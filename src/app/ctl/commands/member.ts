@@ -37,7 +37,7 @@ function peerUrls({ flags }: Session): readonly string[] {
   return urls
 }
 
-/** An id with blanks for leading zeros. */
+/** A hexadecimal id, padded to 16 characters with spaces. */
 const padded = (id: bigint | undefined): string => idToHex(id ?? 0n).padStart(16)
 
 function newName({ args }: Session): string {
@@ -63,7 +63,7 @@ async function add(session: Session): Promise<void> {
     }),
   )
   if (session.form !== 'simple') return
-  // The members are those of the answer: another request might wait for the vote of the new one.
+  // Use the members in the response: another request might need the new member for its quorum.
   const initial = response.members.flatMap(({ ID, name: known, peerURLs: urls }) =>
     urls.map((url) => `${ID === member?.ID ? name : known}=${url}`),
   )
@@ -93,7 +93,7 @@ async function promote(session: Session): Promise<void> {
   session.print(changed(MemberPromoteResponse, response, (id) => `${padded(ID)} promoted in ${id}`))
 }
 
-/** `say` gets the cluster's name. */
+/** `say` receives the string `cluster <id>`. */
 function changed<Response extends Pick<MemberListResponse, 'header' | 'members'>>(
   codec: Parameters<typeof aboutMembers<Response>>[0],
   response: Response,

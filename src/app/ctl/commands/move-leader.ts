@@ -24,7 +24,7 @@ async function run(session: Session): Promise<void> {
       const client = await clientOf(session, endpoint)
       const { header, leader } = await client.call(METHODS.status, {}, options)
       if (header?.memberId !== leader) continue
-      // Only the leader can hand over.
+      // Only the leader can transfer leadership.
       const response = await client.call(METHODS.moveLeader, { targetID }, options)
       const [from, to] = [leader, targetID].map(idToHex)
       session.print(

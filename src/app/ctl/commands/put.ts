@@ -15,7 +15,7 @@ import type { Run, Session } from '../session.js'
 
 const NEEDS = 'put command needs 1 argument and input from stdin or 2 arguments'
 
-/** The request of `put` with these words; transactions have it too. */
+/** Builds the request of `put`. Also used by `txn`. */
 export async function putRequestOf(
   { values: flags, args }: ReadWords,
   console: Console,

@@ -30,7 +30,7 @@ function oneName({ args }: Session, verb: string): string {
   throw badArguments(`role ${verb} command requires role name as its argument`)
 }
 
-/** The keys that a permission is for. */
+/** The key range of a permission. */
 function permissionRange(flags: FlagValues, [first = '', end]: readonly string[]): KeyRange {
   const isPrefix = flags.isOn('prefix')
   const isFromKey = flags.isOn('from-key')
@@ -116,7 +116,7 @@ async function revoke(session: Session): Promise<void> {
   })
 }
 
-/** `verb`: what happens to the permission. */
+/** `verb` is `grant` or `revoke`. */
 const rangeFlags = (verb: string) => [
   switchFlag('prefix', `${verb} a prefix permission`),
   switchFlag(

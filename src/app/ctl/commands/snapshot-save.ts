@@ -11,16 +11,16 @@ import {
 import { progressLine } from '../progress-line.js'
 import type { Session } from '../session.js'
 
-/** A snapshot ends with the SHA-256 of all before it, which is whole pages. */
+/** A snapshot consists of whole pages, followed by their SHA-256. */
 const PAGE_BYTES = 512
 const HASH_BYTES = 32
-/** Only the owner may read what may hold secrets. */
+/** Readable by the owner only: a snapshot may contain secrets. */
 const FILE_MODE = 0o600
 
 const failed = (text: string, cause?: unknown): CommandFailure =>
   new CommandFailure(text, EXIT.interrupted, cause)
 
-/** Stores the state of one member in a file, which has its name only once it is whole. */
+/** Saves a snapshot of one member. The file gets its final name only when it is complete. */
 export async function saveSnapshot(session: Session): Promise<void> {
   const [path, ...more] = session.args
   if (path === undefined || more.length > 0) {
@@ -53,7 +53,7 @@ export async function saveSnapshot(session: Session): Promise<void> {
   session.console.out(`Snapshot saved at ${path}\n${from}`)
 }
 
-/** The version of the server that sent it; '' = it is older than 3.6. */
+/** Returns the server's version, which is empty before etcd 3.6. */
 async function download(
   session: Session,
   {
@@ -67,7 +67,7 @@ async function download(
   try {
     session.log('info', 'created temporary db file', { path: file })
     const client = await session.client()
-    // A large database takes its time: only a limit that was asked for holds.
+    // A large snapshot takes long, so only an explicit --command-timeout applies.
     const { flags } = session
     const timeoutMs = flags.isGiven('command-timeout') ? flags.number('command-timeout') : undefined
     const stream = client.stream(METHODS.snapshot, timeoutMs === undefined ? {} : { timeoutMs })
@@ -77,7 +77,7 @@ async function download(
     let bytes = 0
     let from = ''
     for await (const { blob, remainingBytes, version } of stream.responses) {
-      // Unlike `write` it does not stop halfway where the disk ends.
+      // Unlike `write`, `writeFile` does not return after a partial write on a full disk.
       await handle.writeFile(blob).catch((error: unknown) => {
         throw failed(goFailure('write', file, error).message, error)
       })

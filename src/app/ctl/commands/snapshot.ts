@@ -37,7 +37,7 @@ etcdctl snapshot save /mnt/backup/etcd/backup_$(date +%Y%m%d_%H%M%S).db`
   .trim()
   .replace(/^/gm, '  ')
 
-/** `restore` and `status` are those of etcdutl since 3.6; scripts of earlier versions go on. */
+/** etcd 3.6 moved `restore` and `status` to etcdutl. They remain here for older scripts. */
 export const snapshotCommand: Command<Run> = {
   use: 'snapshot <subcommand>',
   short: 'Manages etcd node snapshots',

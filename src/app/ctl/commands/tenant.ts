@@ -44,7 +44,7 @@ function oneName({ args }: Session, verb: string): string {
   )
 }
 
-/** The limits that were typed, over those that there are. */
+/** The existing limits, overridden by those given as flags. */
 function limitsOf({ flags }: Session, held: TenantLimits): TenantLimits {
   const limits: Partial<Record<TenantLimit, number>> = { ...held }
   for (const limit of TENANT_LIMITS) {
@@ -82,7 +82,9 @@ async function allTenants(session: Session): Promise<readonly Tenant[]> {
   return tenants
 }
 
-/** First the new settings, then without the old ones: there is no moment without any. */
+/**
+ * Grants the new settings before revoking the old ones, so the tenant is never without settings.
+ */
 async function write(session: Session, tenant: Tenant, held: readonly Permission[]): Promise<void> {
   const role = tenantRole(tenant.name)
   const { grant, revoke } = tenantChange(tenant, held)
@@ -99,11 +101,11 @@ async function add(session: Session): Promise<void> {
   const names = await tenantNames(session)
   if (names.length >= TENANTS_MAX)
     throw new CommandFailure(`there are already ${names.length} tenants, which is the maximum`)
-  const isBegun = names.includes(name)
-  // A role without settings is left where an earlier command was cut off.
-  const held = isBegun ? await permissionsOf(session, name) : []
+  const hasRole = names.includes(name)
+  // An interrupted `tenant add` can leave a role without settings.
+  const held = hasRole ? await permissionsOf(session, name) : []
   if (tenantOf(name, held) !== undefined) throw new CommandFailure(`tenant ${name} already exists`)
-  if (!isBegun) await session.ask(METHODS.roleAdd, { name: tenantRole(name) })
+  if (!hasRole) await session.ask(METHODS.roleAdd, { name: tenantRole(name) })
   await write(session, { name, prefix, limits }, held)
   session.print({ simple: () => `Tenant ${name} added\n` })
 }

@@ -24,7 +24,7 @@ const requestFrom = (
   run: ToRequest,
 ): Command<ToRequest> => ({ use, short, flags, run })
 
-/** What a line of a transaction may be: the commands, made into a part of its request. */
+/** The commands allowed in a transaction. Each builds one operation of the request. */
 const requests: Command<ToRequest> = {
   use: '',
   short: '',
@@ -40,7 +40,7 @@ const requests: Command<ToRequest> = {
   ],
 }
 
-/** Lines up to an empty one. */
+/** Parses lines up to the first empty one. */
 async function readBlock<Part>(
   { console }: Session,
   parse: (line: string) => Part | Promise<Part>,
@@ -62,7 +62,7 @@ async function parseRequest(line: string, console: Console): Promise<RequestOp> 
   }
   const asked = parseCommandLine(requests, words)
   if (asked.kind === 'run') return asked.run(asked.read, console)
-  if (asked.kind === 'mistake') console.err(`${usageText(asked.place)}\n`)
+  if (asked.kind === 'mistake') console.err(`${usageText(asked.commandPath)}\n`)
   throw new CommandFailure(`invalid txn request: ${line}`, EXIT.invalidInput)
 }
 

@@ -26,7 +26,7 @@ function oneName({ args }: Session, verb: string): string {
   throw badArguments(`user ${verb} command requires user name as its argument`)
 }
 
-/** One word of standard input, or what is typed twice in secret. */
+/** Prompts twice without echo, or reads one word from standard input. */
 async function newPassword({ flags, console }: Session, name: string): Promise<string> {
   if (flags.isOn('interactive')) return askNewPassword(console, name)
   return /^\s*(\S*)/.exec((await console.readLine()) ?? (await console.readAll()))?.[1] ?? ''

@@ -26,17 +26,17 @@ const FLAGS = [
   switchFlag('timestamps', 'Show when each event arrived, in the "simple" output format'),
 ]
 
-/** A member that has lost its leader ends a watch instead of being silent. */
+/** Makes a member without a leader cancel the watch instead of going silent. */
 const WITH_LEADER = { requireLeader: true }
 const NOTHING = new Uint8Array(0)
 
-/** Why the server ended a watch, as Go's client words it. */
+/** Why the server cancelled a watch, worded as in the Go client. */
 function cancelText({ compactRevision, cancelReason }: WatchResponse): string {
   if (compactRevision !== 0) return 'etcdserver: mvcc: required revision has been compacted'
   return cancelReason || 'etcdserver: mvcc: required revision is a future revision'
 }
 
-/** What to ask for, or why these words do not go together. */
+/** The watch request, or an error message if the arguments conflict. */
 function watchRequestOf(flags: FlagValues, keys: readonly string[]): WatchCreateRequest | string {
   const [first = '', end = ''] = keys
   const isPrefix = flags.isOn('prefix')
@@ -54,7 +54,7 @@ function watchRequestOf(flags: FlagValues, keys: readonly string[]): WatchCreate
   })
 }
 
-/** Prints what came, and runs the command for each event. */
+/** Prints a response, and runs the command for each event. */
 async function show(
   session: Session,
   response: WatchResponse,
@@ -67,7 +67,7 @@ async function show(
   const arrivedAt = flags.isOn('timestamps') ? new Date() : undefined
   session.print(watchAnswer(response, { isHex: flags.isOn('hex'), arrivedAt }))
   if (command.length === 0 || events.length === 0) return
-  // Few watches need it, and it takes its time to load.
+  // Loaded on demand: few watches need it, and it is slow to load.
   const { runChild } = await import('../child-command.js')
   for (const { type, kv } of events) {
     const failure = await runChild(command, {
@@ -95,7 +95,7 @@ async function showAll(session: Session, watch: Watch, command: readonly string[
   }
 }
 
-/** The words of a line `watch …`, which has the same flags as the command. */
+/** Parses an interactive `watch …` line, which has the same flags as the command. */
 function parseLine(words: readonly string[], variables: readonly string[]) {
   try {
     const read = readWords(FLAGS, words)

@@ -1,10 +1,10 @@
-/** Whether the members are there, agree on a leader, and can lose one. */
+/** Checks membership: reachability, quorum, fault tolerance, replication lag and versions. */
 import { idToHex } from '../../../base/ids.js'
 import { quorumOf } from '../../../core/membership/reconfiguration.js'
 import { connectedTo, type Examination, isUp, isVoter, type Look, listed } from './examination.js'
 import type { Finding } from './finding.js'
 
-/** So many entries behind, a member is not in step. */
+/** A member that is this many entries behind counts as lagging. */
 const LAG_ENTRIES = 5000
 
 const replaceCommand = ({ member }: Look): string =>
@@ -34,7 +34,7 @@ function checkPresence({ looks }: Examination): readonly Finding[] {
   })
 }
 
-/** A member that others reach votes, whatever is seen from here. */
+/** A member that its peers reach counts toward the quorum, even if it is unreachable from here. */
 const votes = (look: Look, { looks }: Examination): boolean =>
   isUp(look) || connectedTo(look.member.ID, looks) > 0
 
@@ -85,11 +85,11 @@ function checkLearners({ looks }: Examination): readonly Finding[] {
   const leader = looks.find(({ member, status }) => status?.leader === member.ID)?.status
   return looks.flatMap(({ member, name, status }): readonly Finding[] => {
     if (!member.isLearner || status === undefined || leader === undefined) return []
-    const isInStep = leader.raftIndex - status.raftIndex < LAG_ENTRIES
-    const what = isInStep
+    const isCaughtUp = leader.raftIndex - status.raftIndex < LAG_ENTRIES
+    const what = isCaughtUp
       ? 'It is a learner that has caught up with the leader and can be promoted.'
       : 'It is a learner that is still catching up.'
-    const remedy = isInStep
+    const remedy = isCaughtUp
       ? `etcdctl member promote ${idToHex(member.ID)}`
       : 'wait and check again; a learner that keeps lagging has a slow disk or network'
     return [{ severity: 'advice', about: name, what, remedy }]
@@ -107,7 +107,7 @@ function checkLag({ looks }: Examination): readonly Finding[] {
   })
 }
 
-/** The release line that counts: `3.7.4` and `3.7.2` work together as one. */
+/** The minor version: `3.7.4` and `3.7.2` are compatible. */
 const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.')
 
 function checkVersions({ looks }: Examination): readonly Finding[] {

@@ -1,18 +1,18 @@
-/** Whether the store has room, and what takes it. */
+/** Checks backend size, quota, fragmentation and compaction. */
 import { humanSize } from '../../../base/human-size.js'
 import { type Examination, type Look, listed } from './examination.js'
 import type { Finding } from './finding.js'
 
-/** What a member has when no flag says otherwise, bytes. */
+/** The default quota. */
 const QUOTA_BYTES = 2 * 1024 ** 3
-/** Shares of the quota from which on there is something to say, and to fear. */
+/** Fractions of the quota at which a finding is advice, and a danger. */
 const FILLED = 0.6
 const NEARLY_FULL = 0.85
-/** Below this free space in the files is worth no one's time, bytes. */
+/** Less reclaimable space than this is not reported. */
 const FREE_BYTES_MIN = 256 * 1024 ** 2
-/** So many past revisions show that nothing compacts. */
+/** This many retained revisions suggest that compaction is not running. */
 const HISTORY_MAX = 1_000_000
-/** A cluster that compacts does so each day, s. */
+/** A cluster with compaction is expected to compact at least daily. */
 const COMPACTED_WITHIN_S = 86_400
 
 export interface Space {
@@ -34,14 +34,14 @@ export function spaceOf({ figures, flags, status }: Look): Space | undefined {
   }
 }
 
-/** Whether it matters what takes the space. */
+/** Whether any member is full enough to warrant a survey of the key prefixes. */
 export const isSpaceShort = (looks: readonly Look[]): boolean =>
   looks.some((look) => {
     const space = spaceOf(look)
     return space !== undefined && space.usedBytes > FILLED * space.quotaBytes
   })
 
-function whatTakesIt({ prefixes }: Examination): string {
+function largestPrefixesText({ prefixes }: Examination): string {
   if (prefixes.length === 0) return ''
   const parts = prefixes
     .slice(0, 3)
@@ -59,7 +59,7 @@ function checkQuota(examination: Examination): readonly Finding[] {
     const isNearlyFull = share >= NEARLY_FULL
     const what =
       `Its backend uses ${humanSize(usedBytes)}, ${Math.round(share * 100)}% of its quota. At ` +
-      `100% writes are rejected.${whatTakesIt(examination)}`
+      `100% writes are rejected.${largestPrefixesText(examination)}`
     const remedy =
       inUseBytes < usedBytes / 2
         ? `etcdctl --endpoints ${look.endpoint} defrag`

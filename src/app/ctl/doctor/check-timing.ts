@@ -1,20 +1,20 @@
-/** Whether disks and networks are quick enough, and the timeouts fit them. */
+/** Checks disk and network latency, Raft timeouts, leader changes and clock skew. */
 import { goDuration } from '../../../base/go-duration.js'
 import { type Examination, type Look, listed } from './examination.js'
 import type { Finding } from './finding.js'
 
-/** A log's sync takes less on a disk that is made for it, p99 in seconds (etcd's own advice). */
+/** The p99 WAL fsync latency, in seconds, that etcd recommends staying below. */
 const FSYNC_SLOW = 0.01
-/** From here on heartbeats come late, and elections follow. */
+/** From this latency on, heartbeats are late and cause elections. */
 const FSYNC_DANGEROUS = 0.1
 /** etcd's defaults, ms. */
 const HEARTBEAT_MS = 100
 const ELECTION_MS = 1000
-/** An election timeout has to have room for so many round trips. */
+/** The election timeout should be at least this many round-trip times. */
 const ROUND_TRIPS = 10
-/** `Date` has whole seconds: less apart is not seen, ms. */
-const CLOCK_APART_MS = 3000
-/** More elections a day than that have a cause. */
+/** The smallest clock skew that is reported. The `Date` header has only whole seconds. */
+const CLOCK_SKEW_MS = 3000
+/** More elections per day than this indicate a problem. */
 const ELECTIONS_A_DAY = 24
 const DAY_S = 86_400
 
@@ -39,7 +39,7 @@ interface Timeouts {
   readonly electionMs: number
 }
 
-/** As the member shows them; one of etcd shows only what stood on its command line. */
+/** From the member's metrics. An etcd member reveals only the flags on its command line. */
 function timeoutsOf({ figures, flags, name }: Look): Timeouts | undefined {
   const heartbeat = figures?.value('etcd_server_heartbeat_interval_seconds')
   const election = figures?.value('etcd_server_election_timeout_seconds')
@@ -71,7 +71,7 @@ function checkTimeouts({ looks }: Examination): readonly Finding[] {
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
-/** The slowest way from a member to another one, p99 in seconds. */
+/** The highest p99 round-trip time from this member to a peer, in seconds. */
 function slowestTrip({ figures }: Look): number {
   const name = 'etcd_network_peer_round_trip_time_seconds'
   const peers = new Set(figures?.samples(`${name}_bucket`).map(({ labels }) => labels.To ?? ''))
@@ -120,10 +120,10 @@ function checkClocks({ looks }: Examination): readonly Finding[] {
   const ordered = known.toSorted((one, other) => one.clockAheadMs - other.clockAheadMs)
   const [slow, fast] = [ordered[0], ordered.at(-1)]
   if (slow === undefined || fast === undefined) return []
-  const apartMs = fast.clockAheadMs - slow.clockAheadMs
-  if (apartMs < CLOCK_APART_MS) return []
+  const skewMs = fast.clockAheadMs - slow.clockAheadMs
+  if (skewMs < CLOCK_SKEW_MS) return []
   const what =
-    `The clock of ${fast.name} is about ${Math.round(apartMs / 1000)}s ahead of that of ` +
+    `The clock of ${fast.name} is about ${Math.round(skewMs / 1000)}s ahead of that of ` +
     `${slow.name}. Clock skew affects certificates, tokens and log timestamps.`
   const remedy = 'enable NTP on each machine: timedatectl set-ntp true'
   return [{ severity: 'danger', about: 'cluster', what, remedy }]

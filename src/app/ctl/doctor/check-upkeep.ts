@@ -1,15 +1,15 @@
-/** What someone has to look after: alarms, certificates, backups, limits. */
+/** Checks alarms, certificates, file descriptors, backups and downgrades. */
 import { idToHex } from '../../../base/ids.js'
 import { type Examination, type Look, listed } from './examination.js'
 import type { Finding, Severity } from './finding.js'
 
 const DAY_MS = 86_400_000
-/** So long in front of its end a certificate is worth a word, and so long a warning, days. */
+/** Days before a certificate expires at which a finding is advice, and a danger. */
 const CERTIFICATE_ADVICE_DAYS = 30
 const CERTIFICATE_DANGER_DAYS = 7
-/** The newest backup should not be older, days. */
+/** Maximum age of the newest backup. */
 const BACKUP_DAYS = 2
-/** Share of the file descriptors from which on clients will soon be refused. */
+/** The fraction of the file descriptor limit at which a finding is reported. */
 const DESCRIPTORS = 0.8
 
 function checkAlarms({ alarms, looks }: Examination): readonly Finding[] {
@@ -46,8 +46,8 @@ function certificateFinding(
 ): readonly Finding[] {
   const days = (endMs - nowMs) / DAY_MS
   if (!(days < CERTIFICATE_ADVICE_DAYS)) return []
-  const isOver = days <= 0
-  const severity: Severity = isOver
+  const isExpired = days <= 0
+  const severity: Severity = isExpired
     ? 'broken'
     : days < CERTIFICATE_DANGER_DAYS
       ? 'danger'
@@ -58,7 +58,7 @@ function certificateFinding(
     {
       severity,
       about,
-      what: `${what} ${isOver ? `expired on ${day}` : `expires ${left}, on ${day}`}.`,
+      what: `${what} ${isExpired ? `expired on ${day}` : `expires ${left}, on ${day}`}.`,
       remedy: `replace the file given in ${flag}; it is reloaded without a restart`,
     },
   ]
@@ -93,7 +93,7 @@ function checkCertificates({ looks, nowMs }: Examination): readonly Finding[] {
 const LAST_BACKUP = 'etcd_server_backup_last_success_timestamp_seconds'
 const LAST_RESTORE = 'etcd_server_backup_last_restore_timestamp_seconds'
 
-/** Only members of this project save themselves, and say when. */
+/** Only members of this project make automatic backups and export their time. */
 function checkBackups({ looks, nowMs }: Examination): readonly Finding[] {
   const newest = (name: string): number =>
     Math.max(0, ...looks.map(({ figures }) => figures?.value(name) ?? 0)) * 1000

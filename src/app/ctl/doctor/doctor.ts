@@ -1,4 +1,4 @@
-/** `etcdctl doctor`: what is wrong with a cluster, or will be, and what helps. */
+/** `etcdctl doctor`: diagnoses cluster problems and suggests fixes. */
 import { idToHex } from '../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import type { Printable } from '../../command-line/printable.js'
@@ -35,7 +35,7 @@ const memberText = ({ member, name, status }: Look): string => {
   return marks.length === 0 ? name : `${name} (${marks.join(', ')})`
 }
 
-/** What is printed, in each form. */
+/** The report in each output format. */
 export function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
   const { looks, unseen } = examination
   return {

@@ -2,34 +2,34 @@ import type { MemberId } from '../../../base/ids.js'
 import type { AlarmMember, Member, StatusResponse } from '../../../wire/rpc.js'
 import type { Figures } from './figures.js'
 
-/** The flags that a member was started with, as far as it shows them: `name` → value. */
+/** The command-line flags of a member by name, as far as it exposes them. */
 export type ShownFlags = ReadonlyMap<string, string>
 
-/** One member, as it was seen from here. */
+/** The observed state of one member. */
 export interface Look {
   readonly member: Member
   /** Its name, or its id when it has none yet. */
   readonly name: string
-  /** Where it was asked. */
+  /** The endpoint that was queried. */
   readonly endpoint: string
-  /** Undefined = it did not answer. */
+  /** Undefined if the member did not respond. */
   readonly status: StatusResponse | undefined
-  /** Why it did not; '' = it did. */
+  /** The error of the status call; empty on success. */
   readonly failure: string
-  /** Undefined where its port shows none. */
+  /** Undefined if the endpoint serves no metrics. */
   readonly figures: Figures | undefined
   readonly flags: ShownFlags
-  /** How far its clock is ahead of the one here, within a second; undefined = not known. */
+  /** How far its clock is ahead of the local one, accurate to a second. Undefined if unknown. */
   readonly clockAheadMs: number | undefined
-  /** When the certificate that it shows to clients ends. */
+  /** When its server certificate expires. */
   readonly certificateEndMs: number | undefined
 }
 
-/** A part of the keys, and what it takes. */
+/** The size of one key prefix. */
 export interface PrefixSize {
   readonly prefix: string
   readonly keys: number
-  /** Of keys and newest values, by a sample. */
+  /** Size of the keys and their latest values, estimated from a sample. */
   readonly bytes: number
 }
 
@@ -37,9 +37,9 @@ export interface PrefixSize {
 export interface Examination {
   readonly looks: readonly Look[]
   readonly alarms: readonly AlarmMember[]
-  /** The largest parts, when space matters. */
+  /** The largest prefixes. Only surveyed if space is short. */
   readonly prefixes: readonly PrefixSize[]
-  /** What could not be looked at, and why: whole sentences. */
+  /** What could not be checked and why, as full sentences. */
   readonly unseen: readonly string[]
   readonly nowMs: number
 }
@@ -47,7 +47,7 @@ export interface Examination {
 export const isVoter = ({ member }: Look): boolean => !member.isLearner
 export const isUp = ({ status }: Look): boolean => status !== undefined
 
-/** How many members are connected to this one, of those that answer here. */
+/** How many members report an active peer connection to member `id`. */
 export const connectedTo = (id: MemberId, looks: readonly Look[]): number => {
   const Remote = id.toString(16)
   return looks.filter(({ figures }) =>

@@ -1,4 +1,4 @@
-/** Reads every member of a cluster, as far as each of them answers. */
+/** Collects the status, metrics and flags of every reachable member. */
 import { errors } from '../../../base/errors.js'
 import { idToHex, memberId } from '../../../base/ids.js'
 import type { ClientOptions, EtcdClient } from '../../../client/client.js'
@@ -14,17 +14,17 @@ import type { Examination, Look, PrefixSize, ShownFlags } from './examination.js
 import { Figures } from './figures.js'
 import { surveyPrefixes } from './prefix-survey.js'
 
-/** A member that says nothing for so long counts as down, ms. */
+/** A member that does not respond within this time counts as down. */
 const TIMEOUT_MS_MAX = 5000
 
-interface Answer {
+interface StatusResult {
   readonly endpoint: string
   readonly client: EtcdClient
   readonly status: StatusResponse | undefined
   readonly failure: string
 }
 
-/** The end of what gRPC says is the reason: `connection refused`. */
+/** The last part of the gRPC error: `connection refused`. */
 const reasonOf = ({ message, goText }: ClientError): string =>
   /([^:"]+)"?$/.exec(/desc = "(.*)"/.exec(message)?.[1] ?? goText)?.[1]?.trim() ?? goText
 
@@ -47,9 +47,9 @@ class Examiner {
 
   async examine(): Promise<Examination> {
     const { endpoints } = await this.#session.settings()
-    const given = await Promise.all(endpoints.map((endpoint) => this.#ask(endpoint)))
+    const given = await Promise.all(endpoints.map((endpoint) => this.#status(endpoint)))
     const members = await this.#members(given)
-    const looks = await Promise.all(members.map((member) => this.#look(member, given)))
+    const looks = await Promise.all(members.map((member) => this.#observe(member, given)))
     return {
       looks,
       alarms: alarmsOf(looks),
@@ -59,16 +59,16 @@ class Examiner {
     }
   }
 
-  /** Without a login first: up to etcd 3.6 a status needs none, and no quorum then. */
-  async #ask(endpoint: string): Promise<Answer> {
+  /** Tries without credentials first: up to etcd 3.6, Status needs no login, and so no quorum. */
+  async #status(endpoint: string): Promise<StatusResult> {
     const given = { ...(await this.#session.settings()), endpoints: [endpoint] }
     const { user, password: _password, ...settings } = given
-    const answer = await this.#askWith(endpoint, settings)
-    const isRefused = answer.failure === USER_EMPTY && user !== undefined
-    return isRefused ? await this.#askWith(endpoint, given) : answer
+    const result = await this.#statusWith(endpoint, settings)
+    const isRefused = result.failure === USER_EMPTY && user !== undefined
+    return isRefused ? await this.#statusWith(endpoint, given) : result
   }
 
-  async #askWith(endpoint: string, settings: ClientOptions): Promise<Answer> {
+  async #statusWith(endpoint: string, settings: ClientOptions): Promise<StatusResult> {
     const client = this.#session.connectTo(settings)
     try {
       const status = await client.call(METHODS.status, {}, { timeoutMs: this.#timeoutMs })
@@ -78,10 +78,10 @@ class Examiner {
     }
   }
 
-  /** As one of the members knows them: that needs no quorum. */
-  async #members(answers: readonly Answer[]): Promise<readonly Member[]> {
-    const failures = answers.map(({ endpoint, failure }) => `${endpoint}: ${failure}`)
-    for (const { client, endpoint, status } of answers) {
+  /** Uses a serializable member list, which needs no quorum. */
+  async #members(results: readonly StatusResult[]): Promise<readonly Member[]> {
+    const failures = results.map(({ endpoint, failure }) => `${endpoint}: ${failure}`)
+    for (const { client, endpoint, status } of results) {
       if (status === undefined) continue
       try {
         const request = { linearizable: false }
@@ -91,44 +91,47 @@ class Examiner {
         failures.push(`${endpoint}: ${reasonOf(ClientError.from(error))}`)
       }
     }
-    const leaderless = await this.#leaderless(answers)
+    const leaderless = await this.#leaderless(results)
     if (leaderless !== undefined) throw new CommandFailure(noLeaderAt(leaderless), EXIT.findings)
     throw new CommandFailure(`no endpoint responds: ${failures.join('; ')}`, EXIT.badConnection)
   }
 
-  /** An endpoint whose member has no leader: its page on health says so to everyone. */
-  async #leaderless(answers: readonly Answer[]): Promise<string | undefined> {
+  /**
+   * Finds an endpoint whose member has no leader. `/health` reports that without authentication.
+   */
+  async #leaderless(results: readonly StatusResult[]): Promise<string | undefined> {
     const { tls } = await this.#session.settings()
-    for (const { endpoint } of answers) {
+    for (const { endpoint } of results) {
       try {
         const page = await memberPage(endpoint, '/health', { tls, timeoutMs: this.#timeoutMs })
         if (page.text.includes('NO LEADER')) return endpoint
       } catch {
-        // Why it does not answer is in the failures of the call.
+        // The error of the status call already explains the failure.
       }
     }
     return undefined
   }
 
-  /** A member may be known here by another address than the one that it advertises. */
-  async #look(member: Member, given: readonly Answer[]): Promise<Look> {
-    const isOfMember = ({ status }: Answer): boolean => status?.header?.memberId === member.ID
-    let answer = given.find(isOfMember)
+  /** Matches by member id, because a given endpoint may differ from the advertised URL. */
+  async #observe(member: Member, given: readonly StatusResult[]): Promise<Look> {
+    const isOfMember = ({ status }: StatusResult): boolean => status?.header?.memberId === member.ID
+    let result = given.find(isOfMember)
     const failures: string[] = []
-    for (const url of answer === undefined ? member.clientURLs : []) {
-      answer = given.find(({ endpoint }) => endpoint === url) ?? (await this.#ask(url))
-      if (isOfMember(answer)) break
-      failures.push(answer.failure || 'a different member responds at that URL')
-      answer = undefined
+    for (const url of result === undefined ? member.clientURLs : []) {
+      result = given.find(({ endpoint }) => endpoint === url) ?? (await this.#status(url))
+      if (isOfMember(result)) break
+      failures.push(result.failure || 'a different member responds at that URL')
+      result = undefined
     }
     const name = member.name || idToHex(member.ID)
-    const endpoint = answer?.endpoint ?? (member.clientURLs.join(',') || 'no URL')
-    const failure = answer === undefined ? failures.join('; ') || 'it has no client URL yet' : ''
-    const shown = answer === undefined ? NOTHING_SHOWN : await this.#pages(name, answer.endpoint)
-    return { ...shown, member, name, endpoint, status: answer?.status, failure }
+    const endpoint = result?.endpoint ?? (member.clientURLs.join(',') || 'no URL')
+    const failure = result === undefined ? failures.join('; ') || 'it has no client URL yet' : ''
+    const shown =
+      result === undefined ? NO_DETAILS : await this.#fetchDetails(name, result.endpoint)
+    return { ...shown, member, name, endpoint, status: result?.status, failure }
   }
 
-  async #pages(name: string, endpoint: string): Promise<Shown> {
+  async #fetchDetails(name: string, endpoint: string): Promise<Details> {
     const { tls } = await this.#session.settings()
     const options = { tls, timeoutMs: this.#timeoutMs }
     const startedMs = Date.now()
@@ -140,18 +143,18 @@ class Examiner {
       return {
         figures: figures.isEmpty ? undefined : figures,
         flags: await flagsAt(endpoint, options),
-        // The second of the header has begun half a second ago, on average.
+        // The header is truncated to seconds, which loses 500 ms on average.
         clockAheadMs: Number.isNaN(page.dateMs) ? undefined : page.dateMs + 500 - hereMs,
         certificateEndMs: page.certificateEndMs,
       }
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error)
       this.#unseen.push(`The metrics of ${name} cannot be read: ${why}.`)
-      return NOTHING_SHOWN
+      return NO_DETAILS
     }
   }
 
-  /** The keys need a user where users are on. */
+  /** Reading keys needs the credentials if authentication is enabled. */
   async #prefixes(looks: readonly Look[]): Promise<readonly PrefixSize[]> {
     const settings = await this.#session.settings()
     const endpoints = looks.flatMap(({ endpoint, status }) =>
@@ -168,15 +171,15 @@ class Examiner {
   }
 }
 
-type Shown = Pick<Look, 'figures' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
-const NOTHING_SHOWN: Shown = {
+type Details = Pick<Look, 'figures' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
+const NO_DETAILS: Details = {
   figures: undefined,
   flags: new Map(),
   clockAheadMs: undefined,
   certificateEndMs: undefined,
 }
 
-/** `--name=value` and `--name value` of the command line that a member shows. */
+/** Extracts `--name=value` and `--name value` from a member's command line. */
 export function flagsFrom(words: readonly string[]): ShownFlags {
   const flags = new Map<string, string>()
   for (const [at, word] of words.entries()) {
@@ -200,8 +203,7 @@ async function flagsAt(
 }
 
 /**
- * Each member has the alarms of all in its status, as Go prints them. To ask for them needs a
- * quorum.
+ * Parses the cluster's alarms from the members' status errors. The Alarm call would need a quorum.
  */
 function alarmsOf(looks: readonly Look[]): readonly AlarmMember[] {
   const alarms = new Map<string, AlarmMember>()

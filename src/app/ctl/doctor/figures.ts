@@ -11,7 +11,7 @@ const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
 const labelsOf = (text: string): Readonly<Record<string, string>> =>
   Object.fromEntries([...text.matchAll(LABEL)].map(([, name = '', value = '']) => [name, value]))
 
-/** A page of metrics: any member's, whatever its version has. */
+/** All metrics of one member, parsed from the Prometheus text format. */
 export class Figures {
   readonly #samples = new Map<string, Sample[]>()
 
@@ -31,15 +31,15 @@ export class Figures {
     return this.#samples.get(name) ?? []
   }
 
-  /** All labels together; undefined = the member does not have it. */
+  /** Summed over all labels. Undefined if the member does not export the metric. */
   value(name: string): number | undefined {
     const samples = this.#samples.get(name)
     return samples?.reduce((sum, { value }) => sum + value, 0)
   }
 
   /**
-   * The value below which this share of all observations since the start is, in seconds as the
-   * histogram has them. Undefined with fewer than `fewest`: a few say nothing.
+   * The `share` quantile of all observations since startup, in the histogram's unit. Undefined with
+   * fewer than `fewest` observations, which would not be meaningful.
    */
   quantile(
     name: string,

@@ -1,20 +1,20 @@
-/** What `etcdctl doctor` has to say. */
+/** The findings of `etcdctl doctor`. */
 
-/** `broken`: it does not work now. `danger`: it will not, or not after one more failure. */
+/** `broken`: failing now. `danger`: will fail soon, or after one more failure. */
 export const SEVERITIES = ['broken', 'danger', 'advice'] as const
 export type Severity = (typeof SEVERITIES)[number]
 
 export interface Finding {
   readonly severity: Severity
-  /** The members that it is about, by name; `cluster` for all together. */
+  /** The names of the affected members, or `cluster`. */
   readonly about: string
-  /** What is wrong, and what follows from it: whole sentences. */
+  /** The problem and its consequence, as full sentences. */
   readonly what: string
-  /** A command, or what to do where no command does it. */
+  /** The command or action that fixes it. */
   readonly remedy: string
 }
 
-/** The worst first; of one kind in the order in which they were found. */
+/** Sorts by severity, most severe first. The sort is stable. */
 export const worstFirst = (findings: readonly Finding[]): readonly Finding[] =>
   findings.toSorted(
     (one, other) => SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity),

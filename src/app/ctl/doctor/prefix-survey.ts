@@ -1,4 +1,4 @@
-/** Which parts of the keys take the space: by counts and samples, not by reading everything. */
+/** Estimates space usage by key prefix from counts and samples, without reading all keys. */
 import { latin1FromBytes } from '../../../base/latin1.js'
 import { pathPrefix } from '../../../base/path-prefix.js'
 import { prefixEnd } from '../../../base/prefix-end.js'
@@ -7,20 +7,20 @@ import { METHODS } from '../../../client/methods.js'
 import { RangeRequest } from '../../../wire/rpc.js'
 import type { PrefixSize } from './examination.js'
 
-/** `/registry/pods/` has two parts. */
+/** Path segments per prefix: `/registry/pods/` has two. */
 const DEPTH = 2
-/** Parts that are looked at; with more, the first ones in the order of keys. */
+/** Only this many prefixes are surveyed, in key order. */
 const PREFIXES_MAX = 200
-/** Keys of each part whose values are weighed. */
+/** Number of keys sampled per prefix. */
 const SAMPLE_KEYS = 20
 
-/** A key without a slash inside counts with those that begin alike. */
+/** A key without an inner slash is grouped by its first character after any leading slash. */
 function partOf(key: string): string {
   const prefix = pathPrefix(key, DEPTH)
   return prefix.length > 1 ? prefix : key.slice(0, prefix.length + 1)
 }
 
-/** The largest first. Reads what one member has, so that it works without a quorum. */
+/** Returns the prefixes, largest first. Uses serializable reads, which need no quorum. */
 export async function surveyPrefixes(
   client: EtcdClient,
   timeoutMs: number,
@@ -39,13 +39,13 @@ export async function surveyPrefixes(
     const prefix = partOf(latin1FromBytes(first))
     const begin = Buffer.from(prefix, 'latin1')
     const rangeEnd = prefixEnd(begin)
-    // What stands in front was counted under a longer prefix.
+    // Keys before `from` were already counted under a longer prefix.
     const key = Buffer.compare(from, begin) > 0 ? from : begin
     const { kvs: sample, count } = await ask({ key, rangeEnd, limit: SAMPLE_KEYS })
     const bytes = sample.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0)
     const shown = begin.toString('utf8')
     sizes.push({ prefix: shown, keys: count, bytes: Math.round((bytes / sample.length) * count) })
-    // The range of all keys has this end.
+    // This range end is unbounded, so no keys remain.
     if (rangeEnd.length === 1 && rangeEnd[0] === 0) break
     from = rangeEnd
   }

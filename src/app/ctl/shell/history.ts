@@ -11,28 +11,28 @@ import { dirname, join } from 'node:path'
 import type { Environment } from '../environment.js'
 
 const LINES_MAX = 1000
-/** Only its owner reads it: keys and values are in it. */
+/** Readable by the owner only: the history contains keys and values. */
 const MODE = 0o600
-const FOLDER_MODE = 0o700
+const DIRECTORY_MODE = 0o700
 
-/** `--password` and alike, also with a letter missing, and names with a password behind them. */
+/** Match `--password` and similar flags, even if misspelled, and `user:password` arguments. */
 const SECRET_FLAG = /(^|\s)-\S*(pas|pw|token)/i
 const USER_WITH_COLON = /(^|\s)(-\S*user|u[ser]*\s).*:/i
 
-/** Whether a line may be remembered: those with passwords are not, nor those after a space. */
+/** Whether a line may be saved. Lines with a password or a leading space are not. */
 export const isKept = (line: string): boolean =>
   line.trim() !== '' &&
   !line.startsWith(' ') &&
   !SECRET_FLAG.test(line) &&
   !USER_WITH_COLON.test(line)
 
-/** Where the lines are kept; undefined = nowhere. */
+/** The path of the history file; undefined if there is no home directory. */
 export function historyFile({ XDG_STATE_HOME, HOME }: Environment): string | undefined {
   if (XDG_STATE_HOME) return join(XDG_STATE_HOME, 'etcdctl', 'history')
   return HOME ? join(HOME, '.local', 'state', 'etcdctl', 'history') : undefined
 }
 
-/** The lines that were typed, also in earlier shells. Without a file they last as long as this. */
+/** The command history, including that of earlier shells. Without a file it is kept in memory. */
 export class History {
   #lines: readonly string[] = []
   #file: string | undefined
@@ -40,7 +40,7 @@ export class History {
   constructor(file: string | undefined) {
     this.#file = file
     this.#try((path) => {
-      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE })
+      mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE })
       if (!existsSync(path)) return
       chmodSync(path, MODE)
       const all = readFileSync(path, 'utf8').split('\n').filter(Boolean)
@@ -63,7 +63,7 @@ export class History {
     this.#try((path) => appendFileSync(path, `${line}\n`, { mode: MODE }))
   }
 
-  /** A folder that cannot be written costs the memory of later shells, and no command. */
+  /** A file error only disables saving. It never fails a command. */
   #try(use: (path: string) => void): void {
     if (this.#file === undefined) return
     try {

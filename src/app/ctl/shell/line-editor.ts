@@ -11,18 +11,20 @@ export interface ReadOptions {
   readonly prompt: string
   /** Earlier lines, the newest first. */
   readonly history?: readonly string[]
-  /** What fits the end of the line, and the part of the line that it stands for. */
+  /** Returns the completions for the end of the line, and the substring that they replace. */
   readonly complete?: (line: string) => Promise<CompleterResult>
 }
 
 /**
- * Reads lines that can be edited while they are typed. Between two of them the terminal is as the
- * shell left it, so that commands and their children can use it.
+ * Reads lines with editing and completion. The terminal is restored between lines, so that commands
+ * and their child processes can use it.
  */
 export class LineEditor {
-  /** Lines that were pasted behind the one that was read, and the one that they end in. */
+  /**
+   * Complete lines that were pasted after the current one, and the partial line that follows them.
+   */
   readonly #pasted: string[] = []
-  #begun = ''
+  #partial = ''
 
   read({ prompt, history = [], complete }: ReadOptions): Promise<Typed> {
     const next = this.#pasted.shift()
@@ -40,19 +42,19 @@ export class LineEditor {
         historySize: history.length + 1,
         ...(complete === undefined ? {} : { completer: completer(complete) }),
       })
-      let isOver = false
+      let isDone = false
       const finish = (typed: Typed): void => {
-        if (isOver) return
-        isOver = true
-        // Everything that was pasted comes in this turn.
+        if (isDone) return
+        isDone = true
+        // All pasted lines arrive in this event-loop iteration.
         setImmediate(() => {
-          this.#begun = reader.line
+          this.#partial = reader.line
           reader.close()
           resolve(typed)
         })
       }
       reader.on('line', (text) => {
-        if (isOver) this.#pasted.push(text)
+        if (isDone) this.#pasted.push(text)
         else finish({ kind: 'line', text })
       })
       reader.on('SIGINT', () => {
@@ -63,8 +65,8 @@ export class LineEditor {
       })
       reader.on('close', () => finish({ kind: 'end' }))
       reader.prompt()
-      if (this.#begun !== '') reader.write(this.#begun)
-      this.#begun = ''
+      if (this.#partial !== '') reader.write(this.#partial)
+      this.#partial = ''
     })
   }
 }

@@ -1,18 +1,18 @@
 import { type ClientOptions, EtcdClient } from '../../../client/client.js'
 import type { ClientChannel } from '../../../net/grpc/client-channel.js'
 
-/** Connections that are kept; commands for single endpoints have one each. */
+/** Maximum number of cached clients. Per-endpoint commands need one for each endpoint. */
 const CLIENTS_MAX = 16
 
-/** Calls by a client that exists already, with its connections and its login. */
+/** A transport that reuses the connections and the auth token of an existing client. */
 const channelOf = (client: EtcdClient): ClientChannel => ({
   unary: (method, request, options) => client.call(method, request, options),
   stream: (method, options) => client.stream(method, options),
 })
 
 /**
- * Gives each command a client of its own, whose end ends its calls. Those with the same settings
- * share a connection and a log-in, which stay.
+ * Gives each command its own client, whose `close` cancels that command's calls. Clients with equal
+ * settings share a connection and an auth token, which outlive them.
  */
 export class SharedClients {
   readonly #clients = new Map<string, EtcdClient>()
@@ -21,7 +21,7 @@ export class SharedClients {
     const { log, ...settings } = options
     const name = JSON.stringify(settings)
     const known = this.#clients.get(name) ?? new EtcdClient(settings)
-    // The one that was used last is at the end.
+    // Re-insert, to keep the map in least-recently-used order.
     this.#clients.delete(name)
     this.#clients.set(name, known)
     const [oldest] = this.#clients

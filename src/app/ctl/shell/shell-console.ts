@@ -1,14 +1,14 @@
 import type { Console, Screen } from '../../command-line/console.js'
 import type { LineEditor } from './line-editor.js'
 
-/** The console of one command in a shell. Once the command was left, it says no more. */
+/** The console of one command in the shell. After `end`, the command's output is discarded. */
 export class ShellConsole implements Console {
   readonly #console: Console
   readonly #editor: LineEditor
   readonly #interrupt: () => void
-  #isOver = false
+  #isEnded = false
 
-  /** `interrupt` ends the command when Ctrl-C is typed in place of a line. */
+  /** `interrupt` cancels the command if the user presses Ctrl-C while it reads input. */
   constructor(console: Console, editor: LineEditor, interrupt: () => void) {
     this.#console = console
     this.#editor = editor
@@ -24,15 +24,15 @@ export class ShellConsole implements Console {
   }
 
   end(): void {
-    this.#isOver = true
+    this.#isEnded = true
   }
 
   out(text: string): void {
-    if (!this.#isOver) this.#console.out(text)
+    if (!this.#isEnded) this.#console.out(text)
   }
 
   err(text: string): void {
-    if (!this.#isOver) this.#console.err(text)
+    if (!this.#isEnded) this.#console.err(text)
   }
 
   async readAll(): Promise<string> {
@@ -40,7 +40,7 @@ export class ShellConsole implements Console {
     for (let line = await this.readLine(); line !== undefined; line = await this.readLine()) {
       all += line
     }
-    // Ctrl-D follows the end of the last line, which is no part of a value.
+    // The newline before Ctrl-D is not part of the value.
     return all.replace(/\n$/, '')
   }
 

@@ -1,4 +1,4 @@
-/** `etcdctl shell`: commands one after the other, over one connection. */
+/** `etcdctl shell`: runs commands interactively over one connection. */
 import type { CompleterResult } from 'node:readline'
 import { failureText } from '../../../base/failure-text.js'
 import { SERVER_VERSION } from '../../../base/version.js'
@@ -17,12 +17,12 @@ import { SharedClients } from './shared-clients.js'
 import { ShellConsole } from './shell-console.js'
 
 const PROMPT = 'etcdctl> '
-const LEAVING: ReadonlySet<string | undefined> = new Set(['exit', 'quit'])
-/** What a shell shows for SIGINT. */
+const EXIT_COMMANDS: ReadonlySet<string | undefined> = new Set(['exit', 'quit'])
+/** The conventional exit code after SIGINT. */
 const INTERRUPTED_CODE = 130
 
-/** What a command has from the shell where it was not typed: flags, variables, the password. */
-function giveGlobals(shell: FlagValues, { user, password }: Settings) {
+/** Passes the shell's global flags and credentials to a command that does not set its own. */
+function inheritGlobalFlags(shell: FlagValues, { user, password }: Settings) {
   return (flags: FlagValues): void => {
     if (!flags.isGiven('user') && !flags.isGiven('password') && user !== undefined) {
       flags.give('user', user)
@@ -46,10 +46,10 @@ class Shell {
   constructor(session: Session, settings: Settings) {
     this.#session = session
     this.#settings = settings
-    this.#applyDefaults = giveGlobals(session.flags, settings)
+    this.#applyDefaults = inheritGlobalFlags(session.flags, settings)
   }
 
-  /** Runs one line and gives its exit code; undefined = it ends the shell. */
+  /** Runs one line and returns its exit code, or undefined to exit the shell. */
   async run(
     line: string,
     console: Console,
@@ -63,12 +63,12 @@ class Shell {
     }
     const [name] = words
     if (name === undefined) return EXIT.ok
-    if (LEAVING.has(name)) return undefined
+    if (EXIT_COMMANDS.has(name)) return undefined
     if (name === 'shell') {
       console.err('Error: already in a shell\n')
       return EXIT.badArguments
     }
-    // The program's name may stand in front, from habit.
+    // Tolerate a leading `etcdctl`.
     const typed = name === 'etcdctl' ? words.slice(1) : words
     try {
       return await runCommandLine(this.#session.program, typed, {
@@ -84,12 +84,12 @@ class Shell {
     }
   }
 
-  /** Reads lines from a pipe or file; the last exit code is that of the shell. */
+  /** Runs lines from a pipe or file. The shell exits with the code of the last command. */
   async runScript(): Promise<void> {
     const { console } = this.#session
     let code: number = EXIT.ok
     for (;;) {
-      // The last line may lack its end.
+      // The last line may have no newline.
       const line = (await console.readLine()) ?? (await console.readAll())
       const last = line === '' ? undefined : await this.run(line, console)
       if (last === undefined) break
@@ -116,7 +116,7 @@ class Shell {
     }
   }
 
-  /** Ctrl-C ends the command, unless it has its own way to end by it. */
+  /** Ctrl-C cancels the command, unless the command handles SIGINT itself. */
   async #runInterruptibly(line: string, editor: LineEditor): Promise<number | undefined> {
     let interrupt: () => void = () => undefined
     const interrupted = new Promise<never>((_, reject) => {
@@ -150,7 +150,7 @@ class Shell {
     const typed = begun.startsWith('--') ? begun.slice(begun.indexOf('=') + 1) : begun
     const isValue = begun.startsWith('--') && begun.includes('=')
     const fitting = found.map(({ word }) => (/[\s'"]/.test(word) ? JSON.stringify(word) : word))
-    // One that is whole is followed by the next word.
+    // A unique completion gets a trailing space.
     const [only] = fitting
     return [
       fitting.length === 1 && only !== undefined ? [`${only} `] : fitting,

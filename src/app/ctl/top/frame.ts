@@ -1,4 +1,4 @@
-/** One picture of `top`, as text. */
+/** Renders one frame of `top` as text. */
 import type { HotPrefixes } from './hot-prefixes.js'
 import { rowOf, TOP_COLUMNS } from './rows.js'
 import type { Sample } from './sample.js'
@@ -17,11 +17,11 @@ const lineOf = (cells: readonly string[], widths: readonly number[]): string =>
     .join('  ')
     .trimEnd()
 
-/** A key as one line, whatever bytes are in it: none may move the cursor. */
+/** Escapes control characters, so that a key stays on one line and cannot move the cursor. */
 const shownKey = (key: string): string =>
   key === '' ? '(no prefix)' : key.replace(/\p{C}/gu, (one) => JSON.stringify(one).slice(1, -1))
 
-/** The line about the cluster as a whole. */
+/** The cluster summary line. */
 function headLine({ samples, names }: Look): string {
   const known = samples.flatMap(({ status }) => status ?? [])
   const leader = known.find((one) => one.leader !== 0n)?.leader
@@ -53,7 +53,7 @@ function hotLines(hot: HotPrefixes | undefined): readonly string[] {
   return ['', `Most written prefixes, of ${writes} writes`, ...rows]
 }
 
-/** The lines of the picture; the second one has the titles of the table. */
+/** The lines of a frame. The second is the table header. */
 export function frameLines(now: Look, before: Look | undefined): readonly string[] {
   const rows = now.samples.map((sample) => {
     const earlier = before?.samples.find(({ endpoint }) => endpoint === sample.endpoint)

@@ -1,5 +1,5 @@
 const ESCAPE = '\x1b['
-/** A screen of its own, so that what was there before comes back. */
+/** Switches to the alternate screen, so that the previous content is restored on exit. */
 const ENTER = `${ESCAPE}?1049h${ESCAPE}?25l`
 const LEAVE = `${ESCAPE}?25h${ESCAPE}?1049l`
 const HOME = `${ESCAPE}H`
@@ -8,9 +8,9 @@ const CLEAR_BELOW = `${ESCAPE}J`
 const [REVERSED, PLAIN] = [`${ESCAPE}7m`, `${ESCAPE}0m`]
 
 /** `q`, Ctrl-C and Ctrl-D. */
-const LEAVING = ['q', 'Q', '\x03', '\x04']
+const QUIT_KEYS = ['q', 'Q', '\x03', '\x04']
 
-/** Shows lines on the whole terminal, as many as it has room for, until a key asks to leave. */
+/** Shows as many lines as fit in the terminal, until the user presses a quit key. */
 export class FullScreen {
   readonly #onKey: (typed: string) => void
   readonly #onResize = (): void => this.#draw()
@@ -18,14 +18,14 @@ export class FullScreen {
 
   constructor(leave: () => void) {
     this.#onKey = (typed) => {
-      if (LEAVING.some((key) => typed.includes(key))) leave()
+      if (QUIT_KEYS.some((key) => typed.includes(key))) leave()
     }
     process.stdin.setRawMode(true).setEncoding('utf8').on('data', this.#onKey).resume()
     process.stdout.on('resize', this.#onResize).write(ENTER)
     this.#draw()
   }
 
-  /** The second line is the head of a table. */
+  /** The second line is highlighted as the table header. */
   show(lines: readonly string[]): void {
     this.#lines = lines
     this.#draw()

@@ -4,22 +4,22 @@ import { pathPrefix } from '../../../base/path-prefix.js'
 import type { EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
 
-/** Events, and their bytes, that are looked at in one turn: a busy cluster is not made busier. */
+/** Limits of one sample, in events and bytes, to avoid adding load to a busy cluster. */
 const EVENTS_MAX = 1000
 const BYTES_MAX = 4 * 1024 * 1024
-/** `/registry/pods/` has two parts. */
+/** Path segments per prefix: `/registry/pods/` has two. */
 const DEPTH = 2
 
 export interface HotPrefixes {
-  /** Writes that were seen. */
+  /** Number of sampled writes. */
   readonly writes: number
   /** By prefix, the most written first. */
   readonly prefixes: readonly (readonly [prefix: string, writes: number])[]
-  /** Why there are none. */
+  /** The error if sampling failed; otherwise empty. */
   readonly failure: string
 }
 
-/** Looks at what is written, until `signal` or until that is enough. */
+/** Samples writes with a watch, until `signal` is aborted or a limit is reached. */
 export async function hotPrefixes(client: EtcdClient, signal: AbortSignal): Promise<HotPrefixes> {
   const all = new Uint8Array(1)
   const watch = client.watch({ key: all, rangeEnd: all }, { signal })

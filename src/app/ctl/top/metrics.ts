@@ -1,4 +1,4 @@
-/** The metrics of a member that `top` shows, read from its page. */
+/** Parses the metrics that `top` shows, and estimates quantiles from histograms. */
 
 const COUNTERS = [
   'etcd_mvcc_put_total',
@@ -13,17 +13,17 @@ const HISTOGRAMS = ['etcd_disk_wal_fsync_duration_seconds', 'grpc_server_handlin
 type Counter = (typeof COUNTERS)[number]
 type HistogramName = (typeof HISTOGRAMS)[number]
 
-/** How many observations were at most so large, by that size. */
+/** Cumulative observation counts by bucket upper bound. */
 export type Histogram = ReadonlyMap<number, number>
 
 export interface Metrics {
-  /** All labels together; undefined = the member does not have it. */
+  /** Summed over all labels. Undefined if the member does not export the metric. */
   readonly counters: Readonly<Partial<Record<Counter, number>>>
   readonly histograms: Readonly<Partial<Record<HistogramName, Histogram>>>
 }
 
 const LINE = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
-/** Streams last as long as their clients want, which says nothing about the member. */
+/** Streaming calls are excluded: their duration depends on the client, not on the member. */
 const STREAM = /grpc_type="(?!unary)/
 
 export function readMetrics(page: string): Metrics {
@@ -44,8 +44,8 @@ export function readMetrics(page: string): Metrics {
 }
 
 /**
- * The value below which this share of the observations between two pages is, as Prometheus
- * estimates it. Undefined where there were none.
+ * Estimates the `share` quantile of the observations between two scrapes, as Prometheus does.
+ * Returns undefined if there were none.
  */
 export function quantileBetween(
   before: Histogram | undefined,
@@ -56,7 +56,7 @@ export function quantileBetween(
     .map(([upTo, count]) => ({ upTo, count: count - (before?.get(upTo) ?? 0) }))
     .sort((left, right) => left.upTo - right.upTo)
   const wanted = share * (buckets.at(-1)?.count ?? 0)
-  // A member that was started again counts from nothing.
+  // Counters reset when a member restarts.
   if (!(wanted > 0)) return undefined
   let [from, below] = [0, 0]
   for (const { upTo, count } of buckets) {

@@ -1,10 +1,10 @@
-/** What `top` shows of its samples, as cells. */
+/** Converts samples to the table cells of `top`. */
 import { humanSize } from '../../../base/human-size.js'
 import { idToHex } from '../../../base/ids.js'
 import { quantileBetween } from './metrics.js'
 import type { Sample } from './sample.js'
 
-/** What is not known: the member has no such metric, or there was only one look. */
+/** Shown if the member lacks the metric, or if there is only one sample so far. */
 const UNKNOWN = '-'
 const PERCENTILE = 0.99
 
@@ -16,7 +16,7 @@ export const TOP_COLUMNS = [
 const shown = <Value>(value: Value | undefined, text: (value: Value) => string): string =>
   value === undefined ? UNKNOWN : text(value)
 
-/** Three digits: `0.52 ms`, `12.3 ms`, `1.20 s`. */
+/** Three significant digits: `0.520 ms`, `12.3 ms`, `1.20 s`. */
 export function spanText(ms: number): string {
   if (ms >= 1000) return `${(ms / 1000).toPrecision(3)} s`
   return `${ms < 0.001 ? '0' : ms.toPrecision(3)} ms`
@@ -25,7 +25,7 @@ export function spanText(ms: number): string {
 const rateText = (rate: number): string =>
   rate >= 100 || rate === 0 ? String(Math.round(rate)) : rate.toPrecision(2)
 
-/** One line of the table. `before` is the sample of the same endpoint before this one. */
+/** One table row. `before` is the previous sample of the same endpoint. */
 export function rowOf(
   now: Sample,
   before: Sample | undefined,
@@ -42,7 +42,7 @@ export function rowOf(
       (name) => (counters[name] ?? Number.NaN) - (earlier.counters[name] ?? 0),
     )
     const sum = changes.reduce((all, one) => all + one, 0)
-    // A member that was started again counts from nothing.
+    // Counters reset when a member restarts.
     return sum >= 0 ? sum / seconds : undefined
   }
   const percentile = (

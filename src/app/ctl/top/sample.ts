@@ -1,4 +1,4 @@
-/** What the endpoints say at one moment. */
+/** The status and metrics of one endpoint at one moment. */
 import { ClientError } from '../../../client/client-error.js'
 import { METHODS } from '../../../client/methods.js'
 import type { StatusResponse } from '../../../wire/rpc.js'
@@ -11,19 +11,19 @@ export interface Sample {
   readonly endpoint: string
   readonly atMs: number
   readonly status: StatusResponse | undefined
-  /** How long the member took to say so. */
+  /** Latency of the status call. */
   readonly tookMs: number
-  /** Why it did not; '' = it did. */
+  /** The error of the status call; empty on success. */
   readonly failure: string
-  /** Undefined where its port shows none. */
+  /** Undefined if the metrics could not be fetched. */
   readonly metrics: Metrics | undefined
 }
 
-/** The end of what gRPC says is the reason: `… connect: connection refused"`. */
+/** The last part of the gRPC error: `… connect: connection refused"`. */
 const reasonOf = ({ message, goText }: ClientError): string =>
   /([^:"]+)"?$/.exec(/desc = "(.*)"/.exec(message)?.[1] ?? goText)?.[1]?.trim() ?? goText
 
-/** One endpoint, asked again and again over one connection. */
+/** Returns a function that samples one endpoint, reusing one connection. */
 export async function samplerOf(session: Session, endpoint: string) {
   const client = await clientOf(session, endpoint)
   const { tls } = await session.settings()

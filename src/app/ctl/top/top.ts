@@ -1,4 +1,4 @@
-/** `etcdctl top`: what a cluster does, now or as long as it is looked at. */
+/** `etcdctl top`: shows cluster activity, once or continuously. */
 import { METHODS } from '../../../client/methods.js'
 import { sleep } from '../../../platform/timers.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
@@ -11,13 +11,13 @@ import { hotPrefixes } from './hot-prefixes.js'
 import { rowOf, TOP_COLUMNS } from './rows.js'
 import { samplerOf } from './sample.js'
 
-/** More looks than that a second would be what they show, ms. */
+/** With a shorter interval, `top` would mostly measure its own polling. */
 const INTERVAL_MS_MIN = 100
-/** A member that says nothing for so long is shown as down, ms. */
+/** Minimum timeout after which a member is shown as down. */
 const TIMEOUT_MS_MIN = 1000
 
-/** Looks at all endpoints once each interval; each look lasts at least as long as that. */
-async function* looks(
+/** Polls all endpoints, with a pause of `intervalMs` between polls. */
+async function* polls(
   session: Session,
   intervalMs: number,
   signal: AbortSignal,
@@ -36,7 +36,7 @@ async function* looks(
     for (const { ID, name } of members) names.set(ID, name)
   }
   const sampleAll = () =>
-    // Without a quorum the names stay as they were.
+    // If the member list fails, as without a quorum, the previous names are kept.
     Promise.all([
       ...samplers.map((sampler) => sampler(timeoutMs)),
       learnNames().catch(() => undefined),
@@ -44,15 +44,15 @@ async function* looks(
   const onlySamples = async () => (await sampleAll()).filter((one) => one !== undefined)
   yield { samples: await onlySamples(), hot: undefined, names }
   while (!signal.aborted) {
-    const turn = new AbortController()
-    const watched = hotPrefixes(client, AbortSignal.any([turn.signal, signal]))
+    const sampling = new AbortController()
+    const watched = hotPrefixes(client, AbortSignal.any([sampling.signal, signal]))
     await sleep(intervalMs, signal)
-    turn.abort()
+    sampling.abort()
     yield { samples: await onlySamples(), hot: await watched, names }
   }
 }
 
-/** Prints what two looks show together. */
+/** Prints one frame, computed from two polls. */
 async function printOnce(session: Session, all: AsyncIterable<Look>): Promise<void> {
   let before: Look | undefined
   for await (const now of all) {
@@ -73,8 +73,8 @@ async function printOnce(session: Session, all: AsyncIterable<Look>): Promise<vo
   }
 }
 
-async function showLive(all: AsyncIterable<Look>, left: AbortController): Promise<void> {
-  const screen = new FullScreen(() => left.abort())
+async function showLive(all: AsyncIterable<Look>, quit: AbortController): Promise<void> {
+  const screen = new FullScreen(() => quit.abort())
   try {
     const showing = (async () => {
       let before: Look | undefined
@@ -83,8 +83,8 @@ async function showLive(all: AsyncIterable<Look>, left: AbortController): Promis
         before = now
       }
     })()
-    // A member that is down must not keep the person waiting.
-    await Promise.race([showing, aborted(left.signal)])
+    // Quit immediately, even if a poll is waiting for a member that is down.
+    await Promise.race([showing, aborted(quit.signal)])
   } finally {
     screen.close()
   }
@@ -97,16 +97,16 @@ export async function runTop(session: Session): Promise<void> {
     throw badArguments(`--interval must be at least ${INTERVAL_MS_MIN}ms`)
   }
   await session.settings()
-  const left = new AbortController()
-  const all = looks(session, intervalMs, left.signal)
+  const quit = new AbortController()
+  const all = polls(session, intervalMs, quit.signal)
   const isLive = console.screen !== undefined && !flags.isOn('once') && session.form === 'simple'
   if (!isLive) {
     await printOnce(session, all)
     return
   }
-  // The terminal must be left as it was.
+  // Handle signals, so that the terminal is restored on exit.
   await untilSignal((ended) => {
-    ended.addEventListener('abort', () => left.abort())
-    return showLive(all, left)
+    ended.addEventListener('abort', () => quit.abort())
+    return showLive(all, quit)
   })
 }

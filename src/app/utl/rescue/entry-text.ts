@@ -3,7 +3,7 @@ import { openEntry } from '../../../wire/raft-envelope.js'
 import type { Entry } from '../../../wire/raftpb.js'
 import type { TxnRequest } from '../../../wire/rpc.js'
 
-/** Longer keys are cut. */
+/** Longer keys are truncated. */
 const KEY_MAX = 60
 
 function keyText(key: Uint8Array): string {
@@ -17,7 +17,7 @@ const writesOf = ({ success, failure }: TxnRequest): readonly string[] =>
     ...(requestDeleteRange === undefined ? [] : [`delete ${keyText(requestDeleteRange.key)}`]),
   ])
 
-/** What an entry of the log wanted, in a few words; undefined when no user misses it. */
+/** A short description of an entry. Undefined for entries whose loss users would not notice. */
 export function entryText(entry: Entry): string | undefined {
   if (entry.type !== 'EntryNormal') return 'a membership change'
   const opened = openEntry(entry.data)

@@ -14,7 +14,7 @@ import { copyOwnStore, withScratch } from './store-copy.js'
 import type { Survivor } from './survivor.js'
 import { readUsableWal } from './usable-wal.js'
 
-/** Reads the store of a data directory, which stays as it is. */
+/** Reads the backend of a data directory without modifying it. */
 async function readStore<Result>(
   dataDir: string,
   access: StoreAccess,
@@ -32,13 +32,13 @@ async function readStore<Result>(
     if (!existsSync(path)) throw goFailure('stat', path, { code: 'ENOENT' })
     return readAndClose(await openDatabase(path, access))
   }
-  return withScratch(dataDir, async (folder) => {
-    copyOwnStore(dataDir, join(folder, 'member'))
-    return readAndClose(await openOwnStore(folder, access.log))
+  return withScratch(dataDir, async (directory) => {
+    copyOwnStore(dataDir, join(directory, 'member'))
+    return readAndClose(await openOwnStore(directory, access.log))
   })
 }
 
-/** Reads what is left of a member. Nothing in its directory changes. */
+/** Reads a surviving data directory without modifying it. */
 export async function readSurvivor(
   { dataDir, walDir }: Pick<Survivor, 'dataDir' | 'walDir'>,
   access: StoreAccess,

@@ -4,7 +4,7 @@ import type { Printable } from '../../command-line/printable.js'
 import { entryText } from './entry-text.js'
 import { coverageOf, endOf, type Missing, missingIn, type Survivor } from './survivor.js'
 
-/** Writes that are named for each directory; the others are counted. */
+/** Number of lost writes listed per directory. The rest are only counted. */
 const NAMED_MAX = 5
 
 export interface Unreadable {
@@ -16,7 +16,7 @@ export interface Findings {
   /** The newest first; at least one. */
   readonly survivors: readonly Survivor[]
   readonly unreadable: readonly Unreadable[]
-  /** Whether a new directory is made right away. */
+  /** Whether this run also creates a new data directory. */
   readonly isPrepared: boolean
 }
 
@@ -38,7 +38,7 @@ function writesText({ count, entries }: Missing): string {
   ].join('; ')
 }
 
-/** What is lost when this one is chosen, beside each other one. */
+/** For each other survivor, the entries that are lost by choosing this one. */
 function lossesOf(survivor: Survivor, others: readonly Survivor[]) {
   return others
     .filter((other) => other !== survivor)
@@ -64,8 +64,8 @@ function lossText(survivor: Survivor, all: readonly Survivor[]): string {
 function survivorText(survivor: Survivor): string {
   const { applied, dataDir, keys, revision } = survivor
   const { index, term } = endOf(survivor)
-  const behind = index - applied
-  const more = behind > 0 ? `, and ${behind} unapplied WAL entries` : ''
+  const unapplied = index - applied
+  const more = unapplied > 0 ? `, and ${unapplied} unapplied WAL entries` : ''
   return (
     `${dataDir}: member ${nameOf(survivor)}, term ${term}, entry ${index}, ` +
     `revision ${revision} with ${counted(keys, 'key')}${more}\n`

@@ -1,4 +1,6 @@
-/** `etcdutl rescue`: what is left of a cluster that lost its quorum, and a new one made of it. */
+/**
+ * `etcdutl rescue`: compares the surviving data directories after quorum loss, and restores one.
+ */
 import { existsSync } from 'node:fs'
 import { failureText } from '../../../base/failure-text.js'
 import { idToHex } from '../../../base/ids.js'
@@ -14,8 +16,8 @@ import { reportOf, type Unreadable } from './report.js'
 import { endOf, newestFirst, type Survivor } from './survivor.js'
 import { openWholeState } from './whole-state.js'
 
-/** `DATA-DIR`, or `DATA-DIR:WAL-DIR` for a log that is elsewhere. */
-function placeOf(word: string): Pick<Survivor, 'dataDir' | 'walDir'> {
+/** Parses `DATA-DIR` or `DATA-DIR:WAL-DIR`. */
+function parseDirectories(word: string): Pick<Survivor, 'dataDir' | 'walDir'> {
   const at = existsSync(word) ? -1 : word.lastIndexOf(':')
   if (at <= 0) return { dataDir: word, walDir: walPath(word) }
   return { dataDir: word.slice(0, at), walDir: word.slice(at + 1) }
@@ -31,7 +33,7 @@ function assertOneCluster(survivors: readonly Survivor[]): void {
   throw new CommandFailure(`the directories belong to different clusters: ${one}, ${other}`)
 }
 
-/** The new cluster, by what was typed; else the member alone, under its old name and URLs. */
+/** The new cluster from the flags. By default, only this member with its old name and URLs. */
 function newCluster({ values }: ReadWords, { id, members }: Survivor) {
   const own = members.find((member) => member.id === id)
   const name = values.text('name') || own?.name || 'default'
@@ -45,8 +47,8 @@ function newCluster({ values }: ReadWords, { id, members }: Survivor) {
 }
 
 /**
- * With the old token and the old members the new cluster would have the ids of the old one, and one
- * of its members could come back into it. The same directory always gives the same token.
+ * With the old token and members, the new cluster would get the old ids, and an old member could
+ * rejoin it. The same directory always yields the same token.
  */
 function newToken(survivor: Survivor): string {
   const { index, term } = endOf(survivor)
@@ -73,7 +75,7 @@ async function prepare(read: ReadWords, newest: Survivor, tools: Tools): Promise
     tools,
     openWholeState(newest),
   )
-  // Programs read the report from standard output.
+  // Keep standard output machine-readable in the other formats.
   const say = formOf(values) === 'simple' ? tools.terminal.out : tools.terminal.err
   say.call(
     tools.terminal,
@@ -95,7 +97,7 @@ export async function rescue(read: ReadWords, tools: Tools): Promise<void> {
   const unreadable: Unreadable[] = []
   for (const word of args) {
     try {
-      survivors.push(await readSurvivor(placeOf(word), tools))
+      survivors.push(await readSurvivor(parseDirectories(word), tools))
     } catch (error) {
       unreadable.push({ dataDir: word, why: failureText(error) })
     }

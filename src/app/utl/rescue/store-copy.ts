@@ -1,4 +1,4 @@
-/** A member's store beside the original: opening a LevelDB changes its files. */
+/** Makes a working copy of a member's backend, because opening a LevelDB modifies its files. */
 import {
   chownSync,
   constants,
@@ -18,14 +18,15 @@ import { statPath } from '../../../platform/stat-path.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
 import { CommandFailure } from '../../command-line/command-failure.js'
 
-/** What a process makes for itself. */
-const OF_A_PROCESS = new Set(['LOCK', 'LOG', 'LOG.old'])
-/** Tables are written once, and only removed later. */
+/** Files that LevelDB recreates on each open. */
+const PER_PROCESS_FILES = new Set(['LOCK', 'LOG', 'LOG.old'])
+/** Table files are immutable. */
 const TABLE = /\.(?:ldb|sst)$/
 
 /**
- * Refuses a store that a process has open. To try LevelDB's own lock would create files; the kernel
- * lists it without that. Where there is no such list, the user's word counts that no member runs.
+ * Throws if a process has the backend open. Taking LevelDB's lock would create files, so this reads
+ * the kernel's lock list instead. Without /proc/locks, it relies on the user to have stopped the
+ * member.
  */
 function assertUnused(dataDir: string, store: string): void {
   const lock = statPath(join(store, 'LOCK'))
@@ -37,29 +38,29 @@ function assertUnused(dataDir: string, store: string): void {
     throw new CommandFailure(`${dataDir} is in use: stop the member that runs on it first`)
 }
 
-/** A table needs no space where the copy is on the same disk. */
+/** Hard-links table files where possible, which needs no extra space. */
 function copyFile(from: string, to: string): void {
   if (TABLE.test(from)) {
     try {
       linkSync(from, to)
       return
     } catch {
-      // Another disk, or one without links.
+      // A different file system, or one without hard links.
     }
   }
   copyFileSync(from, to, constants.COPYFILE_FICLONE)
 }
 
-/** Copies the store of a data directory of this project into the folder `member` of another one. */
+/** Copies the LevelDB backend of `dataDir` into the directory `member`. */
 export function copyOwnStore(dataDir: string, member: string): void {
   const installing = join(dataDir, 'member', INSTALLING)
-  // A snapshot that was being installed when the process ended is what the next start takes.
+  // If a snapshot install was interrupted, the next start would use that snapshot.
   const from = existsSync(installing) ? installing : join(dataDir, 'member', LIVE)
   assertUnused(dataDir, from)
   const to = join(member, LIVE)
   mkdirSync(to, { recursive: true, mode: 0o700 })
   if (process.getuid?.() === 0) {
-    // Links share their owner with the original.
+    // Hard links share their owner with the original file.
     const { uid, gid } = statSync(from)
     chownSync(to, uid, gid)
   }
@@ -73,25 +74,27 @@ function copyFiles(from: string, to: string): void {
     if (entry.isDirectory()) {
       mkdirSync(target, { mode: 0o700 })
       copyFiles(source, target)
-    } else if (!OF_A_PROCESS.has(entry.name)) copyFile(source, target)
+    } else if (!PER_PROCESS_FILES.has(entry.name)) copyFile(source, target)
   }
 }
 
-/** Runs `work` with an empty folder: beside the data directory, where that may be written. */
+/**
+ * Runs `work` in a temporary directory, next to the data directory if that location is writable.
+ */
 export async function withScratch<Result>(
   dataDir: string,
-  work: (folder: string) => Promise<Result>,
+  work: (directory: string) => Promise<Result>,
 ): Promise<Result> {
   const make = (parent: string): string => mkdtempSync(join(parent, '.etcdutl-rescue-'))
-  let folder: string
+  let directory: string
   try {
-    folder = make(dirname(resolve(dataDir)))
+    directory = make(dirname(resolve(dataDir)))
   } catch {
-    folder = make(tmpdir())
+    directory = make(tmpdir())
   }
   try {
-    return await work(folder)
+    return await work(directory)
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }

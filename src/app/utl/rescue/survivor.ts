@@ -1,4 +1,4 @@
-/** What is left of a member, and what others have that it lacks. Pure questions. */
+/** Pure functions that compare the surviving members' Raft logs. */
 import type { ClusterId, MemberId } from '../../../base/ids.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import { quorumOf } from '../../../core/membership/reconfiguration.js'
@@ -15,16 +15,16 @@ export interface Survivor {
   readonly walDir: string
   readonly id: MemberId
   readonly clusterId: ClusterId
-  /** The members as this one knew them; its own name is among them. */
+  /** The membership as this member knew it, including itself. */
   readonly members: readonly ClusterMember[]
   readonly snapshot: Snapshot | undefined
-  /** The entries behind the snapshot. */
+  /** The entries after the snapshot. */
   readonly entries: readonly Entry[]
-  /** What brings a backend that is older than the snapshot up to it. */
+  /** Entries that bring a backend that is older than the snapshot up to the snapshot. */
   readonly catchUp?: Replayable | undefined
-  /** The commit index covers what the store has applied. */
+  /** Its commit index covers what the backend has applied. */
   readonly hardState: HardState
-  /** Of the store. The log may have more behind it. */
+  /** The backend's applied index. The WAL may have later entries. */
   readonly applied: number
   readonly revision: number
   readonly keys: number
@@ -35,12 +35,12 @@ interface Position {
   readonly index: number
 }
 
-/** The end of the log. */
+/** The term and index of the last entry. */
 export function endOf({ entries, snapshot }: Survivor): Position {
   return entries.at(-1) ?? snapshot?.metadata ?? { term: 0, index: 0 }
 }
 
-/** As members vote (Raft §5.4.1): the later term, then the longer log; then the newer store. */
+/** Orders as Raft votes (§5.4.1): by last term, then log length. The applied index breaks ties. */
 function compare(one: Survivor, other: Survivor): number {
   const [ours, theirs] = [endOf(one), endOf(other)]
   return ours.term - theirs.term || ours.index - theirs.index || one.applied - other.applied
@@ -52,23 +52,23 @@ export const newestFirst = (survivors: readonly Survivor[]): readonly Survivor[]
 
 const beginOf = ({ snapshot }: Survivor): number => snapshot?.metadata.index ?? 0
 
-/** Undefined where the log does not say it. */
+/** Undefined if the log does not contain that index. */
 function termAt(survivor: Survivor, index: number): number | undefined {
   const begin = beginOf(survivor)
   if (index === begin) return survivor.snapshot?.metadata.term ?? 0
   return survivor.entries[index - begin - 1]?.term
 }
 
-/** What one log has that another one lacks. */
+/** The entries of one log that another lacks. */
 export interface Missing {
   readonly count: number
-  /** Those of them that are known to be committed: they may have been acknowledged, all of them. */
+  /** How many of them are known to be committed. Any of them may have been acknowledged. */
   readonly committed: number
-  /** Those that are in the log still; a snapshot may stand for the others. */
+  /** The entries that are still in the log. A snapshot may cover the others. */
   readonly entries: readonly Entry[]
 }
 
-/** The last entry that two logs share: from there back they are equal (Raft §5.3). */
+/** The last index that two logs share. They are identical up to there (Raft §5.3). */
 function lastShared(one: Survivor, other: Survivor): number {
   const floor = Math.max(beginOf(one), beginOf(other))
   let index = Math.min(endOf(one).index, endOf(other).index)
@@ -87,11 +87,11 @@ export function missingIn(survivor: Survivor, other: Survivor): Missing {
   }
 }
 
-/** How many of those that vote are here, by the list of the newest one. */
+/** How many voters survived, according to the newest member's membership. */
 export interface Coverage {
   readonly here: number
   readonly voters: number
-  /** Then every acknowledged write is here, and the members can go on as they are. */
+  /** With a quorum, every acknowledged write has survived and the members can simply restart. */
   readonly isQuorum: boolean
 }
 

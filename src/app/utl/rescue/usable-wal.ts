@@ -20,22 +20,22 @@ type Directories = Pick<Survivor, 'dataDir' | 'walDir'>
 
 export interface UsableWal {
   readonly read: ReadLog
-  /** What brings a backend that is older than the snapshot of `read` up to it. */
+  /** Entries that bring a backend that is older than the snapshot of `read` up to that snapshot. */
   readonly catchUp?: Replayable
 }
 
 /**
- * Reads what continues the backend, also where the directory is a copy of a running member or has
- * lost its snapshot files. Warns of whatever cannot be used.
+ * Reads the entries that continue the backend, even if the directory is a copy of a running member
+ * or has lost its snapshot files. Logs a warning for anything that cannot be used.
  */
-export function readUsableWal(place: Directories, backend: BackendPosition, log: Log): UsableWal {
-  const { dataDir, walDir } = place
+export function readUsableWal(paths: Directories, backend: BackendPosition, log: Log): UsableWal {
+  const { dataDir, walDir } = paths
   let read: ReadLog
   try {
     read = readMemberLog({ snapDir: snapPath(dataDir), walDir, log })
   } catch (error) {
     if (!(error instanceof MissingSnapshot) || backend.index === 0) throw error
-    return { read: readWithoutSnapshot(place, backend, log) }
+    return { read: readWithoutSnapshot(paths, backend, log) }
   }
   const { snapshot } = read
   if (snapshot === undefined || backend.index >= snapshot.metadata.index) return { read }
@@ -48,23 +48,23 @@ export function readUsableWal(place: Directories, backend: BackendPosition, log:
     const entries = after.entries.filter((entry) => entry.index <= index)
     return { read, catchUp: { snapshot: base, entries } }
   }
-  warnOfGap(place, backend, log)
+  warnOfGap(paths, backend, log)
   const hardState = { ...read.hardState, commit: backend.index }
   return { read: { ...read, hardState, entries: [], snapshot: { ...base, data: snapshot.data } } }
 }
 
-/** Whether the backend that came with the snapshot is there: a start installs it. */
+/** Whether the backend received with the snapshot exists. Startup would install it. */
 const hasReceivedBackend = (dataDir: string, index: number): boolean =>
   existsSync(join(dataDir, 'member', stagedName(index))) ||
   existsSync(join(snapPath(dataDir), `${index.toString(16).padStart(16, '0')}.snap.db`))
 
-function readWithoutSnapshot(place: Directories, backend: BackendPosition, log: Log): ReadLog {
+function readWithoutSnapshot(paths: Directories, backend: BackendPosition, log: Log): ReadLog {
   log.warn('no usable snapshot file; any v2 keys and v2 users of this member are lost', {
-    'data-dir': place.dataDir,
+    'data-dir': paths.dataDir,
   })
-  const wal = { disk: nodeDisk, directory: place.walDir }
+  const wal = { disk: nodeDisk, directory: paths.walDir }
   const after = readWalAfter(wal, backend)
-  if (after === undefined) warnOfGap(place, backend, log)
+  if (after === undefined) warnOfGap(paths, backend, log)
   const { hardState, metadata } =
     after ?? readWal({ ...wal, from: validSnapshots(wal).at(-1) ?? backend })
   const applied = { term: backend.term, vote: NO_MEMBER, commit: backend.index }

@@ -1,4 +1,4 @@
-/** The state at the end of a member's log: its store, with the entries behind it applied. */
+/** The state at the end of a member's WAL: its backend with all later entries applied. */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { nodeDisk } from '../../../platform/disk.js'
@@ -13,16 +13,17 @@ import { copyOwnStore } from './store-copy.js'
 import type { Replayable, Survivor } from './survivor.js'
 
 /**
- * Makes that state in the place where the new directory is made. Entries that are not known to be
- * committed count, as with `--force-new-cluster`: they may have been acknowledged.
+ * Builds that state in a temporary backend inside the new data directory. As with
+ * `--force-new-cluster`, entries not known to be committed are applied: they may have been
+ * acknowledged.
  */
 export const openWholeState =
   ({ catchUp, dataDir, entries, snapshot }: Survivor) =>
   async (options: RestoreOptions, { log }: StoreAccess): Promise<RestoredContent> => {
-    const folder = join(options.dataDir, 'replayed')
-    const remove = (): void => rmSync(folder, { recursive: true, force: true })
+    const directory = join(options.dataDir, 'replayed')
+    const remove = (): void => rmSync(directory, { recursive: true, force: true })
     try {
-      const member = join(folder, 'member')
+      const member = join(directory, 'member')
       mkdirSync(member, { recursive: true, mode: 0o700 })
       const isOwn = hasOwnStore(dataDir)
       if (isOwn) copyOwnStore(dataDir, member)
@@ -30,7 +31,7 @@ export const openWholeState =
       if (catchUp !== undefined) await replay(member, { ...catchUp, path }, log)
       const rest = { entries, snapshot, path: catchUp === undefined ? path : undefined }
       const v2State = await replay(member, rest, log)
-      const store = await openOwnStore(folder, log)
+      const store = await openOwnStore(directory, log)
       return { store: afterClose(store, remove), v2State, toRevision: 0 }
     } catch (error) {
       remove()
