@@ -1,7 +1,7 @@
 import { Journal } from './journal.js'
 import { flattened, Migration, type MigrationParts, type Pass } from './migration.js'
 import { V2Source } from './migration-source.js'
-import { type MigrateOptions, parseMigrateOptions, UsageEnd } from './options.js'
+import { type MigrateOptions, parseMigrateOptions, UsageExit } from './options.js'
 import { usersScript } from './users-script.js'
 import { V3Target } from './v3-target.js'
 
@@ -17,7 +17,7 @@ export async function migrateV2(argv: readonly string[]): Promise<void> {
     const options = parseMigrateOptions(argv)
     await migrate(options)
   } catch (thrown) {
-    const isUsage = thrown instanceof UsageEnd
+    const isUsage = thrown instanceof UsageExit
     const text = thrown instanceof Error ? thrown.message : String(thrown)
     const stream = isUsage && thrown.exitCode === 0 ? process.stdout : process.stderr
     stream.write(isUsage ? `${text}\n` : `migrate-v2: ${text}\n`)

@@ -28,8 +28,8 @@ export interface MigrateOptions {
 }
 
 /** Exits with a message: the help, or a usage error. */
-export class UsageEnd extends Error {
-  override readonly name = 'UsageEnd'
+export class UsageExit extends Error {
+  override readonly name = 'UsageExit'
   readonly exitCode: number
 
   constructor(text: string, exitCode: number) {
@@ -47,7 +47,7 @@ function urlsOf(flag: string, given: string): readonly string[] {
     const url = URL.canParse(whole) ? new URL(whole) : undefined
     const isFit = url !== undefined && /^https?:$/.test(url.protocol) && url.pathname === '/'
     if (!isFit)
-      throw new UsageEnd(`--${flag}: "${text}" is not an http or https URL`, USAGE_EXIT_CODE)
+      throw new UsageExit(`--${flag}: "${text}" is not an http or https URL`, USAGE_EXIT_CODE)
     return url.origin
   })
 }
@@ -55,7 +55,7 @@ function urlsOf(flag: string, given: string): readonly string[] {
 function prefixOf(given: string): string {
   const parts = given.split('/').filter((part) => part !== '')
   if (parts.includes('.') || parts.includes('..')) {
-    throw new UsageEnd(`--prefix: "${given}" is not a valid key path`, USAGE_EXIT_CODE)
+    throw new UsageExit(`--prefix: "${given}" is not a valid key path`, USAGE_EXIT_CODE)
   }
   return `/${parts.join('/')}`
 }
@@ -63,7 +63,7 @@ function prefixOf(given: string): string {
 function userOf(flag: string, given: string | undefined): Credentials['user'] {
   if (given === undefined) return undefined
   const colon = given.indexOf(':')
-  if (colon <= 0) throw new UsageEnd(`--${flag} takes NAME:PASSWORD`, USAGE_EXIT_CODE)
+  if (colon <= 0) throw new UsageExit(`--${flag} takes NAME:PASSWORD`, USAGE_EXIT_CODE)
   return { name: given.slice(0, colon), password: given.slice(colon + 1) }
 }
 
@@ -102,7 +102,7 @@ function read(argv: readonly string[]): FlagValues {
   const outcome = parseSubCommand(migrateCommand, argv)
   if (outcome.kind === 'run') return outcome.values
   const { stdout, stderr, exitCode } = outcome
-  throw new UsageEnd(stdout + stderr, exitCode === 0 ? 0 : USAGE_EXIT_CODE)
+  throw new UsageExit(stdout + stderr, exitCode === 0 ? 0 : USAGE_EXIT_CODE)
 }
 
 /** Parses the arguments after `migrate-v2`. Throws a UsageExit for help and for usage errors. */
@@ -111,11 +111,11 @@ export function parseMigrateOptions(argv: readonly string[]): MigrateOptions {
   const given = (name: string) => (values.isGiven(name) ? values.text(name) : undefined)
   const [from, to] = [given('from'), given('to')]
   if (from === undefined || (to === undefined && !values.isOn('users'))) {
-    throw new UsageEnd('--from and --to are needed: see etcd migrate-v2 --help', USAGE_EXIT_CODE)
+    throw new UsageExit('--from and --to are needed: see etcd migrate-v2 --help', USAGE_EXIT_CODE)
   }
   const [cacert, cert, key] = [given('cacert'), given('cert'), given('key')]
   if ((cert === undefined) !== (key === undefined)) {
-    throw new UsageEnd('--cert and --key must be given together', USAGE_EXIT_CODE)
+    throw new UsageExit('--cert and --key must be given together', USAGE_EXIT_CODE)
   }
   const tls = {
     ...(cacert === undefined ? {} : { ca: readPath(cacert) }),

@@ -62,7 +62,7 @@ function look(number: number, changes: Partial<Look> = {}): Look {
     endpoint: `http://${name}`,
     status: statusOf(),
     failure: '',
-    figures: new Figures(page()),
+    metrics: new Figures(page()),
     flags: new Map(),
     clockAheadMs: 200,
     certificateEndMs: NOW_MS + 90 * DAY_S * 1000,
@@ -71,10 +71,20 @@ function look(number: number, changes: Partial<Look> = {}): Look {
 }
 
 const down = (number: number): Look =>
-  look(number, { status: undefined, figures: undefined, failure: 'connection refused' })
+  look(number, { status: undefined, metrics: undefined, failure: 'connection refused' })
 
-function examine(looks: readonly Look[], changes: Partial<Examination> = {}): readonly string[] {
-  const examination = { looks, alarms: [], prefixes: [], unseen: [], nowMs: NOW_MS, ...changes }
+function examine(
+  observations: readonly Look[],
+  changes: Partial<Examination> = {},
+): readonly string[] {
+  const examination = {
+    observations,
+    alarms: [],
+    prefixes: [],
+    unseen: [],
+    nowMs: NOW_MS,
+    ...changes,
+  }
   return findingsOf(examination).map(({ severity, about, what }) => `${severity} ${about}: ${what}`)
 }
 
@@ -83,7 +93,7 @@ test('a healthy cluster has no finding', () => {
 })
 
 const metrics = (changes: Readonly<Record<string, number>>): Partial<Look> => ({
-  figures: new Figures(page(changes)),
+  metrics: new Figures(page(changes)),
 })
 const third = (changes: Partial<Look>): readonly Look[] => [look(1), look(2), look(3, changes)]
 const learner = Member.create({ ID: memberId(3n), name: 'm3', isLearner: true })
@@ -224,8 +234,8 @@ test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
     [1, 2, 3, 4].map((number) => look(number)),
     ['advice cluster: 4 voters tolerate no more failures than 3'],
   ],
-])('%s', (_what, looks, expected, changes = {}) => {
-  const found = examine(looks, changes)
+])('%s', (_what, observations, expected, changes = {}) => {
+  const found = examine(observations, changes)
   expect(found).toEqual(expected.map((text) => expect.stringContaining(text)))
 })
 
@@ -242,8 +252,8 @@ test('a member of etcd shows its flags on the command line only', () => {
     ['heartbeat-interval', '500'],
     ['name', ''],
   ])
-  const figures = new Figures('')
-  expect(examine([look(1), look(2), look(3, { figures, flags })])).toEqual([
+  const metrics = new Figures('')
+  expect(examine([look(1), look(2), look(3, { metrics, flags })])).toEqual([
     expect.stringContaining('--heartbeat-interval 500 --election-timeout 5000 on m3'),
   ])
 })

@@ -2,7 +2,7 @@
 // a stream that is a terminal and one that is not, with a clock in the test's hand.
 import { expect, test } from 'vitest'
 import { Progress } from '../../../src/app/migrate/migration-progress.js'
-import { parseMigrateOptions, UsageEnd } from '../../../src/app/migrate/options.js'
+import { parseMigrateOptions, UsageExit } from '../../../src/app/migrate/options.js'
 
 const needed = ['--from', 'http://a:1,b:2', '--to=https://c:3/']
 
@@ -47,7 +47,7 @@ const refused: readonly (readonly [readonly string[], string])[] = [
 ]
 test.each(refused)('%j is refused', (argv, text) => {
   const read = (): unknown => parseMigrateOptions(argv)
-  expect(read).toThrow(UsageEnd)
+  expect(read).toThrow(UsageExit)
   expect(read).toThrow(text)
   expect(read).toThrow(expect.objectContaining({ exitCode: 2 }))
 })

@@ -11,10 +11,10 @@ const replaceCommand = ({ member }: Look): string =>
   `restart it; if its disk is lost: etcdctl member remove ${idToHex(member.ID)}, then etcd ` +
   '--join with an empty data directory'
 
-function checkPresence({ looks }: Examination): readonly Finding[] {
-  return looks.flatMap((look): readonly Finding[] => {
-    const { endpoint, failure, member, name } = look
-    if (isUp(look)) return []
+function checkPresence({ observations }: Examination): readonly Finding[] {
+  return observations.flatMap((observation): readonly Finding[] => {
+    const { endpoint, failure, member, name } = observation
+    if (isUp(observation)) return []
     const about = name
     if (member.name === '') {
       const counts = member.isLearner ? '' : ' It still counts toward the quorum.'
@@ -22,7 +22,7 @@ function checkPresence({ looks }: Examination): readonly Finding[] {
       const remedy = `start it, or remove it: etcdctl member remove ${idToHex(member.ID)}`
       return [{ severity: 'danger', about, what, remedy }]
     }
-    if (connectedTo(member.ID, looks) > 0) {
+    if (connectedTo(member.ID, observations) > 0) {
       const what =
         `The other members reach it, but ${endpoint} is unreachable from here: ${failure}. ` +
         'Clients on this host may be affected too.'
@@ -30,17 +30,17 @@ function checkPresence({ looks }: Examination): readonly Finding[] {
       return [{ severity: 'danger', about, what, remedy }]
     }
     const what = `It is unreachable at ${endpoint}: ${failure}.`
-    return [{ severity: 'broken', about, what, remedy: replaceCommand(look) }]
+    return [{ severity: 'broken', about, what, remedy: replaceCommand(observation) }]
   })
 }
 
 /** A member that its peers reach counts toward the quorum, even if it is unreachable from here. */
-const votes = (look: Look, { looks }: Examination): boolean =>
-  isUp(look) || connectedTo(look.member.ID, looks) > 0
+const votes = (observation: Look, { observations }: Examination): boolean =>
+  isUp(observation) || connectedTo(observation.member.ID, observations) > 0
 
 function checkQuorum(examination: Examination): readonly Finding[] {
-  const voters = examination.looks.filter(isVoter)
-  const up = voters.filter((look) => votes(look, examination))
+  const voters = examination.observations.filter(isVoter)
+  const up = voters.filter((observation) => votes(observation, examination))
   const quorum = quorumOf(voters.length)
   const about = 'cluster'
   const count = `${up.length} of ${voters.length} voters`
@@ -71,8 +71,8 @@ function checkQuorum(examination: Examination): readonly Finding[] {
   return [{ severity: 'danger', about, what, remedy: 'add a member: etcd --join URL' }]
 }
 
-function checkSize({ looks }: Examination): readonly Finding[] {
-  const { length } = looks.filter(isVoter)
+function checkSize({ observations }: Examination): readonly Finding[] {
+  const { length } = observations.filter(isVoter)
   if (length < 4 || length % 2 === 1) return []
   const what =
     `${length} voters tolerate no more failures than ${length - 1}, and each write needs a ` +
@@ -81,9 +81,9 @@ function checkSize({ looks }: Examination): readonly Finding[] {
   return [{ severity: 'advice', about: 'cluster', what, remedy }]
 }
 
-function checkLearners({ looks }: Examination): readonly Finding[] {
-  const leader = looks.find(({ member, status }) => status?.leader === member.ID)?.status
-  return looks.flatMap(({ member, name, status }): readonly Finding[] => {
+function checkLearners({ observations }: Examination): readonly Finding[] {
+  const leader = observations.find(({ member, status }) => status?.leader === member.ID)?.status
+  return observations.flatMap(({ member, name, status }): readonly Finding[] => {
     if (!member.isLearner || status === undefined || leader === undefined) return []
     const isCaughtUp = leader.raftIndex - status.raftIndex < LAG_ENTRIES
     const what = isCaughtUp
@@ -96,9 +96,9 @@ function checkLearners({ looks }: Examination): readonly Finding[] {
   })
 }
 
-function checkLag({ looks }: Examination): readonly Finding[] {
-  const newest = Math.max(0, ...looks.map(({ status }) => status?.raftIndex ?? 0))
-  return looks.flatMap(({ member, name, status }): readonly Finding[] => {
+function checkLag({ observations }: Examination): readonly Finding[] {
+  const newest = Math.max(0, ...observations.map(({ status }) => status?.raftIndex ?? 0))
+  return observations.flatMap(({ member, name, status }): readonly Finding[] => {
     const behind = status === undefined ? 0 : newest - status.raftAppliedIndex
     if (behind < LAG_ENTRIES || member.isLearner) return []
     const what = `It is ${behind} entries behind the others and serves stale data.`
@@ -110,8 +110,8 @@ function checkLag({ looks }: Examination): readonly Finding[] {
 /** The minor version: `3.7.4` and `3.7.2` are compatible. */
 const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.')
 
-function checkVersions({ looks }: Examination): readonly Finding[] {
-  const up = looks.flatMap(({ name, status }) =>
+function checkVersions({ observations }: Examination): readonly Finding[] {
+  const up = observations.flatMap(({ name, status }) =>
     status === undefined ? [] : [{ name, version: status.version }],
   )
   const versions = [...new Set(up.map(({ version }) => version))].sort()

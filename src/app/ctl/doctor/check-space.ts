@@ -21,11 +21,11 @@ export interface Space {
   readonly quotaBytes: number
 }
 
-export function spaceOf({ figures, flags, status }: Look): Space | undefined {
+export function spaceOf({ metrics, flags, status }: Look): Space | undefined {
   if (status === undefined) return undefined
   const shownQuota =
     status.dbSizeQuota ||
-    figures?.value('etcd_server_quota_backend_bytes') ||
+    metrics?.value('etcd_server_quota_backend_bytes') ||
     Number(flags.get('quota-backend-bytes') ?? 0)
   return {
     usedBytes: status.dbSize,
@@ -35,9 +35,9 @@ export function spaceOf({ figures, flags, status }: Look): Space | undefined {
 }
 
 /** Whether any member is full enough to warrant a survey of the key prefixes. */
-export const isSpaceShort = (looks: readonly Look[]): boolean =>
-  looks.some((look) => {
-    const space = spaceOf(look)
+export const isSpaceShort = (observations: readonly Look[]): boolean =>
+  observations.some((observation) => {
+    const space = spaceOf(observation)
     return space !== undefined && space.usedBytes > FILLED * space.quotaBytes
   })
 
@@ -50,8 +50,8 @@ function largestPrefixesText({ prefixes }: Examination): string {
 }
 
 function checkQuota(examination: Examination): readonly Finding[] {
-  return examination.looks.flatMap((look): readonly Finding[] => {
-    const space = spaceOf(look)
+  return examination.observations.flatMap((observation): readonly Finding[] => {
+    const space = spaceOf(observation)
     if (space === undefined) return []
     const { inUseBytes, quotaBytes, usedBytes } = space
     const share = usedBytes / quotaBytes
@@ -62,30 +62,30 @@ function checkQuota(examination: Examination): readonly Finding[] {
       `100% writes are rejected.${largestPrefixesText(examination)}`
     const remedy =
       inUseBytes < usedBytes / 2
-        ? `etcdctl --endpoints ${look.endpoint} defrag`
+        ? `etcdctl --endpoints ${observation.endpoint} defrag`
         : 'delete unneeded keys, then run etcdctl compact REVISION and etcdctl defrag ' +
           '--cluster; or start all members with a larger --quota-backend-bytes'
-    return [{ severity: isNearlyFull ? 'danger' : 'advice', about: look.name, what, remedy }]
+    return [{ severity: isNearlyFull ? 'danger' : 'advice', about: observation.name, what, remedy }]
   })
 }
 
-function checkFragments({ looks }: Examination): readonly Finding[] {
-  return looks.flatMap((look): readonly Finding[] => {
-    const space = spaceOf(look)
+function checkFragments({ observations }: Examination): readonly Finding[] {
+  return observations.flatMap((observation): readonly Finding[] => {
+    const space = spaceOf(observation)
     if (space === undefined || space.usedBytes >= FILLED * space.quotaBytes) return []
     const freeBytes = space.usedBytes - space.inUseBytes
     if (freeBytes < FREE_BYTES_MIN || freeBytes < space.usedBytes / 2) return []
     const free = `${humanSize(freeBytes)} of ${humanSize(space.usedBytes)}`
     const what = `Its backend is fragmented: ${free} are unused.`
-    const remedy = `etcdctl --endpoints ${look.endpoint} defrag`
-    return [{ severity: 'advice', about: look.name, what, remedy }]
+    const remedy = `etcdctl --endpoints ${observation.endpoint} defrag`
+    return [{ severity: 'advice', about: observation.name, what, remedy }]
   })
 }
 
-function checkQuotas({ looks }: Examination): readonly Finding[] {
-  const known = looks.flatMap((look) => {
-    const quotaBytes = spaceOf(look)?.quotaBytes
-    return quotaBytes === undefined ? [] : [{ name: look.name, quotaBytes }]
+function checkQuotas({ observations }: Examination): readonly Finding[] {
+  const known = observations.flatMap((observation) => {
+    const quotaBytes = spaceOf(observation)?.quotaBytes
+    return quotaBytes === undefined ? [] : [{ name: observation.name, quotaBytes }]
   })
   const [smallest, ...larger] = known.toSorted((one, other) => one.quotaBytes - other.quotaBytes)
   const largest = larger.at(-1)
@@ -99,13 +99,13 @@ function checkQuotas({ looks }: Examination): readonly Finding[] {
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
-function checkCompaction({ looks, nowMs }: Examination): readonly Finding[] {
-  for (const { figures, status } of looks) {
-    const revision = figures?.value('etcd_debugging_mvcc_current_revision')
-    const compacted = figures?.value('etcd_debugging_mvcc_compact_revision')
+function checkCompaction({ observations, nowMs }: Examination): readonly Finding[] {
+  for (const { metrics, status } of observations) {
+    const revision = metrics?.value('etcd_debugging_mvcc_current_revision')
+    const compacted = metrics?.value('etcd_debugging_mvcc_compact_revision')
     if (revision === undefined || compacted === undefined || status === undefined) continue
     const history = revision - Math.max(0, compacted)
-    const lastS = figures?.value('etcd_debugging_mvcc_db_compaction_last') ?? 0
+    const lastS = metrics?.value('etcd_debugging_mvcc_db_compaction_last') ?? 0
     if (history < HISTORY_MAX || nowMs / 1000 - lastS < COMPACTED_WITHIN_S) continue
     const what =
       `The MVCC store retains ${history} old revisions and keeps growing: it has ` +

@@ -20,9 +20,9 @@ const DAY_S = 86_400
 
 const shown = (seconds: number): string => goDuration(Number((seconds * 1000).toPrecision(2)))
 
-function checkDisks({ looks }: Examination): readonly Finding[] {
-  return looks.flatMap(({ figures, name }): readonly Finding[] => {
-    const p99 = figures?.quantile('etcd_disk_wal_fsync_duration_seconds', 0.99)
+function checkDisks({ observations }: Examination): readonly Finding[] {
+  return observations.flatMap(({ metrics, name }): readonly Finding[] => {
+    const p99 = metrics?.quantile('etcd_disk_wal_fsync_duration_seconds', 0.99)
     if (p99 === undefined || p99 < FSYNC_SLOW) return []
     const isDangerous = p99 >= FSYNC_DANGEROUS
     const what =
@@ -40,9 +40,9 @@ interface Timeouts {
 }
 
 /** From the member's metrics. An etcd member reveals only the flags on its command line. */
-function timeoutsOf({ figures, flags, name }: Look): Timeouts | undefined {
-  const heartbeat = figures?.value('etcd_server_heartbeat_interval_seconds')
-  const election = figures?.value('etcd_server_election_timeout_seconds')
+function timeoutsOf({ metrics, flags, name }: Look): Timeouts | undefined {
+  const heartbeat = metrics?.value('etcd_server_heartbeat_interval_seconds')
+  const election = metrics?.value('etcd_server_election_timeout_seconds')
   if (heartbeat !== undefined && election !== undefined)
     return { name, heartbeatMs: heartbeat * 1000, electionMs: election * 1000 }
   if (flags.size === 0) return undefined
@@ -54,8 +54,8 @@ function timeoutsOf({ figures, flags, name }: Look): Timeouts | undefined {
 const textOf = ({ heartbeatMs, electionMs }: Timeouts): string =>
   `--heartbeat-interval ${Math.round(heartbeatMs)} --election-timeout ${Math.round(electionMs)}`
 
-function checkTimeouts({ looks }: Examination): readonly Finding[] {
-  const known = looks.flatMap((look) => timeoutsOf(look) ?? [])
+function checkTimeouts({ observations }: Examination): readonly Finding[] {
+  const known = observations.flatMap((observation) => timeoutsOf(observation) ?? [])
   const texts = [...new Set(known.map(textOf))]
   const [first] = known
   if (first === undefined || texts.length < 2) return []
@@ -72,17 +72,20 @@ function checkTimeouts({ looks }: Examination): readonly Finding[] {
 }
 
 /** The highest p99 round-trip time from this member to a peer, in seconds. */
-function slowestTrip({ figures }: Look): number {
+function slowestTrip({ metrics }: Look): number {
   const name = 'etcd_network_peer_round_trip_time_seconds'
-  const peers = new Set(figures?.samples(`${name}_bucket`).map(({ labels }) => labels.To ?? ''))
-  const trips = [...peers].map((To) => figures?.quantile(name, 0.99, { To, fewest: 20 }) ?? 0)
+  const peers = new Set(metrics?.samples(`${name}_bucket`).map(({ labels }) => labels.To ?? ''))
+  const trips = [...peers].map((To) => metrics?.quantile(name, 0.99, { To, fewest: 20 }) ?? 0)
   return Math.max(0, ...trips)
 }
 
-function checkNetwork({ looks }: Examination): readonly Finding[] {
-  const slowest = looks.map((look) => ({ look, trip: slowestTrip(look) }))
+function checkNetwork({ observations }: Examination): readonly Finding[] {
+  const slowest = observations.map((observation) => ({
+    observation,
+    trip: slowestTrip(observation),
+  }))
   const worst = slowest.toSorted((one, other) => other.trip - one.trip)[0]
-  const timeouts = looks.flatMap((look) => timeoutsOf(look) ?? [])
+  const timeouts = observations.flatMap((observation) => timeoutsOf(observation) ?? [])
   const electionMs = Math.min(...timeouts.map((one) => one.electionMs))
   if (worst === undefined || timeouts.length === 0) return []
   const neededMs = worst.trip * 1000 * ROUND_TRIPS
@@ -90,16 +93,16 @@ function checkNetwork({ looks }: Examination): readonly Finding[] {
   const heartbeatMs = Math.ceil(worst.trip * 10) * 100
   const what =
     `The network is too slow for the election timeout of ${electionMs}ms: the p99 round-trip ` +
-    `time from ${worst.look.name} to another member is ${shown(worst.trip)}.`
+    `time from ${worst.observation.name} to another member is ${shown(worst.trip)}.`
   const wanted = { name: '', heartbeatMs, electionMs: heartbeatMs * ROUND_TRIPS }
   const remedy = `reduce the network latency, or start all members with ${textOf(wanted)}`
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
-function checkElections({ looks, nowMs }: Examination): readonly Finding[] {
-  const counts = looks.flatMap(({ figures, name }) => {
-    const changes = figures?.value('etcd_server_leader_changes_seen_total') ?? 0
-    const startedS = figures?.value('process_start_time_seconds') ?? 0
+function checkElections({ observations, nowMs }: Examination): readonly Finding[] {
+  const counts = observations.flatMap(({ metrics, name }) => {
+    const changes = metrics?.value('etcd_server_leader_changes_seen_total') ?? 0
+    const startedS = metrics?.value('process_start_time_seconds') ?? 0
     const days = Math.max((nowMs / 1000 - startedS) / DAY_S, 1 / 24)
     return startedS > 0 && changes / days > ELECTIONS_A_DAY && changes > 5
       ? [{ name, changes }]
@@ -113,8 +116,8 @@ function checkElections({ looks, nowMs }: Examination): readonly Finding[] {
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
-function checkClocks({ looks }: Examination): readonly Finding[] {
-  const known = looks.flatMap(({ clockAheadMs, name }) =>
+function checkClocks({ observations }: Examination): readonly Finding[] {
+  const known = observations.flatMap(({ clockAheadMs, name }) =>
     clockAheadMs === undefined ? [] : [{ name, clockAheadMs }],
   )
   const ordered = known.toSorted((one, other) => one.clockAheadMs - other.clockAheadMs)

@@ -12,9 +12,10 @@ const BACKUP_DAYS = 2
 /** The fraction of the file descriptor limit at which a finding is reported. */
 const DESCRIPTORS = 0.8
 
-function checkAlarms({ alarms, looks }: Examination): readonly Finding[] {
+function checkAlarms({ alarms, observations }: Examination): readonly Finding[] {
   const nameOf = (id: bigint): string =>
-    looks.find(({ member }) => member.ID === id)?.name ?? (id === 0n ? 'cluster' : idToHex(id))
+    observations.find(({ member }) => member.ID === id)?.name ??
+    (id === 0n ? 'cluster' : idToHex(id))
   const about = (kind: string): string =>
     listed([
       ...new Set(
@@ -64,9 +65,9 @@ function certificateFinding(
   ]
 }
 
-function checkCertificates({ looks, nowMs }: Examination): readonly Finding[] {
-  return looks.flatMap(({ certificateEndMs, figures, name }) => {
-    const ofPeers = figures
+function checkCertificates({ observations, nowMs }: Examination): readonly Finding[] {
+  return observations.flatMap(({ certificateEndMs, metrics, name }) => {
+    const ofPeers = metrics
       ?.samples('etcd_server_certificate_end_timestamp_seconds')
       .filter(({ labels, value }) => labels.side === 'peer' && value > 0)
     const client = 'Its server certificate'
@@ -94,10 +95,10 @@ const LAST_BACKUP = 'etcd_server_backup_last_success_timestamp_seconds'
 const LAST_RESTORE = 'etcd_server_backup_last_restore_timestamp_seconds'
 
 /** Only members of this project make automatic backups and export their time. */
-function checkBackups({ looks, nowMs }: Examination): readonly Finding[] {
+function checkBackups({ observations, nowMs }: Examination): readonly Finding[] {
   const newest = (name: string): number =>
-    Math.max(0, ...looks.map(({ figures }) => figures?.value(name) ?? 0)) * 1000
-  if (!looks.some(({ figures }) => figures?.value(LAST_BACKUP) !== undefined)) return []
+    Math.max(0, ...observations.map(({ metrics }) => metrics?.value(name) ?? 0)) * 1000
+  if (!observations.some(({ metrics }) => metrics?.value(LAST_BACKUP) !== undefined)) return []
   const about = 'cluster'
   const lastMs = newest(LAST_BACKUP)
   if (lastMs === 0) {
@@ -126,25 +127,26 @@ function checkBackups({ looks, nowMs }: Examination): readonly Finding[] {
   return [...(days >= BACKUP_DAYS ? [old] : []), ...(newest(LAST_RESTORE) === 0 ? [untried] : [])]
 }
 
-function descriptorsOf({ figures }: Look): number {
-  const used = figures?.value('os_fd_used') ?? figures?.value('process_open_fds') ?? 0
-  const limit = figures?.value('os_fd_limit') ?? figures?.value('process_max_fds') ?? 0
+function descriptorsOf({ metrics }: Look): number {
+  const used = metrics?.value('os_fd_used') ?? metrics?.value('process_open_fds') ?? 0
+  const limit = metrics?.value('os_fd_limit') ?? metrics?.value('process_max_fds') ?? 0
   return limit > 0 ? used / limit : 0
 }
 
-function checkDescriptors({ looks }: Examination): readonly Finding[] {
-  return looks.flatMap((look): readonly Finding[] => {
-    const share = descriptorsOf(look)
+function checkDescriptors({ observations }: Examination): readonly Finding[] {
+  return observations.flatMap((observation): readonly Finding[] => {
+    const share = descriptorsOf(observation)
     if (share < DESCRIPTORS) return []
     const used = `${Math.round(share * 100)}%`
     const what = `It uses ${used} of its file descriptors: new connections will soon have to wait.`
     const remedy = 'raise LimitNOFILE in its systemd unit, or ulimit -n, and restart it'
-    return [{ severity: 'danger', about: look.name, what, remedy }]
+    return [{ severity: 'danger', about: observation.name, what, remedy }]
   })
 }
 
-function checkDowngrade({ looks }: Examination): readonly Finding[] {
-  const info = looks.find(({ status }) => status?.downgradeInfo?.enabled)?.status?.downgradeInfo
+function checkDowngrade({ observations }: Examination): readonly Finding[] {
+  const info = observations.find(({ status }) => status?.downgradeInfo?.enabled)?.status
+    ?.downgradeInfo
   if (info === undefined) return []
   const what = `A downgrade to ${info.targetVersion} is in progress.`
   const remedy = 'continue it one member at a time, or run: etcdctl downgrade cancel'

@@ -37,11 +37,11 @@ const memberText = ({ member, name, status }: Look): string => {
 
 /** The report in each output format. */
 export function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
-  const { looks, unseen } = examination
+  const { observations, unseen } = examination
   return {
     simple: () =>
       [
-        `Members: ${listed(looks.map(memberText))}.\n`,
+        `Members: ${listed(observations.map(memberText))}.\n`,
         ...findings.map((finding) => `\n${paragraph(finding)}`),
         ...(findings.length === 0 ? ['Nothing is wrong.\n'] : []),
         ...(unseen.length === 0 ? [] : [`\nNot checked: ${unseen.join(' ')}\n`]),
@@ -53,7 +53,7 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
     json: () =>
       `${JSON.stringify({
         findings,
-        members: looks.map(({ endpoint, failure, member, name, status }) => ({
+        members: observations.map(({ endpoint, failure, member, name, status }) => ({
           name,
           id: idToHex(member.ID),
           endpoint,

@@ -17,7 +17,7 @@ export interface Look {
   /** The error of the status call; empty on success. */
   readonly failure: string
   /** Undefined if the endpoint serves no metrics. */
-  readonly figures: Figures | undefined
+  readonly metrics: Figures | undefined
   readonly flags: ShownFlags
   /** How far its clock is ahead of the local one, accurate to a second. Undefined if unknown. */
   readonly clockAheadMs: number | undefined
@@ -35,7 +35,7 @@ export interface PrefixSize {
 
 /** A cluster at one moment. */
 export interface Examination {
-  readonly looks: readonly Look[]
+  readonly observations: readonly Look[]
   readonly alarms: readonly AlarmMember[]
   /** The largest prefixes. Only surveyed if space is short. */
   readonly prefixes: readonly PrefixSize[]
@@ -48,10 +48,10 @@ export const isVoter = ({ member }: Look): boolean => !member.isLearner
 export const isUp = ({ status }: Look): boolean => status !== undefined
 
 /** How many members report an active peer connection to member `id`. */
-export const connectedTo = (id: MemberId, looks: readonly Look[]): number => {
+export const connectedTo = (id: MemberId, observations: readonly Look[]): number => {
   const Remote = id.toString(16)
-  return looks.filter(({ figures }) =>
-    figures
+  return observations.filter(({ metrics }) =>
+    metrics
       ?.samples('etcd_network_active_peers')
       .some(({ labels, value }) => labels.Remote === Remote && value > 0),
   ).length

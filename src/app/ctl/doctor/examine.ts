@@ -49,11 +49,11 @@ class Examiner {
     const { endpoints } = await this.#session.settings()
     const given = await Promise.all(endpoints.map((endpoint) => this.#status(endpoint)))
     const members = await this.#members(given)
-    const looks = await Promise.all(members.map((member) => this.#observe(member, given)))
+    const observations = await Promise.all(members.map((member) => this.#observe(member, given)))
     return {
-      looks,
-      alarms: alarmsOf(looks),
-      prefixes: isSpaceShort(looks) ? await this.#prefixes(looks) : [],
+      observations,
+      alarms: alarmsOf(observations),
+      prefixes: isSpaceShort(observations) ? await this.#prefixes(observations) : [],
       unseen: this.#unseen,
       nowMs: Date.now(),
     }
@@ -137,11 +137,11 @@ class Examiner {
     const startedMs = Date.now()
     try {
       const page = await memberPage(endpoint, '/metrics', options)
-      const figures = new Figures(page.status === 200 ? page.text : '')
+      const metrics = new Figures(page.status === 200 ? page.text : '')
       const hereMs = (startedMs + Date.now()) / 2
-      if (figures.isEmpty) this.#unseen.push(`${name} serves no metrics at ${endpoint}.`)
+      if (metrics.isEmpty) this.#unseen.push(`${name} serves no metrics at ${endpoint}.`)
       return {
-        figures: figures.isEmpty ? undefined : figures,
+        metrics: metrics.isEmpty ? undefined : metrics,
         flags: await flagsAt(endpoint, options),
         // The header is truncated to seconds, which loses 500 ms on average.
         clockAheadMs: Number.isNaN(page.dateMs) ? undefined : page.dateMs + 500 - hereMs,
@@ -155,9 +155,9 @@ class Examiner {
   }
 
   /** Reading keys needs the credentials if authentication is enabled. */
-  async #prefixes(looks: readonly Look[]): Promise<readonly PrefixSize[]> {
+  async #prefixes(observations: readonly Look[]): Promise<readonly PrefixSize[]> {
     const settings = await this.#session.settings()
-    const endpoints = looks.flatMap(({ endpoint, status }) =>
+    const endpoints = observations.flatMap(({ endpoint, status }) =>
       status === undefined ? [] : [endpoint],
     )
     try {
@@ -171,9 +171,9 @@ class Examiner {
   }
 }
 
-type Details = Pick<Look, 'figures' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
+type Details = Pick<Look, 'metrics' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
 const NO_DETAILS: Details = {
-  figures: undefined,
+  metrics: undefined,
   flags: new Map(),
   clockAheadMs: undefined,
   certificateEndMs: undefined,
@@ -205,9 +205,9 @@ async function flagsAt(
 /**
  * Parses the cluster's alarms from the members' status errors. The Alarm call would need a quorum.
  */
-function alarmsOf(looks: readonly Look[]): readonly AlarmMember[] {
+function alarmsOf(observations: readonly Look[]): readonly AlarmMember[] {
   const alarms = new Map<string, AlarmMember>()
-  for (const text of looks.flatMap(({ status }) => status?.errors ?? [])) {
+  for (const text of observations.flatMap(({ status }) => status?.errors ?? [])) {
     const [, id = '0', alarm] = /^(?:memberID:(\d+)\s+)?alarm:(\w+)/.exec(text) ?? []
     if (alarm !== 'NOSPACE' && alarm !== 'CORRUPT') continue
     alarms.set(`${id} ${alarm}`, { memberID: memberId(BigInt(id)), alarm })
