@@ -7,7 +7,7 @@ import { runEtcdctl } from './program.js'
 import type { RunOptions } from './run.js'
 
 /** Runs commands that only the v2 API has. */
-const runElsewhere: RunOptions['runElsewhere'] = async (words, environment) =>
+const runFallback: RunOptions['runFallback'] = async (words, environment) =>
   (await import('../ctl-v2/only-v2.js')).runOnlyV2(words, environment)
 
 export async function main(words: readonly string[]): Promise<number> {
@@ -24,6 +24,6 @@ export async function main(words: readonly string[]): Promise<number> {
     environment,
     endsProcess: true,
     // With ETCDCTL_API=3 only commands of the v3 API run.
-    runElsewhere: api === '' ? runElsewhere : undefined,
+    runFallback: api === '' ? runFallback : undefined,
   })
 }

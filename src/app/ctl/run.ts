@@ -10,7 +10,7 @@ import { commandHint, cureFor, flagHint, remedyFor } from './hints.js'
 import { rightWords } from './old-words.js'
 import { type Run, Session, type SessionOptions } from './session.js'
 
-type RunElsewhere = (
+type RunFallback = (
   words: readonly string[],
   environment: Environment,
 ) => Promise<number | undefined>
@@ -24,7 +24,7 @@ export interface RunOptions {
   /** Rejects with a CommandFailure to cancel the command from outside. */
   readonly interrupted?: Promise<never> | undefined
   /** Fallback for a command line that does not parse. Returns its exit code, or undefined. */
-  readonly runElsewhere?: RunElsewhere | undefined
+  readonly runFallback?: RunFallback | undefined
   /** The process exits right after the command, so connections need not be closed. */
   readonly endsProcess?: boolean
 }
@@ -45,7 +45,7 @@ export async function runCommandLine(
   const { console } = options
   const asked = parseCommandLine(program, isVersionAsked(words) ? ['version'] : words)
   if (asked.kind !== 'run' && asked.kind !== 'help') {
-    const code = await options.runElsewhere?.(words, options.environment)
+    const code = await options.runFallback?.(words, options.environment)
     if (code !== undefined) return code
   }
   switch (asked.kind) {

@@ -69,12 +69,12 @@ test.each([
 
 test('a line with an unknown command goes elsewhere, and no other does', async () => {
   const lines: string[] = []
-  const runElsewhere = async (words: readonly string[]): Promise<number> => {
+  const runFallback = async (words: readonly string[]): Promise<number> => {
     lines.push(words.join(' '))
     return 7
   }
   const console = new RecordedConsole()
-  const options = { console, environment: { ETCDCTL_ENDPOINTS: member.url }, runElsewhere }
+  const options = { console, environment: { ETCDCTL_ENDPOINTS: member.url }, runFallback }
   for (const line of ['set /a b', '--no-sync ls', 'get a']) {
     await runEtcdctl(line.split(' '), options)
   }
