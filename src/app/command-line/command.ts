@@ -26,18 +26,18 @@ export interface Command<Run> {
   /** Omits `[flags]` from the usage line. */
   readonly hidesFlags?: boolean
   /** Root command only: commands can be abbreviated to any unambiguous prefix. */
-  readonly takesBeginnings?: boolean
+  readonly allowsPrefixMatch?: boolean
   /**
    * Marks a command that must not change how etcd's own commands are resolved: it loses ambiguous
    * abbreviations and is left out of "Did you mean this?".
    */
-  readonly givesWay?: boolean
+  readonly isExtension?: boolean
   /** The command rejects positional arguments. */
   readonly takesNoArguments?: boolean
   /** The command needs exactly one argument, which is one of these. */
   readonly choices?: readonly string[]
   /** Everything after the name is a positional argument, even if it looks like a flag. */
-  readonly takesAllWords?: boolean
+  readonly disablesFlagParsing?: boolean
   /** Undefined for a group of commands, which prints its help. */
   readonly run?: Run
 }
@@ -83,11 +83,11 @@ function findSubcommand<Run>(commandPath: Place<Run>, word: string): Command<Run
   const { commands = [] } = commandAt(commandPath)
   const names = (command: Command<Run>) => [nameOf(command), ...(command.aliases ?? [])]
   const exact = commands.find((command) => names(command).includes(word))
-  if (exact !== undefined || commandPath[0].takesBeginnings !== true) return exact
+  if (exact !== undefined || commandPath[0].allowsPrefixMatch !== true) return exact
   const prefixed = commands.filter((command) =>
     names(command).some((name) => name.startsWith(word)),
   )
-  const first = prefixed.filter(({ givesWay }) => givesWay !== true)
+  const first = prefixed.filter(({ isExtension }) => isExtension !== true)
   const found = first.length === 0 ? prefixed : first
   return found.length === 1 ? found[0] : undefined
 }

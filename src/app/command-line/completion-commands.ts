@@ -70,10 +70,10 @@ export const completeCommands = <Run>(
 ): readonly Command<Run>[] =>
   ['__complete', '__completeNoDesc'].map((use) => ({
     use,
-    givesWay: true,
+    isExtension: true,
     short: 'Prints what a shell can offer',
     isHidden: true,
-    takesAllWords: true,
+    disablesFlagParsing: true,
     run: runFor({ hasHelp: use === '__complete' }),
   }))
 
@@ -83,7 +83,7 @@ export const completionCommand = <Run>(
   toPrint: (textFor: (shell: string) => string) => Run,
 ): Command<Run> => ({
   use: `completion [${SHELLS.join('|')}]`,
-  givesWay: true,
+  isExtension: true,
   hidesFlags: true,
   short: 'Generate completion script',
   long: `To load completions:

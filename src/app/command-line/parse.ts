@@ -50,7 +50,7 @@ export function parseCommandLine<Run>(root: Command<Run>, words: readonly string
   const command = commandAt(commandPath)
   try {
     const read =
-      command.takesAllWords === true
+      command.disablesFlagParsing === true
         ? withoutFlags(commandPath, rest)
         : readWords(allFlags(commandPath), rest)
     if (read.values.isOn('help')) return { kind: 'help', commandPath }
@@ -105,7 +105,7 @@ function helpAbout<Run>(root: Command<Run>, topic: readonly string[]): Asked<Run
 function suggestions(root: Command<unknown>, typed: string): string {
   // Scripts may compare this text, so commands that etcd's program lacks are left out.
   const names = (root.commands ?? [])
-    .filter((command) => isListed(command) && command.givesWay !== true)
+    .filter((command) => isListed(command) && command.isExtension !== true)
     .map(nameOf)
   const word = typed.toLowerCase()
   const near = names.filter(

@@ -13,7 +13,7 @@ export async function endpointsOf(session: Session): Promise<readonly string[]> 
   const { members } = await session.ask(
     METHODS.memberList,
     { linearizable: true },
-    { said: (text) => `failed to fetch endpoints from etcd cluster member list: ${text}` },
+    { formatMessage: (text) => `failed to fetch endpoints from etcd cluster member list: ${text}` },
   )
   return members.flatMap(({ clientURLs }) => clientURLs)
 }

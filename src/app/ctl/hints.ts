@@ -112,7 +112,7 @@ export function commandHint(message: string, program: Command<unknown>): string 
   const typed = /^unknown command "([^"]+)" for \S+$/.exec(message)?.[1]
   const near = (program.commands ?? []).find(
     (command) =>
-      command.givesWay === true &&
+      command.isExtension === true &&
       command.isHidden !== true &&
       editDistance(typed ?? '', nameOf(command)) <= DISTANCE_MAX,
   )

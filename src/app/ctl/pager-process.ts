@@ -14,7 +14,7 @@ const SHELL_METACHARACTERS = /[|&;<>()$`\\"'*?[#~=%]/
 export interface Reader {
   readonly write: (text: string) => Promise<void>
   /** Whether the pager has exited. */
-  readonly hasLeft?: () => boolean
+  readonly hasExited?: () => boolean
   /** Closes the input and waits for the pager to exit. */
   readonly end?: () => Promise<void>
 }
@@ -42,16 +42,16 @@ function readerOf(child: ChildProcess): Reader {
   // Ctrl-C belongs to the pager while it controls the terminal.
   const ignore = (): void => undefined
   process.on('SIGINT', ignore)
-  let hasLeft = stdin === null
+  let hasExited = stdin === null
   stdin
     ?.on('error', () => undefined)
     .once('close', () => {
-      hasLeft = true
+      hasExited = true
     })
   return {
-    hasLeft: () => hasLeft,
+    hasExited: () => hasExited,
     write: async (text) => {
-      if (stdin === null || hasLeft || stdin.write(bytesFromText(text))) return
+      if (stdin === null || hasExited || stdin.write(bytesFromText(text))) return
       await Promise.race([once(stdin, 'drain').catch(() => undefined), ended])
     },
     end: async () => {

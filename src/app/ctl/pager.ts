@@ -34,7 +34,7 @@ export async function page(
       }
       await reader.write(held === '' ? text : held)
       held = ''
-      if (reader.hasLeft?.() === true) return
+      if (reader.hasExited?.() === true) return
     }
     console.out(held)
   } finally {

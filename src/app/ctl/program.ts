@@ -50,7 +50,7 @@ const groups = {
 export const etcdctl: Command<Run> = withHelp({
   use: 'etcdctl',
   short: 'A simple command line client for etcd3.',
-  takesBeginnings: true,
+  allowsPrefixMatch: true,
   flags: [{ ...switchFlag('help, h', 'help for etcdctl'), isHidden: true }],
   sharedFlags: GLOBAL_FLAGS,
   hidesSharedFlags: true,

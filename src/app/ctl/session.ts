@@ -24,7 +24,7 @@ export type Run = (session: Session) => Promise<void>
 export interface FailureForm {
   readonly exitCode?: number
   /** Builds the command's error message from the server's. */
-  readonly said?: (text: string) => string
+  readonly formatMessage?: (text: string) => string
 }
 
 export interface SessionOptions {
@@ -168,13 +168,13 @@ export class Session {
   /** Converts the error of a call to a CommandFailure. */
   failureOf(
     error: unknown,
-    { exitCode = EXIT.error, said = (text) => text }: FailureForm = {},
+    { exitCode = EXIT.error, formatMessage = (text) => text }: FailureForm = {},
   ): CommandFailure {
     const failure = ClientError.from(error)
     // With a user, a deadline error counts as a login timeout.
     const isLate = failure.status === STATUS.DEADLINE_EXCEEDED && this.flags.text('user') !== ''
     if (isLate) return new CommandFailure(failure.goText, EXIT.badConnection, failure)
-    return new CommandFailure(said(failure.goText), exitCode, failure)
+    return new CommandFailure(formatMessage(failure.goText), exitCode, failure)
   }
 
   get form(): Form {

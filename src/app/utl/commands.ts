@@ -218,7 +218,7 @@ const inspect: Command<Run> = {
 
 const rescue: Command<Run> = {
   use: 'rescue <data-dir>... [--data-dir {output dir}]',
-  givesWay: true,
+  isExtension: true,
   short: 'Recovers a cluster from the surviving data directories after quorum loss',
   long:
     'Reports which surviving data directory is the most up to date, and which writes each one\n' +
@@ -249,7 +249,7 @@ const FORMATS_HELP = 'set the output format (fields, json, protobuf, simple, tab
 export const etcdutl: Command<Run> = {
   use: 'etcdutl',
   short: 'An administrative command line tool for etcd3.',
-  takesBeginnings: true,
+  allowsPrefixMatch: true,
   sharedFlags: [
     {
       name: 'timeout',

@@ -9,7 +9,7 @@ import { usageText } from '../../../src/app/command-line/usage.js'
 const tool = withHelp<string>({
   use: 'tool',
   short: 'A tool.',
-  takesBeginnings: true,
+  allowsPrefixMatch: true,
   sharedFlags: [
     {
       name: 'write-out',

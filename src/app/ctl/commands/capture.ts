@@ -4,7 +4,7 @@ import type { Run } from '../session.js'
 
 export const captureCommand: Command<Run> = {
   use: 'capture [options] <filename>',
-  givesWay: true,
+  isExtension: true,
   short: 'Records client requests: methods, sizes, hashed keys and timing',
   long:
     'Writes one JSON line per request, for replay against another cluster. Values, passwords\n' +
@@ -20,7 +20,7 @@ export const captureCommand: Command<Run> = {
 
 export const replayCommand: Command<Run> = {
   use: 'replay [options] <filename>',
-  givesWay: true,
+  isExtension: true,
   short: 'Replays captured requests against another cluster and compares latencies',
   long:
     'Sends the requests recorded by `etcdctl capture` with their original order and timing.\n' +

@@ -4,7 +4,7 @@ import type { Run } from '../session.js'
 
 export const doctorCommand: Command<Run> = {
   use: 'doctor',
-  givesWay: true,
+  isExtension: true,
   short: 'Diagnoses current and upcoming cluster problems and suggests fixes',
   long:
     'Checks every member and lists the findings, most severe first, each with a suggested ' +

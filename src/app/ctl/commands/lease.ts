@@ -41,7 +41,7 @@ async function grant(session: Session): Promise<void> {
   const response = await session.ask(
     METHODS.leaseGrant,
     { TTL: asCount(ttl.value), ID: leaseId(0n) },
-    { said: (text) => `failed to grant lease (${text})` },
+    { formatMessage: (text) => `failed to grant lease (${text})` },
   )
   session.print(grantAnswer(response))
 }
@@ -51,7 +51,7 @@ async function revoke(session: Session): Promise<void> {
   const response = await session.ask(
     METHODS.leaseRevoke,
     { ID },
-    { said: (text) => `failed to revoke lease (${text})` },
+    { formatMessage: (text) => `failed to revoke lease (${text})` },
   )
   session.print(
     messageAnswer(LeaseRevokeResponse, response, {

@@ -4,7 +4,7 @@ import type { Run } from '../session.js'
 
 export const shellCommand: Command<Run> = {
   use: 'shell',
-  givesWay: true,
+  isExtension: true,
   short: 'Starts an interactive shell that runs commands over one connection',
   long:
     "Type commands without the leading `etcdctl`. The shell's global flags and environment\n" +

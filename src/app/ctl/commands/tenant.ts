@@ -139,7 +139,7 @@ async function list(session: Session): Promise<void> {
 
 export const tenantCommand: Command<Run> = {
   use: 'tenant <subcommand>',
-  givesWay: true,
+  isExtension: true,
   short: 'Manages tenants: quotas and rate limits by key prefix',
   long: 'Manages tenants: quotas and rate limits by key prefix.\n',
   commands: [

@@ -5,7 +5,7 @@ import type { Run } from '../session.js'
 
 export const topCommand: Command<Run> = {
   use: 'top',
-  givesWay: true,
+  isExtension: true,
   short: 'Shows live cluster activity: leader, rates, latencies, sizes, most written prefixes',
   long:
     'Polls the status and metrics of the endpoints, and samples writes with a watch.\n' +

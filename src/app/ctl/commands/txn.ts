@@ -28,7 +28,7 @@ const requestFrom = (
 const requests: Command<ToRequest> = {
   use: '',
   short: '',
-  takesBeginnings: true,
+  allowsPrefixMatch: true,
   commands: [
     requestFrom(putCommand, async (words, console) =>
       RequestOp.create({ requestPut: await putRequestOf(words, console) }),
