@@ -1,4 +1,6 @@
 import { invariant } from '../../base/invariant.js'
+import { CANCELLED } from '../../net/grpc/call-failures.js'
+import { DEFAULT_GRPC_LIMITS } from '../../net/grpc/grpc-limits.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { DistantCall, type DistantCallHost } from './distant-call.js'
 import { DistantCaller } from './distant-caller.js'
@@ -9,6 +11,11 @@ const DEADLINE_BYTES = 8
 
 /** Gives the calls of one client thread to the handlers of their methods. */
 export class CallDispatcher implements DistantCallHost {
+  readonly limits = DEFAULT_GRPC_LIMITS
+  // The worker thread records the metrics and enforces the deadlines.
+  readonly observer = undefined
+  readonly deadlines = undefined
+  readonly nowMs = (): number => performance.now()
   readonly link: FrameLink
   readonly onError: (error: unknown) => void
   readonly #methods: readonly RpcMethod[]
@@ -39,16 +46,16 @@ export class CallDispatcher implements DistantCallHost {
         return true
       }
       case TO_MEMBER.OPEN:
-        this.#begin(head, bytes, start).open()
+        this.#begin(head, bytes, start)
         return true
       case TO_MEMBER.REQUEST:
         this.#calls[id]?.onRequest(bytes, start, end)
         return true
       case TO_MEMBER.REQUESTS_END:
-        this.#calls[id]?.onRequestsEnd()
+        this.#calls[id]?.onHalfClose()
         return true
       case TO_MEMBER.CANCEL:
-        this.#calls[id]?.cancel()
+        this.#calls[id]?.abort(CANCELLED)
         return true
       case TO_MEMBER.SYNCED:
         this.#calls[id]?.onSynced()
@@ -72,7 +79,7 @@ export class CallDispatcher implements DistantCallHost {
 
   /** The thread is gone, and all its clients with it. */
   cancelAll(): void {
-    for (const call of this.#calls.slice()) call?.cancel()
+    for (const call of this.#calls.slice()) call?.abort(CANCELLED)
   }
 
   #begin(head: FrameHead, bytes: Uint8Array, start: number): DistantCall {
@@ -86,8 +93,9 @@ export class CallDispatcher implements DistantCallHost {
       const view = new DataView(bytes.buffer, bytes.byteOffset + start, DEADLINE_BYTES)
       deadlineMs = view.getFloat64(0) - this.#clockOffsetMs
     }
-    const call = new DistantCall(this, method, { caller, slot, deadlineMs })
+    const call = new DistantCall(this, method, caller, slot, deadlineMs)
     this.#calls[slot] = call
+    call.start()
     return call
   }
 }

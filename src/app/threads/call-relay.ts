@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import type { ServerCall } from '../../net/grpc/call.js'
+import type { Http2Call } from '../../net/grpc/call.js'
 import { DEFAULT_GRPC_LIMITS } from '../../net/grpc/grpc-limits.js'
 import type { GrpcStatus, RequestListener, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
@@ -42,14 +42,14 @@ const BYTES = {
 
 /** A call that the member has; the thread keeps its slot until the member ends it. */
 interface RelayedCall {
-  readonly call: ServerCall
+  readonly call: Http2Call
   pieces: RelayedPieces | undefined
 }
 
 /** A call with one request that waits for space in the ring. */
 interface QueuedCall {
   readonly tag: number
-  readonly call: ServerCall
+  readonly call: Http2Call
   readonly request: Uint8Array
 }
 
@@ -126,11 +126,11 @@ export class CallRelay {
   #methodOf(path: string, kind: RpcMethod['kind'], tag: number): RpcMethod {
     const codecs = { path, request: BYTES, response: BYTES }
     if (kind === 'client-stream' || kind === 'bidi-stream') {
-      return { ...codecs, kind, handle: (call) => this.#open(tag, call as ServerCall) }
+      return { ...codecs, kind, handle: (call) => this.#open(tag, call as Http2Call) }
     }
     if (kind === 'server-stream') {
       const handle = (request: unknown, call: unknown): void =>
-        this.#call(tag, call as ServerCall, request as Uint8Array)
+        this.#call(tag, call as Http2Call, request as Uint8Array)
       return { ...codecs, kind, handle }
     }
     return {
@@ -139,11 +139,11 @@ export class CallRelay {
       inParts: (response) =>
         (response as Uint8Array).length > COPIED_BYTES_MAX ? [response as Uint8Array] : undefined,
       inPieces: (response) => (response instanceof RelayedPieces ? response : undefined),
-      handle: (_request, call, bytes) => this.#call(tag, call as unknown as ServerCall, bytes),
+      handle: (_request, call, bytes) => this.#call(tag, call as unknown as Http2Call, bytes),
     }
   }
 
-  #call(tag: number, call: ServerCall, request: Uint8Array): void {
+  #call(tag: number, call: Http2Call, request: Uint8Array): void {
     if (this.#link.waitingBytes === 0 && this.#queued.size === 0)
       this.#begin(TO_MEMBER.CALL, tag, call, request)
     else if (this.#isFull) call.fail(TOO_MANY)
@@ -173,7 +173,7 @@ export class CallRelay {
     return this.#link.waitingBytes + this.#queuedBytes > WAITING_BYTES_MAX
   }
 
-  #open(tag: number, call: ServerCall): RequestListener<unknown> {
+  #open(tag: number, call: Http2Call): RequestListener<unknown> {
     if (this.#isFull) {
       call.fail(TOO_MANY)
       return { onRequest: () => undefined, onRequestsEnd: () => undefined }
@@ -198,7 +198,7 @@ export class CallRelay {
   }
 
   /** Hands a call to the member and returns its slot. */
-  #begin(kind: number, tag: number, call: ServerCall, request: Uint8Array | undefined): number {
+  #begin(kind: number, tag: number, call: Http2Call, request: Uint8Array | undefined): number {
     const link = this.#link
     const caller = this.#callers.of(call)
     const slot = this.#free.pop() ?? this.#calls.length

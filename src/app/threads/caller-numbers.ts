@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import type { ServerCall } from '../../net/grpc/call.js'
+import type { Http2Call } from '../../net/grpc/call.js'
 import type { RequestHead } from '../../net/grpc/request-head.js'
 import { type CallerText, TO_MEMBER } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
@@ -29,19 +29,19 @@ export class CallerNumbers {
   }
 
   /** The number of who makes this call. */
-  of(call: ServerCall): number {
+  of(call: Http2Call): number {
     const { socket } = call.connection
-    const { head } = call
+    const { headers } = call
     let callers = this.#connections.get(socket)
     if (callers === undefined) {
       callers = { byHead: new WeakMap(), byText: new Map() }
       this.#connections.set(socket, callers)
     }
-    const known = callers.byHead.get(head)
+    const known = callers.byHead.get(headers)
     if (known !== undefined) return known
     const text = textOf(call)
     const number = callers.byText.get(text) ?? this.#introduce(callers, text)
-    callers.byHead.set(head, number)
+    callers.byHead.set(headers, number)
     return number
   }
 
@@ -70,11 +70,11 @@ export class CallerNumbers {
   }
 }
 
-function textOf({ head, remoteAddress, peerCertificate }: ServerCall): string {
+function textOf({ headers, remoteAddress, peerCertificate }: Http2Call): string {
   const fields: string[] = []
-  for (let at = 0; at < head.fields.length; at += 2) {
-    const name = head.fields[at] ?? ''
-    if (!OWN_FIELDS.has(name)) fields.push(name, head.fields[at + 1] ?? '')
+  for (let at = 0; at < headers.fields.length; at += 2) {
+    const name = headers.fields[at] ?? ''
+    if (!OWN_FIELDS.has(name)) fields.push(name, headers.fields[at + 1] ?? '')
   }
   const text: CallerText = {
     fields,

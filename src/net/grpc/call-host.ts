@@ -8,7 +8,8 @@ import type { AssemblyBudget } from './partial-message.js'
 export interface CallHost {
   readonly limits: GrpcLimits
   readonly observer: RpcObserver | undefined
-  readonly deadlines: DeadlineWheel
+  /** Undefined if another thread enforces the deadlines. */
+  readonly deadlines: DeadlineWheel | undefined
   readonly nowMs: () => number
   /** A handler threw. */
   onError(error: unknown): void

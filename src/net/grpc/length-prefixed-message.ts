@@ -82,3 +82,16 @@ function writePrefix(buffer: Uint8Array, at: number, flag: number, length: numbe
   buffer[at + 3] = length >>> 8
   buffer[at + 4] = length
 }
+
+/** Joins the parts of a message. A single part is returned without being copied. */
+export function concatenate(parts: readonly Uint8Array[]): Uint8Array {
+  const [first] = parts
+  if (parts.length === 1 && first !== undefined) return first
+  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
+  let at = 0
+  for (const part of parts) {
+    whole.set(part, at)
+    at += part.length
+  }
+  return whole
+}

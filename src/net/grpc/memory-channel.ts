@@ -48,8 +48,8 @@ export class MemoryChannel implements ClientChannel {
     options: MemoryCallOptions = {},
   ): Promise<Response> {
     const call = this.#begin(called.path, options)
-    call.give(called.request.encode(request))
-    const response = await call.next()
+    call.write(called.request.encode(request))
+    const response = await call.read()
     if (response !== undefined) return called.response.decode(response)
     throw new RpcError({ status: STATUS.INTERNAL, message: 'the call ended without a response' })
   }
@@ -57,8 +57,8 @@ export class MemoryChannel implements ClientChannel {
   /** The same without promises, for callers with many such calls; `answered` comes once. */
   ask(path: string, request: Uint8Array, options: MemoryCallOptions, answered: Answered): void {
     const call = this.#begin(path, options)
-    call.hear(answered)
-    call.give(request)
+    call.readWith(answered)
+    call.write(request)
   }
 
   /** A call of a method with a stream in one direction or both. */
@@ -68,8 +68,8 @@ export class MemoryChannel implements ClientChannel {
   ): ClientStream<Request, Response> {
     const call = this.#begin(called.path, options)
     return {
-      send: (request) => call.give(called.request.encode(request)),
-      end: () => call.give(undefined),
+      send: (request) => call.write(called.request.encode(request)),
+      end: () => call.write(undefined),
       responses: responsesOf(call, called.response),
       cancel: () => call.cancel(),
     }
@@ -92,7 +92,7 @@ async function* responsesOf<Response>(
 ): AsyncGenerator<Response, void, void> {
   try {
     for (;;) {
-      const response = await call.next()
+      const response = await call.read()
       if (response === undefined) return
       yield codec.decode(response)
     }

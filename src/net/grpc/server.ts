@@ -9,7 +9,7 @@ import { DEFAULT_HTTP2_LIMITS, type Http2Limits } from '../http2/http2-limits.js
 import type { RequestFields } from '../http2/request-fields.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import { failureTrailersOnly } from './blocks.js'
-import { ServerCall } from './call.js'
+import { Http2Call } from './call.js'
 import type { CallConnection, CallHost } from './call-host.js'
 import { DeadlineWheel } from './deadline-wheel.js'
 import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './grpc-limits.js'
@@ -223,7 +223,7 @@ class GrpcConnection implements Http2Application<RequestHead>, CallConnection {
       stream.sendTrailers(failureTrailersOnly(failure, headerListBytesMax, httpStatus))
       return IGNORED
     }
-    const call = new ServerCall({ host: this.#server, connection: this, stream, head, method })
+    const call = new Http2Call(this.#server, method, this, stream, head)
     // A handler may answer at once, and the call is notified of what it queues.
     stream.consumer = call
     call.start()

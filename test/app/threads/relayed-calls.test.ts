@@ -128,7 +128,7 @@ test('a call that is cancelled while the ring is full never reaches the member',
   const relay = new CallRelay(links.thread, methods)
   const dispatcher = new CallDispatcher({ link: links.member, methods, onError: () => undefined })
   const [method] = relay.methods
-  const origin = { connection: { socket: {} }, head: { fields: [] } }
+  const origin = { connection: { socket: {} }, headers: { fields: [] } }
   const calls = [1, 2, 3, 4].map((count) => {
     const call = Object.assign(new PlayedCall(Note), origin)
     const request = Note.encode({ count, blob: new Uint8Array(100_000) })

@@ -1,0 +1,299 @@
+import { InvariantViolation } from '../../base/invariant.js'
+import type {
+  PeerCertificate,
+  PiecedResponse,
+  RequestListener,
+  RpcFailure,
+  RpcMethod,
+  StreamCall,
+  UnaryCall,
+} from '../../ports/rpc.js'
+import { Reader } from '../../wire/reader.js'
+import {
+  DEADLINE_PASSED,
+  failureOfHandler,
+  NO_REQUEST,
+  SECOND_REQUEST,
+  unreadableRequest,
+} from './call-failures.js'
+import type { CallHost } from './call-host.js'
+import type { DeadlineEntry } from './deadline-wheel.js'
+import { PieceSender } from './piece-sender.js'
+import { STATUS } from './status.js'
+
+const reader = new Reader(new Uint8Array(0))
+
+/**
+ * The server side of one gRPC call, on any transport. It invokes the handler, and implements
+ * cancellation, deadlines, backpressure and call metrics.
+ *
+ * A call is open until it finishes, which happens exactly once:
+ * - the handler finishes it with `reply`, `end` or `fail`, or by throwing; or
+ * - it is cancelled (`abort`) by the client, by its deadline or by an invalid request. Only then
+ *   does the handler's cancel listener run.
+ *
+ * A finished call ignores all further requests and responses. Responses that were queued before may
+ * still be in flight.
+ *
+ * A transport is a subclass, so that a call is a single object. It reports what the client does
+ * with `start`, `onRequest`, `onHalfClose`, `onWritable` and `abort`, and implements the `write`
+ * methods.
+ */
+export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, StreamCall<unknown> {
+  wheelTick = -1
+  wheelNext: DeadlineEntry | undefined = undefined
+  wheelPrevious: DeadlineEntry | undefined = undefined
+  isCancelled = false
+  readonly deadlineMs: number
+
+  protected readonly host: CallHost
+  protected readonly method: RpcMethod
+  readonly #startedMs: number
+  #isFinished = false
+  #hasRequest = false
+  #needsDrain = false
+  #requestListener: RequestListener<unknown> | undefined
+  #cancelListener: (() => void) | undefined
+  #drainListener: (() => void) | undefined
+  #chunkSender: PieceSender | undefined
+
+  /** Both times are on the clock of `host.nowMs`. Only the observer uses `startedMs`. */
+  constructor(host: CallHost, method: RpcMethod, startedMs: number, deadlineMs: number) {
+    this.host = host
+    this.method = method
+    this.#startedMs = startedMs
+    this.deadlineMs = deadlineMs
+  }
+
+  // Called by the handler.
+
+  abstract metadata(key: string): string | undefined
+  abstract readonly remoteAddress: string
+  abstract readonly peerCertificate: PeerCertificate | undefined
+  abstract readonly queuedBytes: number
+
+  onCancel(listener: () => void): void {
+    this.#cancelListener = listener
+  }
+
+  onDrain(listener: () => void): void {
+    this.#drainListener = listener
+  }
+
+  reply(response: unknown): void {
+    const { method } = this
+    const chunks = method.kind === 'unary' ? method.inPieces?.(response) : undefined
+    if (this.#isFinished) chunks?.close()
+    else if (chunks !== undefined) this.writeChunkedReply(chunks)
+    else {
+      this.writeReply(response)
+      this.#finish(undefined)
+    }
+  }
+
+  send(response: unknown): boolean {
+    if (!this.#isFinished) this.writeMessage(response)
+    return this.#canSendMore()
+  }
+
+  sendEncoded(parts: readonly Uint8Array[]): boolean {
+    if (!this.#isFinished) this.writeEncoded(parts)
+    return this.#canSendMore()
+  }
+
+  end(): void {
+    this.#finish(undefined)
+  }
+
+  fail(failure: RpcFailure): void {
+    this.#finish(failure)
+  }
+
+  // Called by the transport.
+
+  /**
+   * Starts the call. The handler of a method with a request stream runs now, any other handler when
+   * its request arrives. With `failure`, the call is cancelled before any handler runs.
+   */
+  start(failure?: RpcFailure): void {
+    const { host, method } = this
+    host.observer?.started(method)
+    if (failure !== undefined) {
+      this.abort(failure)
+      return
+    }
+    if (this.deadlineMs !== Number.POSITIVE_INFINITY) host.deadlines?.add(this, this.deadlineMs)
+    if (method.kind !== 'client-stream' && method.kind !== 'bidi-stream') return
+    try {
+      this.#requestListener = method.handle(this)
+    } catch (error) {
+      this.failWithError(error)
+    }
+  }
+
+  /** Decodes one uncompressed request message and passes it to the handler. */
+  onRequest(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#isFinished) return
+    if (this.#hasRequest && this.#requestListener === undefined) {
+      this.abort(SECOND_REQUEST)
+      return
+    }
+    const { method } = this
+    this.#hasRequest = true
+    this.host.observer?.received(method, end - start)
+    let request: unknown
+    try {
+      reader.bytesIn = bytes
+      reader.position = start
+      request = method.request.read(reader, end)
+    } catch (error) {
+      if (error instanceof InvariantViolation) this.failWithError(error)
+      else this.abort(unreadableRequest(error as Error))
+      return
+    }
+    try {
+      if (method.kind === 'unary') method.handle(request, this, viewOf(bytes, start, end))
+      else if (method.kind === 'server-stream') method.handle(request, this)
+      else this.#requestListener?.onRequest(request)
+    } catch (error) {
+      this.failWithError(error)
+    }
+  }
+
+  /** The client has sent its last request. */
+  onHalfClose(): void {
+    if (this.#isFinished) return
+    try {
+      if (this.#requestListener !== undefined) this.#requestListener.onRequestsEnd()
+      else if (!this.#hasRequest) this.fail(NO_REQUEST)
+    } catch (error) {
+      this.failWithError(error)
+    }
+  }
+
+  /** The send queue has drained. Resumes a handler to which `send` returned false. */
+  onWritable(): void {
+    if (!this.#needsDrain || this.#isFinished) return
+    this.#needsDrain = false
+    this.#notify(this.#drainListener)
+  }
+
+  onDeadline(): void {
+    this.abort(DEADLINE_PASSED)
+  }
+
+  /** Cancels the call, and notifies the handler so that it can release resources such as watches. */
+  abort(failure: RpcFailure): void {
+    if (this.#isFinished) return
+    this.isCancelled = true
+    this.#finish(failure)
+    const listener = this.#cancelListener
+    this.#cancelListener = undefined
+    this.#notify(listener)
+  }
+
+  // Implemented by the transport. These methods may fail the call. Except for `writeStatus`, they
+  // are called only while it is open.
+
+  /** Writes one encoded response message. */
+  protected abstract writeEncoded(parts: readonly Uint8Array[]): void
+
+  /** Writes the response of a unary call, usually with `streamChunks`, and then ends the call. */
+  protected abstract writeChunkedReply(chunks: PiecedResponse): void
+
+  /** Called once, when the call has finished. `failure` is undefined for status OK. */
+  protected abstract writeStatus(failure: RpcFailure | undefined): void
+
+  /** Encodes and writes one response message. */
+  protected writeMessage(response: unknown): void {
+    let encoded: Uint8Array
+    try {
+      encoded = this.method.response.encode(response)
+    } catch (error) {
+      this.failWithError(error)
+      return
+    }
+    this.writeEncoded([encoded])
+  }
+
+  /** Writes the response of a unary call. `writeStatus` follows immediately. */
+  protected writeReply(response: unknown): void {
+    this.writeMessage(response)
+  }
+
+  // Helpers for the transport.
+
+  protected get isFinished(): boolean {
+    return this.#isFinished
+  }
+
+  /** Whether the client reads too slowly: the call is open and its send queue is over the limit. */
+  protected get isCongested(): boolean {
+    return !this.#isFinished && this.queuedBytes > this.host.limits.sendQueueBytesMax
+  }
+
+  /** The encoding of a large unary response in parts; undefined if the response is small. */
+  protected partsOf(response: unknown): readonly Uint8Array[] | undefined {
+    return this.method.kind === 'unary' ? this.method.inParts?.(response) : undefined
+  }
+
+  /**
+   * Passes each chunk to `write`, and pauses while the call is congested. After the last chunk it
+   * runs `onComplete` and ends the call.
+   */
+  protected streamChunks(
+    chunks: PiecedResponse,
+    write: (parts: readonly Uint8Array[]) => void,
+    onComplete?: () => void,
+  ): void {
+    const sender = new PieceSender(chunks, {
+      write: (parts) => {
+        write(parts)
+        return this.#canSendMore()
+      },
+      end: () => {
+        onComplete?.()
+        this.end()
+      },
+      fail: (failure) => this.fail(failure),
+    })
+    this.#chunkSender = sender
+    this.#drainListener = () => sender.resume()
+    sender.resume()
+  }
+
+  /** Reports an exception of a handler or a codec, and fails the call with INTERNAL. */
+  protected failWithError(error: unknown): void {
+    this.fail(failureOfHandler(error, (thrown) => this.host.onError(thrown)))
+  }
+
+  #canSendMore(): boolean {
+    if (!this.isCongested) return true
+    this.#needsDrain = true
+    return false
+  }
+
+  #finish(failure: RpcFailure | undefined): void {
+    if (this.#isFinished) return
+    this.#isFinished = true
+    const { host } = this
+    host.deadlines?.remove(this)
+    this.#chunkSender?.close()
+    const status = failure === undefined ? STATUS.OK : failure.status
+    host.observer?.handled(this.method, status, host.nowMs() - this.#startedMs, this)
+    this.writeStatus(failure)
+  }
+
+  #notify(listener: (() => void) | undefined): void {
+    try {
+      listener?.()
+    } catch (error) {
+      this.failWithError(error)
+    }
+  }
+}
+
+function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  if (end - start === bytes.length) return bytes
+  return new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start)
+}
