@@ -2,7 +2,6 @@ import type { Socket } from 'node:net'
 import { MessageChannel, Worker } from 'node:worker_threads'
 import { holdSocket, SocketLine } from '../../platform/socket-line.js'
 import type { RpcMethod } from '../../ports/rpc.js'
-import type { ConnectionLimit } from '../daemon/connection-limit.js'
 import { RingReader, RingWriter, ringMemory } from './byte-ring.js'
 import { CallDispatcher } from './call-dispatcher.js'
 import { TO_MEMBER, TO_THREAD } from './frame-kinds.js'
@@ -21,12 +20,18 @@ import { Tunnels } from './tunnels.js'
 /** Of each direction. What has no room waits in the memory of its writer. */
 const RING_BYTES = 1 << 20
 
+/** Counts the workers' open connections toward the connection limit of the process. */
+export interface ConnectionCounter {
+  add(): void
+  remove(): void
+}
+
 /** What the threads serve, and who takes what they report. */
 export interface ThreadService {
   readonly settings: Omit<ThreadSettings, 'counts'>
   /** In the order of `settings.methods`. */
   readonly methods: readonly RpcMethod[]
-  readonly limit: ConnectionLimit | undefined
+  readonly limit: ConnectionCounter | undefined
   readonly onTunnel: (end: TunnelEnd, text: TunnelText) => void
   readonly onReport: (message: FromThread) => void
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
