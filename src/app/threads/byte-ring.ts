@@ -1,24 +1,24 @@
 import { invariant } from '../../base/invariant.js'
 
-/** Places of the control words, each on a line of the processor's cache of its own. */
+/** Indexes of the control words. Each has its own CPU cache line. */
 const WRITTEN = 0
 const READ = 16
 const IS_ASLEEP = 32
-const WANTS_ROOM = 48
+const NEEDS_SPACE = 48
 const CONTROL_BYTES = 256
 
-/** The memory of a ring for so many bytes, a power of two. */
+/** Allocates the shared memory of a ring buffer. `bytes` must be a power of two. */
 export function ringMemory(bytes: number): SharedArrayBuffer {
-  invariant(bytes >= 4 && (bytes & (bytes - 1)) === 0, 'a ring has a power of two of bytes')
+  invariant(bytes >= 4 && (bytes & (bytes - 1)) === 0, 'the size of a ring is a power of two')
   return new SharedArrayBuffer(CONTROL_BYTES + bytes)
 }
 
-/** `set` copies shared memory byte by byte; `fill` copies it as any other. */
+/** `set` copies shared memory byte by byte, whereas `fill` copies it like any other memory. */
 function copy(source: Uint8Array, target: Buffer, at: number): void {
   target.fill(source, at, at + source.length)
 }
 
-/** What both ends see: counters of bytes that go round at 2^32. */
+/** One end of a single-producer, single-consumer ring buffer. Its byte counters wrap at 2^32. */
 class RingEnd {
   protected readonly control: Int32Array
   protected readonly bytes: Buffer
@@ -34,9 +34,9 @@ class RingEnd {
   }
 }
 
-/** The end of a ring that one thread writes to. */
+/** The producer's end of a ring buffer. */
 export class RingWriter extends RingEnd {
-  /** Takes what there is room for, from `start` on, and returns how many bytes that were. */
+  /** Writes as much of `source` from `start` to `end` as fits, and returns the number of bytes. */
   write(source: Uint8Array, start: number, end: number): number {
     const { control, bytes } = this
     const count = Math.min(end - start, bytes.length - this.usedBytes)
@@ -50,7 +50,7 @@ export class RingWriter extends RingEnd {
     return count
   }
 
-  /** Whether the reader sleeps, and has to be woken by the caller. True once for each sleep. */
+  /** Whether the reader is asleep and the caller must wake it. True once per sleep. */
   takeSleeper(): boolean {
     return (
       Atomics.load(this.control, IS_ASLEEP) === 1 &&
@@ -58,16 +58,18 @@ export class RingWriter extends RingEnd {
     )
   }
 
-  /** The reader is to say when it has read something. False = there is room already. */
+  /**
+   * Asks the reader for a wakeup when it has freed space. Returns false if there is space already.
+   */
   askForRoom(): boolean {
-    Atomics.store(this.control, WANTS_ROOM, 1)
+    Atomics.store(this.control, NEEDS_SPACE, 1)
     return this.usedBytes === this.bytes.length
   }
 }
 
-/** The end of a ring that another thread reads from. */
+/** The consumer's end of a ring buffer. */
 export class RingReader extends RingEnd {
-  /** A copy of all that was written, of `bytesMax` at most; undefined = nothing. */
+  /** Reads a copy of at most `bytesMax` bytes; undefined if the ring is empty. */
   take(bytesMax: number): Uint8Array | undefined {
     const { control, bytes } = this
     const count = Math.min(this.usedBytes, bytesMax)
@@ -75,7 +77,8 @@ export class RingReader extends RingEnd {
     const read = Atomics.load(control, READ)
     const at = read & (bytes.length - 1)
     const first = Math.min(count, bytes.length - at)
-    // No view of shared memory leaves this class: the writer goes on, and not all of Node takes it.
+    // Never return a view of shared memory: the writer overwrites it, and some Node.js APIs reject
+    // it.
     const taken = Buffer.allocUnsafeSlow(count)
     copy(bytes.subarray(at, at + first), taken, 0)
     if (first < count) copy(bytes.subarray(0, count - first), taken, first)
@@ -83,7 +86,7 @@ export class RingReader extends RingEnd {
     return taken
   }
 
-  /** The reader goes to sleep. False = it may not: something came meanwhile. */
+  /** Marks the reader as asleep. Returns false, and stays awake, if data has arrived meanwhile. */
   sleep(): boolean {
     Atomics.store(this.control, IS_ASLEEP, 1)
     if (this.usedBytes === 0) return true
@@ -91,11 +94,11 @@ export class RingReader extends RingEnd {
     return false
   }
 
-  /** Whether the writer waits for room, and has to be woken by the caller. True once. */
+  /** Whether the writer waits for space and the caller must wake it. True once per wait. */
   takeWaiter(): boolean {
     return (
-      Atomics.load(this.control, WANTS_ROOM) === 1 &&
-      Atomics.exchange(this.control, WANTS_ROOM, 0) === 1
+      Atomics.load(this.control, NEEDS_SPACE) === 1 &&
+      Atomics.exchange(this.control, NEEDS_SPACE, 0) === 1
     )
   }
 }

@@ -9,7 +9,7 @@ import type { FrameHead, FrameLink } from './frame-link.js'
 
 const DEADLINE_BYTES = 8
 
-/** Gives the calls of one client thread to the handlers of their methods. */
+/** Runs on the main thread, and dispatches the calls of one worker thread to their handlers. */
 export class CallDispatcher implements DistantCallHost {
   readonly limits = DEFAULT_GRPC_LIMITS
   // The worker thread records the metrics and enforces the deadlines.
@@ -26,7 +26,7 @@ export class CallDispatcher implements DistantCallHost {
   constructor(
     options: Readonly<{
       link: FrameLink
-      /** In the order in which the thread numbers them. */
+      /** In the same order as on the worker, because frames identify a method by its index. */
       methods: readonly RpcMethod[]
       onError: (error: unknown) => void
     }>,
@@ -36,17 +36,17 @@ export class CallDispatcher implements DistantCallHost {
     this.onError = options.onError
   }
 
-  /** Takes a frame that is about calls; false = it is about something else. */
-  onFrame(head: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
-    const { kind, id } = head
+  /** Handles a call frame. Returns false for any other kind. */
+  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
+    const { kind, id } = header
     switch (kind) {
       case TO_MEMBER.CALL: {
-        const from = head.flags === HAS_DEADLINE ? start + DEADLINE_BYTES : start
-        this.#begin(head, bytes, start).onRequest(bytes, from, end)
+        const from = header.flags === HAS_DEADLINE ? start + DEADLINE_BYTES : start
+        this.#begin(header, bytes, start).onRequest(bytes, from, end)
         return true
       }
       case TO_MEMBER.OPEN:
-        this.#begin(head, bytes, start)
+        this.#begin(header, bytes, start)
         return true
       case TO_MEMBER.REQUEST:
         this.#calls[id]?.onRequest(bytes, start, end)
@@ -77,13 +77,13 @@ export class CallDispatcher implements DistantCallHost {
     this.#calls[slot] = undefined
   }
 
-  /** The thread is gone, and all its clients with it. */
+  /** Cancels all calls, because the worker has exited. */
   cancelAll(): void {
     for (const call of this.#calls.slice()) call?.abort(CANCELLED)
   }
 
-  #begin(head: FrameHead, bytes: Uint8Array, start: number): DistantCall {
-    const { id: slot, tag, flags, number } = head
+  #begin(header: FrameHead, bytes: Uint8Array, start: number): DistantCall {
+    const { id: slot, tag, flags, number } = header
     const method = this.#methods[tag]
     const caller = this.#callers[number]
     invariant(method !== undefined && caller !== undefined, 'a call has a method and a caller')

@@ -12,7 +12,7 @@ import { HAS_DEADLINE, sharedClockOffsetMs, TO_MEMBER, TO_THREAD } from './frame
 import { FRAME_HEAD_BYTES, type FrameHead, type FrameLink } from './frame-link.js'
 import { RelayedPieces } from './relayed-pieces.js'
 
-/** Requests that the member has not taken, bytes; beyond it new calls are refused. */
+/** Request bytes that may wait for the main thread. Beyond it, new calls are rejected. */
 export const WAITING_BYTES_MAX = 64 << 20
 /** Larger responses are sent without being copied. */
 const COPIED_BYTES_MAX = 4096
@@ -22,10 +22,10 @@ const TOO_MANY: RpcFailure = {
   message: errors.TOO_MANY_REQUESTS.message,
 }
 
-/** A method as the thread knows it. */
+/** What a worker needs to know about a method. */
 export type RelayedMethod = Pick<RpcMethod, 'path' | 'kind'>
 
-/** Messages as bytes: the member encodes and decodes them. */
+/** A pass-through codec. The main thread encodes and decodes the messages. */
 const BYTES = {
   name: 'bytes',
   fields: {},
@@ -40,10 +40,10 @@ const BYTES = {
   decode: (bytes: Uint8Array) => bytes,
 } as unknown as Codec<unknown, unknown>
 
-/** A call that the member has; the thread keeps its slot until the member ends it. */
+/** A call that was passed to the main thread. It keeps its slot until the main thread ends it. */
 interface RelayedCall {
   readonly call: Http2Call
-  pieces: RelayedPieces | undefined
+  chunks: RelayedPieces | undefined
 }
 
 /** A call with one request that waits for space in the ring. */
@@ -53,7 +53,7 @@ interface QueuedCall {
   readonly request: Uint8Array
 }
 
-/** The methods of a thread's gRPC server: each hands its calls to the member. */
+/** The methods of a worker thread's gRPC server. Each relays its calls to the main thread. */
 export class CallRelay {
   readonly methods: readonly RpcMethod[]
   readonly #link: FrameLink
@@ -72,19 +72,19 @@ export class CallRelay {
     link.onDrain(() => this.#sendQueued())
   }
 
-  /** The connection is closed. */
+  /** Drops the callers of a closed connection. */
   forget(socket: Duplex): void {
     this.#callers.forget(socket)
   }
 
-  /** Takes a frame that is about calls; false = it is about something else. */
-  onFrame(head: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
-    switch (head.kind) {
+  /** Handles a call frame. Returns false for any other kind. */
+  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
+    switch (header.kind) {
       case TO_THREAD.REPLY:
-        this.#take(head.id).call.reply(bytes.subarray(start, end))
+        this.#release(header.id).call.reply(bytes.subarray(start, end))
         return true
       case TO_THREAD.SEND: {
-        const contentEnd = start + head.number
+        const contentEnd = start + header.number
         const parts = [bytes.subarray(start, contentEnd)]
         const view = new DataView(bytes.buffer, bytes.byteOffset)
         for (let at = contentEnd; at < end; at += 4) {
@@ -93,30 +93,30 @@ export class CallRelay {
         return true
       }
       case TO_THREAD.END: {
-        const { call, pieces } = this.#take(head.id)
-        if (pieces === undefined) call.end()
-        else pieces.end(undefined)
+        const { call, chunks } = this.#release(header.id)
+        if (chunks === undefined) call.end()
+        else chunks.end(undefined)
         return true
       }
       case TO_THREAD.FAIL: {
-        const { call, pieces } = this.#take(head.id)
+        const { call, chunks } = this.#release(header.id)
         const message = Buffer.from(bytes.subarray(start, end)).toString()
-        const failure: RpcFailure = { status: head.tag as GrpcStatus, message }
-        if (pieces === undefined) call.fail(failure)
-        else pieces.end(failure)
+        const failure: RpcFailure = { status: header.tag as GrpcStatus, message }
+        if (chunks === undefined) call.fail(failure)
+        else chunks.end(failure)
         return true
       }
       case TO_THREAD.SYNC:
-        this.#sync(head.id)
+        this.#sync(header.id)
         return true
       case TO_THREAD.PIECES: {
-        const relayed = this.#at(head.id)
-        relayed.pieces = new RelayedPieces(head.number, () => this.#cancel(relayed, head.id))
-        relayed.call.reply(relayed.pieces)
+        const relayed = this.#at(header.id)
+        relayed.chunks = new RelayedPieces(header.number, () => this.#cancel(relayed, header.id))
+        relayed.call.reply(relayed.chunks)
         return true
       }
       case TO_THREAD.PIECE:
-        this.#at(head.id).pieces?.add(bytes.subarray(start, end))
+        this.#at(header.id).chunks?.add(bytes.subarray(start, end))
         return true
       default:
         return false
@@ -197,12 +197,12 @@ export class CallRelay {
     }
   }
 
-  /** Hands a call to the member and returns its slot. */
+  /** Passes a call to the main thread and returns its slot. */
   #begin(kind: number, tag: number, call: Http2Call, request: Uint8Array | undefined): number {
     const link = this.#link
     const caller = this.#callers.of(call)
     const slot = this.#free.pop() ?? this.#calls.length
-    const relayed: RelayedCall = { call, pieces: undefined }
+    const relayed: RelayedCall = { call, chunks: undefined }
     this.#calls[slot] = relayed
     call.onCancel(() => this.#cancel(relayed, slot))
     const hasDeadline = call.deadlineMs !== Number.POSITIVE_INFINITY
@@ -219,31 +219,31 @@ export class CallRelay {
     return slot
   }
 
-  /** The client wants no more; the slot stays taken until the member says so, too. */
+  /** Reports a cancellation. The slot stays in use until the main thread ends the call. */
   #cancel(relayed: RelayedCall, slot: number): void {
     if (this.#calls[slot] === relayed) this.#link.send(TO_MEMBER.CANCEL, slot)
   }
 
-  /** The member asks whether the client reads: it does when no more than allowed waits for it. */
+  /** Acknowledges `SYNC` once the call's send queue is within its limit. */
   #sync(slot: number): void {
     const relayed = this.#at(slot)
-    const { call, pieces } = relayed
-    const answer = (): void => {
+    const { call, chunks } = relayed
+    const acknowledge = (): void => {
       if (this.#calls[slot] === relayed) this.#link.send(TO_MEMBER.SYNCED, slot)
     }
-    if (pieces !== undefined) pieces.whenRead(answer)
-    else if (call.queuedBytes <= DEFAULT_GRPC_LIMITS.sendQueueBytesMax) answer()
-    else call.onDrain(answer)
+    if (chunks !== undefined) chunks.whenRead(acknowledge)
+    else if (call.queuedBytes <= DEFAULT_GRPC_LIMITS.sendQueueBytesMax) acknowledge()
+    else call.onDrain(acknowledge)
   }
 
   #at(slot: number): RelayedCall {
     const relayed = this.#calls[slot]
-    invariant(relayed !== undefined, 'the member speaks of calls that it has', () => `${slot}`)
+    invariant(relayed !== undefined, 'the main thread refers only to open calls', () => `${slot}`)
     return relayed
   }
 
-  /** The member ended the call. */
-  #take(slot: number): RelayedCall {
+  /** Frees the slot of a call that the main thread has ended. */
+  #release(slot: number): RelayedCall {
     const relayed = this.#at(slot)
     this.#calls[slot] = undefined
     this.#free.push(slot)

@@ -4,20 +4,23 @@ import type { RequestHead } from '../../net/grpc/request-head.js'
 import { type CallerText, TO_MEMBER } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
 
-/** Callers of one connection that have a number; with more, all get a new one. */
+/** Caller ids per connection. At this limit all are released, and assigned again on demand. */
 const CALLERS_MAX = 64
-/** Fields that differ from call to call, and that no handler asks for. */
-const OWN_FIELDS = new Set(['grpc-timeout', 'content-type', 'te', 'grpc-accept-encoding'])
+/** Headers that may differ from call to call, and that no handler reads. */
+const IGNORED_FIELDS = new Set(['grpc-timeout', 'content-type', 'te', 'grpc-accept-encoding'])
 
 const utf8 = new TextEncoder()
 
-/** The callers of one connection, by all that their calls say about them. */
+/** The caller ids of one connection, by parsed headers and by serialized identity. */
 interface ConnectionCallers {
-  byHead: WeakMap<RequestHead, number>
-  readonly byText: Map<string, number>
+  byHeaders: WeakMap<RequestHead, number>
+  readonly byIdentity: Map<string, number>
 }
 
-/** Numbers those who make calls, so that the member learns once who they are. */
+/**
+ * Assigns an id to each caller (metadata, address and certificate), so that these are sent to the
+ * main thread only once.
+ */
 export class CallerNumbers {
   readonly #link: FrameLink
   readonly #connections = new Map<Duplex, ConnectionCallers>()
@@ -28,58 +31,58 @@ export class CallerNumbers {
     this.#link = link
   }
 
-  /** The number of who makes this call. */
+  /** The id of the call's caller. Registers the caller if it is new. */
   of(call: Http2Call): number {
     const { socket } = call.connection
     const { headers } = call
     let callers = this.#connections.get(socket)
     if (callers === undefined) {
-      callers = { byHead: new WeakMap(), byText: new Map() }
+      callers = { byHeaders: new WeakMap(), byIdentity: new Map() }
       this.#connections.set(socket, callers)
     }
-    const known = callers.byHead.get(headers)
+    const known = callers.byHeaders.get(headers)
     if (known !== undefined) return known
-    const text = textOf(call)
-    const number = callers.byText.get(text) ?? this.#introduce(callers, text)
-    callers.byHead.set(headers, number)
-    return number
+    const identity = serializeIdentity(call)
+    const id = callers.byIdentity.get(identity) ?? this.#register(callers, identity)
+    callers.byHeaders.set(headers, id)
+    return id
   }
 
-  /** The connection is closed, and all its calls were reported as cancelled. */
+  /** Releases the ids of a closed connection. Its calls must have been reported as cancelled. */
   forget(socket: Duplex): void {
     const callers = this.#connections.get(socket)
     this.#connections.delete(socket)
-    if (callers !== undefined) this.#forgetAll(callers)
+    if (callers !== undefined) this.#releaseAll(callers)
   }
 
-  #introduce(callers: ConnectionCallers, text: string): number {
-    if (callers.byText.size >= CALLERS_MAX) this.#forgetAll(callers)
-    const number = this.#free.pop() ?? this.#count++
-    callers.byText.set(text, number)
-    this.#link.send(TO_MEMBER.CALLER, number, utf8.encode(text))
-    return number
+  #register(callers: ConnectionCallers, identity: string): number {
+    if (callers.byIdentity.size >= CALLERS_MAX) this.#releaseAll(callers)
+    const id = this.#free.pop() ?? this.#count++
+    callers.byIdentity.set(identity, id)
+    this.#link.send(TO_MEMBER.CALLER, id, utf8.encode(identity))
+    return id
   }
 
-  #forgetAll(callers: ConnectionCallers): void {
-    for (const number of callers.byText.values()) {
-      this.#link.send(TO_MEMBER.FORGET_CALLER, number)
-      this.#free.push(number)
+  #releaseAll(callers: ConnectionCallers): void {
+    for (const id of callers.byIdentity.values()) {
+      this.#link.send(TO_MEMBER.FORGET_CALLER, id)
+      this.#free.push(id)
     }
-    callers.byText.clear()
-    callers.byHead = new WeakMap()
+    callers.byIdentity.clear()
+    callers.byHeaders = new WeakMap()
   }
 }
 
-function textOf({ headers, remoteAddress, peerCertificate }: Http2Call): string {
+function serializeIdentity({ headers, remoteAddress, peerCertificate }: Http2Call): string {
   const fields: string[] = []
   for (let at = 0; at < headers.fields.length; at += 2) {
     const name = headers.fields[at] ?? ''
-    if (!OWN_FIELDS.has(name)) fields.push(name, headers.fields[at + 1] ?? '')
+    if (!IGNORED_FIELDS.has(name)) fields.push(name, headers.fields[at + 1] ?? '')
   }
-  const text: CallerText = {
+  const identity: CallerText = {
     fields,
     address: remoteAddress,
     commonName: peerCertificate?.commonName,
   }
-  return JSON.stringify(text)
+  return JSON.stringify(identity)
 }

@@ -17,7 +17,7 @@ import {
 import type { TunnelEnd, TunnelText } from './tunnel-end.js'
 import { Tunnels } from './tunnels.js'
 
-/** Of each direction. What has no room waits in the memory of its writer. */
+/** Ring size in each direction. Frames that do not fit are queued by the writer. */
 const RING_BYTES = 1 << 20
 
 /** Counts the workers' open connections toward the connection limit of the process. */
@@ -26,7 +26,7 @@ export interface ConnectionCounter {
   remove(): void
 }
 
-/** What the threads serve, and who takes what they report. */
+/** What the worker threads serve, and the callbacks for their reports. */
 export interface ThreadService {
   readonly settings: Omit<ThreadSettings, 'counts'>
   /** In the order of `settings.methods`. */
@@ -38,13 +38,13 @@ export interface ThreadService {
   readonly onError: (error: unknown) => void
 }
 
-/** A connection whose first bytes were read. */
+/** A new connection whose first bytes have been read. */
 export interface Arrival {
   readonly socket: Socket
   readonly head: Uint8Array
   /** One of PROTOCOL. */
   readonly protocol: number
-  /** Serves it in the member's thread. */
+  /** Serves the connection on the main thread. */
   readonly serveHere: () => void
 }
 
@@ -56,15 +56,15 @@ export interface ClientThreadEvents {
   readonly onLost: (reason: string) => void
 }
 
-/** One client thread, as the main thread sees it. States: starting → serving → ended. */
+/** The main thread's handle of one worker thread. States: starting → serving → ended. */
 export class ClientThreadHandle {
-  /** Resolves once the thread takes connections, or has ended. */
+  /** Resolves once the thread accepts connections, or has exited. */
   readonly settled: Promise<void>
   readonly #worker: Worker
   readonly #sockets: SocketLine
   readonly #incoming: RingReader
   readonly #outgoing: RingWriter
-  readonly #bell: MessageChannel
+  readonly #wakeup: MessageChannel
   readonly #events: ClientThreadEvents
   #settle: () => void = () => undefined
   #service: ThreadService | undefined
@@ -75,8 +75,11 @@ export class ClientThreadHandle {
   #takenCount = 0
   /** Connections that the thread has, or that are in transit to it. */
   #connections = 0
-  /** Connections that came while it starts, each with what lets it read again. */
-  readonly #held: Readonly<{ arrival: Arrival; letGo: () => void }>[] = []
+  /**
+   * Connections that arrived while the thread is starting, each with a function that resumes
+   * reading.
+   */
+  readonly #held: Readonly<{ connection: Arrival; resume: () => void }>[] = []
   #drained: (() => void) | undefined
 
   /** Throws if the thread cannot be created. */
@@ -88,7 +91,7 @@ export class ClientThreadHandle {
     const [toMember, toThread] = [ringMemory(RING_BYTES), ringMemory(RING_BYTES)]
     this.#incoming = new RingReader(toMember)
     this.#outgoing = new RingWriter(toThread)
-    this.#bell = new MessageChannel()
+    this.#wakeup = new MessageChannel()
     this.#sockets = new SocketLine(
       () => {
         if (this.#state === 'starting') this.#state = 'serving'
@@ -97,10 +100,10 @@ export class ClientThreadHandle {
       },
       (error) => this.#end(error),
     )
-    const { port2: bell } = this.#bell
-    const places: ThreadPlaces = { toMember, toThread, bell, sockets: this.#sockets.address }
+    const { port2: bell } = this.#wakeup
+    const channels: ThreadPlaces = { toMember, toThread, bell, sockets: this.#sockets.address }
     try {
-      this.#worker = new Worker(program, { workerData: places, transferList: [bell] })
+      this.#worker = new Worker(program, { workerData: channels, transferList: [bell] })
     } catch (error) {
       this.#release()
       throw error
@@ -111,7 +114,7 @@ export class ClientThreadHandle {
     })
     this.#worker.once('error', (error) => this.#end(error))
     this.#worker.once('exit', (code) => {
-      this.#end(new Error(`it ended with code ${code}`))
+      this.#end(new Error(`the thread exited with code ${code}`))
       // Only now are the thread's descriptors closed.
       while (this.#connections > 0) this.#onClosed()
     })
@@ -122,12 +125,12 @@ export class ClientThreadHandle {
     return this.#connections + this.#held.length
   }
 
-  /** Connections that it was given so far. */
+  /** Connections passed to the thread since it started. */
   get takenCount(): number {
     return this.#takenCount
   }
 
-  /** `counts` is where it counts; only this thread does. */
+  /** Starts serving. The thread records its metrics in `counts`, which no other thread writes. */
   serve(service: ThreadService, counts: SharedCountsOptions): void {
     if (this.#state === 'ended') return
     const { methods, onError, onTunnel } = service
@@ -135,15 +138,15 @@ export class ClientThreadHandle {
     const link = new FrameLink({
       incoming: this.#incoming,
       outgoing: this.#outgoing,
-      bell: portBell(this.#bell.port1),
-      onFrame: (head, bytes, start, end) => {
-        if (dispatcher.onFrame(head, bytes, start, end)) return
-        if (head.kind === TO_MEMBER.CLOSED) this.#onClosed()
-        else if (head.kind === TO_MEMBER.LOST) this.#onLost('no free file descriptor')
-        else if (head.kind === TO_MEMBER.SLOW) {
-          const who = Buffer.from(bytes.subarray(start, end)).toString()
-          service.onSlow(methods[head.tag]?.path ?? '', head.number, who)
-        } else tunnels.onFrame(head, bytes, start, end)
+      bell: portBell(this.#wakeup.port1),
+      onFrame: (header, bytes, start, end) => {
+        if (dispatcher.onFrame(header, bytes, start, end)) return
+        if (header.kind === TO_MEMBER.CLOSED) this.#onClosed()
+        else if (header.kind === TO_MEMBER.LOST) this.#onLost('no free file descriptor')
+        else if (header.kind === TO_MEMBER.SLOW) {
+          const address = Buffer.from(bytes.subarray(start, end)).toString()
+          service.onSlow(methods[header.tag]?.path ?? '', header.number, address)
+        } else tunnels.onFrame(header, bytes, start, end)
       },
     })
     const dispatcher = new CallDispatcher({ link, methods, onError })
@@ -151,29 +154,31 @@ export class ClientThreadHandle {
     this.#link = link
     this.#dispatcher = dispatcher
     this.#tunnels = tunnels
-    this.#tell({ kind: 'serve', settings: { ...service.settings, counts } })
+    this.#post({ kind: 'serve', settings: { ...service.settings, counts } })
     link.start()
   }
 
-  /** Gives the thread a connection, once it has started. If it never does, see `serveHere`. */
-  take(arrival: Arrival): void {
-    const { socket } = arrival
-    if (this.#state === 'starting') this.#held.push({ arrival, letGo: holdSocket(socket) })
-    else if (this.#state === 'ended') arrival.serveHere()
-    else this.#handOver(arrival)
+  /**
+   * Passes a connection to the thread once it has started, or to the main thread if it fails to.
+   */
+  take(connection: Arrival): void {
+    const { socket } = connection
+    if (this.#state === 'starting') this.#held.push({ connection, resume: holdSocket(socket) })
+    else if (this.#state === 'ended') connection.serveHere()
+    else this.#handOver(connection)
   }
 
   refuseNew(): void {
-    this.#tell({ kind: 'refuse-new' })
+    this.#post({ kind: 'refuse-new' })
   }
 
-  /** Resolves when its calls have finished, or it has ended. */
+  /** Resolves when the thread's calls have finished, or the thread has exited. */
   async drain(graceMs: number, writingMs: number): Promise<void> {
     if (this.#state !== 'serving') return
     const drained = new Promise<void>((resolve) => {
       this.#drained = resolve
     })
-    this.#tell({ kind: 'drain', graceMs, writingMs })
+    this.#post({ kind: 'drain', graceMs, writingMs })
     await drained
   }
 
@@ -182,7 +187,7 @@ export class ClientThreadHandle {
     await this.#worker.terminate()
   }
 
-  #tell(message: ToThread): void {
+  #post(message: ToThread): void {
     this.#worker.postMessage(message)
   }
 
@@ -207,10 +212,10 @@ export class ClientThreadHandle {
   }
 
   #passHeld(): void {
-    for (const { arrival, letGo } of this.#held.splice(0)) {
-      if (arrival.socket.destroyed) continue
-      letGo()
-      this.take(arrival)
+    for (const { connection, resume } of this.#held.splice(0)) {
+      if (connection.socket.destroyed) continue
+      resume()
+      this.take(connection)
     }
   }
 
@@ -226,13 +231,13 @@ export class ClientThreadHandle {
     this.#events.onEnd(reason)
   }
 
-  /** Its connections are gone, and all that they asked for. */
+  /** Closes the channels to the thread, and cancels its calls and tunnels. */
   #release(): void {
     if (this.#state === 'ended') return
     this.#state = 'ended'
     this.#link?.close()
     this.#sockets.close()
-    this.#bell.port1.close()
+    this.#wakeup.port1.close()
     this.#dispatcher?.cancelAll()
     this.#tunnels?.destroyAll()
     this.#passHeld()

@@ -1,4 +1,4 @@
-/** The program of a client thread. */
+/** The entry point of a worker thread that serves client connections. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../base/invariant.js'
 import { receiveSockets } from '../../platform/socket-line.js'
@@ -9,15 +9,15 @@ import { ThreadServer } from './thread-server.js'
 
 const port = parentPort
 invariant(port !== null, 'a client thread has a parent')
-const places = workerData as ThreadPlaces
+const channels = workerData as ThreadPlaces
 const report = (message: FromThread): void => port.postMessage(message)
 
 let server: ThreadServer | undefined
 const link = new FrameLink({
-  incoming: new RingReader(places.toThread),
-  outgoing: new RingWriter(places.toMember),
-  bell: portBell(places.bell),
-  onFrame: (head, bytes, start, end) => server?.onFrame(head, bytes, start, end),
+  incoming: new RingReader(channels.toThread),
+  outgoing: new RingWriter(channels.toMember),
+  bell: portBell(channels.bell),
+  onFrame: (header, bytes, start, end) => server?.onFrame(header, bytes, start, end),
 })
 
 /** Without this failure, connections would wait forever for a thread that cannot receive them. */
@@ -29,7 +29,7 @@ port.on('message', (message: ToThread) => {
   switch (message.kind) {
     case 'serve':
       server = new ThreadServer(link, message.settings, report)
-      receiveSockets(places.sockets, (id, socket) => server?.onSocket(id, socket)).once(
+      receiveSockets(channels.sockets, (id, socket) => server?.onSocket(id, socket)).once(
         'close',
         onLineClosed,
       )

@@ -5,66 +5,65 @@ import type { Log } from '../../ports/log.js'
 import { type Arrival, ClientThreadHandle, type ThreadService } from './client-thread-handle.js'
 import { countsMemory, SharedCounts, type SharedCountsOptions } from './shared-counts.js'
 
-/** Before a thread that failed is replaced, ms; twice as long after each further failure. */
-const RESTART_PAUSE_MS = 1000
-const RESTART_PAUSE_MS_MAX = 300_000
-/** On demand: connections that each thread, the member's too, gets before one more starts. */
+/** Backoff before a failed thread is replaced. It doubles with each further failure. */
+const RESTART_BACKOFF_MS = 1000
+const RESTART_BACKOFF_MS_MAX = 300_000
+/** On demand: connections per thread, the main thread included, before another thread starts. */
 export const CONNECTIONS_EACH = 8
-/** On demand: a thread that had no connection for so long ends, ms. */
-const UNUSED_MS = 60_000
+/** On demand: a thread exits after this long without a connection. */
+const IDLE_TIMEOUT_MS = 60_000
 /** Minimum interval between two warnings about lost connections, ms. */
 const LOST_WARNING_INTERVAL_MS = 60_000
 
 export interface ClientThreadsOptions {
-  /** With `isOnDemand` the most that run. */
+  /** The number of threads; with `isOnDemand`, the maximum. */
   readonly count: number
   /** Threads run only while there are many connections. */
   readonly isOnDemand: boolean
   readonly log: Log
-  /** Default: the one that the build made. */
+  /** The worker's entry point. Default: the one from the build. */
   readonly program?: URL
-  /** Default UNUSED_MS. */
+  /** Default IDLE_TIMEOUT_MS. */
   readonly unusedMs?: number
 }
 
-/** A place for a thread: free → taken → free, or by a failure taken → pausing → free. */
-type Place = ClientThreadHandle | 'free' | 'pausing'
+/** A slot for a thread: free → running → free, or after a failure running → backoff → free. */
+type Slot = ClientThreadHandle | 'free' | 'backoff'
 
 /**
- * The threads that serve clients' connections. Each connection goes to the thread with the fewest.
- * A thread that fails takes its connections with it; another takes its place.
- *
- * On demand, few connections stay with the member's thread: they would wait longer for each answer,
- * and a thread takes memory.
+ * The pool of worker threads that serve client connections. Each connection goes to the thread with
+ * the fewest. If a thread fails, its connections close and a new thread replaces it.
+ * On demand, the first few connections stay on the main thread, because a worker adds latency to
+ * each request and uses memory.
  */
 export class ClientThreads {
   readonly #options: ClientThreadsOptions
   readonly #program: URL
-  readonly #places: Place[]
+  readonly #slots: Slot[]
   #service: ThreadService | undefined
   #counts: SharedCountsOptions[] = []
-  /** Open connections that were left to the member's thread on demand. */
-  #keptCount = 0
+  /** On demand: open connections that the main thread serves. */
+  #mainThreadCount = 0
   #isStopping = false
-  #restartPauseMs = RESTART_PAUSE_MS
+  #restartBackoffMs = RESTART_BACKOFF_MS
   #lostCount = 0
   #lostWarnedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ClientThreadsOptions) {
     this.#options = options
     this.#program = options.program ?? builtProgram('client-thread')
-    this.#places = new Array<Place>(options.count).fill('free')
-    if (!options.isOnDemand) for (const at of this.#places.keys()) this.#start(at)
+    this.#slots = new Array<Slot>(options.count).fill('free')
+    if (!options.isOnDemand) for (const at of this.#slots.keys()) this.#start(at)
   }
 
-  /** The threads that run, or are starting. */
+  /** The threads that are running or starting. */
   get running(): readonly ClientThreadHandle[] {
-    return this.#places.filter((place) => typeof place !== 'string')
+    return this.#slots.filter((slot) => typeof slot !== 'string')
   }
 
   /**
-   * Begins to serve; resolves when the threads take connections. The result has what each counts,
-   * with a bucket for durations up to each bound.
+   * Starts serving, and resolves when the threads accept connections. Returns the metrics of each
+   * slot. `buckets` are the upper bounds of their duration histograms.
    */
   async serve(
     service: ThreadService,
@@ -72,36 +71,36 @@ export class ClientThreads {
   ): Promise<readonly SharedCounts[]> {
     this.#service = service
     const paths = service.methods.map(({ path }) => path)
-    this.#counts = this.#places.map(() => ({
+    this.#counts = this.#slots.map(() => ({
       paths,
       buckets,
       memory: countsMemory(paths, buckets),
     }))
-    for (const at of this.#places.keys()) this.#serve(at)
+    for (const at of this.#slots.keys()) this.#serve(at)
     await Promise.all(this.running.map(({ settled }) => settled))
     return this.#counts.map((counts) => new SharedCounts(counts))
   }
 
-  /** Has a connection served: by a thread, or else by its `serveHere`. */
-  take(arrival: Arrival): void {
-    if (this.#options.isOnDemand && this.#keptCount < CONNECTIONS_EACH) {
-      this.#keptCount++
-      arrival.socket.once('close', () => this.#keptCount--)
-      arrival.serveHere()
+  /** Passes a connection to a worker thread, or serves it on the main thread. */
+  take(connection: Arrival): void {
+    if (this.#options.isOnDemand && this.#mainThreadCount < CONNECTIONS_EACH) {
+      this.#mainThreadCount++
+      connection.socket.once('close', () => this.#mainThreadCount--)
+      connection.serveHere()
       return
     }
     const thread = this.#choose()
-    if (thread === undefined) arrival.serveHere()
-    else thread.take(arrival)
+    if (thread === undefined) connection.serveHere()
+    else thread.take(connection)
   }
 
-  /** Has clients make new calls elsewhere. */
+  /** Tells clients to make new calls elsewhere. */
   refuseNew(): void {
     this.#isStopping = true
     for (const thread of this.running) thread.refuseNew()
   }
 
-  /** Resolves when the calls under way have finished, and their answers have left. */
+  /** Resolves when the calls in flight have finished and their responses have been written. */
   async drain(graceMs: number, writingMs: number): Promise<void> {
     this.#isStopping = true
     await Promise.all(this.running.map((thread) => thread.drain(graceMs, writingMs)))
@@ -118,14 +117,14 @@ export class ClientThreads {
       if (chosen === undefined || thread.connectionCount < chosen.connectionCount) chosen = thread
     }
     if (chosen !== undefined && chosen.connectionCount < CONNECTIONS_EACH) return chosen
-    const free = this.#places.indexOf('free')
+    const free = this.#slots.indexOf('free')
     return (free < 0 ? undefined : this.#start(free)) ?? chosen
   }
 
   #serve(at: number): void {
-    const [place, counts] = [this.#places[at], this.#counts[at]]
-    if (typeof place !== 'object' || this.#service === undefined || counts === undefined) return
-    place.serve(this.#service, counts)
+    const [slot, counts] = [this.#slots[at], this.#counts[at]]
+    if (typeof slot !== 'object' || this.#service === undefined || counts === undefined) return
+    slot.serve(this.#service, counts)
   }
 
   #start(at: number): ClientThreadHandle | undefined {
@@ -140,24 +139,24 @@ export class ClientThreads {
       this.#onFailure(at, error)
       return undefined
     }
-    this.#places[at] = thread
+    this.#slots[at] = thread
     this.#serve(at)
-    if (this.#options.isOnDemand) this.#endWhenUnused(at, thread)
+    if (this.#options.isOnDemand) this.#stopWhenIdle(at, thread)
     return thread
   }
 
-  #endWhenUnused(at: number, thread: ClientThreadHandle): void {
+  #stopWhenIdle(at: number, thread: ClientThreadHandle): void {
     const takenBefore = thread.takenCount
-    const look = (): void => {
-      if (this.#isStopping || this.#places[at] !== thread) return
+    const check = (): void => {
+      if (this.#isStopping || this.#slots[at] !== thread) return
       if (thread.connectionCount > 0 || thread.takenCount > takenBefore) {
-        this.#endWhenUnused(at, thread)
+        this.#stopWhenIdle(at, thread)
         return
       }
-      this.#places[at] = 'free'
+      this.#slots[at] = 'free'
       void thread.close()
     }
-    setTimeout(look, this.#options.unusedMs ?? UNUSED_MS).unref()
+    setTimeout(check, this.#options.unusedMs ?? IDLE_TIMEOUT_MS).unref()
   }
 
   #onLost(reason: string): void {
@@ -175,12 +174,12 @@ export class ClientThreads {
     this.#options.log.error('a client thread failed; its connections are closed', {
       error: failureText(reason),
     })
-    this.#places[at] = 'pausing'
+    this.#slots[at] = 'backoff'
     const replace = (): void => {
-      this.#places[at] = 'free'
+      this.#slots[at] = 'free'
       if (!this.#options.isOnDemand) this.#start(at)
     }
-    setTimeout(replace, this.#restartPauseMs).unref()
-    this.#restartPauseMs = Math.min(this.#restartPauseMs * 2, RESTART_PAUSE_MS_MAX)
+    setTimeout(replace, this.#restartBackoffMs).unref()
+    this.#restartBackoffMs = Math.min(this.#restartBackoffMs * 2, RESTART_BACKOFF_MS_MAX)
   }
 }

@@ -2,12 +2,12 @@ import { metadataOf } from '../../net/grpc/request-head.js'
 import type { PeerCertificate } from '../../ports/rpc.js'
 import type { CallerText } from './frame-kinds.js'
 
-/** Who makes calls in a client thread. Shared by the calls with the same metadata. */
+/** The identity of a worker thread's client. Shared by its calls with the same metadata. */
 export class DistantCaller {
   readonly address: string
   readonly certificate: PeerCertificate | undefined
   readonly #fields: readonly string[]
-  readonly #found = new Map<string, string | undefined>()
+  readonly #cache = new Map<string, string | undefined>()
 
   constructor({ fields, address, commonName }: CallerText) {
     this.#fields = fields
@@ -15,12 +15,12 @@ export class DistantCaller {
     this.certificate = commonName === undefined ? undefined : { commonName }
   }
 
-  /** As `CallContext.metadata`; handlers ask for the same few keys each time. */
+  /** Like `CallContext.metadata`. Cached, because handlers read the same few keys on every call. */
   metadata(key: string): string | undefined {
-    const known = this.#found.get(key)
-    if (known !== undefined || this.#found.has(key)) return known
+    const cached = this.#cache.get(key)
+    if (cached !== undefined || this.#cache.has(key)) return cached
     const value = metadataOf(this.#fields, key)
-    this.#found.set(key, value)
+    this.#cache.set(key, value)
     return value
   }
 }

@@ -1,69 +1,72 @@
 /**
- * What the frames between a client thread and the member say. Each call has a slot, which the
- * thread gives it; the member ends each call with one of `REPLY`, `END` and `FAIL`, a cancelled one
- * too, and then the slot is free.
+ * The protocol between a worker thread and the main thread. The worker assigns each call a slot.
+ * The main thread ends every call, even a cancelled one, with `REPLY`, `END` or `FAIL`, which frees
+ * the slot.
  */
 
-/** From a client thread to the member. */
+/** Frames from a worker thread to the main thread. */
 export const TO_MEMBER = {
-  /** Who makes calls: `id` from now on stands for the content (`CallerText` as JSON). */
+  /** Registers caller `id`. The payload is its `CallerIdentity` as JSON. */
   CALLER: 1,
   FORGET_CALLER: 2,
   /** A call with one request. `tag` is the method, `number` the caller. */
   CALL: 3,
-  /** The same for a method with a stream of requests, which follow. */
+  /** Like `CALL`, for a method with a request stream. The requests follow. */
   OPEN: 4,
   REQUEST: 5,
   REQUESTS_END: 6,
   CANCEL: 7,
-  /** Answers `SYNC`: what came before it has left, or may wait. */
+  /** Acknowledges `SYNC`: earlier responses have been sent, or are queued within the limit. */
   SYNCED: 8,
-  /** A connection that the thread was given is closed. */
+  /** One of the worker's connections has closed. */
   CLOSED: 9,
-  /** A stream of bytes for the pages begins; the content is a `TunnelText` as JSON. */
+  /** Opens a tunnel to the HTTP endpoints. The payload is a `TunnelInfo` as JSON. */
   TUNNEL: 10,
-  /** A unary call took long: `tag` is its method, `number` the milliseconds, the content who. */
+  /**
+   * A slow unary call: `tag` is its method, `number` its duration in ms, the payload its client's
+   * address.
+   */
   SLOW: 11,
   /** The descriptor of connection `id` did not reach the thread. Sent instead of `CLOSED`. */
   LOST: 12,
 } as const
 
-/** From the member to a client thread. */
+/** Frames from the main thread to a worker thread. */
 export const TO_THREAD = {
   /** One response and the end of the call. */
   REPLY: 1,
-  /** One response for the calls whose slots stand behind it; `number` is its length. */
+  /** One response for several calls. `number` is its length, and the calls' slots follow it. */
   SEND: 2,
   END: 3,
-  /** `tag` is the status, the content its text. */
+  /** `tag` is the status, the payload its message. */
   FAIL: 4,
-  /** The member has sent much: it waits for `SYNCED`. */
+  /** Flow control for responses: asks the worker for `SYNCED`. */
   SYNC: 5,
-  /** A response in pieces begins; `number` is its length. Then come `PIECE` and `END`. */
+  /** Starts a chunked response of `number` bytes. `CHUNK` frames and `END` follow. */
   PIECES: 6,
   PIECE: 7,
-  /** Socket `id` is on the socket line. `tag` is its protocol, the content its first bytes. */
+  /** Socket `id` is on the socket line. `tag` is its protocol, the payload its first bytes. */
   CONNECTION: 8,
 } as const
 
-/** Both ways, within a tunnel. */
+/** Tunnel frames, in both directions. */
 export const TUNNEL = {
   DATA: 20,
-  /** No more data comes this way. */
+  /** No more data follows in this direction. */
   END: 21,
-  /** The connection is gone. */
+  /** The sender's end is destroyed. */
   CLOSE: 22,
   /** `number` more bytes were read. */
   CREDIT: 23,
 } as const
 
-/** `flags` of `CALL` and `OPEN`: the content begins with the deadline, eight bytes. */
+/** `flags` of `CALL` and `OPEN`: the payload begins with the deadline, eight bytes. */
 export const HAS_DEADLINE = 1
 
 /** `tag` of `CONNECTION`. */
 export const PROTOCOL = { HTTP2: 0, TLS: 1 } as const
 
-/** Who makes calls, as a thread reports it. */
+/** A caller, as a worker thread reports it. */
 export interface CallerText {
   /** Request metadata, flat: name, value... */
   readonly fields: readonly string[]
@@ -72,6 +75,6 @@ export interface CallerText {
   readonly commonName: string | undefined
 }
 
-/** Where a deadline is counted from: a clock that all threads of the process share, ms. */
+/** The offset from this thread's `performance.now()` to a clock that all threads share. */
 export const sharedClockOffsetMs = (): number =>
   Number(process.hrtime.bigint()) / 1e6 - performance.now()

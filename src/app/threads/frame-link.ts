@@ -3,20 +3,20 @@ import { Writer } from '../../wire/writer.js'
 import type { RingReader, RingWriter } from './byte-ring.js'
 
 /**
- * Before each frame: length of what follows (4 bytes), kind, tag, two bytes for flags, id (4) and
- * number (4), the lowest byte first.
+ * The frame header, little-endian: payload length (4 bytes), kind (1), tag (1), flags (2), id (4)
+ * and number (4).
  */
 export const FRAME_HEAD_BYTES = 16
-/** Collected output of this size leaves before the turn ends. */
+/** This much buffered output is flushed immediately. */
 const FLUSH_BYTES = 65_536
-/** Bytes that one look into the ring takes, and one turn of the event loop. */
-const TAKEN_BYTES_MAX = 65_536
-const TURN_BYTES_MAX = 262_144
+/** Bytes read from the ring at once, and per event-loop iteration. */
+const READ_BYTES_MAX = 65_536
+const QUANTUM_BYTES = 262_144
 
-/** What a frame says before its content. One object for all frames: copy what is kept. */
+/** A frame header. The object is reused for all frames, so copy any value that you keep. */
 export interface FrameHead {
   readonly kind: number
-  /** A small number, by kind: a method, a status. */
+  /** A method index or a status, depending on the kind. */
   readonly tag: number
   readonly flags: number
   /** Of a call, a connection or a tunnel. */
@@ -24,8 +24,13 @@ export interface FrameHead {
   readonly number: number
 }
 
-/** Gets each frame as it came; the bytes are the receiver's, and do not change. */
-export type FrameReceiver = (head: FrameHead, bytes: Uint8Array, start: number, end: number) => void
+/** Receives each frame in order. It may keep `bytes`, which are never overwritten. */
+export type FrameReceiver = (
+  header: FrameHead,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+) => void
 
 /** Wakes the thread at the other end, and is woken by it. */
 export interface Bell {
@@ -40,49 +45,49 @@ export interface FrameLinkOptions {
   readonly onFrame: FrameReceiver
 }
 
-const returned = Promise.resolve()
+const resolved = Promise.resolve()
 
 /**
- * Frames between two threads, in both directions and in order. What is written in one turn of the
- * event loop leaves together, and wakes the other side once, if it sleeps. What the ring has no
- * room for waits here; `waitingBytes` is for those who can hold back.
+ * An ordered, bidirectional frame channel between two threads. Frames written in one event-loop
+ * iteration are flushed together, and wake the other side at most once. Frames that do not fit the
+ * ring are queued without a limit, so writers should check `waitingBytes`.
  */
 export class FrameLink {
   readonly #incoming: RingReader
   readonly #outgoing: RingWriter
-  readonly #bell: Bell
+  readonly #wakeup: Bell
   readonly #onFrame: FrameReceiver
   readonly #writer = new Writer(2 * FLUSH_BYTES)
-  readonly #head = { kind: 0, tag: 0, flags: 0, id: 0, number: 0 }
+  readonly #header = { kind: 0, tag: 0, flags: 0, id: 0, number: 0 }
   #waiting: Uint8Array[] = []
   #waitingBytes = 0
-  /** Where the frame begins that is being written. */
+  /** Offset of the frame that is being written; -1 if there is none. */
   #start = -1
-  /** The content that several calls get, while its frame is open. */
+  /** The payload of `sendShared`, while its frame is open. */
   #shared: readonly Uint8Array[] | undefined
   #sharedBytes = 0
   #sharedStart = 0
   #isScheduled = false
   #isClosed = false
   #drainListener: (() => void) | undefined
-  /** A frame of which not all has come. */
+  /** A partially received frame. */
   #partial: Uint8Array | undefined
   #partialBytes = 0
-  readonly #endTurn = (): void => {
+  readonly #flushScheduled = (): void => {
     this.#isScheduled = false
     this.flush()
   }
-  readonly #goOn = (): void => this.#onRing()
+  readonly #resume = (): void => this.#onWakeup()
 
   constructor({ incoming, outgoing, bell, onFrame }: FrameLinkOptions) {
     this.#incoming = incoming
     this.#outgoing = outgoing
-    this.#bell = bell
+    this.#wakeup = bell
     this.#onFrame = onFrame
-    bell.onRing(() => this.#onRing())
+    bell.onRing(() => this.#onWakeup())
   }
 
-  /** Bytes that found no room in the ring. */
+  /** Bytes queued because the ring is full. */
   get waitingBytes(): number {
     return this.#waitingBytes
   }
@@ -92,9 +97,9 @@ export class FrameLink {
     this.#drainListener = listener
   }
 
-  /** Looks for frames now and from now on. */
+  /** Starts receiving frames. */
   start(): void {
-    this.#onRing()
+    this.#onWakeup()
   }
 
   /** Nothing is sent or received any more. */
@@ -105,13 +110,13 @@ export class FrameLink {
     this.#partial = undefined
   }
 
-  /** Begins a frame; its content goes into the writer, and then `end` or `abort` follows. */
+  /** Begins a frame. Write its payload to the writer, and then call `end` or `abort`. */
   begin(kind: number, tag: number, id: number, number = 0, flags = 0): Writer {
     invariant(this.#start < 0, 'one frame is written at a time')
     if (this.#shared !== undefined) this.#endShared()
     if (!this.#isScheduled) {
       this.#isScheduled = true
-      void returned.then(this.#endTurn)
+      void resolved.then(this.#flushScheduled)
     }
     const writer = this.#writer
     if (writer.position + FRAME_HEAD_BYTES > writer.buffer.length) writer.reserve(FRAME_HEAD_BYTES)
@@ -121,8 +126,8 @@ export class FrameLink {
     buffer[start + 5] = tag
     buffer[start + 6] = flags
     buffer[start + 7] = 0
-    writeNumber(buffer, start + 8, id)
-    writeNumber(buffer, start + 12, number)
+    writeUint32(buffer, start + 8, id)
+    writeUint32(buffer, start + 12, number)
     writer.position = start + FRAME_HEAD_BYTES
     return writer
   }
@@ -130,27 +135,28 @@ export class FrameLink {
   end(): void {
     const writer = this.#writer
     const start = this.#start
-    writeNumber(writer.buffer, start, writer.position - start - FRAME_HEAD_BYTES)
+    writeUint32(writer.buffer, start, writer.position - start - FRAME_HEAD_BYTES)
     this.#start = -1
     if (writer.position >= FLUSH_BYTES) this.flush()
   }
 
-  /** Takes back what was written since `begin`. */
+  /** Discards what was written since `begin`. */
   abort(): void {
     this.#writer.position = this.#start
     this.#start = -1
   }
 
-  /** A frame without content, or with this one. */
-  send(kind: number, id: number, content?: Uint8Array, number = 0, tag = 0): void {
+  /** Sends a whole frame, with an optional payload. */
+  send(kind: number, id: number, payload?: Uint8Array, number = 0, tag = 0): void {
     const writer = this.begin(kind, tag, id, number)
-    if (content !== undefined) writer.raw(content)
+    if (payload !== undefined) writer.raw(payload)
     this.end()
   }
 
   /**
-   * The same content for many calls: who gives the very parts that the last one gave adds only its
-   * id. The frame has the content, `number` bytes of it, and the ids behind it. Returns its bytes.
+   * Sends one payload to many calls. If `parts` is the same array as in the previous call, only the
+   * id is appended to that frame. The frame has `number` bytes of payload, followed by the ids.
+   * Returns the payload's length.
    */
   sendShared(kind: number, id: number, parts: readonly Uint8Array[]): number {
     const writer = this.#writer
@@ -158,14 +164,14 @@ export class FrameLink {
       this.begin(kind, 0, 0)
       const from = writer.position
       for (const part of parts) writer.raw(part)
-      writeNumber(writer.buffer, this.#start + 12, writer.position - from)
+      writeUint32(writer.buffer, this.#start + 12, writer.position - from)
       this.#shared = parts
       this.#sharedBytes = writer.position - from
       this.#sharedStart = this.#start
       this.#start = -1
     }
     if (writer.position + 4 > writer.buffer.length) writer.reserve(4)
-    writeNumber(writer.buffer, writer.position, id)
+    writeUint32(writer.buffer, writer.position, id)
     writer.position += 4
     return this.#sharedBytes
   }
@@ -175,7 +181,7 @@ export class FrameLink {
     this.end()
   }
 
-  /** Gives everything written to the other side now. */
+  /** Passes all buffered frames to the other side now. */
   flush(): void {
     if (this.#shared !== undefined) this.#endShared()
     const writer = this.#writer
@@ -188,14 +194,14 @@ export class FrameLink {
     if (this.#waiting.length === 0) sent = this.#outgoing.write(buffer, 0, position)
     if (sent === position) writer.reset()
     else {
-      // The buffer stays with what waits.
+      // The queue takes ownership of the buffer.
       this.#waiting.push(buffer.subarray(sent, position))
       this.#waitingBytes += position - sent
       writer.buffer = new Uint8Array(2 * FLUSH_BYTES)
       writer.position = 0
       this.#sendWaiting()
     }
-    if (this.#outgoing.takeSleeper()) this.#bell.ring()
+    if (this.#outgoing.takeSleeper()) this.#wakeup.ring()
   }
 
   #sendWaiting(): void {
@@ -215,25 +221,25 @@ export class FrameLink {
     if (at > 0) this.#waiting = this.#waiting.slice(at)
   }
 
-  #onRing(): void {
+  #onWakeup(): void {
     if (this.#waiting.length > 0) {
       this.#sendWaiting()
-      if (this.#outgoing.takeSleeper()) this.#bell.ring()
+      if (this.#outgoing.takeSleeper()) this.#wakeup.ring()
     }
     if (this.#waiting.length === 0) this.#drainListener?.()
-    let turnBytes = 0
+    let receivedBytes = 0
     while (!this.#isClosed) {
-      const bytes = this.#incoming.take(TAKEN_BYTES_MAX)
+      const bytes = this.#incoming.take(READ_BYTES_MAX)
       if (bytes === undefined) {
         if (this.#incoming.sleep()) return
         continue
       }
-      if (this.#incoming.takeWaiter()) this.#bell.ring()
+      if (this.#incoming.takeWaiter()) this.#wakeup.ring()
       this.#receive(bytes)
-      turnBytes += bytes.length
-      if (turnBytes < TURN_BYTES_MAX) continue
-      // Others have their turn, too.
-      setImmediate(this.#goOn)
+      receivedBytes += bytes.length
+      if (receivedBytes < QUANTUM_BYTES) continue
+      // Yield to the event loop.
+      setImmediate(this.#resume)
       return
     }
   }
@@ -241,20 +247,20 @@ export class FrameLink {
   #receive(bytes: Uint8Array): void {
     let at = 0
     if (this.#partial !== undefined) {
-      at = this.#complete(bytes)
+      at = this.#continuePartial(bytes)
       if (at < 0) return
     }
     while (at + FRAME_HEAD_BYTES <= bytes.length) {
       const end = at + FRAME_HEAD_BYTES + readNumber(bytes, at)
       if (end > bytes.length) break
-      this.#give(bytes, at, end)
+      this.#deliver(bytes, at, end)
       at = end
     }
-    if (at < bytes.length) this.#keep(bytes.subarray(at))
+    if (at < bytes.length) this.#storePartial(bytes.subarray(at))
   }
 
-  /** Keeps the beginning of a frame, with room for all of it once its length is known. */
-  #keep(rest: Uint8Array): void {
+  /** Stores the start of a frame, in a buffer for the whole frame once its length is known. */
+  #storePartial(rest: Uint8Array): void {
     const isKnown = rest.length >= FRAME_HEAD_BYTES
     const length = FRAME_HEAD_BYTES + (isKnown ? readNumber(rest, 0) : 0)
     this.#partial = new Uint8Array(length)
@@ -262,8 +268,11 @@ export class FrameLink {
     this.#partialBytes = rest.length
   }
 
-  /** Adds to the frame that was kept. Returns where the next one begins; -1 = all was needed. */
-  #complete(bytes: Uint8Array): number {
+  /**
+   * Continues the partial frame. Returns the offset of the next frame, or -1 if it is still
+   * incomplete.
+   */
+  #continuePartial(bytes: Uint8Array): number {
     let at = 0
     for (;;) {
       const partial = this.#partial as Uint8Array
@@ -274,27 +283,27 @@ export class FrameLink {
       if (this.#partialBytes < partial.length) return -1
       const length = FRAME_HEAD_BYTES + readNumber(partial, 0)
       if (length > partial.length) {
-        this.#keep(partial)
+        this.#storePartial(partial)
         continue
       }
       this.#partial = undefined
-      this.#give(partial, 0, length)
+      this.#deliver(partial, 0, length)
       return at
     }
   }
 
-  #give(bytes: Uint8Array, at: number, end: number): void {
-    const head = this.#head
-    head.kind = bytes[at + 4] as number
-    head.tag = bytes[at + 5] as number
-    head.flags = bytes[at + 6] as number
-    head.id = readNumber(bytes, at + 8)
-    head.number = readNumber(bytes, at + 12)
-    this.#onFrame(head, bytes, at + FRAME_HEAD_BYTES, end)
+  #deliver(bytes: Uint8Array, at: number, end: number): void {
+    const header = this.#header
+    header.kind = bytes[at + 4] as number
+    header.tag = bytes[at + 5] as number
+    header.flags = bytes[at + 6] as number
+    header.id = readNumber(bytes, at + 8)
+    header.number = readNumber(bytes, at + 12)
+    this.#onFrame(header, bytes, at + FRAME_HEAD_BYTES, end)
   }
 }
 
-/** Four bytes, the lowest first. */
+/** Reads an unsigned 32-bit little-endian number. */
 export function readNumber(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) |
@@ -305,7 +314,7 @@ export function readNumber(bytes: Uint8Array, at: number): number {
   )
 }
 
-function writeNumber(bytes: Uint8Array, at: number, value: number): void {
+function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value
   bytes[at + 1] = value >>> 8
   bytes[at + 2] = value >>> 16

@@ -2,59 +2,59 @@ import type { PiecedResponse, RpcFailure } from '../../ports/rpc.js'
 
 type Next = (parts: readonly Uint8Array[] | RpcFailure) => void
 
-/** A response that comes from the member in pieces, as its client takes them. */
+/** A chunked response that a worker thread receives from the main thread. */
 export class RelayedPieces implements PiecedResponse {
   readonly length: number
   readonly #onClose: () => void
-  #pieces: Uint8Array[] = []
-  /** Behind the pieces; undefined = they go on. */
+  #chunks: Uint8Array[] = []
+  /** The result after the last chunk: no parts, or a failure. Undefined while more may follow. */
   #ending: readonly Uint8Array[] | RpcFailure | undefined
   #next: Next | undefined
   #whenRead: (() => void) | undefined
 
-  /** `onClose` is called when nothing more is to come, unless the member ended it before. */
+  /** `onClose` runs if the response is closed before the main thread has ended it. */
   constructor(length: number, onClose: () => void) {
     this.length = length
     this.#onClose = onClose
   }
 
-  add(piece: Uint8Array): void {
-    this.#pieces.push(piece)
-    this.#give()
+  add(chunk: Uint8Array): void {
+    this.#chunks.push(chunk)
+    this.#deliver()
   }
 
-  /** The member has sent all, or cannot go on. */
+  /** The main thread has sent all chunks, or has failed. */
   end(failure: RpcFailure | undefined): void {
     this.#ending = failure ?? []
-    this.#give()
+    this.#deliver()
   }
 
-  /** Calls back once all pieces so far were taken. */
+  /** Calls `listener` once all chunks received so far have been read. */
   whenRead(listener: () => void): void {
-    if (this.#pieces.length === 0) listener()
+    if (this.#chunks.length === 0) listener()
     else this.#whenRead = listener
   }
 
   next(done: Next): void {
     this.#next = done
-    // Not from inside.
-    process.nextTick(() => this.#give())
+    // `done` must not be called synchronously.
+    process.nextTick(() => this.#deliver())
   }
 
   close(): void {
     if (this.#ending === undefined) this.#onClose()
     this.#ending ??= []
-    this.#pieces = []
+    this.#chunks = []
   }
 
-  #give(): void {
+  #deliver(): void {
     const next = this.#next
     if (next === undefined) return
-    const pieces = this.#pieces
-    if (pieces.length > 0) {
+    const chunks = this.#chunks
+    if (chunks.length > 0) {
       this.#next = undefined
-      this.#pieces = []
-      next(pieces)
+      this.#chunks = []
+      next(chunks)
       const listener = this.#whenRead
       this.#whenRead = undefined
       listener?.()

@@ -1,18 +1,18 @@
 import type { CallerPlace, GrpcStatus, RpcMethod, RpcObserver } from '../../ports/rpc.js'
 
-/** Places of the figures of one method; behind them come those of its durations. */
+/** Offsets of the counters of one method. Its duration histogram comes last. */
 const STARTED = 0
 const RECEIVED = 1
 const SENT = 2
 const HANDLED = 3
 const STATUSES = 17
 const DURATIONS = HANDLED + STATUSES
-/** Before those of the methods: bytes of all messages. */
+/** Offsets of the byte totals, which precede the counters of the methods. */
 const BYTES_RECEIVED = 0
 const BYTES_SENT = 1
 const TOTALS = 2
 
-/** Figures of one method that are new since they were last taken. */
+/** The increase of one method's counters since the last `take`. */
 export interface MethodFigures {
   readonly path: string
   readonly started: number
@@ -20,37 +20,38 @@ export interface MethodFigures {
   readonly sent: number
   /** By status. */
   readonly handled: readonly number[]
-  /** By bucket; none where durations are not counted. */
+  /** By bucket; empty if durations are not recorded. */
   readonly durations: readonly number[]
   readonly durationSeconds: number
 }
 
 export interface SharedCountsOptions {
-  /** Of the methods, in an order that all threads know. */
+  /** The method paths, in the same order on all threads. */
   readonly paths: readonly string[]
-  /** Upper bounds of the buckets for durations, seconds; none = durations are not counted. */
+  /** Upper bounds of the duration buckets, in seconds. If empty, durations are not recorded. */
   readonly buckets: readonly number[]
   readonly memory: SharedArrayBuffer
 }
 
-const methodPlaces = (buckets: readonly number[]): number =>
+const countersPerMethod = (buckets: readonly number[]): number =>
   DURATIONS + (buckets.length === 0 ? 0 : buckets.length + 2)
 
 export const countsMemory = (
   paths: readonly string[],
   buckets: readonly number[],
-): SharedArrayBuffer => new SharedArrayBuffer(8 * (TOTALS + paths.length * methodPlaces(buckets)))
+): SharedArrayBuffer =>
+  new SharedArrayBuffer(8 * (TOTALS + paths.length * countersPerMethod(buckets)))
 
 /**
- * Counts calls in memory that the main thread reads. One thread writes; what the other sees may be
- * an instant old.
+ * Call metrics in shared memory. One worker thread writes them, and the main thread reads values
+ * that may be slightly stale.
  */
 export class SharedCounts implements RpcObserver {
   readonly #options: SharedCountsOptions
-  readonly #figures: Float64Array
-  readonly #places = new Map<string, number>()
+  readonly #counters: Float64Array
+  readonly #offsets = new Map<string, number>()
   readonly #onHandled: (method: RpcMethod, tookMs: number, call: CallerPlace) => void
-  /** What `take` gave already. */
+  /** The counter values at the last `take`. */
   #taken: Float64Array | undefined
 
   constructor(
@@ -59,70 +60,70 @@ export class SharedCounts implements RpcObserver {
   ) {
     this.#options = options
     this.#onHandled = onHandled
-    this.#figures = new Float64Array(options.memory)
-    const length = methodPlaces(options.buckets)
+    this.#counters = new Float64Array(options.memory)
+    const length = countersPerMethod(options.buckets)
     options.paths.forEach((path, at) => {
-      this.#places.set(path, TOTALS + at * length)
+      this.#offsets.set(path, TOTALS + at * length)
     })
   }
 
   started(method: RpcMethod): void {
-    this.#add(this.#placeOf(method) + STARTED, 1)
+    this.#add(this.#offsetOf(method) + STARTED, 1)
   }
 
   received(method: RpcMethod, bytes: number): void {
     this.#add(BYTES_RECEIVED, bytes)
-    this.#add(this.#placeOf(method) + RECEIVED, 1)
+    this.#add(this.#offsetOf(method) + RECEIVED, 1)
   }
 
   sent(method: RpcMethod, bytes: number): void {
     this.#add(BYTES_SENT, bytes)
-    this.#add(this.#placeOf(method) + SENT, 1)
+    this.#add(this.#offsetOf(method) + SENT, 1)
   }
 
   handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallerPlace): void {
-    const place = this.#placeOf(method)
-    this.#add(place + HANDLED + status, 1)
+    const offset = this.#offsetOf(method)
+    this.#add(offset + HANDLED + status, 1)
     this.#onHandled(method, tookMs, call)
     const { buckets } = this.#options
     if (buckets.length === 0) return
     const seconds = tookMs / 1000
     let at = 0
     while (at < buckets.length && seconds > (buckets[at] ?? 0)) at++
-    this.#add(place + DURATIONS + at, 1)
-    this.#add(place + DURATIONS + buckets.length + 1, seconds)
+    this.#add(offset + DURATIONS + at, 1)
+    this.#add(offset + DURATIONS + buckets.length + 1, seconds)
   }
 
-  /** What was counted since the last call, for the reading thread. */
+  /** Returns the increase of all counters since the last call. For the main thread. */
   take(): {
     readonly methods: readonly MethodFigures[]
     readonly bytesReceived: number
     readonly bytesSent: number
   } {
-    const now = this.#figures.slice()
+    const now = this.#counters.slice()
     const before = this.#taken ?? new Float64Array(now.length)
     this.#taken = now
-    const change = now.map((figure, at) => figure - (before[at] ?? 0))
-    const figure = (at: number): number => change[at] ?? 0
+    const change = now.map((value, at) => value - (before[at] ?? 0))
+    const delta = (at: number): number => change[at] ?? 0
     const { buckets } = this.#options
     const bucketCount = buckets.length === 0 ? 0 : buckets.length + 1
-    const methods = [...this.#places].map(([path, place]) => ({
+    const methods = [...this.#offsets].map(([path, offset]) => ({
       path,
-      started: figure(place + STARTED),
-      received: figure(place + RECEIVED),
-      sent: figure(place + SENT),
-      handled: [...change.subarray(place + HANDLED, place + HANDLED + STATUSES)],
-      durations: [...change.subarray(place + DURATIONS, place + DURATIONS + bucketCount)],
-      durationSeconds: bucketCount === 0 ? 0 : figure(place + DURATIONS + bucketCount),
+      started: delta(offset + STARTED),
+      received: delta(offset + RECEIVED),
+      sent: delta(offset + SENT),
+      handled: [...change.subarray(offset + HANDLED, offset + HANDLED + STATUSES)],
+      durations: [...change.subarray(offset + DURATIONS, offset + DURATIONS + bucketCount)],
+      durationSeconds: bucketCount === 0 ? 0 : delta(offset + DURATIONS + bucketCount),
     }))
-    return { methods, bytesReceived: figure(BYTES_RECEIVED), bytesSent: figure(BYTES_SENT) }
+    return { methods, bytesReceived: delta(BYTES_RECEIVED), bytesSent: delta(BYTES_SENT) }
   }
 
-  #placeOf(method: RpcMethod): number {
-    return this.#places.get(method.path) ?? 0
+  #offsetOf(method: RpcMethod): number {
+    return this.#offsets.get(method.path) ?? 0
   }
 
-  #add(place: number, amount: number): void {
-    this.#figures[place] = (this.#figures[place] as number) + amount
+  #add(offset: number, amount: number): void {
+    this.#counters[offset] = (this.#counters[offset] as number) + amount
   }
 }

@@ -1,21 +1,27 @@
-/** Below it the threads would take from the member what they spare it. */
-const PROCESSORS_MIN = 4
+/**
+ * With fewer CPU cores, worker threads would take as much CPU from the main thread as they save it.
+ */
+const CPU_CORES_MIN = 4
 const AUTOMATIC_MAX = 8
-/** For each thread. With less a member saves memory in ways that do not reach other threads. */
-const MEMORY_BYTES_EACH = 1024 ** 3
-/** For each thread, so that threads take a negligible share of the clients' descriptors. */
-const FILES_EACH = 1024
+/**
+ * Memory per thread. With less, a member saves memory in ways that do not apply to worker threads.
+ */
+const MEMORY_BYTES_PER_THREAD = 1024 ** 3
+/**
+ * Open-file limit per thread, so that threads take a negligible share of the clients' descriptors.
+ */
+const FILES_PER_THREAD = 1024
 /**
  * Descriptors of one client thread, without its connections. Seven stay open: five for its event
  * loop and two for the socket line. The others cover its start and reading certificate files.
  */
 export const THREAD_DESCRIPTORS = 10
 
-/** What a process may use. */
+/** The resources available to the process. */
 export interface Allowance {
   readonly processors: number
   readonly memoryBytes: number
-  /** Open files; undefined = not known. */
+  /** The open-file limit; undefined if unknown. */
   readonly files: number | undefined
 }
 
@@ -23,10 +29,10 @@ export interface Allowance {
 export const threadCountWithin = (connectionsMax: number): number =>
   Math.floor(connectionsMax / 2 / THREAD_DESCRIPTORS)
 
-/** How many client threads a member starts at most, unless `--client-threads` has a number. */
+/** The maximum number of worker threads, unless `--client-threads` sets a number. */
 export function automaticThreadCount({ processors, memoryBytes, files }: Allowance): number {
-  if (processors < PROCESSORS_MIN) return 0
-  const byFiles = files === undefined ? AUTOMATIC_MAX : files / FILES_EACH
-  const byMemory = memoryBytes / MEMORY_BYTES_EACH
+  if (processors < CPU_CORES_MIN) return 0
+  const byFiles = files === undefined ? AUTOMATIC_MAX : files / FILES_PER_THREAD
+  const byMemory = memoryBytes / MEMORY_BYTES_PER_THREAD
   return Math.floor(Math.min(AUTOMATIC_MAX, processors / 2, byMemory, byFiles))
 }

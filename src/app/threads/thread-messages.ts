@@ -9,34 +9,34 @@ import type { RelayedMethod } from './call-relay.js'
 import type { Bell } from './frame-link.js'
 import type { SharedCountsOptions } from './shared-counts.js'
 
-/** What a client thread is started with. */
+/** The `workerData` of a worker thread: its channels to the main thread. */
 export interface ThreadPlaces {
-  /** Rings of frames, to the member and from it. */
+  /** The frame rings, to and from the main thread. */
   readonly toMember: SharedArrayBuffer
   readonly toThread: SharedArrayBuffer
   readonly bell: MessagePort
   readonly sockets: SocketLineAddress
 }
 
-/** What it serves; said once, when the member is there. */
+/** What a worker thread serves. Sent once, when the member is available. */
 export interface ThreadSettings {
   readonly methods: readonly RelayedMethod[]
   readonly receiveBytesMax: number
   readonly http2Limits: Partial<Http2Limits>
   /** undefined = no TLS. */
   readonly tls: Omit<TlsOptions, 'log'> | undefined
-  /** Whether connections over TLS may ask for pages, too. */
+  /** Whether TLS connections may also use the HTTP endpoints. */
   readonly hasPages: boolean
   readonly counts: SharedCountsOptions
-  /** Longer unary calls are reported. */
+  /** Unary calls that take longer are reported. */
   readonly slowMs: number
 }
 
 export type ToThread =
   | { readonly kind: 'serve'; readonly settings: ThreadSettings }
-  /** Clients are to make new calls elsewhere. */
+  /** Tell clients to make new calls elsewhere. */
   | { readonly kind: 'refuse-new' }
-  /** Calls under way may finish within this time; `drained` answers. */
+  /** Wait at most `graceMs` for calls in flight, and then respond with `drained`. */
   | { readonly kind: 'drain'; readonly graceMs: number; readonly writingMs: number }
 
 export type FromThread =
@@ -51,7 +51,7 @@ export type FromThread =
   | { readonly kind: 'rejected'; readonly caller: RejectedCaller }
   | { readonly kind: 'limit'; readonly end: LimitEnd }
 
-/** A bell between two threads. */
+/** A Wakeup that uses a MessagePort. */
 export function portBell(port: MessagePort): Bell {
   return {
     ring: () => port.postMessage(null),

@@ -21,8 +21,8 @@ import type { FromThread, ThreadSettings } from './thread-messages.js'
 import { Tunnels } from './tunnels.js'
 
 /**
- * What a client thread does: TLS, HTTP/2 and gRPC for the connections that it is given. Whole
- * requests go to the member by the link, and so do connections that ask for pages.
+ * The server of a worker thread: TLS, HTTP/2 and gRPC for the connections that it receives. It
+ * relays complete requests to the main thread, and tunnels plain HTTP to it.
  */
 export class ThreadServer {
   readonly #settings: ThreadSettings
@@ -47,8 +47,8 @@ export class ThreadServer {
       methods: this.#relay.methods,
       observer: new SharedCounts(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
         if (kind !== 'unary' || tookMs <= slowMs) return
-        const who = Buffer.from(remoteAddress)
-        link.send(TO_MEMBER.SLOW, 0, who, Math.round(tookMs), counts.paths.indexOf(path))
+        const address = Buffer.from(remoteAddress)
+        link.send(TO_MEMBER.SLOW, 0, address, Math.round(tookMs), counts.paths.indexOf(path))
       }),
       limits: { receiveBytesMax },
       http2Limits,
@@ -59,12 +59,12 @@ export class ThreadServer {
       settings.tls && this.#createTls(new TlsIdentity({ ...settings.tls, log: this.#log }))
   }
 
-  onFrame(head: FrameHead, bytes: Uint8Array, start: number, end: number): void {
-    if (this.#relay.onFrame(head, bytes, start, end)) return
-    if (head.kind === TO_THREAD.CONNECTION) {
-      const { id, tag: protocol } = head
+  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): void {
+    if (this.#relay.onFrame(header, bytes, start, end)) return
+    if (header.kind === TO_THREAD.CONNECTION) {
+      const { id, tag: protocol } = header
       this.#handoffs.onMetadata({ id, protocol, head: bytes.subarray(start, end) })
-    } else this.#tunnels.onFrame(head, bytes, start, end)
+    } else this.#tunnels.onFrame(header, bytes, start, end)
   }
 
   /** `socket` is undefined if the descriptor of this connection was lost. */
@@ -76,7 +76,9 @@ export class ThreadServer {
     this.#grpc.refuseNew()
   }
 
-  /** Resolves when calls have finished, and what was written has left, or the time is over. */
+  /**
+   * Resolves when all calls have finished and all output is written, or the timeouts have expired.
+   */
   async drain(graceMs: number, writingMs: number): Promise<void> {
     await this.#grpc.drain(graceMs)
     await finishWriting(this.#open, writingMs)
@@ -105,20 +107,21 @@ export class ThreadServer {
     socket.resume()
   }
 
-  #serveGrpc(socket: Socket, head: Uint8Array): void {
+  #serveGrpc(socket: Socket, initialBytes: Uint8Array): void {
     const isEncrypted = (socket as SocketOrigin).encrypted === true
     const exchanges =
       isEncrypted && this.#settings.hasPages
         ? new HttpExchanges({ origin: socket, serve: (duplex) => this.#tunnel(duplex, true) })
         : undefined
-    this.#grpc.handleConnection(socket, head, exchanges?.begin)
-    // Behind the reports that its calls are cancelled.
+    this.#grpc.handleConnection(socket, initialBytes, exchanges?.begin)
+    // Registered last, so that the connection's calls are reported as cancelled first.
     socket.once('close', () => this.#relay.forget(socket))
   }
 
   #createTls(identity: TlsIdentity): Server {
     const http1 = (socket: Socket): void => this.#tunnel(socket, false)
-    const http2 = (socket: Socket, head: Uint8Array): void => this.#serveGrpc(socket, head)
+    const http2 = (socket: Socket, initialBytes: Uint8Array): void =>
+      this.#serveGrpc(socket, initialBytes)
     const targets: ConnectionTargets = this.#settings.hasPages ? { http1, http2 } : { http2 }
     return createSecureServer({
       identity,

@@ -3,14 +3,14 @@ import type { SocketOrigin } from '../../net/http2/memory-socket.js'
 import { TUNNEL } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
 
-/** Bytes that may be on their way to the other end, or unread there. */
+/** Flow-control window: bytes that may be in transit to the other end, or unread there. */
 export const TUNNEL_WINDOW_BYTES = 65_536
 
-/** What the member learns about the client at the other end of a tunnel. */
+/** Describes the client of a tunnel to the main thread. */
 export interface TunnelText extends SocketOrigin {
-  /** The common names of a verified certificate and of those above it, the client's first. */
+  /** The common names of the verified certificate chain, the client's first. */
   readonly certificateNames: readonly string[]
-  /** One request of a connection that speaks HTTP/2, for Node's HTTP server. */
+  /** The tunnel carries one HTTP/2 request, converted for Node's HTTP server. */
   readonly isExchange: boolean
 }
 
@@ -18,15 +18,17 @@ export interface TunnelEndOptions {
   readonly link: FrameLink
   readonly id: number
   readonly text: TunnelText
-  /** Whether the client is at this end. The other one is destroyed as soon as it has left. */
+  /**
+   * Whether this is the client's end. If it is destroyed, the other end is destroyed immediately.
+   */
   readonly isClient: boolean
   /** Both ends are destroyed. */
   readonly onGone: () => void
 }
 
 /**
- * One end of a stream of bytes between a client thread, which has the connection, and the main
- * thread, which has the pages. It is used as a socket.
+ * One end of a byte stream between a worker thread, which owns the connection, and the main thread,
+ * which serves the HTTP endpoints. It is used like a socket.
  */
 export class TunnelEnd extends Duplex {
   readonly remoteAddress: string | undefined
@@ -35,8 +37,8 @@ export class TunnelEnd extends Duplex {
   readonly certificateNames: readonly string[]
   readonly #options: TunnelEndOptions
   #windowBytes = TUNNEL_WINDOW_BYTES
-  /** Continues a write that the window holds up. */
-  #held: (() => void) | undefined
+  /** The callback of a write that is blocked by the window. */
+  #blockedWrite: (() => void) | undefined
   /** Bytes that were received and not credited yet. */
   #uncredited = 0
   #isPeerGone = false
@@ -51,7 +53,7 @@ export class TunnelEnd extends Duplex {
     this.certificateNames = certificateNames
   }
 
-  // What the other end reports.
+  // Events from the other end.
 
   onData(bytes: Uint8Array): void {
     this.#uncredited += bytes.length
@@ -65,13 +67,13 @@ export class TunnelEnd extends Duplex {
 
   onCredit(bytes: number): void {
     this.#windowBytes += bytes
-    const held = this.#held
-    if (held === undefined || this.#windowBytes <= 0) return
-    this.#held = undefined
-    held()
+    const blockedWrite = this.#blockedWrite
+    if (blockedWrite === undefined || this.#windowBytes <= 0) return
+    this.#blockedWrite = undefined
+    blockedWrite()
   }
 
-  /** The other end is destroyed. What it said before can still be read, where a client is. */
+  /** The other end is destroyed. The client's end can still read what it has received. */
   onPeerGone(): void {
     if (this.#isPeerGone) return
     this.#isPeerGone = true
@@ -87,7 +89,7 @@ export class TunnelEnd extends Duplex {
     if (!this.readableEnded) this.push(null)
   }
 
-  // What its user does.
+  // The Duplex implementation.
 
   override _read(): void {
     const { link, id } = this.#options
@@ -105,7 +107,7 @@ export class TunnelEnd extends Duplex {
     link.send(TUNNEL.DATA, id, chunk)
     this.#windowBytes -= chunk.length
     if (this.#windowBytes > 0) done()
-    else this.#held = done
+    else this.#blockedWrite = done
   }
 
   override _final(done: () => void): void {
@@ -117,20 +119,20 @@ export class TunnelEnd extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     const { link, id, onGone } = this.#options
     link.send(TUNNEL.CLOSE, id)
-    this.#held?.()
-    this.#held = undefined
+    this.#blockedWrite?.()
+    this.#blockedWrite = undefined
     done(error)
     if (this.#isPeerGone) onGone()
   }
 
-  /** Ends this side, and both once everything is written. */
+  /** Ends the writable side, and destroys the stream once everything is written. */
   destroySoon(): void {
     if (this.writable) this.end()
     if (this.writableFinished) this.destroy()
     else this.once('finish', () => this.destroy())
   }
 
-  /** Time limits are those of the connection that the client has. */
+  /** No-op: the client's connection enforces the timeouts. */
   readonly setTimeout = (): this => this
 
   setKeepAlive(): this {

@@ -5,24 +5,24 @@ import { TunnelEnd, type TunnelText } from './tunnel-end.js'
 
 const utf8 = new TextEncoder()
 
-/** The tunnels of one client thread, at either end. */
+/** The tunnels between one worker thread and the main thread. Each side has an instance. */
 export class Tunnels {
   readonly #link: FrameLink
   readonly #onTunnel: ((end: TunnelEnd, text: TunnelText) => void) | undefined
   readonly #ends: (TunnelEnd | undefined)[] = []
   readonly #free: number[] = []
 
-  /** `onTunnel` takes those that the other side opens. */
+  /** `onTunnel` receives the tunnels that the other side opens. */
   constructor(link: FrameLink, onTunnel?: (end: TunnelEnd, text: TunnelText) => void) {
     this.#link = link
     this.#onTunnel = onTunnel
   }
 
-  /** Joins a client's connection to a new tunnel. */
+  /** Pipes a client's connection through a new tunnel. */
   open(client: Duplex & { destroySoon?(): void }, text: TunnelText): void {
     const id = this.#free.pop() ?? this.#ends.length
     this.#link.send(TO_MEMBER.TUNNEL, id, utf8.encode(JSON.stringify(text)))
-    const end = this.#endOf(id, text, true)
+    const end = this.#createEnd(id, text, true)
     client.on('error', () => client.destroy())
     client.once('close', () => end.destroy())
     end.once('close', () => {
@@ -33,10 +33,10 @@ export class Tunnels {
     end.pipe(client)
   }
 
-  /** Takes a frame that is about tunnels; false = it is about something else. */
-  onFrame(head: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
-    const { id } = head
-    switch (head.kind) {
+  /** Handles a tunnel frame. Returns false for any other kind. */
+  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
+    const { id } = header
+    switch (header.kind) {
       case TUNNEL.DATA:
         this.#ends[id]?.onData(bytes.subarray(start, end))
         return true
@@ -47,13 +47,13 @@ export class Tunnels {
         this.#ends[id]?.onPeerGone()
         return true
       case TUNNEL.CREDIT:
-        this.#ends[id]?.onCredit(head.number)
+        this.#ends[id]?.onCredit(header.number)
         return true
       case TO_MEMBER.TUNNEL: {
         if (this.#onTunnel === undefined) return false
         const text = Buffer.from(bytes.subarray(start, end)).toString()
         const parsed = JSON.parse(text) as TunnelText
-        this.#onTunnel(this.#endOf(id, parsed, false), parsed)
+        this.#onTunnel(this.#createEnd(id, parsed, false), parsed)
         return true
       }
       default:
@@ -61,12 +61,12 @@ export class Tunnels {
     }
   }
 
-  /** The other thread is gone. */
+  /** The other thread has exited. */
   destroyAll(): void {
     for (const end of this.#ends.slice()) end?.onPeerGone()
   }
 
-  #endOf(id: number, text: TunnelText, isClient: boolean): TunnelEnd {
+  #createEnd(id: number, text: TunnelText, isClient: boolean): TunnelEnd {
     const onGone = (): void => {
       this.#ends[id] = undefined
       if (isClient) this.#free.push(id)

@@ -6,7 +6,9 @@ import { percentEncode } from './status.js'
 const CONTENT_TYPE = 'application/grpc'
 const writer = new Writer(256)
 
-/** A header block of these fields, flat: name, value... The table of the client is never used. */
+/**
+ * Encodes a flat list of names and values as a header block. Never uses the HPACK dynamic table.
+ */
 function block(...fields: readonly string[]): Uint8Array {
   writer.reset()
   for (let at = 0; at < fields.length; at += 2) {
@@ -15,9 +17,9 @@ function block(...fields: readonly string[]): Uint8Array {
   return writer.take()
 }
 
-/** Fields of every response that is not compressed. */
+/** Headers of an uncompressed response. */
 export const RESPONSE_HEADERS = block(':status', '200', 'content-type', CONTENT_TYPE)
-/** Fields of a response whose messages are compressed with gzip. */
+/** Headers of a response whose messages are compressed with gzip. */
 export const GZIP_RESPONSE_HEADERS = block(
   ':status',
   '200',
@@ -26,9 +28,9 @@ export const GZIP_RESPONSE_HEADERS = block(
   'grpc-encoding',
   'gzip',
 )
-/** What ends a call that went well. */
+/** Trailers of a successful call. */
 export const OK_TRAILERS = block('grpc-status', '0')
-/** Both in one: a call that went well and had no response. */
+/** The Trailers-Only response of a successful call without response messages. */
 export const OK_TRAILERS_ONLY = block(
   ':status',
   '200',
@@ -38,15 +40,18 @@ export const OK_TRAILERS_ONLY = block(
   '0',
 )
 
-/** A message is cut here, so that the whole block fits any client's limit of 8 KiB. */
+/**
+ * Status messages are truncated to this length, so that the block fits the common client limit of 8
+ * KiB.
+ */
 const MESSAGE_CHARS_MAX = 4096
-/** What a client counts for a failure beside its message (RFC 9113 6.5.2), rounded up. */
+/** Header list size of a failure without its message (RFC 9113 6.5.2), rounded up. */
 const FAILURE_LIST_BYTES = 200
 
-/** The client did not say how much it takes. */
-const ANY_LIST = 0xffff_ffff
+/** The client did not announce a header list limit. */
+const NO_LIST_LIMIT = 0xffff_ffff
 
-/** `listBytesMax` is what the client takes of a list of fields: the message is cut to fit. */
+/** Truncates the message to fit `listBytesMax`, the client's header list limit. */
 function failureFields(failure: RpcFailure, listBytesMax: number): string[] {
   const fields = ['grpc-status', String(failure.status)]
   const charsMax = Math.min(MESSAGE_CHARS_MAX, listBytesMax - FAILURE_LIST_BYTES)
@@ -58,14 +63,14 @@ function failureFields(failure: RpcFailure, listBytesMax: number): string[] {
 }
 
 /** Trailers of a call that failed after its headers were sent. */
-export function failureTrailers(failure: RpcFailure, listBytesMax = ANY_LIST): Uint8Array {
+export function failureTrailers(failure: RpcFailure, listBytesMax = NO_LIST_LIMIT): Uint8Array {
   return block(...failureFields(failure, listBytesMax))
 }
 
-/** The whole response of a call that failed before anything was sent. */
+/** The Trailers-Only response of a call that failed before anything was sent. */
 export function failureTrailersOnly(
   failure: RpcFailure,
-  listBytesMax = ANY_LIST,
+  listBytesMax = NO_LIST_LIMIT,
   httpStatus = 200,
 ): Uint8Array {
   return block(

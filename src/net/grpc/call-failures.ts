@@ -1,4 +1,4 @@
-/** What both transports answer when it is not the handler that fails a call; grpc-go's texts. */
+/** Failures that the server generates itself, without a handler. The messages are grpc-go's. */
 import { InvariantViolation } from '../../base/invariant.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import { STATUS } from './status.js'
@@ -44,10 +44,10 @@ export const unreadableRequest = (error: Error): RpcFailure => ({
   message: `grpc: error unmarshalling request: ${error.message}`,
 })
 
-/** Reports what a handler threw; the client hears only that something did. */
+/** Reports an exception of a handler. The client only gets a generic INTERNAL status. */
 export function failureOfHandler(error: unknown, onError: (error: unknown) => void): RpcFailure {
   if (error instanceof InvariantViolation) {
-    // Thrown where no catch block of ours or of the caller's can swallow it: the process ends.
+    // Rethrown outside of every catch block, so that the process exits.
     setImmediate(() => {
       throw error
     })

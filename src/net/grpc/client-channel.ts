@@ -1,7 +1,7 @@
-/** Where calls of the gRPC API leave: the network, or memory. Types only. */
+/** The client's view of a gRPC transport, over the network or in-process. Types only. */
 import type { Codec } from '../../wire/codec.js'
 
-/** A method as its caller names it: what it writes and what it reads. */
+/** A method as the client sees it: its path, request encoder and response decoder. */
 export interface CalledMethod<Request, Response> {
   /** `/package.Service/Method`. */
   readonly path: string
@@ -9,33 +9,33 @@ export interface CalledMethod<Request, Response> {
   readonly response: Pick<Codec<Response, never>, 'decode'>
 }
 
-/** A call with a stream of responses, and of requests if the method takes more than one. */
+/** A streaming call: a stream of responses, and of requests if the method accepts several. */
 export interface ClientStream<Request, Response> {
   /**
-   * Resolves once the other side has room for more, or the call is over. Who waits for that never
-   * has more under way than can be answered.
+   * Resolves once the server can accept more, or the call has finished. Await it to respect
+   * backpressure.
    */
   send(request: Request): Promise<void>
-  /** No more requests. */
+  /** Half-closes the call: no more requests. */
   end(): Promise<void>
-  /** Ends with the call, by an error when it failed. Leaving the loop cancels the call. */
+  /** Completes with the call, and throws if the call failed. Leaving the loop cancels the call. */
   readonly responses: AsyncGenerator<Response, void, void>
   cancel(): void
 }
 
-/** What a call says beside its request. */
+/** Per-call options. */
 export interface ClientCallOptions {
   /** Lower-case names. */
   readonly metadata?: Readonly<Record<string, string>>
-  /** Milliseconds after which the caller waits no more; for ever by default. */
+  /** Timeout of the call. Default: none. */
   readonly timeoutMs?: number
   /** Cancels the call. */
   readonly signal?: AbortSignal
-  /** Called each time the request of a unary call is about to leave, where that is known. */
+  /** Called before each attempt to send a unary request, if the channel can tell. */
   readonly onSent?: () => void
 }
 
-/** Carries calls. Failures have the `status` and `message` of an RpcFailure. */
+/** Makes gRPC calls. Errors have the `status` and `message` of an RpcFailure. */
 export interface ClientChannel {
   /** One request, one response. */
   unary<Request, Response>(

@@ -1,24 +1,25 @@
 import { invariant } from '../../base/invariant.js'
 
-/** How exact deadlines are. */
+/** Resolution of deadlines. */
 const TICK_MS = 20
-/** One turn of the wheel; later deadlines stay in their slot for several turns. A power of two. */
+/**
+ * Ticks per revolution, a power of two. Later deadlines stay in their slot for several revolutions.
+ */
 const SLOT_COUNT = 512
 
-/** Something with a deadline. The wheel alone touches the `wheel` fields. */
+/** An object with a deadline. Only the wheel may access the `wheel` fields. */
 export interface DeadlineEntry {
-  /** The tick at which it is due; -1 while it is in no wheel. */
+  /** The tick at which the entry is due; -1 while it is not in a wheel. */
   wheelTick: number
   wheelNext: DeadlineEntry | undefined
   wheelPrevious: DeadlineEntry | undefined
-  /** Its deadline has passed. It is in the wheel no more. */
+  /** The deadline has passed, and the entry has been removed from the wheel. */
   onDeadline(): void
 }
 
 /**
- * Deadlines of many calls on one timer, which runs only while there are any. Adding and removing
- * take the same time however many there are. A deadline is never called early, and at most two
- * ticks late.
+ * A timer wheel: many deadlines share one timer, which runs only while there are entries. Adding
+ * and removing are O(1). A deadline never fires early, and at most two ticks late.
  */
 export class DeadlineWheel {
   readonly #nowMs: () => number
@@ -31,7 +32,7 @@ export class DeadlineWheel {
     this.#nowMs = nowMs
   }
 
-  /** Deadlines that are waited for. */
+  /** Pending deadlines. */
   get count(): number {
     return this.#count
   }
@@ -44,7 +45,7 @@ export class DeadlineWheel {
       this.#timer ??= setInterval(() => this.#advance(), TICK_MS)
     }
     this.#slots ??= new Array<DeadlineEntry | undefined>(SLOT_COUNT).fill(undefined)
-    // Beyond this, numbers are not exact enough to find a slot. No client waits that long.
+    // Larger numbers are too imprecise to compute a slot. No client waits that long.
     const due = Math.min(Math.ceil(deadlineMs / TICK_MS), Number.MAX_SAFE_INTEGER)
     entry.wheelTick = Math.max(due, this.#tick + 1)
     const slot = entry.wheelTick % SLOT_COUNT
@@ -56,7 +57,7 @@ export class DeadlineWheel {
     this.#count++
   }
 
-  /** Does nothing when the entry is in no wheel. */
+  /** Does nothing if the entry is not in a wheel. */
   remove(entry: DeadlineEntry): void {
     if (entry.wheelTick < 0) return
     invariant(this.#slots !== undefined, 'a wheel with an entry has slots')
@@ -69,7 +70,7 @@ export class DeadlineWheel {
     this.#count--
   }
 
-  /** Stops the timer; no deadline is called any more. */
+  /** Stops the timer and drops all deadlines. */
   stop(): void {
     if (this.#timer !== undefined) clearInterval(this.#timer)
     this.#timer = undefined
@@ -79,16 +80,16 @@ export class DeadlineWheel {
 
   #advance(): void {
     const now = Math.floor(this.#nowMs() / TICK_MS)
-    // After a long pause each slot is looked at once, not once per tick that was missed.
+    // After a long pause, visit each slot once rather than once per missed tick.
     const from = Math.max(this.#tick + 1, now - SLOT_COUNT + 1)
     this.#tick = now
-    for (let tick = from; tick <= now; tick++) this.#callDue(tick % SLOT_COUNT, now)
+    for (let tick = from; tick <= now; tick++) this.#fireDue(tick % SLOT_COUNT, now)
     if (this.#count > 0 || this.#timer === undefined) return
     clearInterval(this.#timer)
     this.#timer = undefined
   }
 
-  #callDue(slot: number, now: number): void {
+  #fireDue(slot: number, now: number): void {
     let entry = this.#slots?.[slot]
     while (entry !== undefined) {
       const next: DeadlineEntry | undefined = entry.wheelNext
@@ -96,7 +97,7 @@ export class DeadlineWheel {
         this.remove(entry)
         entry.onDeadline()
       }
-      // The listener may have removed the next one as well.
+      // `onDeadline` may have removed the next entry as well.
       entry = next !== undefined && next.wheelTick >= 0 ? next : undefined
       if (entry === undefined && next !== undefined) entry = this.#firstDue(slot, now)
     }

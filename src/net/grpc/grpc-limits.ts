@@ -1,12 +1,14 @@
-/** What the gRPC layer takes and gives; what the connection takes is in Http2Limits. */
+/** Limits of the gRPC layer. Connection limits are in Http2Limits. */
 export interface GrpcLimits {
   /** Bytes of one request message, after decompression too. Default 4 MiB, as grpc-go. */
   readonly receiveBytesMax: number
   /** Bytes of one response message. Default 2^31 - 1, as grpc-go. */
   readonly sendBytesMax: number
-  /** Bytes that may wait on one response stream before `send` says false. Default 256 KiB. */
+  /**
+   * Bytes that may be queued on one response stream before `send` returns false. Default 256 KiB.
+   */
   readonly sendQueueBytesMax: number
-  /** Bytes of unfinished request messages of one connection. Default 256 MiB. */
+  /** Bytes of partially received request messages on one connection. Default 256 MiB. */
   readonly assemblingBytesMax: number
 }
 

@@ -10,18 +10,18 @@ import {
 import { STATUS } from './status.js'
 import { serverStreamMethod, unaryMethod } from './typed-methods.js'
 
-/** What a service can be set to. */
+/** The statuses that `setStatus` accepts. */
 export type SettableStatus = Extract<ServingStatus, 'SERVING' | 'NOT_SERVING'>
 type CheckResponse = Encodable<typeof HealthCheckResponse>
 
-/** Services that List names, as grpc-go's. */
+/** The most services that List returns, as in grpc-go. */
 const LISTED_SERVICES_MAX = 100
 
 /** The service grpc.health.v1.Health. The service '' is the server as a whole. */
 export class HealthService {
   readonly methods: readonly RpcMethod[]
   readonly #statuses = new Map<string, SettableStatus>()
-  /** Calls of Watch by the service that they watch. */
+  /** Open Watch calls, by service name. */
   readonly #watchers = new Map<string, Set<StreamCall<CheckResponse>>>()
 
   constructor() {
@@ -64,7 +64,7 @@ export class HealthService {
     ]
   }
 
-  /** Sets what clients that ask are answered from now on, and notifies watchers at once. */
+  /** Sets the status of a service, and notifies its watchers immediately. */
   setStatus(service: string, status: SettableStatus): void {
     if (this.#statuses.get(service) === status) return
     this.#statuses.set(service, status)

@@ -1,4 +1,4 @@
-/** Messages as they stand in a stream's DATA: each behind a flag for compression and its length. */
+/** gRPC message framing in DATA frames: a compression flag and a length precede each message. */
 import { gzipSync } from 'node:zlib'
 import type { Codec } from '../../wire/codec.js'
 import type { Http2Stream } from '../http2/stream.js'
@@ -59,7 +59,9 @@ export function sendParts(stream: Http2Stream, parts: readonly Uint8Array[], len
   stream.closeData()
 }
 
-/** Begins an encoded message of `length` bytes, which follow by `sendParts` of the stream. */
+/**
+ * Sends the prefix of a message of `length` bytes. Its body follows with the stream's `sendParts`.
+ */
 export const beginMessage = (stream: Http2Stream, length: number): void =>
   stream.sendParts([prefix(0, length)])
 

@@ -15,15 +15,15 @@ export interface MemoryChannelOptions {
   readonly methods: readonly RpcMethod[]
   readonly observer?: RpcObserver
   readonly limits?: Partial<Pick<GrpcLimits, 'sendQueueBytesMax'>>
-  /** A handler threw: the call was answered INTERNAL. */
+  /** A handler threw, and its call failed with INTERNAL. */
   readonly onError?: (error: unknown) => void
   /** The clock of `deadlineMs`. Default `performance.now`. */
   readonly nowMs?: () => number
 }
 
 /**
- * Calls the methods of a table from within the process, with no socket in between. Messages are
- * encoded and decoded as on a network, so that neither side sees what the other keeps.
+ * Calls gRPC methods in-process, without a socket. Messages are encoded and decoded as on a
+ * network, so caller and handler share no message objects.
  */
 export class MemoryChannel implements ClientChannel {
   readonly #methods: MethodTable
@@ -54,14 +54,14 @@ export class MemoryChannel implements ClientChannel {
     throw new RpcError({ status: STATUS.INTERNAL, message: 'the call ended without a response' })
   }
 
-  /** The same without promises, for callers with many such calls; `answered` comes once. */
-  ask(path: string, request: Uint8Array, options: MemoryCallOptions, answered: Answered): void {
+  /** A unary call without promises, for hot paths. Exactly one callback of `receiver` runs. */
+  ask(path: string, request: Uint8Array, options: MemoryCallOptions, receiver: Answered): void {
     const call = this.#begin(path, options)
-    call.readWith(answered)
+    call.readWith(receiver)
     call.write(request)
   }
 
-  /** A call of a method with a stream in one direction or both. */
+  /** A client-streaming, server-streaming or bidirectional call. */
   stream<Request, Response>(
     called: CalledMethod<Request, Response>,
     options: MemoryCallOptions = {},

@@ -4,24 +4,27 @@ import { messageTooLarge, TOO_MANY_UNFINISHED } from './call-failures.js'
 import type { GrpcLimits } from './grpc-limits.js'
 import { messageLength, PREFIX_BYTES } from './length-prefixed-message.js'
 
-/** The first buffer for a message, when its whole size is larger. */
+/** Minimum size of the first buffer, unless the whole message is smaller. */
 const FIRST_BUFFER_BYTES = 32_768
-/** How many times as much as has come there is room for, while the message is larger still. */
-const ROOM_FACTOR = 8
-/** A message of at most so many times what has come gets all of its room: most need one buffer. */
+/** The buffer grows to this multiple of the bytes received so far. */
+const GROWTH_FACTOR = 8
+/**
+ * A message of at most this multiple of the bytes received gets its full size at once, so most
+ * messages need one buffer.
+ */
 const WHOLE_FACTOR = 16
 
 const NO_BYTES = new Uint8Array(0)
 
-/** What the unfinished messages of a connection share. */
+/** Memory accounting for the partially received messages of one connection. */
 export interface AssemblyBudget {
-  /** Bytes of their buffers. */
+  /** Total size of their buffers. */
   assemblingBytes: number
 }
 
 /**
- * A request message that comes in pieces. Its buffer grows with what has come: a length alone makes
- * the server hold nothing.
+ * A request message that spans several frames. Its buffer grows with the bytes received, so a
+ * length prefix alone cannot make the server allocate memory.
  */
 export class PartialMessage {
   readonly #limits: GrpcLimits
@@ -36,7 +39,7 @@ export class PartialMessage {
     this.#budget = budget
   }
 
-  /** The flag for compression. */
+  /** The compression flag. */
   get flag(): number {
     return this.#prefix[0] ?? 0
   }
@@ -51,8 +54,8 @@ export class PartialMessage {
   }
 
   /**
-   * Takes what of the bytes belongs to the message. Returns where the next one begins, or why the
-   * call has to end.
+   * Consumes the bytes that belong to this message. Returns the offset of the next message, or the
+   * failure that ends the call.
    */
   take(bytes: Uint8Array, start: number, end: number): number | RpcFailure {
     let at = start
@@ -64,23 +67,25 @@ export class PartialMessage {
     const { receiveBytesMax } = this.#limits
     if (length > receiveBytesMax) return messageTooLarge('received', length, receiveBytesMax)
     const taken = Math.min(length - this.#bodyRead, end - at)
-    if (!this.#makeRoom(this.#bodyRead + taken, length)) return TOO_MANY_UNFINISHED
+    if (!this.#grow(this.#bodyRead + taken, length)) return TOO_MANY_UNFINISHED
     this.#body.set(bytes.subarray(at, at + taken), this.#bodyRead)
     this.#bodyRead += taken
     return at + taken
   }
 
-  /** The bytes no longer count as unfinished. */
+  /** Removes the buffer from the connection's budget. */
   release(): void {
     this.#budget.assemblingBytes -= this.#body.length
   }
 
-  /** The buffer grows with what has come, but never beyond the message. */
-  #makeRoom(size: number, length: number): boolean {
+  /**
+   * Grows the buffer to hold `size` bytes, never beyond `length`. False if that exceeds the budget.
+   */
+  #grow(size: number, length: number): boolean {
     const body = this.#body
     if (size <= body.length) return true
     const isWhole = length <= Math.max(size * WHOLE_FACTOR, FIRST_BUFFER_BYTES)
-    const grownSize = isWhole ? length : Math.max(size * ROOM_FACTOR, FIRST_BUFFER_BYTES)
+    const grownSize = isWhole ? length : Math.max(size * GROWTH_FACTOR, FIRST_BUFFER_BYTES)
     const more = grownSize - body.length
     if (this.#budget.assemblingBytes + more > this.#limits.assemblingBytesMax) return false
     this.#budget.assemblingBytes += more

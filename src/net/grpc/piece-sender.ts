@@ -1,40 +1,40 @@
 import type { PiecedResponse, RpcFailure } from '../../ports/rpc.js'
 
-/** Where the parts of a response go. */
+/** Receives the chunks of a response. */
 export interface PieceSink {
-  /** False = the client has enough to read: `resume` is to be called when it has. */
+  /** Returns false for backpressure. The sink must then call `resume` once it has drained. */
   write(parts: readonly Uint8Array[]): boolean
   end(): void
-  /** The rest cannot be read. */
+  /** Reading the next chunk failed. */
   fail(failure: RpcFailure): void
 }
 
-/** Sends a response as its client takes it: one piece is on its way at a time. */
+/** Copies a chunked response to a sink, one chunk at a time, and respects backpressure. */
 export class PieceSender {
-  readonly #pieces: PiecedResponse
+  readonly #chunks: PiecedResponse
   readonly #sink: PieceSink
   #isReading = false
   #isClosed = false
 
-  constructor(pieces: PiecedResponse, sink: PieceSink) {
-    this.#pieces = pieces
+  constructor(chunks: PiecedResponse, sink: PieceSink) {
+    this.#chunks = chunks
     this.#sink = sink
   }
 
-  /** Begins, or goes on after `write` was false. */
+  /** Starts sending, or continues after `write` returned false. */
   resume(): void {
     if (this.#isReading || this.#isClosed) return
     this.#isReading = true
-    this.#pieces.next((given) => {
+    this.#chunks.next((chunk) => {
       this.#isReading = false
       if (this.#isClosed) return
-      if ('status' in given) {
+      if ('status' in chunk) {
         this.close()
-        this.#sink.fail(given)
-      } else if (given.length === 0) {
+        this.#sink.fail(chunk)
+      } else if (chunk.length === 0) {
         this.close()
         this.#sink.end()
-      } else if (this.#sink.write(given)) this.resume()
+      } else if (this.#sink.write(chunk)) this.resume()
     })
   }
 
@@ -42,6 +42,6 @@ export class PieceSender {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#pieces.close()
+    this.#chunks.close()
   }
 }

@@ -11,38 +11,37 @@ import { MethodTable } from './request-head.js'
 import { STATUS } from './status.js'
 import { bidiStreamMethod } from './typed-methods.js'
 
-/** An encoded FileDescriptorProto, with the names of the files that it needs. */
-type FileOfServices = Readonly<{ base64: string; dependencies: readonly string[] }>
+/** An encoded FileDescriptorProto, with the names of the files that it imports. */
+type DescriptorFile = Readonly<{ base64: string; dependencies: readonly string[] }>
 
 /** The schemas of the services, made by the build from `proto/` (tools/descriptors.mjs). */
 interface DescriptorIndex {
   /** By name. */
-  readonly files: ReadonlyMap<string, FileOfServices>
+  readonly files: ReadonlyMap<string, DescriptorFile>
   /** Name of the file by the full name of a message, enum, field, service or method. */
   readonly fileOfSymbol: ReadonlyMap<string, string>
 }
 
-/** Read at the first request: few clients ask. */
+/** Read on the first request, because few clients use reflection. */
 const readDescriptors = (): string =>
   readFileSync(join(import.meta.dirname, 'descriptors.json'), 'utf8')
 
 function parseDescriptors(json: string): DescriptorIndex {
   const { files, fileOfSymbol } = JSON.parse(json) as {
-    readonly files: readonly (readonly [string, FileOfServices])[]
+    readonly files: readonly (readonly [string, DescriptorFile])[]
     readonly fileOfSymbol: readonly (readonly [string, string])[]
   }
   return { files: new Map(files), fileOfSymbol: new Map(fileOfSymbol) }
 }
 
-/** One stream may ask as often as it likes, but each answer must be read before too many wait. */
 export interface ReflectionOptions {
-  /** What the server offers beside reflection: its services are listed. */
+  /** The server's other methods, whose services reflection lists. */
   readonly methods: readonly RpcMethod[]
-  /** Gives the descriptors as JSON. Default: those beside the bundle. */
+  /** Returns the descriptors as JSON. Default: reads the file next to the bundle. */
   readonly read?: () => string
 }
 
-type Answer = Omit<ReflectionResponseInit, 'validHost' | 'originalRequest'>
+type ResponseBody = Omit<ReflectionResponseInit, 'validHost' | 'originalRequest'>
 
 /** Server reflection, v1 and v1alpha: tools like grpcurl learn from it what the server offers. */
 export function reflectionMethods(options: ReflectionOptions): readonly RpcMethod[] {
@@ -54,9 +53,9 @@ export function reflectionMethods(options: ReflectionOptions): readonly RpcMetho
     ...paths.map((path) => path.slice(1, path.lastIndexOf('/'))),
   ].sort()
   let index: DescriptorIndex | undefined
-  const answer = (request: ReflectionRequest): Answer => {
+  const respond = (request: ReflectionRequest): ResponseBody => {
     index ??= parseDescriptors((options.read ?? readDescriptors)())
-    return answerReflection(request, index, services)
+    return reflectionResponse(request, index, services)
   }
   return paths.map((path) =>
     bidiStreamMethod({
@@ -67,7 +66,7 @@ export function reflectionMethods(options: ReflectionOptions): readonly RpcMetho
         const sent = new Set<string>()
         return {
           onRequest: (request) => {
-            const found = withoutFilesSent(answer(request), sent)
+            const found = withoutFilesSent(respond(request), sent)
             call.send({ ...found, validHost: request.host, originalRequest: request })
           },
           onRequestsEnd: () => call.end(),
@@ -77,20 +76,21 @@ export function reflectionMethods(options: ReflectionOptions): readonly RpcMetho
   )
 }
 
-/**
- * A file with everything that it needs, each with its name, so that none is sent twice on a stream.
- */
+/** The names of a file and all its dependencies, so that none is sent twice on a stream. */
 interface FoundFiles {
   readonly names: readonly string[]
   readonly index: DescriptorIndex
 }
 
-function withoutFilesSent(answer: Answer & { found?: FoundFiles }, sent: Set<string>): Answer {
-  const { found, ...rest } = answer
+function withoutFilesSent(
+  body: ResponseBody & { found?: FoundFiles },
+  sent: Set<string>,
+): ResponseBody {
+  const { found, ...rest } = body
   if (found === undefined) return rest
   const fileDescriptorProto: Uint8Array[] = []
   for (const [at, name] of found.names.entries()) {
-    // The file that was asked for is sent in any case.
+    // The requested file is always sent.
     if (at > 0 && sent.has(name)) continue
     sent.add(name)
     const file = found.index.files.get(name)
@@ -99,11 +99,11 @@ function withoutFilesSent(answer: Answer & { found?: FoundFiles }, sent: Set<str
   return { fileDescriptorResponse: { fileDescriptorProto } }
 }
 
-function answerReflection(
+function reflectionResponse(
   request: ReflectionRequest,
   index: DescriptorIndex,
   services: readonly string[],
-): Answer & { found?: FoundFiles } {
+): ResponseBody & { found?: FoundFiles } {
   if (request.listServices !== undefined) {
     return { listServicesResponse: { service: services.map((name) => ({ name })) } }
   }
@@ -116,20 +116,20 @@ function answerReflection(
     if (!index.fileOfSymbol.has(baseTypeName)) return NOT_FOUND
     return { allExtensionNumbersResponse: { baseTypeName, extensionNumber: [] } }
   }
-  // No schema of ours extends anything.
+  // None of our schemas declares an extension.
   if (request.fileContainingExtension !== undefined) return NOT_FOUND
   const errorMessage = 'the request asks for nothing'
   return { errorResponse: { errorCode: STATUS.INVALID_ARGUMENT, errorMessage } }
 }
 
-const NOT_FOUND: Answer = {
+const NOT_FOUND: ResponseBody = {
   errorResponse: { errorCode: STATUS.NOT_FOUND, errorMessage: 'proto: not found' },
 }
 
 function findFile(
   name: string | undefined,
   index: DescriptorIndex,
-): Answer & { found?: FoundFiles } {
+): ResponseBody & { found?: FoundFiles } {
   if (name === undefined || !index.files.has(name)) return NOT_FOUND
   const names = [name]
   for (const each of names) {

@@ -10,10 +10,10 @@ import { failureTrailersOnly } from './blocks.js'
 const IGNORED: StreamConsumer = { onData() {}, onEnd() {}, onReset() {}, onWritable() {} }
 
 /**
- * Ends each call of a connection with this failure; `head` is what was read from it. The caller
- * bounds how long that lasts.
+ * Fails every call on a connection with `failure`. `initialBytes` were already read from the
+ * socket. The caller must close the connection eventually.
  */
-export function refuseCalls(socket: Duplex, head: Uint8Array, failure: RpcFailure): void {
+export function refuseCalls(socket: Duplex, initialBytes: Uint8Array, failure: RpcFailure): void {
   const application: Http2Application<undefined> = {
     readHead: () => undefined,
     refuseFields: () => undefined,
@@ -32,5 +32,5 @@ export function refuseCalls(socket: Duplex, head: Uint8Array, failure: RpcFailur
     onLimit: () => undefined,
     onError: () => socket.destroy(),
   })
-  connection.start(head)
+  connection.start(initialBytes)
 }

@@ -4,10 +4,7 @@ import type { RpcFailure } from '../../ports/rpc.js'
 import type { MessageEncoding } from './request-head.js'
 import { STATUS } from './status.js'
 
-/**
- * The plain form of a request message whose flag for compression is not 0; else why there is none,
- * in grpc-go's words.
- */
+/** Decompresses a request message whose compression flag is not 0, or returns grpc-go's failure. */
 export function decompressRequest(
   flag: number,
   encoding: MessageEncoding,

@@ -6,26 +6,23 @@ import { parseTimeout } from './timeout.js'
 /** How the messages of a request are compressed. */
 export type MessageEncoding = 'identity' | 'gzip'
 
-/** Why a request is answered without a handler. */
+/** Why a request is rejected before it reaches a handler. */
 export interface Refusal {
   readonly httpStatus: number
   readonly failure: RpcFailure
 }
 
-/**
- * Everything that the fields of a request say about the call. Shared by all calls with the same
- * fields.
- */
+/** The parsed headers of a gRPC request. Shared by all calls with the same header fields. */
 export interface RequestHead {
   /** Metadata, flat: name, value... */
   readonly fields: readonly string[]
   readonly path: string
   readonly method: RpcMethod | undefined
-  /** Present when the call is refused; `method` is then undefined. */
+  /** Present if the call is rejected; `method` is then undefined. */
   readonly refusal: Refusal | undefined
-  /** Present when the content type does not even mention gRPC: a request for others to serve. */
+  /** Present if the content type does not mention gRPC at all: a plain HTTP request. */
   readonly http: RequestFields | undefined
-  /** Milliseconds that the client gives; Infinity when it does not say. */
+  /** The `grpc-timeout` header; Infinity if there is none. */
   readonly timeoutMs: number
   readonly encoding: MessageEncoding
 }
@@ -47,7 +44,7 @@ export class MethodTable {
     return [...this.#services]
   }
 
-  /** The method, or why there is none, in grpc-go's words. */
+  /** The method, or grpc-go's error message for an unknown path. */
   find(path: string): RpcMethod | string {
     const method = this.#byPath.get(path)
     if (method !== undefined) return method
@@ -60,7 +57,7 @@ export class MethodTable {
   }
 }
 
-/** Checks the fields of a request as grpc-go does, in its order and with its texts. */
+/** Validates the request headers as grpc-go does, in the same order and with the same messages. */
 export function readRequestHead(request: RequestFields, methods: MethodTable): RequestHead {
   const { fields, path } = request
   let contentType = ''
@@ -80,7 +77,7 @@ export function readRequestHead(request: RequestFields, methods: MethodTable): R
       badField = `malformed binary metadata ${goQuote(value)} in header ${goQuote(name)}`
     }
   }
-  const refused = (
+  const rejected = (
     httpStatus: number,
     status: RpcFailure['status'],
     message: string,
@@ -95,19 +92,19 @@ export function readRequestHead(request: RequestFields, methods: MethodTable): R
   })
   if (!isGrpc(contentType)) {
     const text = `invalid gRPC request content-type: ${goQuote(contentType)}`
-    return refused(415, STATUS.INVALID_ARGUMENT, text)
+    return rejected(415, STATUS.INVALID_ARGUMENT, text)
   }
   if (request.method !== 'POST') {
     const method = goQuote(request.method)
     const text = `Received a HEADERS frame with :method ${method} which should be POST`
-    return refused(405, STATUS.INTERNAL, text)
+    return rejected(405, STATUS.INTERNAL, text)
   }
-  if (badField !== '') return refused(400, STATUS.INTERNAL, badField)
+  if (badField !== '') return rejected(400, STATUS.INTERNAL, badField)
   const method = methods.find(path)
-  if (typeof method === 'string') return refused(200, STATUS.UNIMPLEMENTED, method)
+  if (typeof method === 'string') return rejected(200, STATUS.UNIMPLEMENTED, method)
   if (encoding !== 'identity' && encoding !== '' && encoding !== 'gzip') {
     const text = `grpc: Decompressor is not installed for grpc-encoding ${goQuote(encoding)}`
-    return refused(200, STATUS.UNIMPLEMENTED, text)
+    return rejected(200, STATUS.UNIMPLEMENTED, text)
   }
   return {
     fields,
@@ -120,7 +117,7 @@ export function readRequestHead(request: RequestFields, methods: MethodTable): R
   }
 }
 
-/** The first value under a key; binary ones (`-bin`) as latin1. */
+/** The first value of a metadata key. Binary (`-bin`) values are decoded to latin1. */
 export function metadataOf(fields: readonly string[], key: string): string | undefined {
   for (let at = 0; at < fields.length; at += 2) {
     if (fields[at] !== key) continue
@@ -132,7 +129,7 @@ export function metadataOf(fields: readonly string[], key: string): string | und
   return undefined
 }
 
-/** `application/grpc`, alone or with a message format (`+proto`) or parameters behind it. */
+/** `application/grpc`, optionally followed by a message format (`+proto`) or parameters. */
 export function isGrpc(contentType: string): boolean {
   const lower = contentType.toLowerCase()
   if (!lower.startsWith('application/grpc')) return false

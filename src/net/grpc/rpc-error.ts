@@ -1,6 +1,6 @@
 import type { GrpcStatus, RpcFailure } from '../../ports/rpc.js'
 
-/** A call ended with a status other than 0, as its caller sees it. */
+/** The error that a caller gets when a call fails. */
 export class RpcError extends Error {
   override readonly name = 'RpcError'
   readonly status: GrpcStatus

@@ -16,7 +16,7 @@ import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './grpc-limits.js'
 import { isGrpc, MethodTable, type RequestHead, readRequestHead } from './request-head.js'
 import { STATUS } from './status.js'
 
-/** How often connections are looked after for their time limits. */
+/** Interval at which connections check their timeouts. */
 const TICK_MS = 1_000
 
 export interface GrpcServerOptions {
@@ -25,25 +25,24 @@ export interface GrpcServerOptions {
   readonly limits?: Partial<GrpcLimits>
   readonly http2Limits?: Partial<Http2Limits>
   /**
-   * A handler threw, or the engine did: the call was answered INTERNAL, or the connection ended.
+   * A handler threw and its call failed with INTERNAL, or the engine threw and closed the
+   * connection.
    */
   readonly onError?: (error: unknown) => void
-  /** A connection is ended because its client went beyond a limit. */
+  /** A connection is being closed because its client exceeded a limit. */
   readonly onLimit?: (end: LimitEnd) => void
   /**
-   * Shared with other servers of the process, so that one `flush` serves all; by default its own.
+   * A queue shared with other servers of the process, so that one `flush` serves all. Default: a
+   * new one.
    */
   readonly flushQueue?: FlushQueue
-  /**
-   * Milliseconds of a clock that never goes back: the clock of `deadlineMs`. Default
-   * `performance.now`.
-   */
+  /** The monotonic clock of `deadlineMs`. Default `performance.now`. */
   readonly nowMs?: () => number
 }
 
 /**
- * Takes a request that is not gRPC. `endsNow` says that it has no body; the consumer is to be given
- * it otherwise.
+ * Serves a request that is not gRPC, and returns the consumer of its body. `endsNow` means that it
+ * has no body.
  */
 export type HttpRequestHandler = (
   stream: Http2Stream,
@@ -52,8 +51,8 @@ export type HttpRequestHandler = (
 ) => StreamConsumer
 
 /**
- * A gRPC server over sockets that others accept. Replies are collected and leave once per turn of
- * the event loop; a caller that knows when its turn ends calls `flush` to have them leave at once.
+ * A gRPC server on sockets that the caller accepts. Responses are buffered and written once per
+ * event-loop iteration, or earlier with `flush`.
  */
 export class GrpcServer implements CallHost {
   readonly limits: GrpcLimits
@@ -67,7 +66,7 @@ export class GrpcServer implements CallHost {
   readonly #onError: (error: unknown) => void
   readonly #onLimit: (end: LimitEnd) => void
   readonly #connections = new Set<Http2Connection<RequestHead>>()
-  readonly #forget = (connection: Http2Connection<RequestHead>): void => {
+  readonly #onConnectionClosed = (connection: Http2Connection<RequestHead>): void => {
     this.#connections.delete(connection)
     if (this.#connections.size > 0) return
     this.#stopTicking()
@@ -95,24 +94,27 @@ export class GrpcServer implements CallHost {
   }
 
   /**
-   * Serves a connection; `head` is what was already read from the socket. `onHttpRequest` takes the
-   * requests whose content type is not gRPC's; without it they are refused with 415, as grpc-go
-   * does.
+   * Serves a connection. `initialBytes` were already read from the socket. `onHttpRequest` serves
+   * requests whose content type is not gRPC; without it they are rejected with 415, as in grpc-go.
    */
-  handleConnection(socket: Duplex, head?: Uint8Array, onHttpRequest?: HttpRequestHandler): void {
+  handleConnection(
+    socket: Duplex,
+    initialBytes?: Uint8Array,
+    onHttpRequest?: HttpRequestHandler,
+  ): void {
     const connection = new Http2Connection<RequestHead>({
       socket,
       application: new GrpcConnection(this, this.#methods, socket, onHttpRequest),
       limits: this.#http2Limits,
       flushQueue: this.flushQueue,
       nowMs: this.nowMs,
-      onClosed: this.#forget,
+      onClosed: this.#onConnectionClosed,
       onError: this.#onError,
       onLimit: this.#onLimit,
     })
     this.#connections.add(connection)
     this.#ticker ??= setInterval(() => this.#tick(), TICK_MS)
-    connection.start(head)
+    connection.start(initialBytes)
     if (this.#isDraining) connection.drain()
   }
 
@@ -120,12 +122,12 @@ export class GrpcServer implements CallHost {
     this.#onError(error)
   }
 
-  /** Writes all replies that were collected in this turn. */
+  /** Writes all buffered responses. */
   flush(): void {
     this.flushQueue.flush()
   }
 
-  /** Asks clients to make new calls elsewhere; those under way go on. */
+  /** Sends GOAWAY, so that clients make new calls elsewhere. Calls in flight continue. */
   refuseNew(): void {
     this.#isDraining = true
     for (const connection of this.#connections) connection.drain()
@@ -133,8 +135,8 @@ export class GrpcServer implements CallHost {
   }
 
   /**
-   * Lets calls under way finish, for at most `graceMs`; no new ones begin. Resolves when all is
-   * closed.
+   * Graceful shutdown: accepts no new calls, and waits at most `graceMs` for calls in flight.
+   * Resolves when all connections are closed.
    */
   async drain(graceMs: number): Promise<void> {
     this.refuseNew()
@@ -150,7 +152,7 @@ export class GrpcServer implements CallHost {
     this.close()
   }
 
-  /** Ends everything now. */
+  /** Closes all connections immediately. */
   close(): void {
     this.#isDraining = true
     for (const connection of this.#connections) {
@@ -206,32 +208,33 @@ class GrpcConnection implements Http2Application<RequestHead>, CallConnection {
   refuseFields(fields: readonly string[], reason: string): Uint8Array | undefined {
     const at = fields.findIndex((name, index) => index % 2 === 0 && name === 'content-type')
     if (at < 0 || !isGrpc(fields[at + 1] ?? '')) return undefined
-    // A client looks at the status of gRPC only when HTTP's is 200.
+    // Clients read the gRPC status only if the HTTP status is 200.
     return failureTrailersOnly({ status: STATUS.RESOURCE_EXHAUSTED, message: `grpc: ${reason}` })
   }
 
-  onRequest(stream: Http2Stream, head: RequestHead, endsNow: boolean): StreamConsumer {
-    const { method } = head
+  onRequest(stream: Http2Stream, headers: RequestHead, endsNow: boolean): StreamConsumer {
+    const { method } = headers
     if (method === undefined) {
-      if (head.http !== undefined && this.#onHttpRequest !== undefined) {
-        return this.#onHttpRequest(stream, head.http, endsNow)
+      if (headers.http !== undefined && this.#onHttpRequest !== undefined) {
+        return this.#onHttpRequest(stream, headers.http, endsNow)
       }
-      const refusal = head.refusal
-      if (refusal === undefined) throw new InvariantViolation('a head has a method or a refusal')
+      const rejection = headers.refusal
+      if (rejection === undefined)
+        throw new InvariantViolation('request headers have a method or a rejection')
       const { headerListBytesMax } = stream
-      const { failure, httpStatus } = refusal
+      const { failure, httpStatus } = rejection
       stream.sendTrailers(failureTrailersOnly(failure, headerListBytesMax, httpStatus))
       return IGNORED
     }
-    const call = new Http2Call(this.#server, method, this, stream, head)
-    // A handler may answer at once, and the call is notified of what it queues.
+    const call = new Http2Call(this.#server, method, this, stream, headers)
+    // Set first: the handler may respond immediately, and the stream then notifies the call.
     stream.consumer = call
     call.start()
     return call
   }
 }
 
-/** Takes the rest of a request that was refused. */
+/** Discards the body of a rejected request. */
 const IGNORED: StreamConsumer = { onData() {}, onEnd() {}, onReset() {}, onWritable() {} }
 
 function certificateOf(socket: Duplex): PeerCertificate | undefined {
@@ -240,6 +243,6 @@ function certificateOf(socket: Duplex): PeerCertificate | undefined {
   const certificate: { readonly subject?: unknown } | null = socket.getPeerCertificate()
   const subject = certificate?.subject as { CN?: string | string[] } | undefined
   if (subject === undefined) return undefined
-  // Of several the last one counts, as in Go.
+  // With several common names, the last one counts, as in Go.
   return { commonName: (Array.isArray(subject.CN) ? subject.CN.at(-1) : subject.CN) ?? '' }
 }

@@ -21,8 +21,8 @@ const utf8 = new TextEncoder()
 const HEX = '0123456789ABCDEF'
 
 /**
- * A status message as `grpc-message` wants it: everything outside of printable ASCII, and `%`, as
- * %XX of UTF-8.
+ * Encodes a status message for `grpc-message`: `%` and everything outside printable ASCII become
+ * %XX of their UTF-8 bytes.
  */
 export function percentEncode(message: string): string {
   if (/^[ -$&-~]*$/.test(message)) return message
@@ -34,7 +34,7 @@ export function percentEncode(message: string): string {
   return out
 }
 
-/** A string as Go's %q shows it, for the texts that name what the client sent. */
+/** Quotes a string like Go's %q, for error messages that repeat what the client sent. */
 export function goQuote(text: string): string {
   let out = '"'
   for (const char of text) {

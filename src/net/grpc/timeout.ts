@@ -10,8 +10,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 }
 
 /**
- * Milliseconds of a `grpc-timeout` value, or the text that says what is wrong with it (grpc-go's).
- * `lengthMax` counts characters.
+ * Parses a `grpc-timeout` value to milliseconds, or returns grpc-go's error message. `lengthMax`
+ * counts characters.
  */
 export function parseTimeout(value: string, lengthMax = 9): number | string {
   if (value.length < 2) return `transport: timeout string is too short: ${goQuote(value)}`

@@ -1,7 +1,6 @@
 /**
- * A service knows its message types, the server's table does not. These are the only places where a
- * method loses them: safe, because its own codecs make what its own handler takes and write what it
- * gives.
+ * These functions erase the message types of a method for the server's method table. That is safe,
+ * because a handler only exchanges messages with the codecs of its own method.
  */
 import type {
   ClientStreamMethod,

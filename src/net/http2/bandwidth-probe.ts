@@ -1,46 +1,47 @@
 import { FLAG, FRAME } from './protocol.js'
 import type { Sender } from './sender.js'
 
-/** Payload of the pings with which grpc-go finds out whether its windows are too small. */
+/** Payload of grpc-go's bandwidth-delay product (BDP) pings, with which it sizes its windows. */
 export const PROBE_PING = Uint8Array.of(2, 4, 16, 16, 9, 14, 7, 7)
-/** A quarter of the smallest window. grpc-go widens its windows at two thirds. */
+/** A quarter of the smallest window. grpc-go enlarges its windows at two thirds. */
 export const PROBED_BYTES_MIN = 16 * 1024
 
 /**
- * Answers grpc-go's probes when they can show something. That client sends one behind each
- * response, unless the last is unanswered. With small requests this doubles the reads, writes and
- * wake-ups of both sides, to learn that the window is wide enough. So the answer waits until
+ * Delays the acknowledgement of grpc-go's BDP pings. That client sends one after each response,
+ * unless the last is unacknowledged. With small requests this doubles the reads, writes and wakeups
+ * of both sides, only to learn that the window is large enough. So the acknowledgement waits until
  * PROBED_BYTES_MIN were sent since the last one, or for the connection's next tick.
  */
 export class BandwidthProbe {
   readonly #sender: Sender
-  /** Whether a probe is unanswered. Written here alone. */
+  /** Whether a ping is unacknowledged. Only this class writes it. */
   isWaiting = false
-  #bytesAtAnswer = 0
+  #bytesAtAck = 0
 
   constructor(sender: Sender) {
     this.#sender = sender
   }
 
   onPing(): void {
-    // Each ping gets its answer (RFC 9113 6.7), also from a client that did not wait for the last.
+    // Every ping must be acknowledged (RFC 9113 6.7), even if the client did not wait for the last.
     if (this.isWaiting) this.answer()
     this.isWaiting = true
     this.maybeAnswer()
   }
 
-  /** Answers the probe that waits if enough was sent, what is about to leave included. */
+  /** Acknowledges the pending ping if enough was sent, including buffered output. */
   maybeAnswer(): void {
     const { pendingBytes, traffic } = this.#sender
-    if (traffic.bytesSent + pendingBytes - this.#bytesAtAnswer >= PROBED_BYTES_MIN) this.answer()
+    if (traffic.bytesSent + pendingBytes - this.#bytesAtAck >= PROBED_BYTES_MIN) this.answer()
   }
 
-  /** Answers the probe that waits. */
+  /** Acknowledges the pending ping. */
   answer(): void {
     const sender = this.#sender
     this.isWaiting = false
-    // What leaves together with the answer counts for the next probe: it may be a large response.
-    this.#bytesAtAnswer = sender.traffic.bytesSent
+    // Output that is flushed with the acknowledgement counts toward the next ping: it may be a
+    // large response.
+    this.#bytesAtAck = sender.traffic.bytesSent
     sender.frame(FRAME.PING, FLAG.ACK, 0, PROBE_PING.length).raw(PROBE_PING)
   }
 }

@@ -1,18 +1,18 @@
-/** Header blocks that are remembered on one connection. A power of two. */
+/** Header blocks cached per connection. A power of two. */
 const SLOT_COUNT = 8
 /** Longer blocks are decoded each time. */
 const BLOCK_BYTES_MAX = 512
 
 interface CachedBlock<Value> {
   readonly bytes: Uint8Array
-  /** The table generation under which the block was decoded. */
+  /** The generation of the HPACK table with which the block was decoded. */
   readonly generation: number
   readonly value: Value
 }
 
 /**
- * What header blocks meant when they were decoded last. A block may be put here only when decoding
- * it changed nothing in the table, and means the same only while the table has not changed since.
+ * Caches decoded header blocks. A block may be cached only if decoding it did not change the HPACK
+ * dynamic table, and an entry is valid only until that table changes.
  */
 export class BlockCache<Value> {
   #slots: (CachedBlock<Value> | undefined)[] | undefined
@@ -20,10 +20,10 @@ export class BlockCache<Value> {
   get(bytes: Uint8Array, start: number, end: number, generation: number): Value | undefined {
     const slot = this.#slots?.[slotOf(bytes, start, end)]
     if (slot === undefined || slot.generation !== generation) return undefined
-    const known = slot.bytes
-    if (known.length !== end - start) return undefined
-    for (let at = 0; at < known.length; at++) {
-      if (known[at] !== bytes[start + at]) return undefined
+    const cached = slot.bytes
+    if (cached.length !== end - start) return undefined
+    for (let at = 0; at < cached.length; at++) {
+      if (cached[at] !== bytes[start + at]) return undefined
     }
     return slot.value
   }
@@ -45,7 +45,7 @@ export class BlockCache<Value> {
   }
 }
 
-/** The blocks of one client differ in few bytes; length and the last four tell most apart. */
+/** The blocks of one client differ in few bytes: the length and the last 12 distinguish most. */
 function slotOf(bytes: Uint8Array, start: number, end: number): number {
   let hash = end - start
   for (let at = Math.max(start, end - 12); at < end; at++) hash = (hash * 31 + (bytes[at] ?? 0)) | 0

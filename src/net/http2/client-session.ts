@@ -24,18 +24,20 @@ import { Http2Stream, type StreamHost } from './stream.js'
 import { Traffic } from './traffic.js'
 
 export interface ClientSessionOptions {
-  /** Stands, and was not read from. */
+  /** Connected, and not read from yet. */
   readonly socket: Socket
-  /** Bytes that the server may send ahead of what was read: of one stream, and of all. */
+  /** Receive windows of each stream and of the whole connection. */
   readonly streamWindowBytes: number
   readonly sessionWindowBytes: number
-  /** The server has answered in HTTP/2. */
+  /** The server's first SETTINGS frame has arrived. */
   readonly onReady: () => void
-  /** It takes no new streams; those under way may end. `why`: what the server says with that. */
-  readonly onLeaving: (why: string) => void
-  /** After the last call of every stream. `why`: what the server did wrong, or EOF. */
-  readonly onClosed: (why: string) => void
-  /** The number of the first stream; default 1. */
+  /**
+   * The session accepts no new streams; open ones may finish. `reason` is the GOAWAY debug data.
+   */
+  readonly onLeaving: (reason: string) => void
+  /** Runs after all streams have closed. `reason` is the server's protocol error, or EOF. */
+  readonly onClosed: (reason: string) => void
+  /** The id of the first stream; default 1. */
   readonly firstId?: number
 }
 
@@ -53,10 +55,13 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
   readonly #reader = new FrameReader(this, 'server')
   readonly #blocks = new ResponseBlocks()
   readonly #streams = new Map<number, ClientStream>()
-  /** Streams beyond what the server takes at a time, in their order, and their header blocks. */
+  /**
+   * Streams that wait because of the server's concurrency limit, in order, with their header
+   * blocks.
+   */
   readonly #pending = new Map<ClientStream, Uint8Array>()
   readonly #pings: (() => void)[] = []
-  #state: 'greeting' | 'ready' | 'leaving' | 'closed' = 'greeting'
+  #state: 'connecting' | 'ready' | 'draining' | 'closed' = 'connecting'
   #hasAnswered = false
   #streamsMax = Number.POSITIVE_INFINITY
   #nextId: number
@@ -91,14 +96,14 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     return this.#state === 'ready' && !this.#socket.destroyed
   }
 
-  /** Whether the server has answered a request. */
+  /** Whether the server has completed a response. */
   get hasAnswered(): boolean {
     return this.#hasAnswered
   }
 
-  /** Begins a stream with the header block of its request. */
+  /** Opens a stream with the header block of its request. */
   request(block: Uint8Array, consumer: ResponseConsumer): ClientStream {
-    invariant(this.isReady, 'a stream is begun on a session that takes new ones')
+    invariant(this.isReady, 'streams are opened only on a ready session')
     const stream = new ClientStream(this, consumer)
     this.#pending.set(stream, block)
     this.#openPending()
@@ -110,23 +115,23 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     return this.#streams.size + this.#pending.size
   }
 
-  /** Asks the server for a sign of life. `onAnswer` is called at the session's end too. */
-  ping(onAnswer: () => void): void {
-    this.#pings.push(onAnswer)
+  /** Sends a PING. `onAck` also runs if the session closes first. */
+  ping(onAck: () => void): void {
+    this.#pings.push(onAck)
     this.#sender.frame(FRAME.PING, 0, 0, 8).raw(new Uint8Array(8))
   }
 
-  /** Takes no new streams; ends with the last of those under way. */
+  /** Accepts no new streams, and closes the session after the last open one. */
   close(): void {
-    if (this.#state === 'leaving' || this.#state === 'closed') return
-    this.#state = 'leaving'
+    if (this.#state === 'draining' || this.#state === 'closed') return
+    this.#state = 'draining'
     const unsent = [...this.#pending.keys()]
     this.#pending.clear()
     for (const stream of unsent) stream.close('unsent')
-    this.#endIfIdle()
+    this.#closeIfIdle()
   }
 
-  /** Ends everything at once, and says why. */
+  /** Closes the session immediately, with a GOAWAY frame. */
   destroy(code: number = ERROR.NO_ERROR, message = ''): void {
     if (this.#state === 'closed') return
     this.#reader.stop()
@@ -141,7 +146,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     if (sent === undefined) this.#pending.delete(stream)
     else {
       this.#sender.number(FRAME.RST_STREAM, sent.id, code)
-      this.#forget(sent)
+      this.#removeStream(sent)
     }
   }
 
@@ -151,7 +156,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     stream.ungranted = 0
   }
 
-  // A response ends a stream; that the request was sent does not.
+  // A stream closes when its response ends, not when its request has been sent.
   onStreamSent(): void {}
   onStreamReset(): void {}
   beforeFlush(): void {}
@@ -167,7 +172,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
   ): void {
     if (type !== FRAME.CONTINUATION && this.#blocks.isOpen)
       throw protocolError('a header block was interrupted')
-    if (this.#state === 'greeting' && type !== FRAME.SETTINGS)
+    if (this.#state === 'connecting' && type !== FRAME.SETTINGS)
       throw protocolError('the first frame must be SETTINGS')
     switch (type) {
       case FRAME.DATA:
@@ -207,10 +212,10 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     }
   }
 
-  /** The words are those of Go: with them its clients say that a port speaks something else. */
+  /** The messages are Go's. Go clients report them when a port speaks another protocol. */
   onFrameTooLarge(_type: number, _id: number, length: number): void {
     const text = 'http2: frame too large'
-    if (this.#state !== 'greeting' || length !== HTTP_1_LENGTH) throw sizeError(text)
+    if (this.#state !== 'connecting' || length !== HTTP_1_LENGTH) throw sizeError(text)
     const hint = 'note that the frame header looked like an HTTP/1.1 header'
     throw sizeError(`http2: failed reading the frame payload: ${text}, ${hint}`)
   }
@@ -265,7 +270,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
       this.#ungranted = 0
     }
     const stream = this.#streams.get(id)
-    // What was on its way when the stream was reset.
+    // The frame was in flight when the stream was reset.
     if (stream?.sent === undefined) return
     stream.sent.ungranted += length
     if (end > start) stream.onData(bytes, start, end)
@@ -282,17 +287,17 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
   }
 
   #onResponseEnd(stream: ClientStream, sent: Http2Stream): void {
-    // The server has said all, and wants no more of the request.
+    // The response is complete, so the server needs no more of the request.
     if (!sent.isLocalClosed) this.#sender.number(FRAME.RST_STREAM, sent.id, ERROR.NO_ERROR)
     this.#hasAnswered = true
-    this.#forget(sent)
+    this.#removeStream(sent)
     stream.close('complete')
   }
 
   #onReset(id: number, code: number): void {
     const stream = this.#streams.get(id)
     if (stream?.sent === undefined) return
-    this.#forget(stream.sent)
+    this.#removeStream(stream.sent)
     stream.close(code)
   }
 
@@ -303,12 +308,12 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
       const change = initialWindow - sender.initialWindow
       sender.initialWindow = initialWindow
       for (const { sent } of this.#streams.values())
-        if (sent !== undefined) this.#widen(sent, change)
+        if (sent !== undefined) this.#adjustWindow(sent, change)
     }
     if (headerTableBytes !== undefined) sender.limitTable(headerTableBytes)
     if (streamsMax !== undefined) this.#streamsMax = streamsMax
     sender.frame(FRAME.SETTINGS, FLAG.ACK, 0, 0)
-    if (this.#state === 'greeting') {
+    if (this.#state === 'connecting') {
       this.#state = 'ready'
       this.#options.onReady()
     }
@@ -316,17 +321,17 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     this.#openPending()
   }
 
-  #onGoAway(lastId: number, why: string): void {
-    // First, so that what waits does not take the place of a stream that ends here.
-    this.#leave(why)
+  #onGoAway(lastId: number, reason: string): void {
+    // Drain first, so that no pending stream takes the slot of a stream that is closed below.
+    this.#drain(reason)
     for (const stream of [...this.#streams.values()]) {
       if (stream.sent !== undefined && stream.sent.id > lastId)
         this.#onReset(stream.sent.id, ERROR.REFUSED_STREAM)
     }
   }
 
-  #leave(why = ''): void {
-    if (this.#state === 'ready') this.#options.onLeaving(why)
+  #drain(reason = ''): void {
+    if (this.#state === 'ready') this.#options.onLeaving(reason)
     this.close()
   }
 
@@ -336,12 +341,12 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
       if (this.#sender.window > WINDOW_BYTES_MAX) throw windowError()
     } else {
       const sent = this.#streams.get(id)?.sent
-      if (sent !== undefined) this.#widen(sent, increment)
+      if (sent !== undefined) this.#adjustWindow(sent, increment)
     }
     this.#sender.pump()
   }
 
-  #widen(stream: Http2Stream, change: number): void {
+  #adjustWindow(stream: Http2Stream, change: number): void {
     stream.sendWindow += change
     if (stream.sendWindow > WINDOW_BYTES_MAX) throw windowError()
     if (change > 0 && stream.queuedBytes > 0) this.#sender.wait(stream)
@@ -364,23 +369,23 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
           receiveWindow: this.#options.streamWindowBytes,
         }),
       )
-      // The numbers are used up: a busy client needs them in days.
-      if (this.#nextId > WINDOW_BYTES_MAX) this.#leave()
+      // The stream ids are exhausted, which takes a busy client days.
+      if (this.#nextId > WINDOW_BYTES_MAX) this.#drain()
     }
   }
 
-  #forget(sent: Http2Stream): void {
+  #removeStream(sent: Http2Stream): void {
     sent.discard()
     this.#streams.delete(sent.id)
     this.#openPending()
-    this.#endIfIdle()
+    this.#closeIfIdle()
   }
 
-  #endIfIdle(): void {
-    if (this.#state === 'leaving' && this.#streams.size === 0) this.destroy()
+  #closeIfIdle(): void {
+    if (this.#state === 'draining' && this.#streams.size === 0) this.destroy()
   }
 
-  #onClosed(why = ''): void {
+  #onClosed(reason = ''): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
     this.#reader.stop()
@@ -393,11 +398,11 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
       stream.close('lost')
     }
     for (const stream of unsent) stream.close('unsent')
-    for (const answer of this.#pings.splice(0)) answer()
-    this.#options.onClosed(why || 'EOF')
+    for (const onAck of this.#pings.splice(0)) onAck()
+    this.#options.onClosed(reason || 'EOF')
   }
 }
 
-function assertSize(isRight: boolean): void {
-  if (!isRight) throw sizeError('a frame does not have the size of its type')
+function assertSize(isValid: boolean): void {
+  if (!isValid) throw sizeError('a frame does not have the size of its type')
 }

@@ -1,88 +1,88 @@
 import type { Http2Stream, StreamConsumer } from './stream.js'
 
 /**
- * How a stream ended: its response came whole, its connection was lost, it never left, or the code
- * of a reset.
+ * How a stream ended: the response was complete, the connection was lost, the request was never
+ * sent, or the error code of RST_STREAM.
  */
 export type StreamEnding = 'complete' | 'lost' | 'unsent' | number
 
-/** Takes what the server sends on one stream. */
+/** Receives what the server sends on one stream. */
 export interface ResponseConsumer {
-  /** The fields of the response, and its trailers: name, value, name, value... */
+  /** The response headers or trailers, as a flat list of names and values. */
   onFields(fields: readonly string[]): void
-  /** A piece of the body; it lives until the call returns. */
+  /** A chunk of the body, valid only during this call. */
   onData(bytes: Uint8Array): void
-  /** All that was sent so far has gone out. */
+  /** The send queue has drained. */
   onWritable(): void
-  /** The last call. */
+  /** Always the last callback. */
   onClosed(ending: StreamEnding): void
 }
 
-/** What a stream asks of its session. */
+/** What a stream needs from its session. */
 export interface ClientStreamHost {
-  /** Resets the stream, because its response is not wanted any more, and forgets it. */
+  /** Resets and removes a stream whose response is no longer wanted. */
   abandon(stream: ClientStream, code: number): void
 }
 
 /**
- * One request of a client and its response. What is sent before the server takes another stream
- * waits here.
+ * One client request and its response. Buffers the request body until the server's concurrency
+ * limit allows the stream to open.
  */
 export class ClientStream implements StreamConsumer {
   readonly #host: ClientStreamHost
   readonly #consumer: ResponseConsumer
   #sent: Http2Stream | undefined
-  #early: Uint8Array[] = []
+  #buffered: Uint8Array[] = []
   #isFinished = false
-  #isOver = false
+  #isClosed = false
 
   constructor(host: ClientStreamHost, consumer: ResponseConsumer) {
     this.#host = host
     this.#consumer = consumer
   }
 
-  /** The stream as the server knows it; undefined as long as it does not. */
+  /** The HTTP/2 stream; undefined until the request headers have been sent. */
   get sent(): Http2Stream | undefined {
     return this.#sent
   }
 
-  /** Whether something waits for the server's window or the socket. */
+  /** Whether output is blocked by the concurrency limit, flow control or the socket. */
   get isWaiting(): boolean {
-    return !this.#isOver && (this.#sent === undefined || this.#sent.queuedBytes > 0)
+    return !this.#isClosed && (this.#sent === undefined || this.#sent.queuedBytes > 0)
   }
 
-  /** The server takes the stream. */
+  /** The session has opened the stream. */
   begin(stream: Http2Stream): void {
     this.#sent = stream
-    if (this.#isFinished) stream.sendLast(this.#early)
-    else if (this.#early.length > 0) stream.sendParts(this.#early)
-    this.#early = []
+    if (this.#isFinished) stream.sendLast(this.#buffered)
+    else if (this.#buffered.length > 0) stream.sendParts(this.#buffered)
+    this.#buffered = []
   }
 
-  /** Sends a piece of the body, which must not change any more. */
+  /** Sends a chunk of the body, which must not be modified afterwards. */
   send(bytes: Uint8Array): void {
-    if (this.#isOver || this.#isFinished) return
-    if (this.#sent === undefined) this.#early.push(bytes)
+    if (this.#isClosed || this.#isFinished) return
+    if (this.#sent === undefined) this.#buffered.push(bytes)
     else this.#sent.sendParts([bytes])
   }
 
-  /** Sends the last piece, or none, and ends the body. */
+  /** Ends the body, optionally with a last chunk. */
   finish(bytes?: Uint8Array): void {
-    if (this.#isOver || this.#isFinished) return
+    if (this.#isClosed || this.#isFinished) return
     this.#isFinished = true
     const parts = bytes === undefined ? [] : [bytes]
-    if (this.#sent === undefined) this.#early.push(...parts)
+    if (this.#sent === undefined) this.#buffered.push(...parts)
     else this.#sent.sendLast(parts)
   }
 
-  /** Ends the stream from this side; the consumer is not called any more. */
+  /** Resets the stream. The consumer gets no more callbacks. */
   reset(code: number): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#host.abandon(this, code)
   }
 
-  /** Grants the server no more than it may send already. */
+  /** Stops sending WINDOW_UPDATE frames for this stream. */
   holdReading(): void {
     this.#sent?.holdReading()
   }
@@ -91,23 +91,23 @@ export class ClientStream implements StreamConsumer {
     this.#sent?.releaseReading()
   }
 
-  /** The session has forgotten the stream. */
+  /** The session has removed the stream. */
   close(ending: StreamEnding): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#consumer.onClosed(ending)
   }
 
   onFields(fields: readonly string[]): void {
-    if (!this.#isOver) this.#consumer.onFields(fields)
+    if (!this.#isClosed) this.#consumer.onFields(fields)
   }
 
   onData(bytes: Uint8Array, start: number, end: number): void {
-    if (!this.#isOver) this.#consumer.onData(bytes.subarray(start, end))
+    if (!this.#isClosed) this.#consumer.onData(bytes.subarray(start, end))
   }
 
   onWritable(): void {
-    if (!this.#isOver) this.#consumer.onWritable()
+    if (!this.#isClosed) this.#consumer.onWritable()
   }
 
   onEnd(): void {

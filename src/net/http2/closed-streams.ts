@@ -1,12 +1,12 @@
-/** Streams that ended by themselves and are remembered. */
+/** How many normally closed streams are remembered. */
 const ENDED_COUNT = 64
 /**
- * Streams that we reset and that are remembered: more, for the client may still have a whole window
- * of frames on its way for each.
+ * How many streams that we reset are remembered. More, because the client may still have a whole
+ * window of frames in flight for each.
  */
 const RESET_COUNT = 1_024
 
-/** The last stream ids that were put here. Makes room for them on first use. */
+/** A ring of the most recently added stream ids, allocated on first use. */
 class RecentIds {
   readonly #count: number
   #ids: Int32Array | undefined
@@ -28,8 +28,8 @@ class RecentIds {
 }
 
 /**
- * Remembers the streams closed last. After our own reset the client's frames may still be on their
- * way, and are ignored; a frame of a stream that never was is an error.
+ * Remembers recently closed streams. Frames that were in flight when we reset a stream are ignored,
+ * whereas a frame for a stream that never existed is an error.
  */
 export class ClosedStreams {
   readonly #ended = new RecentIds(ENDED_COUNT)

@@ -1,6 +1,6 @@
-/** The time of a connection: it moves when bytes arrive and once a second, not with each frame. */
+/** The cached time of a connection. It is updated on each read and once a second, not per frame. */
 export class ConnectionClock {
-  /** Milliseconds of a clock that never goes back. */
+  /** Monotonic time. */
   nowMs: number
 
   constructor(nowMs: number) {

@@ -34,44 +34,42 @@ import { StreamTable } from './stream-table.js'
 import { TimeLimit } from './time-limit.js'
 import { Traffic } from './traffic.js'
 
-/** Why a connection was ended, for the log. */
+/** The limit for which a connection was closed, for the server log. */
 export interface LimitEnd extends ReachedLimit {
   readonly remoteAddress: string
-  /** What the limit allows. */
+  /** The configured value of the limit. */
   readonly allowed: number
 }
 
-export interface Http2ConnectionOptions<Head> {
+export interface Http2ConnectionOptions<Parsed> {
   readonly socket: Duplex
-  readonly application: Http2Application<Head>
+  readonly application: Http2Application<Parsed>
   readonly limits: Http2Limits
   readonly flushQueue: FlushQueue
-  /** Milliseconds of a clock that never goes back. */
+  /** A monotonic clock. */
   readonly nowMs: () => number
-  /** The connection has ended and may be forgotten. */
-  readonly onClosed: (connection: Http2Connection<Head>) => void
-  /** The connection is ended because its client went beyond a limit. */
+  /** The connection has closed. */
+  readonly onClosed: (connection: Http2Connection<Parsed>) => void
+  /** The connection is being closed because its client exceeded a limit. */
   readonly onLimit: (end: LimitEnd) => void
-  /** Something threw that must not; the connection was ended for it. */
+  /** An unexpected exception, for which the connection is closed. */
   readonly onError: (error: unknown) => void
 }
 
 /** Payload of keep-alive pings. */
-const ALIVE_PING = latin1Bytes('alive???')
+const KEEPALIVE_PING = latin1Bytes('alive???')
 /**
- * How long a client may take to answer that ping; afterwards the last stream is named without it.
+ * How long the client may take to acknowledge DRAIN_PING before the final GOAWAY is sent anyway.
  */
 const DRAIN_PING_TIMEOUT_MS = 5_000
-/**
- * How long a connection that was ended for an error may linger, so that the client can read why.
- */
+/** How long a closing connection lingers, so that the client can read the GOAWAY frame. */
 const LINGER_MS = 1_000
 
 const NO_BYTES = new Uint8Array(0)
 
 /**
- * After each piece Node's streams look whether they should ask for more, in a callback of their
- * own: 60 function calls. A socket of the system is read as things come, and needs no asking.
+ * After each chunk, a Node.js stream schedules a callback to check whether it should read more,
+ * which costs 60 function calls. An OS socket delivers data as it arrives and needs no such check.
  */
 function asksForNoMore(socket: Duplex): void {
   if (!(socket instanceof Socket)) return
@@ -80,28 +78,27 @@ function asksForNoMore(socket: Duplex): void {
 }
 
 /**
- * One HTTP/2 connection, server side (RFC 9113). It is fed by its socket and by `onTick`;
- * everything else follows from those. Errors of a stream end the stream, errors of the connection
- * say GOAWAY and end it; neither touches another connection.
- *
- * Life: reading -> draining (GOAWAY sent, streams finish) -> closing (nothing is read) -> closed.
+ * One HTTP/2 connection, server side (RFC 9113), driven by its socket and by `onTick`. A stream
+ * error resets the stream, and a connection error sends GOAWAY and closes the connection. Neither
+ * affects another connection.
+ * States: reading -> draining (GOAWAY sent, streams finish) -> closing (nothing is read) -> closed.
  */
-export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost {
-  readonly #options: Http2ConnectionOptions<Head>
+export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHost {
+  readonly #options: Http2ConnectionOptions<Parsed>
   readonly #limits: Http2Limits
   readonly #socket: Duplex
   readonly #clock: ConnectionClock
   readonly #traffic = new Traffic()
   readonly #sender: Sender
   readonly #reader: FrameReader
-  readonly #turns: ReadTurns
+  readonly #readQuantum: ReadTurns
   readonly #flood: FloodGuard
   readonly #streams: StreamTable
-  readonly #requests: RequestFrames<Head>
+  readonly #requests: RequestFrames<Parsed>
   readonly #control: ControlFrames
   readonly #probe: BandwidthProbe
-  readonly #unfinished: TimeLimit
-  readonly #stall: TimeLimit
+  readonly #frameTimeout: TimeLimit
+  readonly #stallTimeout: TimeLimit
 
   #state: 'reading' | 'draining' | 'closing' | 'closed' = 'reading'
   #lastReadMs: number
@@ -111,7 +108,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
   #drainingSinceMs = 0
   #remoteAddress: string | undefined
 
-  constructor(options: Http2ConnectionOptions<Head>) {
+  constructor(options: Http2ConnectionOptions<Parsed>) {
     const { limits, socket } = options
     const nowMs = options.nowMs()
     this.#options = options
@@ -119,8 +116,8 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     this.#socket = socket
     this.#lastReadMs = nowMs
     this.#idleSinceMs = nowMs
-    this.#unfinished = new TimeLimit(limits, 'headersTimeoutMs', nowMs)
-    this.#stall = new TimeLimit(limits, 'stallTimeoutMs')
+    this.#frameTimeout = new TimeLimit(limits, 'headersTimeoutMs', nowMs)
+    this.#stallTimeout = new TimeLimit(limits, 'stallTimeoutMs')
     const clock = new ConnectionClock(nowMs)
     const flood = new FloodGuard(limits, this.#traffic, clock)
     const sender = new Sender({
@@ -136,7 +133,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     this.#sender = sender
     this.#streams = streams
     this.#reader = new FrameReader(this)
-    this.#turns = new ReadTurns(socket)
+    this.#readQuantum = new ReadTurns(socket)
     const { application } = options
     this.#requests = new RequestFrames({ limits, application, sender, streams, flood, host: this })
     this.#probe = new BandwidthProbe(sender)
@@ -155,10 +152,9 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
   }
 
   /**
-   * Sends our preface, and reads from the socket from now on; `head` is what was read from it
-   * before.
+   * Sends the server preface and starts reading. `initialBytes` were already read from the socket.
    */
-  start(head: Uint8Array = NO_BYTES): void {
+  start(initialBytes: Uint8Array = NO_BYTES): void {
     this.#sender.settings(serverSettings(this.#limits))
     const more = this.#limits.connectionWindowBytes - INITIAL_WINDOW_BYTES
     if (more > 0) this.#sender.number(FRAME.WINDOW_UPDATE, 0, more)
@@ -169,15 +165,14 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     socket.on('error', () => socket.destroy())
     socket.on('end', () => this.#onClosed())
     socket.on('close', () => this.#onClosed())
-    if (head.length > 0) this.#onChunk(head)
+    if (initialBytes.length > 0) this.#onChunk(initialBytes)
   }
 
-  /** Streams under way. */
+  /** Open streams. */
   get streamCount(): number {
     return this.#streams.size
   }
 
-  /** The socket, for questions about the client. */
   get socket(): Duplex {
     return this.#socket
   }
@@ -196,7 +191,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     return this.#remoteAddress
   }
 
-  /** Ends the connection gracefully: no new streams, those under way finish (RFC 9113 6.8). */
+  /** Graceful shutdown: accepts no new streams, and lets open ones finish (RFC 9113 6.8). */
   drain(): void {
     if (this.#state !== 'reading') return
     this.#state = 'draining'
@@ -206,7 +201,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     if (!this.#control.hasSettings) this.#finishDrain()
   }
 
-  /** Ends the connection now. Streams under way get the event of a reset. */
+  /** Sends GOAWAY and closes the connection now. The consumers of open streams get `onReset`. */
   close(code: number = ERROR.NO_ERROR, message = ''): void {
     if (this.#state === 'closing' || this.#state === 'closed') return
     this.#reader.stop()
@@ -218,13 +213,13 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     this.#socket.end()
   }
 
-  /** Ends the connection without a word. */
+  /** Closes the connection without GOAWAY. */
   destroy(): void {
     this.#socket.destroy()
     this.#onClosed()
   }
 
-  /** Looks after everything that has a time limit. Called about once a second. */
+  /** Checks all timeouts. Called about once a second. */
   onTick(nowMs: number): void {
     this.#clock.nowMs = nowMs
     this.#streams.onTick()
@@ -237,13 +232,13 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     }
     const isUnfinished =
       !this.#control.hasSettings || this.#reader.isInsideFrame || this.#requests.isInsideBlock
-    const tooSlow = this.#unfinished.check(isUnfinished, nowMs)
+    const tooSlow = this.#frameTimeout.check(isUnfinished, nowMs)
     if (tooSlow !== undefined) {
       this.#reportLimit(tooSlow)
       this.close(ERROR.ENHANCE_YOUR_CALM, 'too_slow')
       return
     }
-    const stalled = this.#stall.check(this.#socket.writableNeedDrain, nowMs)
+    const stalled = this.#stallTimeout.check(this.#socket.writableNeedDrain, nowMs)
     if (stalled !== undefined) {
       this.#reportLimit(stalled)
       this.destroy()
@@ -272,9 +267,9 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     if (!this.#control.hasSettings && (type !== FRAME.SETTINGS || (flags & FLAG.ACK) !== 0)) {
       throw protocolError('the first frame must be SETTINGS')
     }
-    // What is unfinished counts from when it began: a whole frame outside of header blocks restarts
-    // the clock.
-    if (!isInsideBlock) this.#unfinished.restart()
+    // The timeout runs from the start of a frame or header block, so only a complete frame outside
+    // a header block restarts it.
+    if (!isInsideBlock) this.#frameTimeout.restart()
     switch (type) {
       case FRAME.DATA:
         this.#requests.onData(flags, streamId, bytes, start, end)
@@ -324,7 +319,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
   }
 
   onBacklog(isOver: boolean): void {
-    this.#turns.hold(isOver)
+    this.#readQuantum.hold(isOver)
   }
 
   onStreamSent(stream: Http2Stream): void {
@@ -355,7 +350,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
       sender.isHeld = false
     }
     if (sender.hasOutput) sender.flush()
-    this.#turns.onRead(chunk.length)
+    this.#readQuantum.onRead(chunk.length)
   }
 
   #onFailure(error: unknown): void {
@@ -376,7 +371,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
 
   #onDrain(): void {
     if (this.#state === 'closed') return
-    this.#stall.restart()
+    this.#stallTimeout.restart()
     this.#sender.onDrain()
   }
 
@@ -394,7 +389,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
     if (this.#state === 'draining' && this.#streams.isFinal) this.#endDrained()
   }
 
-  /** The client has seen the first GOAWAY: now the last stream is known. */
+  /** Sends the final GOAWAY. The client has seen the first one, so the last stream id is known. */
   #finishDrain(): void {
     if (this.#streams.isFinal) return
     this.#streams.acceptNoMore()
@@ -420,7 +415,7 @@ export class Http2Connection<Head> implements FrameSink, SenderOwner, StreamHost
       if (nowMs - this.#pingSentMs > keepaliveTimeoutMs) this.destroy()
     } else if (keepaliveIntervalMs > 0 && nowMs - this.#lastReadMs > keepaliveIntervalMs) {
       this.#pingSentMs = nowMs
-      this.#ping(ALIVE_PING)
+      this.#ping(KEEPALIVE_PING)
     }
   }
 }

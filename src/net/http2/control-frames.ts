@@ -22,7 +22,7 @@ import type { Http2Stream } from './stream.js'
 import type { StreamTable } from './stream-table.js'
 import type { Traffic } from './traffic.js'
 
-/** Payload of a ping: its answer shows that the client has seen the first GOAWAY of a drain. */
+/** Payload of the ping whose acknowledgement shows that the client has seen the first GOAWAY. */
 export const DRAIN_PING = latin1Bytes('draining')
 
 export interface ControlFramesOptions {
@@ -32,13 +32,13 @@ export interface ControlFramesOptions {
   readonly streams: StreamTable
   readonly flood: FloodGuard
   readonly probe: BandwidthProbe
-  /** The client opens no more streams; what is under way goes on, then it or we close. */
+  /** The client opens no more streams. Open streams finish, and then either side closes. */
   readonly onGoAway: () => void
-  /** The client has answered DRAIN_PING. */
+  /** The client has acknowledged DRAIN_PING. */
   readonly onDrainSeen: () => void
 }
 
-/** The frames that say how connection and streams go on: all but those with requests in them. */
+/** Handles the control frames: PRIORITY, RST_STREAM, SETTINGS, PING, GOAWAY and WINDOW_UPDATE. */
 export class ControlFrames {
   readonly #options: ControlFramesOptions
   readonly #clock: ConnectionClock
@@ -47,9 +47,12 @@ export class ControlFrames {
   readonly #flood: FloodGuard
   readonly #traffic: Traffic
   readonly #pings: PingPolicy
-  /** Whether the client's SETTINGS have come, which must be its first frame. Written here alone. */
+  /**
+   * Whether the client's SETTINGS, its mandatory first frame, has arrived. Only this class writes
+   * it.
+   */
   hasSettings = false
-  /** Frames sent up to the last ping of the client. */
+  /** HEADERS and DATA frames that had been sent at the client's last ping. */
   #framesAtPing = 0
 
   constructor(options: ControlFramesOptions) {
@@ -87,8 +90,8 @@ export class ControlFrames {
   }
 
   /**
-   * A request that its client gives up before any answer and right after it began cost us the work
-   * for nothing (CVE-2023-44487). Others ended a call that had its answer, or waited long enough.
+   * Whether the client reset a request right after opening it and before any response, which wastes
+   * our work (Rapid Reset, CVE-2023-44487). Later resets are ordinary cancellations.
    */
   #isEarlyReset(stream: Http2Stream | undefined): boolean {
     if (stream === undefined || stream.hasResponse || stream.isEnded) return false
@@ -108,17 +111,17 @@ export class ControlFrames {
       start,
       end,
     )
-    if (initialWindow !== undefined) this.#moveWindows(initialWindow)
+    if (initialWindow !== undefined) this.#setInitialWindow(initialWindow)
     if (headerTableBytes !== undefined) this.#sender.limitTable(headerTableBytes)
     if (headerListBytesMax !== undefined) this.#sender.headerListBytesMax = headerListBytesMax
     this.hasSettings = true
     this.#sender.frame(FRAME.SETTINGS, FLAG.ACK, 0, 0)
-    // Behind the acknowledgement, so that the client knows why there is more.
+    // After the acknowledgement, so that the client already expects the larger window.
     this.#sender.pump()
   }
 
-  /** The client changed what each stream may send (RFC 9113 6.9.2). */
-  #moveWindows(initialWindow: number): void {
+  /** Applies a new SETTINGS_INITIAL_WINDOW_SIZE to all open streams (RFC 9113 6.9.2). */
+  #setInitialWindow(initialWindow: number): void {
     const change = initialWindow - this.#sender.initialWindow
     if (change === 0) return
     this.#sender.initialWindow = initialWindow

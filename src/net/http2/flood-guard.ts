@@ -3,41 +3,41 @@ import { FLOOD_WINDOW_MS, type Http2Limits } from './http2-limits.js'
 import { ERROR, Http2LimitError } from './protocol.js'
 import type { Traffic } from './traffic.js'
 
-/** Frames that cost us work and the client nothing. */
+/** Kinds of frames that are cheap to send and cost the server work. */
 export type FloodKind = 'reset' | 'ping' | 'settings' | 'empty' | 'ignored' | 'window-update'
 
 interface FloodRule {
   readonly limit: keyof Http2Limits
   /** Debug data of the GOAWAY. */
   readonly text: string
-  /** Frames of this kind that the traffic so far explains. */
+  /** How many frames of this kind the connection's legitimate traffic justifies. */
   readonly earned: (traffic: Traffic) => number
 }
 
 const RULES: Readonly<Record<FloodKind, FloodRule>> = {
-  // Envoy too forgives early resets while they are no more than the calls that went well.
-  reset: { limit: 'resetsMax', text: 'too_many_resets', earned: ({ answers }) => answers },
-  // grpc-go, grpc-java and gRPC's C core measure the path with a ping for DATA they received.
+  // Envoy also tolerates early resets as long as they do not outnumber the completed requests.
+  reset: { limit: 'resetsMax', text: 'too_many_resets', earned: (traffic) => traffic.answers },
+  // grpc-go, grpc-java and gRPC's C core send a bandwidth ping when they receive DATA.
   ping: {
     limit: 'pingsMax',
     text: 'too_many_pings',
     earned: (traffic) => traffic.headerFramesSent + traffic.dataFramesSent,
   },
-  // Each may make us walk over all streams, so nothing pays for more of them.
+  // Each one may iterate over all streams, so no traffic earns more of them.
   settings: { limit: 'settingsMax', text: 'too_many_settings', earned: () => 0 },
-  // A proxy may flush behind each piece of a body.
+  // A proxy may send an empty frame to flush after each chunk of a body.
   empty: {
     limit: 'emptyFramesMax',
     text: 'too_many_empty_frames',
     earned: ({ bodyFrames }) => bodyFrames,
   },
-  // Priorities of a new stream, and resets that crossed our answer.
+  // PRIORITY frames of new streams, and resets that crossed our response.
   ignored: {
     limit: 'ignoredFramesMax',
     text: 'too_many_ignored_frames',
     earned: ({ requests }) => 4 * requests,
   },
-  // Envoy's figures: 10 for each DATA frame, 2 for each stream.
+  // Envoy's values: 10 for each DATA frame, 2 for each stream.
   'window-update': {
     limit: 'windowUpdatesMax',
     text: 'too_many_window_updates',
@@ -55,9 +55,9 @@ const noCounts = (): Record<FloodKind, number> => ({
 })
 
 /**
- * Counts cheap frames of one connection over a window of time and ends it when they are a flood.
- * Frames beyond a limit are no flood while the connection's own traffic explains them: each uses up
- * a part of what that traffic has earned.
+ * Protects against HTTP/2 flood attacks: counts the cheap frames of one connection per time window,
+ * and closes the connection if there are too many. Frames over a limit are tolerated as long as
+ * they can be paid for with credit that legitimate traffic has earned.
  */
 export class FloodGuard {
   readonly #limits: Http2Limits
@@ -65,10 +65,10 @@ export class FloodGuard {
   readonly #clock: ConnectionClock
   #windowStartMs = 0
   #counts = noCounts()
-  /** Earned frames that were used up. */
+  /** Credit that has been spent. */
   readonly #spent = noCounts()
 
-  /** `traffic` is read when a limit is reached: it must show the present state. */
+  /** `traffic` is read when a limit is reached, so it must be kept up to date. */
   constructor(limits: Http2Limits, traffic: Traffic, clock: ConnectionClock) {
     this.#limits = limits
     this.#traffic = traffic

@@ -1,21 +1,23 @@
-/** Something that collects output and can give it to its socket. */
+/** A connection that buffers its output. */
 export interface Flushable {
-  /** Gives everything collected to the socket in one write. Does nothing when nothing is there. */
+  /** Writes all buffered output to the socket at once. Does nothing if there is none. */
   flush(): void
 }
 
 /**
- * Connections with unwritten output; beyond it they are flushed early, for each holds an output
+ * With this many unflushed connections the queue flushes early, because each holds an output
  * buffer.
  */
 const DIRTY_MAX = 512
-/** What is chained here runs once the running callback has returned, without 30 calls of Node's. */
-const returned = Promise.resolve()
+/**
+ * A promise callback runs as soon as the current callback returns, and saves about 30 function
+ * calls in Node.js.
+ */
+const resolved = Promise.resolve()
 
 /**
- * The connections with output that has not been written. They are flushed once per turn of the
- * event loop: by `flush` where the program knows that its turn ends, else as soon as the running
- * callback has returned.
+ * The connections with buffered output. They are flushed once per event-loop iteration: by an
+ * explicit `flush`, or else in a microtask after the current callback.
  */
 export class FlushQueue {
   #dirty: Flushable[] = []
@@ -26,16 +28,16 @@ export class FlushQueue {
     this.flush()
   }
 
-  /** Each connection adds itself once per turn. */
+  /** A connection adds itself once between two flushes. */
   add(connection: Flushable): void {
     if (this.#dirty.length >= DIRTY_MAX) this.flush()
     this.#dirty.push(connection)
     if (this.#isScheduled) return
     this.#isScheduled = true
-    void returned.then(this.#run)
+    void resolved.then(this.#run)
   }
 
-  /** Writes the output of all connections now. What they add meanwhile waits for the next time. */
+  /** Flushes all connections now. Connections that are added meanwhile wait for the next flush. */
   flush(): void {
     const dirty = this.#dirty
     if (dirty.length === 0) return

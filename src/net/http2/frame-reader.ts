@@ -1,10 +1,8 @@
 import { FRAME_BYTES_MAX, FRAME_HEADER_BYTES, PREFACE } from './protocol.js'
 
-/** Takes the frames of a connection in order. */
+/** Receives the frames of a connection in order. */
 export interface FrameSink {
-  /**
-   * Bytes `start` to `end` of `bytes` are the frame's payload; they live until the call returns.
-   */
+  /** The payload is `bytes` from `start` to `end`, valid only during this call. */
   onFrame(
     type: number,
     flags: number,
@@ -20,9 +18,8 @@ export interface FrameSink {
 }
 
 /**
- * Cuts chunks of a socket into frames, after the client's preface. A frame that lies in one chunk
- * is handed out in place; one that spans chunks is put together in a buffer of its own, at most one
- * frame in size.
+ * Splits socket chunks into frames, after the client preface. A frame within one chunk is passed on
+ * without copying. A frame that spans chunks is assembled in a buffer of its own size.
  */
 export class FrameReader {
   readonly #sink: FrameSink
@@ -32,7 +29,7 @@ export class FrameReader {
   #partialRead = 0
   #isStopped = false
 
-  /** `from`: who sends the frames. Only a client sends a preface in front of them. */
+  /** `from` is the side that sends the frames. Only a client sends the preface before them. */
   constructor(sink: FrameSink, from: 'client' | 'server' = 'client') {
     this.#sink = sink
     if (from === 'server') this.#prefaceRead = PREFACE.length
@@ -43,12 +40,12 @@ export class FrameReader {
     return this.#partial !== undefined
   }
 
-  /** Whether the client's preface has been read whole. */
+  /** Whether the whole client preface has been read. */
   get hasPreface(): boolean {
     return this.#prefaceRead === PREFACE.length
   }
 
-  /** No more frames: what comes from here on is dropped. */
+  /** Stops parsing and discards all further input. */
   stop(): void {
     this.#isStopped = true
     this.#partial = undefined
@@ -93,7 +90,7 @@ export class FrameReader {
     }
   }
 
-  /** Returns where the frames begin, or -1 when there is nothing more to read. */
+  /** Returns the offset of the first frame, or -1 if the preface is invalid. */
   #readPreface(chunk: Uint8Array): number {
     let at = 0
     while (at < chunk.length && this.#prefaceRead < PREFACE.length) {
@@ -115,7 +112,7 @@ export class FrameReader {
     this.#partialRead = chunk.length - at
   }
 
-  /** Returns how far the chunk was used. */
+  /** Returns the offset of the first unused byte of the chunk. */
   #continuePartial(partial: Uint8Array, chunk: Uint8Array, at: number): number {
     const take = Math.min(partial.length - this.#partialRead, chunk.length - at)
     partial.set(chunk.subarray(at, at + take), this.#partialRead)
@@ -149,7 +146,7 @@ export class FrameReader {
   }
 }
 
-/** Four bytes without the reserved upper bit: a stream id, an increment. */
+/** Reads four bytes without the reserved top bit: a stream id or a window increment. */
 export function readStreamId(bytes: Uint8Array, at: number): number {
   return (
     (((bytes[at] ?? 0) & 0x7f) << 24) |
@@ -159,7 +156,7 @@ export function readStreamId(bytes: Uint8Array, at: number): number {
   )
 }
 
-/** Four bytes as an unsigned number: a setting's value, an error code. */
+/** Reads an unsigned 32-bit number: a setting's value or an error code. */
 export function readUint32(bytes: Uint8Array, at: number): number {
   return readStreamId(bytes, at) + ((bytes[at] ?? 0) >= 0x80 ? 0x8000_0000 : 0)
 }

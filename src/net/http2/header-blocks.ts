@@ -4,24 +4,22 @@ import type { Http2Limits } from './http2-limits.js'
 import { ERROR, Http2LimitError, protocolError } from './protocol.js'
 import { parseRequestFields, type RequestFields } from './request-fields.js'
 
-/**
- * What a request's header block means: what the application made of it, and what the engine checks.
- */
-export interface ReadHead<Head> {
-  readonly head: Head
+/** A decoded request header block: the application's parsed form, and what the engine checks. */
+export interface ReadHead<Parsed> {
+  readonly head: Parsed
   /** Declared bytes of the body; -1 when not declared. */
   readonly contentLength: number
 }
 
-/** A request head that is over a limit. */
+/** Request headers that exceed a limit. */
 export interface LargeHead {
-  /** The fields that were read before. */
+  /** The fields that were decoded before the limit was reached. */
   readonly fields: readonly string[]
-  /** Names the limit, for the client. */
+  /** An error message for the client that names the limit. */
   readonly excess: string
 }
 
-/** What is known of a header block before its end. */
+/** A header block whose CONTINUATION frames are still to come. */
 export interface OpenBlock {
   readonly id: number
   readonly endsStream: boolean
@@ -30,21 +28,21 @@ export interface OpenBlock {
 }
 
 /**
- * The header blocks of one connection: puts those together that go on in CONTINUATION frames, and
- * decodes them, each one once while the table stays as it was.
+ * The request header blocks of one connection: joins CONTINUATION frames and decodes the blocks. A
+ * repeated block is decoded only once while the HPACK table is unchanged.
  */
-export class HeaderBlocks<Head> {
+export class HeaderBlocks<Parsed> {
   readonly #limits: Http2Limits
-  readonly #application: { readHead(request: RequestFields): Head }
+  readonly #application: { readHead(request: RequestFields): Parsed }
   readonly #decoder: HpackDecoder
-  readonly #heads = new BlockCache<ReadHead<Head>>()
+  readonly #cache = new BlockCache<ReadHead<Parsed>>()
   /** Whether a block has begun and not ended: only its CONTINUATION may follow. */
   isOpen = false
   #open: OpenBlock | undefined
   #parts: Uint8Array[] = NO_PARTS
   #bytes = 0
 
-  constructor(limits: Http2Limits, application: { readHead(request: RequestFields): Head }) {
+  constructor(limits: Http2Limits, application: { readHead(request: RequestFields): Parsed }) {
     this.#limits = limits
     this.#application = application
     this.#decoder = new HpackDecoder({
@@ -53,7 +51,7 @@ export class HeaderBlocks<Head> {
     })
   }
 
-  /** Keeps a copy of the first part of a block that goes on. */
+  /** Copies the first fragment of a block that continues in CONTINUATION frames. */
   open(block: OpenBlock, bytes: Uint8Array, start: number, end: number): void {
     this.#open = block
     this.isOpen = true
@@ -62,8 +60,8 @@ export class HeaderBlocks<Head> {
   }
 
   /**
-   * Adds a copy of the next part. Throws Http2ConnectionError when none is awaited or it is too
-   * much.
+   * Copies the next fragment. Throws Http2ConnectionError if none is expected or a limit is
+   * exceeded.
    */
   append(id: number, bytes: Uint8Array, start: number, end: number): OpenBlock {
     const open = this.#open
@@ -83,7 +81,7 @@ export class HeaderBlocks<Head> {
     throw new Http2LimitError(ERROR.ENHANCE_YOUR_CALM, text, { limit, count })
   }
 
-  /** Ends the block that was open and returns it whole. */
+  /** Returns the complete block and closes it. */
   close(): Uint8Array {
     const block = Buffer.concat(this.#parts)
     this.#open = undefined
@@ -92,15 +90,12 @@ export class HeaderBlocks<Head> {
     return block
   }
 
-  /**
-   * The head of a request, from memory when the same bytes were decoded before under the same
-   * table.
-   */
-  head(bytes: Uint8Array, start: number, end: number): ReadHead<Head> | LargeHead | 'malformed' {
+  /** Decodes request headers, or returns the cached result for the same bytes and HPACK table. */
+  head(bytes: Uint8Array, start: number, end: number): ReadHead<Parsed> | LargeHead | 'malformed' {
     const decoder = this.#decoder
     const { generation } = decoder
-    const known = this.#heads.get(bytes, start, end, generation)
-    if (known !== undefined) return known
+    const cached = this.#cache.get(bytes, start, end, generation)
+    if (cached !== undefined) return cached
     const flat = decoder.decode(bytes, start, end)
     if (decoder.isTruncated) return { fields: flat, excess: this.#excess() }
     const request = parseRequestFields(flat)
@@ -108,7 +103,7 @@ export class HeaderBlocks<Head> {
     const head = this.#application.readHead(request)
     const value = { head, contentLength: request.contentLength }
     if (decoder.generation === generation) {
-      this.#heads.put(bytes, start, end, { generation, value })
+      this.#cache.put(bytes, start, end, { generation, value })
     }
     return value
   }
@@ -125,7 +120,7 @@ export class HeaderBlocks<Head> {
     return `request metadata repeats more than ${EXPANDED_BYTES_MAX} bytes of earlier fields`
   }
 
-  /** The fields of a block that is no request's; decoded for the table's sake in any case. */
+  /** Decodes trailers. Every block must be decoded, to keep the HPACK table in sync. */
   trailers(bytes: Uint8Array, start: number, end: number): readonly string[] {
     return this.#decoder.decode(bytes, start, end)
   }

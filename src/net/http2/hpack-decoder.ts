@@ -3,24 +3,22 @@ import { decodeHuffman } from './huffman.js'
 import { ERROR, Http2ConnectionError, INITIAL_TABLE_BYTES } from './protocol.js'
 import { STATIC_COUNT, STATIC_NAMES, STATIC_VALUES } from './static-table.js'
 
-/** What an entry counts beside its name and value (RFC 7541 4.1). */
+/** Bytes that an entry counts in addition to its name and value (RFC 7541 4.1). */
 export const ENTRY_OVERHEAD_BYTES = 32
 
 /**
- * Bytes of one block that may come out of the table beyond what they took on the wire. A byte can
- * stand for a field of 4,000, so this bounds what a small block can make us look at. The table
- * itself is no larger than 4,096 bytes, so a list of different fields stays far below.
+ * How many bytes table references may add to one block beyond its size on the wire. One byte can
+ * stand for a field of 4,000, so this limits HPACK bombs. The table holds at most 4,096 bytes, so a
+ * list of distinct fields stays far below it.
  */
 export const EXPANDED_BYTES_MAX = 65_536
 
 export interface HpackDecoderLimits {
-  /**
-   * The largest table the peer may use: what we say in SETTINGS_HEADER_TABLE_SIZE. Default 4096.
-   */
+  /** The largest table the peer may use: our SETTINGS_HEADER_TABLE_SIZE. Default 4096. */
   readonly tableBytesMax?: number
   /**
-   * Sum of names, values and 32 per field of one block. Fields beyond it are read and dropped, but
-   * for a content type.
+   * Size of one header list: names, values and 32 per field. Further fields are decoded and
+   * dropped, except for a content type.
    */
   readonly listBytesMax: number
   /** Fields of one block; those beyond it are read and dropped. */
@@ -28,27 +26,26 @@ export interface HpackDecoderLimits {
 }
 
 /**
- * Reads header blocks (RFC 7541) of one connection. Fields come out flat: name, value, name,
- * value... Strings hold one character per byte. Every error is the connection's end: the table is
- * lost by it.
+ * Decodes the header blocks (RFC 7541) of one connection to flat lists of names and values. Strings
+ * hold one character per byte. Every error is a connection error, because the dynamic table is then
+ * out of sync.
  */
 export class HpackDecoder {
   /**
-   * Changes with every change of the table: what was decoded under the same generation still holds.
+   * Incremented on every change of the dynamic table. Decoded blocks stay valid within a
+   * generation.
    */
   generation = 0
-  /** Whether the last block was over a limit, so that its fields are not all there. */
+  /** Whether the last block exceeded a limit, so that fields were dropped. */
   isTruncated = false
-  /** Fields of the last block, and their bytes as `listBytesMax` counts them, dropped ones too. */
+  /** Field count and list size of the last block, including dropped fields. */
   fieldCount = 0
   listBytes = 0
 
   readonly #limits: HpackDecoderLimits
   #tableBytesMax: number
   #tableBytes = 0
-  /**
-   * The dynamic table as a ring of `capacity` entries, the newest at `#newest`; made on first use.
-   */
+  /** The dynamic table as a ring, with the newest entry at `#newest`. Allocated on first use. */
   #names: string[] = []
   #values: string[] = []
   #newest = 0
@@ -95,7 +92,7 @@ export class HpackDecoder {
         value = this.#string()
         this.#insert(name, value)
       } else if (first >= 0x20) {
-        if (!mayResize) throw broken('a table size update must come first in its block')
+        if (!mayResize) throw compressionError('a table size update must come first in its block')
         this.#resize(this.#integer(5))
         continue
       } else {
@@ -107,7 +104,7 @@ export class HpackDecoder {
       const textBytes = name.length + value.length
       fieldCount++
       listBytes += textBytes + ENTRY_OVERHEAD_BYTES
-      // Huffman code makes text longer too, but never twice as long.
+      // Huffman decoding also expands a string, but never to twice its length.
       const wireBytes = 2 * (this.#position - fieldStart)
       if (textBytes > wireBytes) expandedBytes += textBytes - wireBytes
       if (
@@ -116,7 +113,7 @@ export class HpackDecoder {
         expandedBytes > EXPANDED_BYTES_MAX
       ) {
         this.isTruncated = true
-        // The refusal depends on it, and some clients send it behind their metadata.
+        // The rejection depends on the content type, which some clients send after their metadata.
         if (hasType || name !== 'content-type') continue
         hasType = true
       }
@@ -124,14 +121,14 @@ export class HpackDecoder {
     }
     this.fieldCount = fieldCount
     this.listBytes = listBytes
-    // The input may be a socket's buffer: it is not held beyond the call.
+    // Do not retain the input, which may be a socket's buffer.
     this.#bytes = NO_BYTES
     return fields
   }
 
   #nameAt(index: number): string {
     if (index <= STATIC_COUNT) {
-      if (index === 0) throw broken('index 0 is not an entry')
+      if (index === 0) throw compressionError('index 0 is not an entry')
       return STATIC_NAMES[index] ?? ''
     }
     return this.#names[this.#slotOf(index)] ?? ''
@@ -144,7 +141,7 @@ export class HpackDecoder {
 
   #slotOf(index: number): number {
     const age = index - STATIC_COUNT - 1
-    if (age >= this.#count) throw broken('an index is beyond the table')
+    if (age >= this.#count) throw compressionError('an index is beyond the table')
     return (this.#newest - age) & (this.#names.length - 1)
   }
 
@@ -177,7 +174,7 @@ export class HpackDecoder {
 
   #resize(bytesMax: number): void {
     if (bytesMax > (this.#limits.tableBytesMax ?? INITIAL_TABLE_BYTES)) {
-      throw broken('a table size update is over the limit of SETTINGS_HEADER_TABLE_SIZE')
+      throw compressionError('a table size update is over the limit of SETTINGS_HEADER_TABLE_SIZE')
     }
     this.generation++
     this.#tableBytesMax = bytesMax
@@ -207,9 +204,9 @@ export class HpackDecoder {
     if (value < mask) return value
     let shift = 0
     for (;;) {
-      if (this.#position >= this.#end) throw broken('an integer is cut off')
+      if (this.#position >= this.#end) throw compressionError('an integer is cut off')
       const byte = this.#bytes[this.#position++] ?? 0
-      if (shift > 21) throw broken('an integer is too large')
+      if (shift > 21) throw compressionError('an integer is too large')
       value += (byte & 0x7f) << shift
       if (byte < 0x80) return value
       shift += 7
@@ -217,20 +214,20 @@ export class HpackDecoder {
   }
 
   #string(): string {
-    if (this.#position >= this.#end) throw broken('a string is missing')
+    if (this.#position >= this.#end) throw compressionError('a string is missing')
     const isHuffman = (this.#bytes[this.#position] ?? 0) >= 0x80
     const length = this.#integer(7)
     const start = this.#position
-    if (length > this.#end - start) throw broken('a string is cut off')
+    if (length > this.#end - start) throw compressionError('a string is cut off')
     this.#position = start + length
     if (!isHuffman) return latin1Text(this.#bytes, start, this.#position)
     const text = decodeHuffman(this.#bytes, start, this.#position)
-    if (text === undefined) throw broken('a string is not valid Huffman code')
+    if (text === undefined) throw compressionError('a string is not valid Huffman code')
     return text
   }
 }
 
 const NO_BYTES = new Uint8Array(0)
 
-const broken = (message: string): Http2ConnectionError =>
+const compressionError = (message: string): Http2ConnectionError =>
   new Http2ConnectionError(ERROR.COMPRESSION_ERROR, message)

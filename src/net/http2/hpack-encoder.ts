@@ -11,8 +11,8 @@ for (let index = STATIC_COUNT; index >= 1; index--) {
 }
 
 /**
- * How a field is put: `plain` leaves the table alone, `indexed` inserts it, `never` forbids others
- * to.
+ * The representation of a literal field (RFC 7541 6.2): `plain` is without indexing, `indexed` with
+ * incremental indexing, and `never` is never indexed.
  */
 export type FieldForm = 'plain' | 'indexed' | 'never'
 
@@ -33,7 +33,7 @@ export function writeInteger(writer: Writer, flags: number, bits: number, value:
   writer.buffer[writer.position++] = rest
 }
 
-/** Appends a string of one character per byte, in whichever of the two codings is shorter. */
+/** Appends a latin1 string, Huffman-coded if that is shorter. */
 export function writeString(writer: Writer, text: string): void {
   const coded = huffmanBytes(text)
   if (coded < text.length) {
@@ -45,7 +45,7 @@ export function writeString(writer: Writer, text: string): void {
   }
 }
 
-/** Appends one field. Whole fields of the static table take one byte, whatever the form says. */
+/** Appends one field. A field of the static table takes one byte, unless `form` is `never`. */
 export function writeField(
   writer: Writer,
   name: string,

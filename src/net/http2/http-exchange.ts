@@ -7,16 +7,16 @@ import { ERROR } from './protocol.js'
 import type { RequestFields } from './request-fields.js'
 import type { Http2Stream, StreamConsumer } from './stream.js'
 
-/** What the plain HTTP requests of one connection may use. */
+/** Limits for the plain HTTP requests of one connection. */
 export interface HttpExchangeLimits {
-  /** Requests under way at once; more are refused with REFUSED_STREAM. Default 1,000. */
+  /** Concurrent requests; more are rejected with REFUSED_STREAM. Default 1,000. */
   readonly exchangesMax: number
   /**
-   * Bytes of bodies that handlers have not read, over all requests; the stream that brings more is
-   * reset with ENHANCE_YOUR_CALM. Default 16 MiB.
+   * Request body bytes that handlers have not read, over all requests. The stream that exceeds it
+   * is reset with ENHANCE_YOUR_CALM. Default 16 MiB.
    */
   readonly unreadBytesMax: number
-  /** Bytes that wait on one response before it is no longer read. Default 256 KiB. */
+  /** Bytes queued on one stream before the handler's response is paused. Default 256 KiB. */
   readonly sendQueueBytesMax: number
 }
 
@@ -35,12 +35,12 @@ export interface HttpExchangesOptions {
 }
 
 /**
- * The plain HTTP requests of one HTTP/2 connection. Each is sent as HTTP/1.1 through memory to the
- * server that also takes HTTP/1.1 connections, so that one set of handlers serves both.
+ * Serves the plain HTTP requests of one HTTP/2 connection. Each is forwarded as HTTP/1.1 over an
+ * in-memory socket to the HTTP/1.1 server, so that one set of handlers serves both protocols.
  */
 export class HttpExchanges {
   readonly limits: HttpExchangeLimits
-  /** Bytes of bodies that handlers have not read. */
+  /** Request body bytes that handlers have not read. */
   unreadBytes = 0
   readonly #options: HttpExchangesOptions
   #count = 0
@@ -50,12 +50,12 @@ export class HttpExchanges {
     this.limits = { ...DEFAULT_HTTP_EXCHANGE_LIMITS, ...options.limits }
   }
 
-  /** Requests under way. */
+  /** Requests in flight. */
   get count(): number {
     return this.#count
   }
 
-  /** Takes a request; the consumer is to be given its body. */
+  /** Starts a request and returns the consumer of its body. */
   readonly begin = (
     stream: Http2Stream,
     request: RequestFields,
@@ -70,20 +70,20 @@ export class HttpExchanges {
       return NO_CONSUMER
     }
     const { client, server } = MemorySocket.createPair(this.#options.origin)
-    let sending: ClientRequest
+    let forwarded: ClientRequest
     try {
-      sending = sendRequest({
+      forwarded = sendRequest({
         method: request.method,
         path: request.path,
         headers: requestHeaders(request, endsNow),
         createConnection: () => client,
       })
     } catch {
-      // Node's client takes fields, methods and paths only that may stand in HTTP/1.1.
+      // Node's client throws for headers, methods and paths that are invalid in HTTP/1.1.
       stream.sendTrailers(BAD_REQUEST)
       return NO_CONSUMER
     }
-    const exchange = new HttpExchange(this, stream, sending)
+    const exchange = new HttpExchange(this, stream, forwarded)
     this.#count++
     client.once('close', () => {
       this.#count--
@@ -95,20 +95,19 @@ export class HttpExchanges {
 }
 
 /**
- * One request and its response. Life: open -> finished (the response went to the stream as a whole,
- * or the stream was reset). Both directions wait for each other: the body of the request for the
- * handler, the response for the client.
+ * One request and its response, with backpressure in both directions. It is finished once the whole
+ * response has been passed to the stream, or the stream was reset.
  */
 class HttpExchange implements StreamConsumer {
-  readonly #all: HttpExchanges
+  readonly #bridge: HttpExchanges
   readonly #stream: Http2Stream
   readonly #request: ClientRequest
   #response: IncomingMessage | undefined
   #unreadBytes = 0
   #isFinished = false
 
-  constructor(all: HttpExchanges, stream: Http2Stream, request: ClientRequest) {
-    this.#all = all
+  constructor(bridge: HttpExchanges, stream: Http2Stream, request: ClientRequest) {
+    this.#bridge = bridge
     this.#stream = stream
     this.#request = request
     request.on('continue', () => {
@@ -118,37 +117,37 @@ class HttpExchange implements StreamConsumer {
       if (!this.#isFinished) stream.releaseReading()
     })
     request.on('response', (response) => this.#onResponse(response))
-    request.on('error', () => this.#break())
-    // A whole response may still be on its way to the client when its connection is closed.
+    request.on('error', () => this.#abort())
+    // A complete response may still be in transit when the in-memory socket closes.
     request.on('close', () => {
-      if (this.#response?.complete !== true) this.#break()
+      if (this.#response?.complete !== true) this.#abort()
     })
   }
 
-  /** The connection through memory is gone, and reports no more reads. */
+  /** The in-memory socket has closed, so no more write callbacks will release these bytes. */
   releaseUnread(): void {
-    this.#all.unreadBytes -= this.#unreadBytes
+    this.#bridge.unreadBytes -= this.#unreadBytes
     this.#unreadBytes = 0
   }
 
   onData(bytes: Uint8Array, start: number, end: number): void {
     if (this.#isFinished) return
-    const all = this.#all
+    const bridge = this.#bridge
     const length = end - start
-    if (all.unreadBytes + length > all.limits.unreadBytesMax) {
+    if (bridge.unreadBytes + length > bridge.limits.unreadBytesMax) {
       this.#finish()
       this.#request.destroy()
       this.#stream.reset(ERROR.ENHANCE_YOUR_CALM)
       return
     }
-    all.unreadBytes += length
+    bridge.unreadBytes += length
     this.#unreadBytes += length
-    const isRoomy = this.#request.write(Buffer.from(bytes.subarray(start, end)), () => {
+    const canWriteMore = this.#request.write(Buffer.from(bytes.subarray(start, end)), () => {
       const read = Math.min(length, this.#unreadBytes)
-      all.unreadBytes -= read
+      bridge.unreadBytes -= read
       this.#unreadBytes -= read
     })
-    if (!isRoomy) this.#stream.holdReading()
+    if (!canWriteMore) this.#stream.holdReading()
   }
 
   onEnd(): void {
@@ -174,7 +173,7 @@ class HttpExchange implements StreamConsumer {
       statusCode === 204 ||
       statusCode === 304 ||
       headers['content-length'] === '0'
-    response.on('error', () => this.#break())
+    response.on('error', () => this.#abort())
     if (isBodiless) {
       this.#finish()
       this.#stream.sendTrailers(block)
@@ -189,13 +188,13 @@ class HttpExchange implements StreamConsumer {
   #onBody(response: IncomingMessage, chunk: Buffer): void {
     if (this.#isFinished) return
     this.#stream.sendParts([chunk])
-    if (this.#stream.queuedBytes > this.#all.limits.sendQueueBytesMax) response.pause()
+    if (this.#stream.queuedBytes > this.#bridge.limits.sendQueueBytesMax) response.pause()
   }
 
   #onBodyEnd(response: IncomingMessage): void {
     if (this.#isFinished) return
     if (!response.complete) {
-      this.#break()
+      this.#abort()
       return
     }
     this.#finish()
@@ -204,8 +203,8 @@ class HttpExchange implements StreamConsumer {
     else this.#stream.sendEnd()
   }
 
-  /** The handler's side went away before its answer was whole. */
-  #break(): void {
+  /** Resets the stream, because the handler's side closed before the response was complete. */
+  #abort(): void {
     if (this.#isFinished) return
     this.#finish()
     this.#stream.reset(ERROR.INTERNAL_ERROR)
@@ -218,7 +217,7 @@ class HttpExchange implements StreamConsumer {
 
 const NO_CONSUMER: StreamConsumer = { onData() {}, onEnd() {}, onReset() {}, onWritable() {} }
 
-/** Fields that are about the HTTP/1.1 connection through memory, or are written anew for it. */
+/** Hop-by-hop headers, and headers that are regenerated for the in-memory HTTP/1.1 connection. */
 const OWN_REQUEST_FIELDS = new Set(['host', 'content-length', 'te'])
 const OWN_RESPONSE_FIELDS = new Set([
   'connection',
@@ -227,11 +226,12 @@ const OWN_RESPONSE_FIELDS = new Set([
   'transfer-encoding',
   'upgrade',
 ])
-/** Methods for which Node expects a body where nothing is said about one. */
+/** For all other methods, Node.js assumes a body unless the headers say that there is none. */
 const BODILESS_METHODS = new Set(['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE', 'CONNECT'])
 
 /**
- * Fields of an HTTP/1.1 request, flat. Its body always has bounds, so that nothing can hide in it.
+ * The HTTP/1.1 request headers, as a flat list. The body is always delimited, which prevents
+ * request smuggling.
  */
 function requestHeaders(request: RequestFields, endsNow: boolean): readonly string[] {
   const { fields, contentLength } = request
@@ -254,7 +254,7 @@ function responseBlock(response: IncomingMessage): Uint8Array {
   return fieldBlock(response.statusCode ?? 500, response.rawHeaders)
 }
 
-/** A header block of these fields, flat; without a status it is one of trailers. */
+/** Encodes a flat list of names and values as a header block; without a status, as trailers. */
 function fieldBlock(status: number | undefined, fields: readonly string[]): Uint8Array {
   const writer = new Writer(512)
   if (status !== undefined) writeField(writer, ':status', String(status))

@@ -1,89 +1,91 @@
 /**
- * What one connection may use. Every default is chosen for a server of small requests and long
+ * The limits of one connection. The defaults suit a server with small requests and long-lived
  * streams.
  */
 export interface Http2Limits {
-  /**
-   * Requests under way at once; more are refused with REFUSED_STREAM. Default 2^32 - 1 = no limit.
-   */
+  /** Concurrent streams; more are rejected with REFUSED_STREAM. Default 2^32 - 1 = no limit. */
   readonly concurrentStreamsMax: number
-  /** Bytes of body that a client may send ahead on one stream. Default 1 MiB. */
+  /** Receive window of each stream. Default 1 MiB. */
   readonly streamWindowBytes: number
-  /** Bytes of body that a client may send ahead on all streams together. Default 4 MiB. */
+  /** Receive window of the connection. Default 4 MiB. */
   readonly connectionWindowBytes: number
   /**
-   * Bytes of one header block on the wire, over all its CONTINUATION frames; more end the
+   * Bytes of one header block on the wire, over all its CONTINUATION frames; more close the
    * connection. Default 8 MiB.
    */
   readonly headerBlockBytesMax: number
-  /** CONTINUATION frames of one header block; more end the connection. Default 1,024. */
+  /** CONTINUATION frames of one header block; more close the connection. Default 1,024. */
   readonly continuationFramesMax: number
   /**
-   * Bytes of one list of fields: names, values and 32 for each. More end the request with a status
-   * that says so. Default 4 MiB.
+   * Size of one header list: names, values and 32 per field. A larger request fails with a status
+   * that names the limit. Default 4 MiB.
    */
   readonly headerListBytesMax: number
-  /** Fields of one request; more end it with a status that says so. Default 10,000. */
+  /**
+   * Header fields of one request; with more it fails with a status that names the limit. Default
+   * 10,000.
+   */
   readonly headerCountMax: number
-  /** Bytes that wait for a blocked socket before we stop to read from it. Default 256 KiB. */
+  /** Output queued for a blocked socket before reading from it pauses. Default 256 KiB. */
   readonly outputBacklogBytesMax: number
   /**
-   * Bytes that wait on streams for the client's windows before new requests are refused. Default 64
-   * MiB.
+   * Bytes queued on all streams by flow control before new requests are rejected. Default 64 MiB.
    */
   readonly queuedBytesMax: number
   /**
-   * Time for the preface, for SETTINGS, and for a frame or header block that has begun. Default 10
+   * Timeout for the preface, for SETTINGS, and for an incomplete frame or header block. Default 10
    * s.
    */
   readonly headersTimeoutMs: number
-  /** Time that a socket may take no output, or a finished reply stay unread. Default 120 s. */
+  /** How long a socket may stay blocked, or a complete response unread. Default 120 s. */
   readonly stallTimeoutMs: number
   /** Time without any stream before GOAWAY; 0 = never. Default 0. */
   readonly idleTimeoutMs: number
-  /**
-   * Pings of the client closer together than this are strikes; 0 = all are allowed. Default 5 s.
-   */
+  /** Client pings closer together than this count as strikes; 0 = no limit. Default 5 s. */
   readonly keepaliveMinTimeMs: number
   /** Silence after which we ping the client; 0 = never. Default 2 h. */
   readonly keepaliveIntervalMs: number
-  /** Time for any answer to that ping before the connection is closed. Default 20 s. */
+  /**
+   * How long the client may stay silent after that ping before the connection is closed. Default 20
+   * s.
+   */
   readonly keepaliveTimeoutMs: number
   /**
-   * Requests within FLOOD_WINDOW_MS that a client gave up before any answer within a second or two,
-   * or that broke a rule, beyond one for each request that was answered. Default 10,000.
+   * Requests per FLOOD_WINDOW_MS that the client reset within a second or two and before any
+   * response, or that caused a stream error. Each complete response allows one more. Default
+   * 10,000.
    */
   readonly resetsMax: number
   /**
-   * PING frames within FLOOD_WINDOW_MS (beside the keep-alive policy) beyond one for each HEADERS
-   * and DATA frame that we sent. Default 1,000.
+   * PING frames per FLOOD_WINDOW_MS, in addition to the keepalive policy. Each HEADERS or DATA
+   * frame that we sent allows one more. Default 1,000.
    */
   readonly pingsMax: number
-  /** SETTINGS frames within FLOOD_WINDOW_MS. Default 1,000. */
+  /** SETTINGS frames per FLOOD_WINDOW_MS. Default 1,000. */
   readonly settingsMax: number
   /**
-   * DATA frames without data that end nothing, within FLOOD_WINDOW_MS, beyond one for each DATA
-   * frame with data. Default 1,000.
+   * Empty DATA frames without END_STREAM per FLOOD_WINDOW_MS. Each non-empty DATA frame allows one
+   * more. Default 1,000.
    */
   readonly emptyFramesMax: number
   /**
-   * PRIORITY and unknown frames, and RST_STREAM frames that end no work, within FLOOD_WINDOW_MS,
-   * beyond four for each request. Default 5,000.
+   * PRIORITY frames, unknown frames, and RST_STREAM frames that are not early resets, per
+   * FLOOD_WINDOW_MS. Each request allows four more. Default 5,000.
    */
   readonly ignoredFramesMax: number
   /**
-   * WINDOW_UPDATE frames within FLOOD_WINDOW_MS beyond ten for each DATA frame that we sent and two
-   * for each request. Default 20,000.
+   * WINDOW_UPDATE frames per FLOOD_WINDOW_MS. Each DATA frame that we sent allows ten more, and
+   * each request two. Default 20,000.
    */
   readonly windowUpdatesMax: number
 }
 
-/** The span over which floods are counted. */
+/** The time window of the flood limits. */
 export const FLOOD_WINDOW_MS = 10_000
 
 const STREAMS_UNLIMITED = 0xffff_ffff
 
-/** The limit that a flag asks for: as in grpc-go, 0 is none. */
+/** Converts a flag's value to `concurrentStreamsMax`. As in grpc-go, 0 means no limit. */
 export const streamsMaxOf = (flag: number): number => (flag === 0 ? STREAMS_UNLIMITED : flag)
 
 export const DEFAULT_HTTP2_LIMITS: Http2Limits = {

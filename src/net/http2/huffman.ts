@@ -1,7 +1,6 @@
 /**
  * HPACK's Huffman code (RFC 7541 5.2 and appendix B). The code is canonical: the codes of one
- * length are consecutive numbers in the order of their symbols, so the lengths alone say
- * everything.
+ * length are consecutive numbers in the order of their symbols, so the lengths define it fully.
  */
 import { invariant } from '../../base/invariant.js'
 import { latin1Text } from './header-text.js'
@@ -87,7 +86,7 @@ function buildSteps(): void {
     }
     const first = (code << (8 - left)) & 0xff
     table?.fill(LEAF | (left << 9) | (symbol & 0xff), first, first + 2 ** (8 - left))
-    // EOS is 30 one bits; its leaf is taken out, so that meeting it is meeting no code.
+    // EOS is 30 one bits. Its leaf is removed, so that it decodes as an invalid code.
     if (symbol === EOS) table?.fill(0, first, first + 2 ** (8 - left))
   }
   steps = new Uint16Array(tables.length * 256)
@@ -147,14 +146,14 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
   return latin1Text(out, 0, length)
 }
 
-/** Header values beyond this size are rare: their buffer is given back at once. */
+/** Larger header values are rare, so their scratch buffer is released immediately. */
 const SCRATCH_KEPT_BYTES_MAX = 65_536
 
 function scratchTrim(used: number): void {
   if (used > SCRATCH_KEPT_BYTES_MAX) scratch = new Uint8Array(1024)
 }
 
-/** Bytes that `encodeHuffman` would give for `text` (one character per byte). */
+/** The length of `encodeHuffman(text)`. */
 export function huffmanBytes(text: string): number {
   let bits = 0
   for (let at = 0; at < text.length; at++) bits += lengths[text.charCodeAt(at) & 0xff] ?? 0

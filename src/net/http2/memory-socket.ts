@@ -1,11 +1,9 @@
 import { Duplex } from 'node:stream'
 
-/**
- * Bytes that one side may send before the other has read them; what is more waits in its writer.
- */
+/** Unread bytes that one side may buffer before the other side's writes block. */
 export const MEMORY_SOCKET_BYTES = 65_536
 
-/** What a socket says about the client at its other end. */
+/** The properties of a socket that describe its client. */
 export interface SocketOrigin {
   readonly remoteAddress?: string | undefined
   readonly remotePort?: number | undefined
@@ -13,22 +11,22 @@ export interface SocketOrigin {
 }
 
 /**
- * One end of a connection that never leaves the process, for Node's HTTP server and client. When
- * the client destroys its end, the server's is destroyed at once: a handler that waits is to know.
- * When the server does, the client reads what was said before: a refusal is written and the socket
- * destroyed in one breath. What is written to an end that is gone is dropped.
+ * One end of an in-process connection, for Node's HTTP server and client. Destroying the client end
+ * destroys the server end immediately, so that a waiting handler notices. After the server end is
+ * destroyed, the client can still read what was written, because a server writes a rejection and
+ * destroys the socket at once. Writes to a destroyed end are dropped.
  */
 export class MemorySocket extends Duplex {
   readonly remoteAddress: string | undefined
   readonly remotePort: number | undefined
   readonly encrypted: boolean
-  /** The connection that this one stands for. */
+  /** The real connection that this socket represents. */
   readonly origin: SocketOrigin
   readonly #side: 'client' | 'server'
   /** The other end; itself only within `createPair`. */
   #peer: MemorySocket = this
-  /** The callback of the other side's last write, called when the piece was read. */
-  #taken: (() => void) | undefined
+  /** The callback of the peer's blocked write, called once this end has read the chunk. */
+  #pendingWrite: (() => void) | undefined
   #isEndReceived = false
 
   private constructor(side: 'client' | 'server', origin: SocketOrigin) {
@@ -40,7 +38,7 @@ export class MemorySocket extends Duplex {
     this.encrypted = origin.encrypted === true
   }
 
-  /** Two ends of one connection; both say that their client is `origin`. */
+  /** Creates both ends of a connection. Both report `origin` as their client. */
   static createPair(origin: SocketOrigin): Readonly<Record<'client' | 'server', MemorySocket>> {
     const client = new MemorySocket('client', origin)
     const server = new MemorySocket('server', origin)
@@ -50,13 +48,12 @@ export class MemorySocket extends Duplex {
   }
 
   override _read(): void {
-    const taken = this.#taken
-    this.#taken = undefined
-    taken?.()
+    const pendingWrite = this.#pendingWrite
+    this.#pendingWrite = undefined
+    pendingWrite?.()
   }
 
-  // Handed over after the caller's turn: what a reader throws must not look like the writer's
-  // error.
+  // Delivers on the next tick, so that an exception of the reader is not thrown at the writer.
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
     process.nextTick(() => this.#peer.#receive(chunk, done))
   }
@@ -74,31 +71,31 @@ export class MemorySocket extends Duplex {
     process.nextTick(() => this.#peer.#onPeerGone())
   }
 
-  /** Ends this side, and both once everything is written. */
+  /** Ends the writable side, and destroys the socket once everything is written. */
   destroySoon(): void {
     if (this.writable) this.end()
     if (this.writableFinished) this.destroy()
     else this.once('finish', () => this.destroy())
   }
 
-  /** Time limits are those of the connection that carries this one. */
+  /** No-op: the underlying connection enforces the timeouts. */
   setTimeout(): this {
     return this
   }
 
-  /** Nothing can be lost between two ends in one process. */
+  /** No-op: an in-process connection cannot be lost. */
   setKeepAlive(): this {
     return this
   }
 
-  /** Nothing is ever delayed. */
+  /** No-op: writes are never delayed. */
   setNoDelay(): this {
     return this
   }
 
   #receive(chunk: Buffer, done: () => void): void {
     if (this.destroyed || this.push(chunk)) done()
-    else this.#taken = done
+    else this.#pendingWrite = done
   }
 
   #receiveEnd(): void {

@@ -1,12 +1,12 @@
-/** Pings that may come too early before the connection is ended (grpc-go's maxPingStrikes). */
+/** Early pings that are tolerated before the connection is closed (grpc-go's maxPingStrikes). */
 const STRIKES_MAX = 2
-/** How far apart pings must be while nothing is under way (grpc-go's defaultPingTimeout). */
+/** Minimum interval between pings while no stream is open (grpc-go's defaultPingTimeout). */
 const IDLE_PING_MIN_TIME_MS = 7_200_000
 
 /**
- * grpc-go's rules for a client's keep-alive pings: at least the minimum time apart while streams
- * are open, two hours otherwise; what breaks them is a strike, the third one ends the connection.
- * Strikes are forgotten when the server has sent headers or data since.
+ * grpc-go's keepalive enforcement policy. A client's pings must be the minimum time apart while
+ * streams are open, and two hours otherwise. An early ping is a strike, and the third strike closes
+ * the connection. Sending headers or data resets the strikes.
  */
 export class PingPolicy {
   readonly #minTimeMs: number
@@ -19,7 +19,7 @@ export class PingPolicy {
   }
 
   /**
-   * Returns how long after the last ping this one came when the connection must be ended for it.
+   * Records a ping. If the connection must be closed for it, returns the time since the last ping.
    */
   tooEarly(nowMs: number, now: { hasStreams: boolean; hasSentSince: boolean }): number | undefined {
     const minTimeMs = now.hasStreams ? this.#minTimeMs : IDLE_PING_MIN_TIME_MS

@@ -1,6 +1,6 @@
 import type { Http2Limits } from './http2-limits.js'
 
-/** Numbers of RFC 9113 (frame types, flags, settings, error codes) and what a broken rule is. */
+/** Constants of RFC 9113 (frame types, flags, settings, error codes) and connection errors. */
 
 /** The first bytes of every HTTP/2 connection from a client (RFC 9113 3.4). */
 export const PREFACE: Uint8Array = Uint8Array.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', (char) =>
@@ -9,13 +9,13 @@ export const PREFACE: Uint8Array = Uint8Array.from('PRI * HTTP/2.0\r\n\r\nSM\r\n
 
 /** Bytes of a frame header: length (3), type, flags, stream id (4). */
 export const FRAME_HEADER_BYTES = 9
-/** The largest frame that we take and send: the protocol's initial value, never raised. */
+/** The largest frame that we accept and send: the protocol's initial value, never raised. */
 export const FRAME_BYTES_MAX = 16_384
-/** Windows of the connection and of streams before anyone changed them. */
+/** Initial flow-control window of a connection and of a stream. */
 export const INITIAL_WINDOW_BYTES = 65_535
 /** No window may grow beyond this; also the largest stream id. */
 export const WINDOW_BYTES_MAX = 0x7fff_ffff
-/** Size of the HPACK table before anyone changed it. */
+/** Initial size of the HPACK dynamic table. */
 export const INITIAL_TABLE_BYTES = 4096
 
 /** Frame types (RFC 9113 6). */
@@ -61,7 +61,7 @@ export const ERROR = {
 } as const
 
 /**
- * A rule whose breach ends the whole connection with GOAWAY. `message` is sent as its debug data.
+ * A protocol violation that closes the connection with GOAWAY. `message` is sent as its debug data.
  */
 export class Http2ConnectionError extends Error {
   override readonly name = 'Http2ConnectionError'
@@ -83,14 +83,14 @@ export const sizeError = (message: string): Http2ConnectionError =>
 export const windowError = (): Http2ConnectionError =>
   new Http2ConnectionError(ERROR.FLOW_CONTROL_ERROR, 'a window grew beyond 2^31 - 1')
 
-/** A limit of Http2Limits that a connection went beyond, and how far. */
+/** A limit of Http2Limits that a connection exceeded. */
 export interface ReachedLimit {
   readonly limit: keyof Http2Limits
-  /** What was counted when it was too much, in the limit's unit: frames, bytes, milliseconds. */
+  /** The value that exceeded the limit, in the limit's unit: frames, bytes or milliseconds. */
   readonly count: number
 }
 
-/** A connection that went beyond one of our own limits: the operator should know which. */
+/** A connection error for one of our own limits, which is reported to the operator. */
 export class Http2LimitError extends Http2ConnectionError {
   readonly reached: ReachedLimit
 

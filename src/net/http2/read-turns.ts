@@ -1,42 +1,42 @@
 import type { Duplex } from 'node:stream'
 
-/** What is read from one client before others have their turn, bytes. */
-const TURN_BYTES = 256 * 1024
+/** Bytes read from one connection before it yields to the event loop. */
+const QUANTUM_BYTES = 256 * 1024
 
 /**
- * Reads from a client a little at a time. Node.js reads up to 2 MiB in a row from one that sends
- * quickly, and everyone else waits until all of it was handled.
+ * Pauses a socket until the next event-loop iteration after each quantum. Otherwise Node.js reads
+ * up to 2 MiB in a row from a fast sender, and all other clients wait until that is processed.
  */
 export class ReadTurns {
   readonly #socket: Pick<Duplex, 'pause' | 'resume'>
   #bytes = 0
-  /** The next turn will come. */
-  #isOver = false
+  /** The quantum is used up, and the next one is scheduled. */
+  #isExhausted = false
   #isHeld = false
 
   constructor(socket: Pick<Duplex, 'pause' | 'resume'>) {
     this.#socket = socket
   }
 
-  /** So much came and was handled. */
+  /** Counts bytes that were read and processed. */
   onRead(bytes: number): void {
     this.#bytes += bytes
-    if (this.#bytes < TURN_BYTES || this.#isOver) return
-    this.#isOver = true
+    if (this.#bytes < QUANTUM_BYTES || this.#isExhausted) return
+    this.#isExhausted = true
     this.#socket.pause()
     setImmediate(this.#next)
   }
 
-  /** Reads nothing until this is called with false. */
+  /** Pauses reading until it is called with false. */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld
     if (isHeld) this.#socket.pause()
-    else if (!this.#isOver) this.#socket.resume()
+    else if (!this.#isExhausted) this.#socket.resume()
   }
 
   readonly #next = (): void => {
     this.#bytes = 0
-    this.#isOver = false
+    this.#isExhausted = false
     if (!this.#isHeld) this.#socket.resume()
   }
 }

@@ -1,12 +1,12 @@
 /**
- * A request's fields after the checks of RFC 9113 8.2 and 8.3. A client that breaks them sent a
- * malformed request, which ends its stream and nothing else.
+ * Request headers, validated by RFC 9113 8.2 and 8.3. A malformed request resets only its own
+ * stream.
  */
 export interface RequestFields {
   readonly method: string
   readonly scheme: string
   readonly path: string
-  /** '' when the client gave none. */
+  /** '' if the client sent none. */
   readonly authority: string
   /** The other fields, flat: name, value, name, value... Names are lower-case. */
   readonly fields: readonly string[]
@@ -14,7 +14,7 @@ export interface RequestFields {
   readonly contentLength: number
 }
 
-/** Fields that belong to one HTTP/1 connection and must not be sent on (RFC 9113 8.2.2). */
+/** Connection-specific HTTP/1 headers, which HTTP/2 forbids (RFC 9113 8.2.2). */
 const CONNECTION_FIELDS = new Set([
   'connection',
   'keep-alive',
@@ -51,9 +51,7 @@ export function parseRequestFields(flat: readonly string[]): RequestFields | und
   return { method, scheme: scheme ?? '', path: path ?? '', authority, fields, contentLength }
 }
 
-/**
- * Whether these may be the trailers of a request, or the fields after a request's pseudo-fields.
- */
+/** Whether the fields are valid as trailers, or as the headers that follow the pseudo-headers. */
 export function areRegularFields(fields: readonly string[]): boolean {
   for (let at = 0; at < fields.length; at += 2) {
     const name = fields[at] ?? ''
@@ -89,7 +87,7 @@ function isFieldValue(value: string): boolean {
 
 const isBlank = (code: number): boolean => code === 0x20 || code === 0x09
 
-/** -1 when there is none, undefined when it is not one number. */
+/** -1 if there is none; undefined if it is invalid or the values conflict. */
 function parseContentLength(fields: readonly string[]): number | undefined {
   let length = -1
   for (let at = 0; at < fields.length; at += 2) {

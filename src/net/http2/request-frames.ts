@@ -10,7 +10,7 @@ import { Http2Stream, type StreamConsumer, type StreamHost } from './stream.js'
 import type { StreamTable } from './stream-table.js'
 import type { Traffic } from './traffic.js'
 
-/** Before the application has answered with its own consumer, and after a stream was given up. */
+/** The consumer of a stream until the application has returned its own. */
 const NO_CONSUMER: StreamConsumer = {
   onData() {},
   onEnd() {},
@@ -21,33 +21,33 @@ const NO_CONSUMER: StreamConsumer = {
 /** `:status: 431`: literal without indexing, name of index 8. */
 const STATUS_431 = Uint8Array.of(0x08, 0x03, 0x34, 0x33, 0x31)
 
-export interface RequestFramesOptions<Head> {
+export interface RequestFramesOptions<Parsed> {
   readonly limits: Http2Limits
-  readonly application: Http2Application<Head>
+  readonly application: Http2Application<Parsed>
   readonly sender: Sender
   readonly streams: StreamTable
   readonly flood: FloodGuard
-  /** The connection, for its streams. */
+  /** The connection that owns the streams. */
   readonly host: StreamHost
 }
 
 /**
- * The frames that requests are made of: HEADERS, CONTINUATION and DATA. Hands each request and its
- * body to the application, and grants the client the windows for more.
+ * Handles the frames of requests: HEADERS, CONTINUATION and DATA. Passes each request and its body
+ * to the application, and manages the receive windows.
  */
-export class RequestFrames<Head> {
-  readonly #options: RequestFramesOptions<Head>
+export class RequestFrames<Parsed> {
+  readonly #options: RequestFramesOptions<Parsed>
   readonly #limits: Http2Limits
   readonly #sender: Sender
   readonly #streams: StreamTable
   readonly #flood: FloodGuard
   readonly #traffic: Traffic
-  readonly #blocks: HeaderBlocks<Head>
+  readonly #blocks: HeaderBlocks<Parsed>
   /** Bytes of DATA that the client may still send on the whole connection. */
   #receiveWindow: number
   #ungranted = 0
 
-  constructor(options: RequestFramesOptions<Head>) {
+  constructor(options: RequestFramesOptions<Parsed>) {
     this.#options = options
     this.#limits = options.limits
     this.#sender = options.sender
@@ -63,7 +63,7 @@ export class RequestFrames<Head> {
     return this.#blocks.isOpen
   }
 
-  /** A request begins, or its trailers come. */
+  /** Opens a request, or receives its trailers. */
   onHeaders(flags: number, id: number, bytes: Uint8Array, from: number, to: number): void {
     if (id === 0 || (id & 1) === 0) throw protocolError('a request has an odd stream id')
     let start = from
@@ -86,7 +86,6 @@ export class RequestFrames<Head> {
     this.#blocks.open({ id, endsStream, isBad }, bytes, start, end)
   }
 
-  /** The header block goes on. */
   onContinuation(flags: number, id: number, bytes: Uint8Array, start: number, end: number): void {
     const open = this.#blocks.append(id, bytes, start, end)
     if ((flags & FLAG.END_HEADERS) === 0) return
@@ -106,15 +105,15 @@ export class RequestFrames<Head> {
       this.#onTrailers(id, endsStream, this.#blocks.trailers(bytes, start, end))
       return
     }
-    const head = this.#blocks.head(bytes, start, end)
+    const decoded = this.#blocks.head(bytes, start, end)
     this.#streams.lastId = id
     if (!this.#streams.isAccepted(id)) return
-    if (head === 'malformed' || isBad) {
+    if (decoded === 'malformed' || isBad) {
       this.#streams.refuse(id, ERROR.PROTOCOL_ERROR)
       return
     }
-    if ('excess' in head) {
-      this.#refuseFields(id, endsStream, head)
+    if ('excess' in decoded) {
+      this.#rejectOversized(id, endsStream, decoded)
       return
     }
     if (
@@ -124,7 +123,7 @@ export class RequestFrames<Head> {
       this.#streams.refuse(id, ERROR.REFUSED_STREAM)
       return
     }
-    if (endsStream && head.contentLength > 0) {
+    if (endsStream && decoded.contentLength > 0) {
       this.#streams.refuse(id, ERROR.PROTOCOL_ERROR)
       return
     }
@@ -135,11 +134,11 @@ export class RequestFrames<Head> {
       receiveWindow: this.#limits.streamWindowBytes,
       consumer: NO_CONSUMER,
     })
-    stream.contentLength = head.contentLength
+    stream.contentLength = decoded.contentLength
     this.#traffic.requests++
     this.#streams.add(stream)
     stream.isRemoteClosed = endsStream
-    const consumer = this.#options.application.onRequest(stream, head.head, endsStream)
+    const consumer = this.#options.application.onRequest(stream, decoded.head, endsStream)
     stream.consumer = consumer
     if (endsStream && !stream.isLocalClosed) consumer.onEnd()
   }
@@ -160,7 +159,7 @@ export class RequestFrames<Head> {
     } else this.#onRemoteEnd(stream)
   }
 
-  /** A piece of a request's body, or only its end. */
+  /** A chunk of a request body, or only its END_STREAM flag. */
   onData(flags: number, id: number, bytes: Uint8Array, from: number, to: number): void {
     if (id === 0) throw protocolError('DATA needs a stream')
     const length = to - from
@@ -210,12 +209,10 @@ export class RequestFrames<Head> {
     } else if (this.#streams.endOf(id) === 'ended') {
       this.#streams.refuse(id, ERROR.STREAM_CLOSED)
     }
-    // Others were reset by us, lately or long ago: what was on its way then is ignored.
+    // Otherwise we reset the stream, recently or long ago, and frames in flight are ignored.
   }
 
-  /**
-   * Counts bytes against the connection's window, and grants them again once half of it is used.
-   */
+  /** Charges the connection's receive window, and replenishes it once half of it is used. */
   #takeFromWindow(length: number): void {
     this.#receiveWindow -= length
     if (this.#receiveWindow < 0) {
@@ -234,7 +231,7 @@ export class RequestFrames<Head> {
     else stream.consumer.onEnd()
   }
 
-  /** Lets the client send as much again as it has sent, unless the application lags behind. */
+  /** Replenishes the stream's receive window, unless reading is paused for backpressure. */
   grant(stream: Http2Stream): void {
     if (stream.isReadingHeld || stream.isRemoteClosed || stream.ungranted === 0) return
     stream.receiveWindow += stream.ungranted
@@ -242,8 +239,10 @@ export class RequestFrames<Head> {
     stream.ungranted = 0
   }
 
-  /** In the application's words, else 431 with nothing behind it (RFC 9113 10.5.1). */
-  #refuseFields(id: number, endsStream: boolean, { fields, excess }: LargeHead): void {
+  /**
+   * Rejects oversized headers with the application's response, or else with 431 (RFC 9113 10.5.1).
+   */
+  #rejectOversized(id: number, endsStream: boolean, { fields, excess }: LargeHead): void {
     const response = this.#options.application.refuseFields(fields, excess)
     this.#streams.refuseWith(id, response ?? STATUS_431, endsStream)
   }

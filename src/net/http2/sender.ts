@@ -14,19 +14,13 @@ import { asPlainSocket, type PlainSocket, writeSocket } from './socket-writer.js
 import type { Traffic } from './traffic.js'
 import { WriteTurns } from './write-turns.js'
 
-/** Size of a pooled output buffer: holds the replies of a usual turn. */
+/** Size of a pooled output buffer: enough for the responses of a typical event-loop iteration. */
 const OUTPUT_BUFFER_BYTES = 16_384
-/** Output buffers that are kept for the next turn, over all connections. */
+/** Size of the buffer pool, which all connections share. */
 const POOLED_BUFFERS_MAX = 512
-/**
- * Output of one turn beyond which it is written before the turn ends, so that the socket can push
- * back.
- */
+/** This much buffered output is flushed early, so that the socket can apply backpressure. */
 const FLUSH_BYTES = 65_536
-/**
- * Payloads from this size on go to the socket as they are instead of being copied behind their
- * header.
- */
+/** Payloads of at least this size are written to the socket without being copied. */
 const REFERENCED_BYTES_MIN = 4096
 
 /** A dynamic table size update to 0 (RFC 7541 6.3). */
@@ -35,18 +29,16 @@ const TABLE_SIZE_0 = 0x20
 const NOTHING = new Uint8Array(0)
 const pool: Uint8Array[] = []
 
-/** Frees the pooled output buffers: the next load makes them anew. */
+/** Frees the pooled output buffers. They are reallocated on demand. */
 export function forgetOutputBuffers(): void {
   pool.length = 0
 }
 
-/** What the sender asks of its connection. */
+/** What the sender needs from its connection. */
 export interface SenderOwner {
-  /** Runs right before collected output is written, and may add to it. */
+  /** Runs right before buffered output is written, and may add to it. */
   beforeFlush(): void
-  /**
-   * The socket is blocked and more than the limit waits for it (true), or it has drained (false).
-   */
+  /** The socket is blocked with a backlog over the limit (true), or it has drained (false). */
   onBacklog(isOver: boolean): void
 }
 
@@ -55,65 +47,62 @@ export interface SenderOptions {
   readonly queue: FlushQueue
   readonly owner: SenderOwner
   readonly outputBacklogBytesMax: number
-  /** Counts the frames that are sent here. */
+  /** The sender counts its frames here. */
   readonly traffic: Traffic
 }
 
-/** A stream whose data wait for their turn. */
+/** A stream with queued DATA. */
 interface WaitingStream {
-  /** Sends up to so many bytes; returns whether there are more that can go now. */
+  /** Sends at most `bytesMax` bytes. Returns whether more can be sent now. */
   sendQueued(bytesMax: number): boolean
 }
 
 /**
- * The outgoing half of a connection: collects frames in one buffer per turn, keeps the connection's
- * send window, and moves queued data of streams when windows or the socket open. Buffers are held
- * only while there is output, so an idle connection has none.
+ * The outgoing half of a connection: buffers frames until the next flush, tracks the connection's
+ * send window, and sends the queued DATA of streams when flow control and the socket allow. It
+ * holds a buffer only while there is output, so an idle connection has none.
  */
 export class Sender implements Flushable {
-  /**
-   * Where frames are collected; write to it between `begin` and the next call of anything else
-   * here.
-   */
+  /** The output buffer. Write to it only between `begin` and the next call of another method. */
   readonly writer = new Writer(0)
-  /** Bytes of DATA that the client still takes on the whole connection. */
+  /** The connection's send window, in bytes. */
   window = INITIAL_WINDOW_BYTES
-  /** What a new stream may send: the client's SETTINGS_INITIAL_WINDOW_SIZE. */
+  /** The send window of a new stream: the peer's SETTINGS_INITIAL_WINDOW_SIZE. */
   initialWindow = INITIAL_WINDOW_BYTES
-  /** Bytes of one list of fields that the client takes: its SETTINGS_MAX_HEADER_LIST_SIZE. */
+  /** The peer's SETTINGS_MAX_HEADER_LIST_SIZE. */
   headerListBytesMax = 0xffff_ffff
-  /** The socket takes no more for now, or others have their turn: DATA waits on its stream. */
+  /** The socket is full or the write quantum is used up, so DATA stays queued on its stream. */
   isBlocked = false
-  /** True while the connection reads a chunk: it flushes by itself at the chunk's end. */
+  /** True while the connection processes a chunk of input, after which it flushes by itself. */
   isHeld = false
-  /** Bytes that wait on all streams. */
+  /** Bytes queued on all streams. */
   queuedBytes = 0
   readonly traffic: Traffic
 
   /**
-   * Our encoder's table, as the client knows it: 4,096 bytes that we never use, or none since we
-   * said so.
+   * Our encoder's dynamic table as the peer knows it: 4,096 bytes that we never use, or none after
+   * a size update.
    */
   #table: 'initial' | 'to-be-dropped' | 'none' = 'initial'
   readonly #options: SenderOptions
-  /** Streams with queued data that their own windows let through, in the order of their turns. */
+  /** Streams with queued DATA and an open stream window, in round-robin order. */
   readonly #waiting = new Set<WaitingStream>()
-  /** Finished parts of the output before what is collected in `writer` from `#sealedTo` on. */
+  /** Output that precedes the bytes of `writer` from `#sealedTo` on. */
   #parts: Uint8Array[] | undefined
   #partBytes = 0
   #sealedTo = 0
-  /** Parts whose last bytes are in the output that is collected. */
+  /** Parts whose last bytes are in the buffered output. */
   #endedParts: Uint8Array[] | undefined
   /**
-   * The socket, if it takes bytes at once or says that it did not. Only a plain net.Socket is
-   * believed: TLS keeps them for a while, and other streams may hand them on and still count them
-   * as written. Those are given copies, which are small and exact.
+   * The socket, if it is a plain net.Socket. Only such a socket reliably reports whether it still
+   * references written bytes: TLS keeps them for a while, and other streams may pass them on and
+   * still count them as written. Those sockets get exact-size copies.
    */
   readonly #direct: PlainSocket | undefined
   #isDirty = false
   #isOverBacklog = false
-  readonly #turns = new WriteTurns(() => {
-    // A socket that is full says by itself when it has room.
+  readonly #writeQuantum = new WriteTurns(() => {
+    // A full socket emits 'drain' by itself.
     if (!this.#options.socket.writableNeedDrain) this.onDrain()
   })
 
@@ -124,7 +113,7 @@ export class Sender implements Flushable {
     this.writer.buffer = NOTHING
   }
 
-  /** Prepares for output and returns where it goes. */
+  /** Acquires an output buffer, schedules a flush, and returns the writer. */
   begin(): Writer {
     const writer = this.writer
     if (writer.buffer.length === 0) {
@@ -149,8 +138,8 @@ export class Sender implements Flushable {
   }
 
   /**
-   * The client takes no HPACK table larger than this. Below the initial size the next header block
-   * must begin with the new one (RFC 9113 4.3.1); we say 0, and need not say it again.
+   * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. Below the initial size, the next header block
+   * must begin with a size update (RFC 9113 4.3.1). We send 0, so one update is enough.
    */
   limitTable(bytesMax: number): void {
     if (bytesMax < INITIAL_TABLE_BYTES && this.#table === 'initial') this.#table = 'to-be-dropped'
@@ -187,9 +176,7 @@ export class Sender implements Flushable {
     }
   }
 
-  /**
-   * Appends bytes of a frame's payload; large ones are referenced, and must not change any more.
-   */
+  /** Appends payload bytes. Large ones are not copied, and must not be modified afterwards. */
   payload(bytes: Uint8Array): void {
     if (bytes.length < REFERENCED_BYTES_MIN) {
       this.writer.raw(bytes)
@@ -200,7 +187,10 @@ export class Sender implements Flushable {
     this.#partBytes += bytes.length
   }
 
-  /** All of a part was given to `payload`: if it is lent, it goes back once the kernel has it. */
+  /**
+   * All of `part` has been passed to `payload`. If it is pooled, it is released once the kernel has
+   * it.
+   */
   returnWhenSent(part: Uint8Array): void {
     if (this.#direct === undefined) return
     this.#endedParts ??= []
@@ -230,7 +220,7 @@ export class Sender implements Flushable {
     writer.raw(debugData)
   }
 
-  /** A stream has data that waits: it takes its turn when windows and the socket allow. */
+  /** Schedules a stream with queued DATA, to be sent when flow control and the socket allow. */
   wait(stream: WaitingStream): void {
     this.#waiting.add(stream)
     if (this.isBlocked) this.#checkBacklog()
@@ -241,8 +231,9 @@ export class Sender implements Flushable {
   }
 
   /**
-   * Sends what waits on streams, one frame of each in turn, as far as windows and the socket allow.
-   * The next call goes on with the stream whose turn it is: large answers do not hold up events.
+   * Sends queued DATA round-robin, one frame per stream, as far as flow control and the socket
+   * allow. The next call continues with the next stream, so large responses do not delay watch
+   * events.
    */
   pump(): void {
     for (const stream of this.#waiting) {
@@ -257,12 +248,12 @@ export class Sender implements Flushable {
     return this.writer.buffer.length > 0
   }
 
-  /** Output collected and not yet given to the socket. */
+  /** Buffered output that has not been written to the socket. */
   get pendingBytes(): number {
     return this.writer.position - this.#sealedTo + this.#partBytes
   }
 
-  /** Writes when so much was collected that the socket may have to push back. */
+  /** Flushes if so much is buffered that the socket may have to apply backpressure. */
   relieve(): void {
     if (this.pendingBytes >= FLUSH_BYTES) this.flush()
   }
@@ -290,15 +281,15 @@ export class Sender implements Flushable {
     this.#release(direct === undefined ? !hadParts : socket.writableLength === 0)
     if (this.#endedParts !== undefined) this.#returnEnded(socket, this.#endedParts)
     this.traffic.bytesSent += pendingBytes
-    this.#turns.onWritten(pendingBytes)
-    this.isBlocked = this.#turns.isOver || socket.writableNeedDrain
+    this.#writeQuantum.onWritten(pendingBytes)
+    this.isBlocked = this.#writeQuantum.isOver || socket.writableNeedDrain
     this.#checkBacklog()
   }
 
   /**
-   * While the socket is the bottleneck, nothing that the client could send helps, and what it sends
-   * makes more output: beyond the limit its requests stay unread. What waits for windows alone does
-   * not count.
+   * While the socket is the bottleneck, input from the client only causes more output, so reading
+   * pauses when the backlog exceeds the limit. DATA that only waits for flow control does not pause
+   * reading.
    */
   #checkBacklog(): void {
     const { socket, owner, outputBacklogBytesMax } = this.#options
@@ -308,9 +299,9 @@ export class Sender implements Flushable {
     owner.onBacklog(true)
   }
 
-  /** The socket has given everything to the network, or the next turn has come. */
+  /** The socket has drained, or the next write quantum has started. */
   onDrain(): void {
-    if (this.#turns.isOver) return
+    if (this.#writeQuantum.isOver) return
     this.isBlocked = false
     if (this.#isOverBacklog) {
       this.#isOverBacklog = false
@@ -322,7 +313,7 @@ export class Sender implements Flushable {
   #returnEnded(socket: Duplex, parts: readonly Uint8Array[]): void {
     this.#endedParts = undefined
     if (socket.writableLength === 0) returnParts(parts)
-    // Writes end in order: an empty one reports when those before it are done.
+    // Writes complete in order, so the callback of an empty write covers all earlier ones.
     else socket.write(NOTHING, () => returnParts(parts))
   }
 
@@ -334,9 +325,7 @@ export class Sender implements Flushable {
     this.#parts = undefined
   }
 
-  /**
-   * Moves what was collected so far behind the finished parts. The buffer is written on behind it.
-   */
+  /** Moves the buffered bytes to `#parts`. Writing continues after them in the same buffer. */
   #seal(): void {
     this.#parts ??= []
     const { buffer, position } = this.writer
@@ -346,10 +335,7 @@ export class Sender implements Flushable {
     this.#sealedTo = position
   }
 
-  /**
-   * The buffer goes back to the pool when the socket is through with it, else it belongs to the
-   * socket.
-   */
+  /** Returns the buffer to the pool, unless the socket still references it. */
   #release(isFree: boolean): void {
     const { buffer } = this.writer
     if (isFree && buffer.length === OUTPUT_BUFFER_BYTES && pool.length < POOLED_BUFFERS_MAX) {

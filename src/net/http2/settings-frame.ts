@@ -2,30 +2,31 @@ import { readUint32 } from './frame-reader.js'
 import type { Http2Limits } from './http2-limits.js'
 import { protocolError, SETTING, sizeError, WINDOW_BYTES_MAX, windowError } from './protocol.js'
 
-/** Sizes of a SETTINGS frame's parts: two bytes of identifier, four of value (RFC 9113 6.5.1). */
+/** Size of one setting: two bytes of identifier, four of value (RFC 9113 6.5.1). */
 const SETTING_BYTES = 6
 
-/** What we ask of a client in our first frame. */
+/** The settings that a server sends in its first frame. */
 export function serverSettings(limits: Http2Limits): readonly (readonly [number, number])[] {
   const settings: (readonly [id: number, value: number])[] = [
     [SETTING.INITIAL_WINDOW_SIZE, limits.streamWindowBytes],
-    // Not the limit of a list: between the two we can still answer with a status that names it.
+    // The block limit, not the lower list limit: between the two we can still respond with a status
+    // that names the limit.
     [SETTING.MAX_HEADER_LIST_SIZE, limits.headerBlockBytesMax],
   ]
-  // Left out, there is no limit: the same as the largest number, and as grpc-go does.
+  // Omitting the setting means no limit, as in grpc-go.
   if (limits.concurrentStreamsMax < 0xffff_ffff) {
     settings.push([SETTING.MAX_CONCURRENT_STREAMS, limits.concurrentStreamsMax])
   }
   return settings
 }
 
-/** What a SETTINGS frame asks of us; undefined = it does not say. */
+/** The values of a SETTINGS frame; undefined if the frame omits the setting. */
 export interface PeerSettings {
-  /** Bytes of DATA that each stream may send ahead. The last value of the frame holds. */
+  /** The initial send window of each stream. The last value in the frame applies. */
   initialWindow: number | undefined
-  /** The smallest HPACK table that the frame names, even for a moment (RFC 7541 4.2). */
+  /** The smallest HPACK table size in the frame, even if a later value raises it (RFC 7541 4.2). */
   headerTableBytes: number | undefined
-  /** Bytes of a list of fields that the other side is prepared to read. */
+  /** The largest header list that the peer accepts. */
   headerListBytesMax: number | undefined
   /** Streams that we may have open at a time. */
   streamsMax: number | undefined
@@ -34,9 +35,8 @@ export interface PeerSettings {
 /**
  * Reads a SETTINGS frame's payload, `start` (inclusive) to `end` (exclusive). Throws
  * Http2ConnectionError for what RFC 9113 6.5.2 forbids.
- *
- * The others ask nothing of us. ENABLE_PUSH is about streams that a server opens, and ours opens
- * none. MAX_FRAME_SIZE cannot be below what we send at most. Unknown ones are ignored.
+ * Two settings are only validated: ENABLE_PUSH, because our server never pushes, and
+ * MAX_FRAME_SIZE, because we never exceed its minimum. Unknown settings are ignored.
  */
 export function readPeerSettings(bytes: Uint8Array, start: number, end: number): PeerSettings {
   if ((end - start) % SETTING_BYTES !== 0) {

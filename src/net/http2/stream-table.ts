@@ -7,23 +7,26 @@ import type { Http2Stream } from './stream.js'
 export interface StreamTableOptions {
   readonly sender: Sender
   readonly flood: FloodGuard
-  /** The last stream under way has ended. */
+  /** The last open stream has closed. */
   readonly onEmpty: () => void
 }
 
-/** The streams of one connection: those under way, and what is remembered of the others. */
+/** The streams of one connection: the open ones, and the ids of recently closed ones. */
 export class StreamTable {
   readonly #options: StreamTableOptions
   readonly #sender: Sender
   readonly #open = new Map<number, Http2Stream>()
   readonly #closed = new ClosedStreams()
-  /** Streams that are answered while their client still sends: reset at the end of the turn. */
-  #answered: Http2Stream[] = []
-  /** The last stream that the client began. */
+  /**
+   * Streams whose response is complete while the client is still sending. They are reset at the
+   * next flush.
+   */
+  #responded: Http2Stream[] = []
+  /** The highest stream id that the client has opened. */
   lastId = 0
-  /** The last stream that we promised to answer in the final GOAWAY. */
+  /** The last stream id of the final GOAWAY. */
   #acceptedIdMax = WINDOW_BYTES_MAX
-  /** Last stream at the last tick, and at the one before: streams above it are young. */
+  /** `lastId` at the last tick, and at the tick before. Streams above the latter are young. */
   #lastIdAtTick = 0
   #oldIdMax = 0
 
@@ -32,7 +35,7 @@ export class StreamTable {
     this.#sender = options.sender
   }
 
-  /** Streams under way. */
+  /** Open streams. */
   get size(): number {
     return this.#open.size
   }
@@ -42,7 +45,7 @@ export class StreamTable {
     return this.#acceptedIdMax !== WINDOW_BYTES_MAX
   }
 
-  /** What the client begins from here on is ignored. */
+  /** Ignores all streams that the client opens from now on. */
   acceptNoMore(): void {
     this.#acceptedIdMax = this.lastId
   }
@@ -59,7 +62,7 @@ export class StreamTable {
     return this.#open.values()
   }
 
-  /** How a stream ended that is not under way; undefined = not remembered. */
+  /** How a closed stream ended; undefined if it is not remembered. */
   endOf(id: number): 'ended' | 'reset' | undefined {
     return this.#closed.find(id)
   }
@@ -74,23 +77,23 @@ export class StreamTable {
     if (this.#open.size === 0) this.#options.onEmpty()
   }
 
-  /** The response has gone out whole. */
+  /** The response has been sent completely. */
   onAnswered(stream: Http2Stream): void {
     if (stream.isRemoteClosed) {
       this.remove(stream, false)
       return
     }
-    this.#answered.push(stream)
-    // A flush has to follow, also where the answer itself has been written.
+    this.#responded.push(stream)
+    // Schedules a flush, even if the response itself has already been written.
     this.#sender.begin()
   }
 
-  /** Asks the clients of answered streams to send no more. */
+  /** Tells the client to stop sending on streams whose response is complete. */
   resetAnswered(): void {
-    if (this.#answered.length === 0) return
-    const answered = this.#answered
-    this.#answered = []
-    for (const stream of answered) {
+    if (this.#responded.length === 0) return
+    const responded = this.#responded
+    this.#responded = []
+    for (const stream of responded) {
       if (stream.isRemoteClosed || !this.#open.delete(stream.id)) continue
       this.#sender.number(FRAME.RST_STREAM, stream.id, ERROR.NO_ERROR)
       this.#closed.add(stream.id, true)
@@ -98,24 +101,24 @@ export class StreamTable {
     if (this.#open.size === 0) this.#options.onEmpty()
   }
 
-  /** Ends a stream for an error of the client. */
+  /** Resets an open stream for a client error. */
   fail(stream: Http2Stream, code: number): void {
     this.#sender.number(FRAME.RST_STREAM, stream.id, code)
     stream.discard()
     this.remove(stream, true)
-    // Making us reset streams costs a client as little as resetting them itself.
+    // Provoking a reset is as cheap for a client as sending one.
     this.#options.flood.count('reset')
     stream.consumer.onReset()
   }
 
-  /** Resets a stream that is not under way. */
+  /** Resets a stream that is not open. */
   refuse(id: number, code: number): void {
     this.#options.flood.count('reset')
     this.#sender.number(FRAME.RST_STREAM, id, code)
     this.#closed.add(id, true)
   }
 
-  /** Answers a request that never gets a stream of its own with nothing but fields. */
+  /** Rejects a request with a headers-only response, without opening a stream. */
   refuseWith(id: number, response: Uint8Array, endsStream: boolean): void {
     this.#options.flood.count('reset')
     this.#sender.headers(id, response, true)
@@ -123,11 +126,11 @@ export class StreamTable {
     this.#closed.add(id, true)
   }
 
-  /** The connection ends: so do all streams. */
+  /** Resets all streams, because the connection is closing. */
   abandon(): void {
     const streams = [...this.#open.values()]
     this.#open.clear()
-    this.#answered = []
+    this.#responded = []
     for (const stream of streams) {
       stream.discard()
       stream.consumer.onReset()
@@ -140,12 +143,12 @@ export class StreamTable {
     this.#lastIdAtTick = this.lastId
   }
 
-  /** Whether the client began it within the last one or two seconds. */
+  /** Whether the client opened the stream within the last one or two seconds. */
   isYoung(id: number): boolean {
     return id > this.#oldIdMax
   }
 
-  /** Replies that are finished but not read must not lie here for ever. */
+  /** Resets streams whose complete response the client has not read for `timeoutMs`. */
   resetStalled(nowMs: number, timeoutMs: number): void {
     for (const stream of this.#open.values()) {
       if (stream.queuedBytes === 0 || !stream.isEnded) continue

@@ -4,28 +4,28 @@ import type { Writer } from '../../wire/writer.js'
 import { ERROR, FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from './protocol.js'
 import { type Sender, writeFrameHeader } from './sender.js'
 
-/** Takes what the client sends on one stream. */
+/** Receives what the client sends on one stream. */
 export interface StreamConsumer {
-  /** Bytes `start` to `end` of `bytes` are body; they live until the call returns. */
+  /** A chunk of the body: `bytes` from `start` to `end`, valid only during this call. */
   onData(bytes: Uint8Array, start: number, end: number): void
   /** The client sent all of its body. Trailers, if any, are checked and dropped. */
   onEnd(): void
   /**
-   * The client reset the stream, broke a rule on it, or its connection ended. Nothing can be sent
-   * any more.
+   * The client reset the stream or caused a stream error, or the connection closed. Nothing more
+   * can be sent.
    */
   onReset(): void
-  /** All that was queued has gone out. */
+  /** The send queue has drained. */
   onWritable(): void
 }
 
-/** What a stream asks of its connection. */
+/** What a stream needs from its connection. */
 export interface StreamHost {
   /** Everything was sent, END_STREAM included. */
   onStreamSent(stream: Http2Stream): void
   /** The stream was reset from our side. */
   onStreamReset(stream: Http2Stream): void
-  /** Lets the client send on, after `holdReading`. */
+  /** Replenishes the stream's receive window after `holdReading`. */
   grantStream(stream: Http2Stream): void
   /** Host and port of the client, or '@' on a unix socket. */
   readonly remoteAddress: string
@@ -34,21 +34,21 @@ export interface StreamHost {
 const NO_PARTS: Uint8Array[] = []
 
 /**
- * One request and its response. States, by the two flags (RFC 9113 5.1): neither = open;
+ * One request and its response. The two flags give the state (RFC 9113 5.1): neither = open;
  * isRemoteClosed = half-closed (remote); isLocalClosed = half-closed (local); both, or a reset =
- * closed and forgotten.
+ * closed and removed from the connection.
  */
 export class Http2Stream {
   readonly id: number
-  /** Set by the connection right after the application has taken the request. */
+  /** Set by the connection right after the application has accepted the request. */
   consumer: StreamConsumer
   /**
-   * Bytes of DATA that the client still takes on this stream; negative after it shrank its window.
+   * The stream's send window. It can be negative after the peer lowered the initial window size.
    */
   sendWindow: number
   /** Bytes of DATA that the client may still send. */
   receiveWindow: number
-  /** Bytes received since we last granted more. */
+  /** Bytes received since our last WINDOW_UPDATE. */
   ungranted = 0
   /** Bytes of body received, and as declared by content-length (-1 = not declared). */
   bodyBytes = 0
@@ -57,11 +57,11 @@ export class Http2Stream {
   isLocalClosed = false
   /** Whether any part of the response was sent or queued. */
   hasResponse = false
-  /** Bytes that wait for windows or the socket. */
+  /** Bytes queued because of flow control or a full socket. */
   queuedBytes = 0
-  /** When data was last sent or queued first, while some waits. */
+  /** When the stall check first saw the queue without progress; 0 after each frame sent. */
   progressMs = 0
-  /** The application lags behind with its answers: no more window is granted. */
+  /** Backpressure: while true, the stream sends no WINDOW_UPDATE. */
   isReadingHeld = false
 
   readonly #host: StreamHost
@@ -69,9 +69,7 @@ export class Http2Stream {
   #parts: Uint8Array[] = NO_PARTS
   #partAt = 0
   #partOffset = 0
-  /**
-   * Header block of the trailers that follow the queue; NO_TRAILERS = its last frame is the end.
-   */
+  /** The trailers that follow the queue. With NO_TRAILERS, the last DATA frame ends the stream. */
   #trailers: Uint8Array | undefined
   #dataStart = 0
 
@@ -90,22 +88,22 @@ export class Http2Stream {
     this.sendWindow = options.sender.initialWindow
   }
 
-  /** The connection's host and port of the client, or '@' on a unix socket. */
+  /** The connection that owns the stream. */
   get host(): StreamHost {
     return this.#host
   }
 
-  /** Bytes of one list of fields that the client takes. */
+  /** The largest header list that the peer accepts. */
   get headerListBytesMax(): number {
     return this.#sender.headerListBytesMax
   }
 
-  /** Whether the end of the response was sent or waits behind the queue. */
+  /** Whether the end of the response has been sent or queued. */
   get isEnded(): boolean {
     return this.isLocalClosed || this.#trailers !== undefined
   }
 
-  /** Sends response fields as a whole header block. */
+  /** Sends an encoded header block. */
   sendHeaders(block: Uint8Array): void {
     if (this.isEnded) return
     this.hasResponse = true
@@ -113,8 +111,8 @@ export class Http2Stream {
   }
 
   /**
-   * Begins a piece of body that the caller writes straight into the output; `closeData` or
-   * `abortData` must follow before anything else is done with the connection.
+   * Begins a body chunk that the caller writes directly into the output buffer. `closeData` or
+   * `abortData` must follow before any other use of the connection.
    */
   openData(): Writer {
     const writer = this.#sender.begin()
@@ -124,14 +122,12 @@ export class Http2Stream {
     return writer
   }
 
-  /**
-   * Ends what `openData` began: sends it, or queues it when a window or the socket is in the way.
-   */
+  /** Sends the chunk begun by `openData`, or queues it if flow control or the socket blocks it. */
   closeData(): void {
     const { writer } = this.#sender
     const start = this.#dataStart
     const length = writer.position - start - FRAME_HEADER_BYTES
-    invariant(length >= 0, 'a piece of body ends behind its start')
+    invariant(length >= 0, 'a body chunk does not end before its start')
     if (this.isEnded) {
       writer.position = start
       return
@@ -148,28 +144,28 @@ export class Http2Stream {
     this.#sendNow()
   }
 
-  /** Takes back what was written since `openData`. */
+  /** Discards what was written since `openData`. */
   abortData(): void {
     this.#sender.writer.position = this.#dataStart
   }
 
-  /** Sends parts one behind the other. Large ones are not copied: they must not change any more. */
+  /** Sends the parts in order. Large ones are not copied, and must not be modified afterwards. */
   sendParts(parts: readonly Uint8Array[]): void {
     if (this.isEnded) return
     for (const part of parts) this.#enqueue(part)
     this.#sendNow()
   }
 
-  /** Ends the response with trailers, behind all that is queued. */
+  /** Ends the response with trailers, after all queued data. */
   sendTrailers(block: Uint8Array): void {
     if (this.isEnded) return
     if (this.queuedBytes === 0) {
       this.#sender.headers(this.id, block, true)
-      this.#sent()
+      this.#closeLocal()
     } else this.#trailers = block
   }
 
-  /** Sends the last parts: the end goes with them, in one frame where they fit. */
+  /** Sends the last parts, with END_STREAM on their last frame. */
   sendLast(parts: readonly Uint8Array[]): void {
     if (this.isEnded) return
     for (const part of parts) this.#enqueue(part)
@@ -181,16 +177,16 @@ export class Http2Stream {
     this.#sendNow()
   }
 
-  /** Ends the response without trailers, behind all that is queued. */
+  /** Ends the response without trailers, after all queued data. */
   sendEnd(): void {
     if (this.isEnded) return
     if (this.queuedBytes === 0) {
       this.#sender.frame(FRAME.DATA, FLAG.END_STREAM, this.id, 0)
-      this.#sent()
+      this.#closeLocal()
     } else this.#trailers = NO_TRAILERS
   }
 
-  /** Ends the stream at once; what is queued is dropped. The consumer is not called any more. */
+  /** Resets the stream and drops its queue. The consumer gets no more callbacks. */
   reset(code: number = ERROR.CANCEL): void {
     if (this.isLocalClosed) return
     this.#sender.number(FRAME.RST_STREAM, this.id, code)
@@ -198,7 +194,7 @@ export class Http2Stream {
     this.#host.onStreamReset(this)
   }
 
-  /** Grants the client no more window while its answers pile up. */
+  /** Applies backpressure: sends no WINDOW_UPDATE until `releaseReading`. */
   holdReading(): void {
     this.isReadingHeld = true
   }
@@ -237,7 +233,7 @@ export class Http2Stream {
     let left = length
     while (left > 0) {
       const part = this.#parts[this.#partAt]
-      invariant(part !== undefined, 'queued bytes lie in parts')
+      invariant(part !== undefined, 'the queued parts hold all queued bytes')
       const take = Math.min(left, part.length - this.#partOffset)
       const isWhole = take === part.length
       this.#sender.payload(
@@ -255,7 +251,7 @@ export class Http2Stream {
     this.#spend(length)
     this.#sender.relieve()
     if (this.queuedBytes > 0) return true
-    this.#emptied()
+    this.#onQueueEmpty()
     return false
   }
 
@@ -271,19 +267,19 @@ export class Http2Stream {
     }
   }
 
-  #emptied(): void {
+  #onQueueEmpty(): void {
     this.#sender.forget(this)
     const trailers = this.#trailers
     if (trailers === undefined) {
       this.consumer.onWritable()
       return
     }
-    // Without trailers the last frame of the queue has said so.
+    // Without trailers, the last DATA frame already had END_STREAM.
     if (trailers !== NO_TRAILERS) this.#sender.headers(this.id, trailers, true)
-    this.#sent()
+    this.#closeLocal()
   }
 
-  #sent(): void {
+  #closeLocal(): void {
     this.isLocalClosed = true
     this.#host.onStreamSent(this)
   }
@@ -311,7 +307,7 @@ export class Http2Stream {
     this.#sender.queuedBytes += part.length
   }
 
-  /** Sends what windows and the socket allow now; the rest waits its turn. */
+  /** Sends what flow control and the socket allow now, and schedules the rest. */
   #sendNow(): void {
     while (!this.#sender.isBlocked && this.sendQueued(FRAME_BYTES_MAX));
     if (this.queuedBytes > 0) this.#sender.wait(this)

@@ -1,11 +1,11 @@
 import type { Http2Limits } from './http2-limits.js'
 import type { ReachedLimit } from './protocol.js'
 
-/** Ends what a client may keep up only for so long, such as a header block without an end. */
+/** A timeout for a condition that must not last, such as an incomplete header block. */
 export class TimeLimit {
   readonly #limit: keyof Http2Limits
   readonly #limitMs: number
-  /** 0 = it is not so at present. */
+  /** When the condition began; 0 while it does not hold. */
   #sinceMs: number
 
   constructor(limits: Http2Limits, limit: keyof Http2Limits, sinceMs = 0) {
@@ -14,16 +14,16 @@ export class TimeLimit {
     this.#sinceMs = sinceMs
   }
 
-  /** The time counts from the next tick on. */
+  /** Restarts the timeout at the next tick. */
   restart(): void {
     this.#sinceMs = 0
   }
 
-  /** Called at each tick. Returns the limit when it has been so for too long. */
-  check(isSo: boolean, nowMs: number): ReachedLimit | undefined {
-    if (!isSo) this.#sinceMs = 0
+  /** Called on each tick. Returns the limit if the condition has held for too long. */
+  check(isActive: boolean, nowMs: number): ReachedLimit | undefined {
+    if (!isActive) this.#sinceMs = 0
     else if (this.#sinceMs === 0) this.#sinceMs = nowMs
-    const count = isSo ? nowMs - this.#sinceMs : 0
+    const count = isActive ? nowMs - this.#sinceMs : 0
     return count > this.#limitMs ? { limit: this.#limit, count } : undefined
   }
 }

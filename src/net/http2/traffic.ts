@@ -1,8 +1,8 @@
-/** What a connection has carried since it began. Some cheap frames of the client answer it. */
+/** Lifetime counters of a connection. FloodGuard derives its credit for cheap frames from them. */
 export class Traffic {
-  /** Requests that the client began. */
+  /** Requests that the client opened. */
   requests = 0
-  /** Requests that we answered to the end. */
+  /** Responses that we sent completely. */
   answers = 0
   /** DATA frames with data that the client sent. */
   bodyFrames = 0
@@ -10,6 +10,6 @@ export class Traffic {
   headerFramesSent = 0
   /** DATA frames with data that we sent. */
   dataFramesSent = 0
-  /** Bytes of all frames that we gave to the socket. */
+  /** Bytes of all frames that we wrote to the socket. */
   bytesSent = 0
 }

@@ -1,36 +1,36 @@
-/** What is written to one client before others have their turn, bytes. */
-const TURN_BYTES = 128 * 1024
+/** Bytes written to one connection before it yields to the event loop. */
+const QUANTUM_BYTES = 128 * 1024
 
 /**
- * Writes to a client a little at a time. Who reads as quickly as it is written takes megabytes in a
- * row, and everyone else waits until all of them were copied to its socket.
+ * Limits how much is written to one connection per event-loop iteration. Otherwise a fast reader
+ * receives megabytes in a row, and all other clients wait until they are copied to its socket.
  */
 export class WriteTurns {
-  readonly #goOn: () => void
+  readonly #onResume: () => void
   #bytes = 0
-  #isOver = false
+  #isExhausted = false
 
-  /** `goOn` is called when the next turn has come. */
-  constructor(goOn: () => void) {
-    this.#goOn = goOn
+  /** `onResume` runs when the next quantum starts. */
+  constructor(onResume: () => void) {
+    this.#onResume = onResume
   }
 
-  /** Nothing large is to be written until the next turn. */
+  /** While true, no DATA should be written. */
   get isOver(): boolean {
-    return this.#isOver
+    return this.#isExhausted
   }
 
-  /** So much was given to the socket. */
+  /** Counts bytes that were written to the socket. */
   onWritten(bytes: number): void {
     this.#bytes += bytes
-    if (this.#bytes < TURN_BYTES || this.#isOver) return
-    this.#isOver = true
+    if (this.#bytes < QUANTUM_BYTES || this.#isExhausted) return
+    this.#isExhausted = true
     setImmediate(this.#next)
   }
 
   readonly #next = (): void => {
     this.#bytes = 0
-    this.#isOver = false
-    this.#goOn()
+    this.#isExhausted = false
+    this.#onResume()
   }
 }
