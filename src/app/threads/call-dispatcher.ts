@@ -61,8 +61,8 @@ export class CallDispatcher implements DistantCallHost {
         this.#calls[id]?.onSynced()
         return true
       case TO_MEMBER.CALLER: {
-        const text = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString()
-        this.#callers[id] = new DistantCaller(JSON.parse(text) as CallerText)
+        const json = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString()
+        this.#callers[id] = new DistantCaller(JSON.parse(json) as CallerText)
         return true
       }
       case TO_MEMBER.FORGET_CALLER:

@@ -32,7 +32,7 @@ export interface ThreadService {
   /** In the order of `settings.methods`. */
   readonly methods: readonly RpcMethod[]
   readonly limit: ConnectionCounter | undefined
-  readonly onTunnel: (end: TunnelEnd, text: TunnelText) => void
+  readonly onTunnel: (end: TunnelEnd, info: TunnelText) => void
   readonly onReport: (message: FromThread) => void
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
   readonly onError: (error: unknown) => void
@@ -88,9 +88,9 @@ export class ClientThreadHandle {
     this.settled = new Promise((resolve) => {
       this.#settle = resolve
     })
-    const [toMember, toThread] = [ringMemory(RING_BYTES), ringMemory(RING_BYTES)]
-    this.#incoming = new RingReader(toMember)
-    this.#outgoing = new RingWriter(toThread)
+    const [toMain, toWorker] = [ringMemory(RING_BYTES), ringMemory(RING_BYTES)]
+    this.#incoming = new RingReader(toMain)
+    this.#outgoing = new RingWriter(toWorker)
     this.#wakeup = new MessageChannel()
     this.#sockets = new SocketLine(
       () => {
@@ -100,10 +100,10 @@ export class ClientThreadHandle {
       },
       (error) => this.#end(error),
     )
-    const { port2: bell } = this.#wakeup
-    const channels: ThreadPlaces = { toMember, toThread, bell, sockets: this.#sockets.address }
+    const { port2: wakeupPort } = this.#wakeup
+    const channels: ThreadPlaces = { toMain, toWorker, wakeupPort, sockets: this.#sockets.address }
     try {
-      this.#worker = new Worker(program, { workerData: channels, transferList: [bell] })
+      this.#worker = new Worker(program, { workerData: channels, transferList: [wakeupPort] })
     } catch (error) {
       this.#release()
       throw error
@@ -138,7 +138,7 @@ export class ClientThreadHandle {
     const link = new FrameLink({
       incoming: this.#incoming,
       outgoing: this.#outgoing,
-      bell: portBell(this.#wakeup.port1),
+      wakeup: portBell(this.#wakeup.port1),
       onFrame: (header, bytes, start, end) => {
         if (dispatcher.onFrame(header, bytes, start, end)) return
         if (header.kind === TO_MEMBER.CLOSED) this.#onClosed()
@@ -191,11 +191,13 @@ export class ClientThreadHandle {
     this.#worker.postMessage(message)
   }
 
-  #handOver({ socket, head, protocol }: Arrival): void {
+  #handOver(connection: Arrival): void {
+    const { socket, protocol } = connection
     const id = this.#takenCount++ >>> 0
     const onSent = (error: Error | undefined): void => {
       if (this.#state === 'ended') return
-      if (error === undefined) this.#link?.send(TO_THREAD.CONNECTION, id, head, 0, protocol)
+      if (error === undefined)
+        this.#link?.send(TO_THREAD.CONNECTION, id, connection.head, 0, protocol)
       else this.#onLost(error.message)
     }
     if (!this.#sockets.send(socket, id, onSent)) {

@@ -14,9 +14,9 @@ const report = (message: FromThread): void => port.postMessage(message)
 
 let server: ThreadServer | undefined
 const link = new FrameLink({
-  incoming: new RingReader(channels.toThread),
-  outgoing: new RingWriter(channels.toMember),
-  bell: portBell(channels.bell),
+  incoming: new RingReader(channels.toWorker),
+  outgoing: new RingWriter(channels.toMain),
+  wakeup: portBell(channels.wakeupPort),
   onFrame: (header, bytes, start, end) => server?.onFrame(header, bytes, start, end),
 })
 

@@ -41,7 +41,7 @@ export interface Bell {
 export interface FrameLinkOptions {
   readonly incoming: RingReader
   readonly outgoing: RingWriter
-  readonly bell: Bell
+  readonly wakeup: Bell
   readonly onFrame: FrameReceiver
 }
 
@@ -79,12 +79,12 @@ export class FrameLink {
   }
   readonly #resume = (): void => this.#onWakeup()
 
-  constructor({ incoming, outgoing, bell, onFrame }: FrameLinkOptions) {
+  constructor({ incoming, outgoing, wakeup, onFrame }: FrameLinkOptions) {
     this.#incoming = incoming
     this.#outgoing = outgoing
-    this.#wakeup = bell
+    this.#wakeup = wakeup
     this.#onFrame = onFrame
-    bell.onRing(() => this.#onWakeup())
+    wakeup.onRing(() => this.#onWakeup())
   }
 
   /** Bytes queued because the ring is full. */

@@ -7,7 +7,7 @@ export interface Handoff {
   /** One of PROTOCOL. */
   readonly protocol: number
   /** The bytes that the main thread has already read from the socket. */
-  readonly head: Uint8Array
+  readonly initialBytes: Uint8Array
 }
 
 /** Called once per connection. `socket` is undefined if its descriptor was lost in transit. */

@@ -12,9 +12,9 @@ import type { SharedCountsOptions } from './shared-counts.js'
 /** The `workerData` of a worker thread: its channels to the main thread. */
 export interface ThreadPlaces {
   /** The frame rings, to and from the main thread. */
-  readonly toMember: SharedArrayBuffer
-  readonly toThread: SharedArrayBuffer
-  readonly bell: MessagePort
+  readonly toMain: SharedArrayBuffer
+  readonly toWorker: SharedArrayBuffer
+  readonly wakeupPort: MessagePort
   readonly sockets: SocketLineAddress
 }
 

@@ -63,7 +63,7 @@ export class ThreadServer {
     if (this.#relay.onFrame(header, bytes, start, end)) return
     if (header.kind === TO_THREAD.CONNECTION) {
       const { id, tag: protocol } = header
-      this.#handoffs.onMetadata({ id, protocol, head: bytes.subarray(start, end) })
+      this.#handoffs.onMetadata({ id, protocol, initialBytes: bytes.subarray(start, end) })
     } else this.#tunnels.onFrame(header, bytes, start, end)
   }
 
@@ -92,16 +92,16 @@ export class ThreadServer {
     error: (message, fields) => this.#report({ kind: 'log', level: 'error', message, fields }),
   }
 
-  #serve({ id, protocol, head }: Handoff, socket: Socket | undefined): void {
+  #serve({ id, protocol, initialBytes }: Handoff, socket: Socket | undefined): void {
     if (socket === undefined) {
       this.#link.send(TO_MEMBER.LOST, id)
       return
     }
     this.#track(socket)
     socket.once('close', () => this.#link.send(TO_MEMBER.CLOSED, id))
-    if (protocol === PROTOCOL.HTTP2) this.#serveGrpc(socket, head)
+    if (protocol === PROTOCOL.HTTP2) this.#serveGrpc(socket, initialBytes)
     else {
-      socket.unshift(Buffer.from(head))
+      socket.unshift(Buffer.from(initialBytes))
       this.#tls?.emit('connection', socket)
     }
     socket.resume()

@@ -17,7 +17,7 @@ export interface TunnelText extends SocketOrigin {
 export interface TunnelEndOptions {
   readonly link: FrameLink
   readonly id: number
-  readonly text: TunnelText
+  readonly info: TunnelText
   /**
    * Whether this is the client's end. If it is destroyed, the other end is destroyed immediately.
    */
@@ -46,7 +46,7 @@ export class TunnelEnd extends Duplex {
   constructor(options: TunnelEndOptions) {
     super({ highWaterMark: TUNNEL_WINDOW_BYTES, allowHalfOpen: true })
     this.#options = options
-    const { remoteAddress, remotePort, encrypted, certificateNames } = options.text
+    const { remoteAddress, remotePort, encrypted, certificateNames } = options.info
     this.remoteAddress = remoteAddress
     this.remotePort = remotePort
     this.encrypted = encrypted === true

@@ -8,21 +8,21 @@ const utf8 = new TextEncoder()
 /** The tunnels between one worker thread and the main thread. Each side has an instance. */
 export class Tunnels {
   readonly #link: FrameLink
-  readonly #onTunnel: ((end: TunnelEnd, text: TunnelText) => void) | undefined
+  readonly #onTunnel: ((end: TunnelEnd, info: TunnelText) => void) | undefined
   readonly #ends: (TunnelEnd | undefined)[] = []
   readonly #free: number[] = []
 
   /** `onTunnel` receives the tunnels that the other side opens. */
-  constructor(link: FrameLink, onTunnel?: (end: TunnelEnd, text: TunnelText) => void) {
+  constructor(link: FrameLink, onTunnel?: (end: TunnelEnd, info: TunnelText) => void) {
     this.#link = link
     this.#onTunnel = onTunnel
   }
 
   /** Pipes a client's connection through a new tunnel. */
-  open(client: Duplex & { destroySoon?(): void }, text: TunnelText): void {
+  open(client: Duplex & { destroySoon?(): void }, info: TunnelText): void {
     const id = this.#free.pop() ?? this.#ends.length
-    this.#link.send(TO_MEMBER.TUNNEL, id, utf8.encode(JSON.stringify(text)))
-    const end = this.#createEnd(id, text, true)
+    this.#link.send(TO_MEMBER.TUNNEL, id, utf8.encode(JSON.stringify(info)))
+    const end = this.#createEnd(id, info, true)
     client.on('error', () => client.destroy())
     client.once('close', () => end.destroy())
     end.once('close', () => {
@@ -51,8 +51,8 @@ export class Tunnels {
         return true
       case TO_MEMBER.TUNNEL: {
         if (this.#onTunnel === undefined) return false
-        const text = Buffer.from(bytes.subarray(start, end)).toString()
-        const parsed = JSON.parse(text) as TunnelText
+        const json = Buffer.from(bytes.subarray(start, end)).toString()
+        const parsed = JSON.parse(json) as TunnelText
         this.#onTunnel(this.#createEnd(id, parsed, false), parsed)
         return true
       }
@@ -66,12 +66,12 @@ export class Tunnels {
     for (const end of this.#ends.slice()) end?.onPeerGone()
   }
 
-  #createEnd(id: number, text: TunnelText, isClient: boolean): TunnelEnd {
+  #createEnd(id: number, info: TunnelText, isClient: boolean): TunnelEnd {
     const onGone = (): void => {
       this.#ends[id] = undefined
       if (isClient) this.#free.push(id)
     }
-    const end = new TunnelEnd({ link: this.#link, id, text, isClient, onGone })
+    const end = new TunnelEnd({ link: this.#link, id, info, isClient, onGone })
     end.on('error', () => end.destroy())
     this.#ends[id] = end
     return end

@@ -1,12 +1,13 @@
 import { BlockCache } from './block-cache.js'
 import { EXPANDED_BYTES_MAX, HpackDecoder } from './hpack-decoder.js'
+import type { Http2Application } from './http2-application.js'
 import type { Http2Limits } from './http2-limits.js'
 import { ERROR, Http2LimitError, protocolError } from './protocol.js'
-import { parseRequestFields, type RequestFields } from './request-fields.js'
+import { parseRequestFields } from './request-fields.js'
 
 /** A decoded request header block: the application's parsed form, and what the engine checks. */
 export interface ReadHead<Parsed> {
-  readonly head: Parsed
+  readonly headers: Parsed
   /** Declared bytes of the body; -1 when not declared. */
   readonly contentLength: number
 }
@@ -33,7 +34,7 @@ export interface OpenBlock {
  */
 export class HeaderBlocks<Parsed> {
   readonly #limits: Http2Limits
-  readonly #application: { readHead(request: RequestFields): Parsed }
+  readonly #application: Pick<Http2Application<Parsed>, 'readHead'>
   readonly #decoder: HpackDecoder
   readonly #cache = new BlockCache<ReadHead<Parsed>>()
   /** Whether a block has begun and not ended: only its CONTINUATION may follow. */
@@ -42,7 +43,7 @@ export class HeaderBlocks<Parsed> {
   #parts: Uint8Array[] = NO_PARTS
   #bytes = 0
 
-  constructor(limits: Http2Limits, application: { readHead(request: RequestFields): Parsed }) {
+  constructor(limits: Http2Limits, application: Pick<Http2Application<Parsed>, 'readHead'>) {
     this.#limits = limits
     this.#application = application
     this.#decoder = new HpackDecoder({
@@ -100,8 +101,8 @@ export class HeaderBlocks<Parsed> {
     if (decoder.isTruncated) return { fields: flat, excess: this.#excess() }
     const request = parseRequestFields(flat)
     if (request === undefined) return 'malformed'
-    const head = this.#application.readHead(request)
-    const value = { head, contentLength: request.contentLength }
+    const headers = this.#application.readHead(request)
+    const value = { headers, contentLength: request.contentLength }
     if (decoder.generation === generation) {
       this.#cache.put(bytes, start, end, { generation, value })
     }

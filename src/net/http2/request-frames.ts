@@ -138,7 +138,7 @@ export class RequestFrames<Parsed> {
     this.#traffic.requests++
     this.#streams.add(stream)
     stream.isRemoteClosed = endsStream
-    const consumer = this.#options.application.onRequest(stream, decoded.head, endsStream)
+    const consumer = this.#options.application.onRequest(stream, decoded.headers, endsStream)
     stream.consumer = consumer
     if (endsStream && !stream.isLocalClosed) consumer.onEnd()
   }

@@ -31,13 +31,13 @@ export function linkPair(
   const thread = new FrameLink({
     incoming: new RingReader(down),
     outgoing: new RingWriter(up),
-    bell: bellTo('member', 'thread'),
+    wakeup: bellTo('member', 'thread'),
     onFrame: receivers.thread,
   })
   const member = new FrameLink({
     incoming: new RingReader(up),
     outgoing: new RingWriter(down),
-    bell: bellTo('thread', 'member'),
+    wakeup: bellTo('thread', 'member'),
     onFrame: receivers.member,
   })
   thread.start()

@@ -18,7 +18,7 @@ test('each connection gets its own socket, or none if its descriptor was lost', 
       const handoffs = new SocketHandoffs(({ id }, socket) => paired.push([id, socket]))
       for (const { id, isSocket } of order) {
         if (isSocket) handoffs.onSocket(id, sockets[id])
-        else handoffs.onMetadata({ id, protocol: 0, head: new Uint8Array(0) })
+        else handoffs.onMetadata({ id, protocol: 0, initialBytes: new Uint8Array(0) })
       }
       expect(paired.sort(([a], [b]) => a - b)).toEqual(ids.map((id) => [id, sockets[id]]))
       expect(handoffs.pendingCount).toBe(0)
