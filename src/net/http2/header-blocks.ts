@@ -34,7 +34,7 @@ export interface OpenBlock {
  */
 export class HeaderBlocks<Parsed> {
   readonly #limits: Http2Limits
-  readonly #application: Pick<Http2Application<Parsed>, 'readHead'>
+  readonly #application: Http2Application<Parsed>
   readonly #decoder: HpackDecoder
   readonly #cache = new BlockCache<ReadHead<Parsed>>()
   /** Whether a block has begun and not ended: only its CONTINUATION may follow. */
@@ -43,7 +43,7 @@ export class HeaderBlocks<Parsed> {
   #parts: Uint8Array[] = NO_PARTS
   #bytes = 0
 
-  constructor(limits: Http2Limits, application: Pick<Http2Application<Parsed>, 'readHead'>) {
+  constructor(limits: Http2Limits, application: Http2Application<Parsed>) {
     this.#limits = limits
     this.#application = application
     this.#decoder = new HpackDecoder({
