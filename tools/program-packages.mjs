@@ -6,8 +6,8 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, extname, join, resolve } from 'node:path'
 
-/** The store, files of settings, and certificates that are made at a start. */
-const LOADED = ['classic-level', 'yaml', '@peculiar/x509', 'reflect-metadata']
+/** The backend, configuration files, self-signed certificates and WebSockets. */
+const LOADED = ['classic-level', 'yaml', '@peculiar/x509', 'reflect-metadata', 'ws']
 /** Sources of the native store, and what only developers read. */
 const LEFT_OUT = new Set(['deps', 'binding.cc', 'binding.gyp', 'test', 'tests', 'docs'])
 const LEFT_OUT_TYPES = new Set(['.map', '.md', '.ts', '.mts', '.cts'])
