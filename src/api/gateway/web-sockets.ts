@@ -4,7 +4,8 @@
  */
 import { type IncomingMessage, request as sendRequest } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { acceptKey, WebSocket } from '../../net/http1/web-socket.js'
+import type { WebSocket } from 'ws'
+import { acceptWebSocket, endWebSocket, type WebSocketUpgrade } from '../../net/http1/web-socket.js'
 import { MemorySocket, type SocketOrigin } from '../../net/http2/memory-socket.js'
 import { setInterval } from '../../platform/timers.js'
 import { METHOD_OF_PATH } from './paths.js'
@@ -25,67 +26,61 @@ const TOKEN_COOKIE = /(?:^|;) *token="?([^";]*)/
 
 export const isGatewayPath = (url: string): boolean => GATEWAY_PATH.test(url)
 
-export interface WebSocketCall {
-  readonly request: IncomingMessage
-  readonly socket: Duplex
-  /** What came behind the request's head. */
-  readonly head: Uint8Array
-  readonly messageBytesMax: number
+export interface WebSocketCall extends WebSocketUpgrade {
   /** Whether the page that asks is one whose cookies count. */
   readonly maySendCookies: boolean
   /** Serves an HTTP/1.1 connection with one request. */
   readonly serve: (socket: Duplex) => unknown
 }
 
-/** Answers the upgrade, and carries messages until one side ends. */
+/** Completes the handshake, then relays messages until either side closes. */
 export function serveWebSocket(call: WebSocketCall): void {
-  const { request, socket, head, messageBytesMax } = call
-  const accept = acceptKey(request.headers)
-  if (accept === undefined) {
-    const type = 'Content-Type: text/plain; charset=utf-8'
-    const version = 'Sec-Websocket-Version: 13'
-    const rest = 'Connection: close\r\nContent-Length: 12\r\n\r\nBad Request\n'
-    socket.end(`HTTP/1.1 400 Bad Request\r\n${type}\r\n${version}\r\n${rest}`)
-    return
-  }
-  const protocols = protocolsOf(request)
-  const known = [OWN_PROTOCOL, TOKEN_PROTOCOL].find((name) => protocols.includes(name))
-  // Browsers end the connection when the answer has a protocol that they did not offer.
-  const chosen = known === undefined ? '' : `Sec-WebSocket-Protocol: ${known}\r\n`
-  socket.write(
-    'HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
-      `Sec-WebSocket-Accept: ${accept}\r\n${chosen}\r\n`,
-  )
-  const ends = MemorySocket.createPair(socket as SocketOrigin)
-  const asked = sendRequest({
+  const headers = innerHeaders(call.request, call.maySendCookies)
+  const offered = protocolsOf(call.request)
+  // Browsers close the connection if the response names a subprotocol that they did not offer.
+  const protocol = [OWN_PROTOCOL, TOKEN_PROTOCOL].find((name) => offered.includes(name))
+  acceptWebSocket(call, protocol, (webSocket) => relay(webSocket, call, headers))
+}
+
+/** Connects the WebSocket to an in-memory POST request to the same URL. */
+function relay(webSocket: WebSocket, call: WebSocketCall, headers: Record<string, string>): void {
+  const { request, socket } = call
+  const pair = MemorySocket.createPair(socket as SocketOrigin)
+  const inner = sendRequest({
     method: 'POST',
     path: request.url ?? '/',
-    headers: innerHeaders(request, call.maySendCookies),
-    createConnection: () => ends.client,
+    headers,
+    createConnection: () => pair.client,
   })
-  asked.flushHeaders()
+  inner.flushHeaders()
   const path = GATEWAY_PATH.exec(request.url ?? '')?.[1] ?? ''
   const hasMore = GOES_ON.has(path) || !METHOD_OF_PATH.has(path)
-  const webSocket = new WebSocket(socket, {
-    head,
-    messageBytesMax,
-    onMessage: (message) => {
-      if (asked.writableEnded) return true
-      asked.write(message)
-      const canTakeMore = asked.write('\n')
-      if (!hasMore) asked.end()
-      return canTakeMore
-    },
-    onClosed: () => {
-      clearInterval(pings)
-      ends.client.destroy()
-    },
-  })
   const pings = setInterval(() => webSocket.ping(), PING_MS)
-  asked.on('drain', () => webSocket.resume())
-  asked.on('error', () => webSocket.close())
-  asked.on('response', (response) => sendLines(response, webSocket, socket))
-  call.serve(ends.server)
+  const cancel = (): void => {
+    clearInterval(pings)
+    pair.client.destroy()
+  }
+  const end = (): void => {
+    cancel()
+    endWebSocket(socket)
+  }
+  webSocket.on('message', (message: Buffer) => {
+    if (inner.writableEnded) return
+    inner.write(message)
+    const canTakeMore = inner.write('\n')
+    if (!hasMore) inner.end()
+    else if (!canTakeMore) webSocket.pause()
+  })
+  // The WebSocket's own `close` event would wait for the client to close its side too.
+  for (const event of ['end', 'finish', 'close']) socket.once(event, cancel)
+  inner.on('drain', () => webSocket.resume())
+  inner.on('error', end)
+  inner.on('response', (response) => {
+    sendLines(response, webSocket, socket)
+    response.on('end', end)
+    response.on('error', end)
+  })
+  call.serve(pair.server)
 }
 
 const protocolsOf = ({ headers }: IncomingMessage): readonly string[] =>
@@ -122,27 +117,23 @@ function innerHeaders(request: IncomingMessage, maySendCookies: boolean): Record
   }
 }
 
+/** Sends each line of the response as a text message; pauses it while the socket is congested. */
 function sendLines(response: IncomingMessage, webSocket: WebSocket, socket: Duplex): void {
   let parts: Buffer[] = []
-  const sendLine = (end: Buffer): boolean => {
+  const sendLine = (end: Buffer): void => {
     const line = parts.length === 0 ? end : Buffer.concat([...parts, end])
     parts = []
-    return line.length === 0 || webSocket.sendText(line)
+    if (line.length > 0 && socket.writable) webSocket.send(line, { binary: false })
   }
   socket.on('drain', () => response.resume())
   response.on('data', (chunk: Buffer) => {
     let start = 0
-    let canTakeMore = true
     for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, start)) {
-      canTakeMore = sendLine(chunk.subarray(start, at))
+      sendLine(chunk.subarray(start, at))
       start = at + 1
     }
     if (start < chunk.length) parts.push(chunk.subarray(start))
-    if (!canTakeMore) response.pause()
+    if (socket.writableNeedDrain) response.pause()
   })
-  response.on('end', () => {
-    sendLine(Buffer.alloc(0))
-    webSocket.close()
-  })
-  response.on('error', () => webSocket.close())
+  response.on('end', () => sendLine(Buffer.alloc(0)))
 }
