@@ -1,6 +1,13 @@
 // Goal: a JSON Web Token says who its bearer is exactly if it was signed by the one method and key, and in its time.
 // Method: tokens of every method, given and read by two members; then the same tokens with one thing wrong.
-import { createHmac, createPublicKey, createSecretKey, generateKeyPairSync } from 'node:crypto'
+import {
+  constants,
+  createHmac,
+  createPublicKey,
+  createSecretKey,
+  generateKeyPairSync,
+  sign,
+} from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { findJwtMethod, type JwtMethod } from '../../../../src/api/v3/tokens/jwt-method.js'
@@ -63,6 +70,17 @@ test.each([...ALL, 'EdDSA'])('%s: another member knows the bearer', (name) => {
   expect(reader.read(token).kind).toBe('caller')
   time.nowMs += 1000
   expect(reader.read(token)).toEqual({ kind: 'invalid' })
+})
+
+test('a PS256 token may have any salt length, as with etcd', () => {
+  const { reader, token } = members('PS256')
+  const signed = token.slice(0, token.lastIndexOf('.'))
+  const key = { key: rsa, padding: constants.RSA_PKCS1_PSS_PADDING }
+  for (const saltLength of [0, constants.RSA_PSS_SALTLEN_MAX_SIGN]) {
+    const signature = sign('sha256', Buffer.from(signed), { ...key, saltLength })
+    const reading = reader.read(`${signed}.${signature.toString('base64url')}`)
+    expect(reading).toEqual({ kind: 'caller', caller: ANN })
+  }
 })
 
 test('a token does not choose how it is verified', () => {
