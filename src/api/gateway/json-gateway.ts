@@ -6,7 +6,7 @@ import type { CalledMethod, MemoryChannel } from '../../net/grpc/memory-channel.
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { answer, type HeaderList, JSON_TYPE } from '../../net/http1/answer.js'
-import type { PlainCalls } from '../../net/http1/plain-calls.js'
+import type { PostRoutes } from '../../net/http1/fast-path/routes.js'
 import { readBody } from '../../net/http1/read-body.js'
 import { type Reply, ResponseReply } from '../../net/http1/reply.js'
 import type { PiecedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
@@ -85,9 +85,12 @@ export class Gateway {
   }
 
   /** What the fast lane may answer: calls that end soon by themselves, even without a client. */
-  get quickCalls(): PlainCalls {
+  get quickCalls(): PostRoutes {
     const paths = QUICK_PATHS.flatMap((path) => [`/v3/${path}`, `/v3beta/${path}`])
-    return { paths, answer: (path, body, reply, before) => this.#quick(path, body, reply, before) }
+    return {
+      paths,
+      respond: (path, body, reply, baseHeaders) => this.#quick(path, body, reply, baseHeaders),
+    }
   }
 
   /** Longest request as JSON. */
@@ -125,11 +128,11 @@ export class Gateway {
     this.#openCalls.stop()
   }
 
-  #quick(path: string, body: string, reply: Reply, before: HeaderList): void {
+  #quick(path: string, body: string, reply: Reply, baseHeaders: HeaderList): void {
     const fail = (error: unknown): void => {
       const failure = this.#failureOf(error)
       const headers = failureHeaders(failure)
-      reply.send(httpStatusOf(failure.status), before, headers, failureBody(failure))
+      reply.send(httpStatusOf(failure.status), baseHeaders, headers, failureBody(failure))
     }
     try {
       const route = this.#routes.get(path.slice(path.indexOf('/', 1) + 1))
@@ -150,11 +153,11 @@ export class Gateway {
             fail(error)
             return
           }
-          reply.send(200, before, ANSWERED, text)
+          reply.send(200, baseHeaders, ANSWERED, text)
         },
         resolvePieces: (pieces) => {
           places.giveBack()
-          answerInPieces(reply, before, method.response, pieces)
+          answerInPieces(reply, baseHeaders, method.response, pieces)
         },
         reject: (error) => {
           places.giveBack()

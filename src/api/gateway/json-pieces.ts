@@ -10,7 +10,7 @@ import { TextInPieces } from './json-response.js'
 /** Answers with a message of this table. Its length as JSON is not known before its end. */
 export function answerInPieces(
   reply: Reply,
-  before: HeaderList,
+  baseHeaders: HeaderList,
   table: MessageTable,
   pieces: PiecedResponse,
 ): void {
@@ -20,7 +20,7 @@ export function answerInPieces(
     return
   }
   const text = new TextInPieces(table)
-  const out = reply.beginPage(before, ANSWERED, {
+  const out = reply.beginPage(baseHeaders, ANSWERED, {
     onClosed: () => sender.close(),
     onDrained: () => sender.resume(),
   })

@@ -57,8 +57,8 @@ export async function answerStream(options: StreamedCall): Promise<void> {
     request.resume()
   }
   const answered = hasRequest || !isBidirectional ? ANSWERED : ['Content-Type', JSON_TYPE]
-  const before = [...headers, ...answered]
-  await writeResponses(stream, response, before).finally(() => places.giveBack())
+  const baseHeaders = [...headers, ...answered]
+  await writeResponses(stream, response, baseHeaders).finally(() => places.giveBack())
 }
 
 /** Sends the other requests. One that cannot be read ends them, not the responses. */

@@ -8,6 +8,7 @@ import type { V2ApplyResult } from '../../core/v2store/apply-request.js'
 import { proposedAmongEtcd } from '../../core/v2store/directory-update.js'
 import { answerNotAllowed, type HeaderList } from '../../net/http1/answer.js'
 import { bufferText } from '../../net/http1/buffer-text.js'
+import type { FormRequest, PrefixRoute } from '../../net/http1/fast-path/routes.js'
 import { type FormBody, formKind, parseFormBody } from '../../net/http1/form-body.js'
 import { addGoQuery, detached, Form } from '../../net/http1/go-form.js'
 import type { Target } from '../../net/http1/go-path.js'
@@ -38,7 +39,8 @@ interface Exchange {
   readonly startedMs: number
 }
 
-export class KeysHandler {
+export class KeysHandler implements PrefixRoute {
+  readonly prefix = KEYS_PREFIX
   readonly #source: V2Source
   readonly #access: Access
   readonly #clusterHeader: HeaderList
@@ -69,7 +71,7 @@ export class KeysHandler {
     request: IncomingMessage,
     response: ServerResponse,
     target: Target,
-    before: HeaderList,
+    baseHeaders: HeaderList,
   ): void {
     const method = request.method ?? 'GET'
     const reply = new ResponseReply(response)
@@ -77,28 +79,23 @@ export class KeysHandler {
       case 'GET':
       case 'HEAD':
       case 'DELETE':
-        this.answer({ method, target, reply, before, form: undefined })
+        this.respond({ method, target, reply, baseHeaders, form: undefined })
         return
       case 'PUT':
       case 'POST':
-        this.#readForm(request, (form) => this.answer({ method, target, reply, before, form }))
+        this.#readForm(request, (form) =>
+          this.respond({ method, target, reply, baseHeaders, form }),
+        )
         return
       default:
-        answerNotAllowed(response, before, ALLOWED)
+        answerNotAllowed(response, baseHeaders, ALLOWED)
     }
   }
 
   /** Answers a request whose body is there: GET, HEAD, PUT, POST or DELETE. */
-  answer(options: {
-    readonly method: string
-    readonly target: Target
-    readonly reply: Reply
-    readonly before: HeaderList
-    /** What the body said; `undefined` = the method or the type of the body has no form. */
-    readonly form: FormBody | undefined
-  }): void {
+  respond(options: FormRequest): void {
     const { method, target, form } = options
-    const headers = this.#headersAfter(options.before)
+    const headers = this.#headersAfter(options.baseHeaders)
     const startedMs = this.#figures === undefined ? 0 : performance.now()
     const isBlocked = this.#audit?.isBlocked === true
     const audit = isBlocked ? undefined : this.#audit
@@ -116,10 +113,10 @@ export class KeysHandler {
   }
 
   /** The same array for the same `before`. */
-  #headersAfter(before: HeaderList): HeaderList {
-    if (before !== this.#lastBefore) {
-      this.#lastBefore = before
-      this.#lastHeaders = [...before, ...this.#clusterHeader]
+  #headersAfter(baseHeaders: HeaderList): HeaderList {
+    if (baseHeaders !== this.#lastBefore) {
+      this.#lastBefore = baseHeaders
+      this.#lastHeaders = [...baseHeaders, ...this.#clusterHeader]
     }
     return this.#lastHeaders
   }

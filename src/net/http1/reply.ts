@@ -59,16 +59,16 @@ export interface Reply extends Requester {
    * Answers the request, once. `before` is the same array for all requests under the same rules, so
    * that its text can be kept; `more` is this answer's own.
    */
-  send(status: number, before: HeaderList, more: HeaderList, body: string): void
+  send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void
   /** The same for what all requests about keys end in: JSON and a place. */
-  sendAt(status: number, before: HeaderList, place: Place, body: Body): void
+  sendAt(status: number, baseHeaders: HeaderList, place: Place, body: Body): void
   /** Begins an answer in pieces; its head waits for the first piece or `flush`. */
-  begin(before: HeaderList, place: Place, listener: PieceListener): Pieces
+  begin(baseHeaders: HeaderList, place: Place, listener: PieceListener): Pieces
   /**
    * The same for a page that has an end: a client that closes its side of the connection still
    * wants it.
    */
-  beginPage(before: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces
+  beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces
 }
 
 /** The headers that `head` stands for. */
@@ -109,17 +109,17 @@ export class ResponseReply implements Reply, Pieces {
     this.response.req.socket.destroy()
   }
 
-  send(status: number, before: HeaderList, more: HeaderList, body: string): void {
-    answer(this.response, status, [...before, ...more], body)
+  send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
+    answer(this.response, status, [...baseHeaders, ...more], body)
   }
 
-  sendAt(status: number, before: HeaderList, place: Place, { body }: Body): void {
-    this.send(status, before, placeHeaders(place), body)
+  sendAt(status: number, baseHeaders: HeaderList, place: Place, { body }: Body): void {
+    this.send(status, baseHeaders, placeHeaders(place), body)
   }
 
-  begin(before: HeaderList, place: Place, listener: PieceListener): Pieces {
+  begin(baseHeaders: HeaderList, place: Place, listener: PieceListener): Pieces {
     const { response } = this
-    beginAnswer(response, 200, [...before, ...placeHeaders(place)])
+    beginAnswer(response, 200, [...baseHeaders, ...placeHeaders(place)])
     response.socket?.setKeepAlive(true, KEEP_ALIVE_MS)
     // A client that ends its side no longer waits for a change, though its socket is still open.
     const { socket } = response.req
@@ -136,9 +136,9 @@ export class ResponseReply implements Reply, Pieces {
     return this
   }
 
-  beginPage(before: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
+  beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
     const { response } = this
-    beginAnswer(response, 200, [...before, ...pageHeaders(head)])
+    beginAnswer(response, 200, [...baseHeaders, ...pageHeaders(head)])
     response.once('close', () => listener.onClosed())
     response.on('drain', () => listener.onDrained())
     return this

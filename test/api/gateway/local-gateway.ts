@@ -4,11 +4,12 @@ import { type AddressInfo, createServer } from 'node:net'
 import { fastify } from 'fastify'
 import { registerGatewayRoutes } from '../../../src/api/gateway/gateway-routes.js'
 import { Gateway, type GatewayOptions } from '../../../src/api/gateway/json-gateway.js'
-import { createFastLane } from '../../../src/api/v2/fast-lane.js'
 import type { AnswerRoom } from '../../../src/api/v3/answer-room.js'
 import { createHttpAccess } from '../../../src/base/http-access.js'
 import { registerAccessControl } from '../../../src/net/http1/access-control.js'
+import { createFastLane } from '../../../src/net/http1/fast-path/connection.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
+import { MemorySocket } from '../../../src/net/http2/memory-socket.js'
 import { type LocalMember, startLocalMember } from '../v3/local-member.js'
 
 const RULES = { corsOrigins: ['http://a.example'], hostWhitelist: ['localhost'] }
@@ -37,6 +38,7 @@ export async function startLocalGateway(
   let toNode = 0
   const lane = createFastLane({
     keys: undefined,
+    createSocketPair: MemorySocket.createPair,
     calls: gateway.quickCalls,
     access: createHttpAccess({ ...RULES, isSecure: false }),
     fallback: (socket) => {

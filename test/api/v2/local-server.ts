@@ -1,12 +1,13 @@
 import { createServer as createSocketServer, type Server } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type FastifyInstance, fastify } from 'fastify'
-import { createFastLane } from '../../../src/api/v2/fast-lane.js'
 import { V2Handler, type V2HandlerOptions } from '../../../src/api/v2/v2-handler.js'
 import { registerV2Routes } from '../../../src/api/v2/v2-routes.js'
 import { createHttpAccess } from '../../../src/base/http-access.js'
 import { registerAccessControl } from '../../../src/net/http1/access-control.js'
+import { createFastLane } from '../../../src/net/http1/fast-path/connection.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
+import { MemorySocket } from '../../../src/net/http2/memory-socket.js'
 import { LocalSource } from './local-source.js'
 import { MemoryLog } from './memory-log.js'
 import { QuickPasswords } from './quick-passwords.js'
@@ -56,7 +57,12 @@ export async function createLocalServer(
   const fallback = (socket: Duplex): void => {
     app.server.emit('connection', socket)
   }
-  const takeSocket = createFastLane({ keys: handler.keys, access, fallback })
+  const takeSocket = createFastLane({
+    keys: handler.keys,
+    access,
+    fallback,
+    createSocketPair: MemorySocket.createPair,
+  })
   const sockets = createSocketServer({ noDelay: true }, (socket) => {
     socket.on('error', () => socket.destroy())
     takeSocket(socket)

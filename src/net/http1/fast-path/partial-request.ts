@@ -1,5 +1,3 @@
-import { setTimeout } from '../../platform/timers.js'
-
 /** How long a body may take, ms: as long as Node's server lets a request take. */
 export const BODY_MS_MAX = 5 * 60 * 1000
 /** Room that a request gets at first, bytes: a client may announce much and send little. */

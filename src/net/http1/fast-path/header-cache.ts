@@ -1,6 +1,6 @@
 /** Writes the headers of the fast lane's answers, and keeps the text of what stays the same. */
 import { STATUS_CODES } from 'node:http'
-import { type HeaderList, JSON_TYPE } from './answer.js'
+import { type HeaderList, JSON_TYPE } from '../answer.js'
 
 const STATUS_LINES = new Map(
   Object.entries(STATUS_CODES).map(([code, text]) => [
@@ -31,7 +31,7 @@ export class AnswerHeads {
   #placedEnd = ''
   #more: HeaderList = []
   #moreLines = ''
-  #before: HeaderList = []
+  #baseHeaders: HeaderList = []
   /** For `#before`, by status: the text up to the headers that an answer has of its own. */
   readonly #starts = new Map<number, string>()
   readonly #placedStarts = new Map<number, string>()
@@ -80,27 +80,27 @@ export class AnswerHeads {
   }
 
   /** The status line and the headers that the access rules add. */
-  start(status: number, before: HeaderList): string {
-    return this.#kept(this.#starts, status, before, '')
+  start(status: number, baseHeaders: HeaderList): string {
+    return this.#kept(this.#starts, status, baseHeaders, '')
   }
 
   /** The same up to where the store's index goes. */
-  placedStart(status: number, before: HeaderList): string {
+  placedStart(status: number, baseHeaders: HeaderList): string {
     const more = `Content-Type: ${JSON_TYPE}\r\nX-Etcd-Index: `
-    return this.#kept(this.#placedStarts, status, before, more)
+    return this.#kept(this.#placedStarts, status, baseHeaders, more)
   }
 
   /** Lists are the same array for all requests under the same rules: only the last one is known. */
-  #kept(starts: Map<number, string>, status: number, before: HeaderList, more: string): string {
-    if (before !== this.#before) {
-      this.#before = before
+  #kept(starts: Map<number, string>, status: number, baseHeaders: HeaderList, more: string): string {
+    if (baseHeaders !== this.#baseHeaders) {
+      this.#baseHeaders = baseHeaders
       this.#starts.clear()
       this.#placedStarts.clear()
     }
     const known = starts.get(status)
     if (known !== undefined) return known
     const line = STATUS_LINES.get(status) ?? `HTTP/1.1 ${status} \r\n`
-    const start = line + headerText(before) + more
+    const start = line + headerText(baseHeaders) + more
     starts.set(status, start)
     return start
   }

@@ -1,6 +1,6 @@
 // Goal: a request is whole once all its bytes have come, and one that takes too long is given up. Method: pieces by hand.
 import { afterEach, expect, test, vi } from 'vitest'
-import { BODY_MS_MAX, PartialRequest } from '../../../src/api/v2/partial-request.js'
+import { BODY_MS_MAX, PartialRequest } from '../../../../src/net/http1/fast-path/partial-request.js'
 
 afterEach(() => void vi.useRealTimers())
 

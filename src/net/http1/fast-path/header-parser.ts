@@ -3,8 +3,8 @@
  * own parser, which has the last word on what is HTTP.
  */
 
-import { type FormKind, formKind } from './form-body.js'
-import { OWN_CREDENTIALS } from './own-credentials.js'
+import { type FormKind, formKind } from '../form-body.js'
+import { OWN_CREDENTIALS } from '../own-credentials.js'
 
 /** Header fields that matter to the fast lane. */
 export interface PlainFields {

@@ -8,10 +8,10 @@
  */
 import type { Socket } from 'node:net'
 import { type Duplex, Readable } from 'node:stream'
-import type { HttpAccess } from '../../base/http-access.js'
-import type { HeaderList } from '../../net/http1/answer.js'
-import { AnswerHeads, headerText } from '../../net/http1/answer-head.js'
-import type { PlainCalls } from '../../net/http1/plain-calls.js'
+import type { HttpAccess } from '../../../base/http-access.js'
+import type { HeaderList } from '../answer.js'
+import { AnswerHeads, headerText } from './header-cache.js'
+import type { PostRoutes, PrefixRoute } from './routes.js'
 import {
   type Body,
   KEEP_ALIVE_MS,
@@ -20,20 +20,20 @@ import {
   type Place,
   pageHeaders,
   type Reply,
-} from '../../net/http1/reply.js'
-import { MemorySocket } from '../../net/http2/memory-socket.js'
-import type { KeysHandler } from './keys-handler.js'
+} from '../reply.js'
 import { PartialRequest } from './partial-request.js'
-import { HEAD_END, PlainRequestParser, withEscapedTarget } from './plain-request.js'
+import { HEAD_END, PlainRequestParser, withEscapedTarget } from './request-parser.js'
 
 export interface FastLaneOptions {
   /** undefined = requests about keys are for Node's HTTP server, too. */
-  readonly keys: KeysHandler | undefined
+  readonly keys: PrefixRoute | undefined
   /** Requests of another API that are answered here too. */
-  readonly calls?: PlainCalls | undefined
+  readonly calls?: PostRoutes | undefined
   readonly access: HttpAccess
   /** Gives the connection to Node's HTTP server; what was read is in the socket again. */
   readonly fallback: (socket: Duplex) => void
+  /** Creates an in-memory connection that reports the client address of `origin`. */
+  readonly createSocketPair: (origin: Socket) => Readonly<{ client: Duplex; server: Duplex }>
 }
 
 /** Characters of answers that one connection keeps back; with more they leave at once. */
@@ -43,9 +43,10 @@ const usualPush = Readable.prototype.push
 
 /** What all connections share. */
 class Lane {
-  readonly keys: KeysHandler | undefined
-  readonly calls: PlainCalls | undefined
+  readonly keys: PrefixRoute | undefined
+  readonly calls: PostRoutes | undefined
   readonly fallback: (socket: Duplex) => void
+  readonly createSocketPair: FastLaneOptions['createSocketPair']
   readonly parser: PlainRequestParser
   readonly heads = new AnswerHeads()
   #answered: LaneConnection[] = []
@@ -55,11 +56,12 @@ class Lane {
     for (const connection of answered) connection.flushAnswers()
   }
 
-  constructor({ keys, calls, access, fallback }: FastLaneOptions) {
+  constructor({ keys, calls, access, fallback, createSocketPair }: FastLaneOptions) {
     this.keys = keys
     this.calls = calls
     this.fallback = fallback
-    this.parser = new PlainRequestParser(access, calls?.paths)
+    this.createSocketPair = createSocketPair
+    this.parser = new PlainRequestParser(access, keys?.prefix, calls?.paths)
   }
 
   /**
@@ -207,7 +209,7 @@ class LaneConnection implements Reply, Pieces {
   #next(bytes: Buffer): void {
     const { calls, keys, parser } = this.#lane
     const request = parser.parse(bytes)
-    if (request === undefined || (request.call === undefined && keys === undefined)) {
+    if (request === undefined) {
       this.#leave()
       return
     }
@@ -218,9 +220,9 @@ class LaneConnection implements Reply, Pieces {
     this.#rest = request.length < bytes.length ? bytes.subarray(request.length) : undefined
     this.#state = 'answering'
     this.#authorization = request.authorization
-    const { method, target, before, form, call } = request
-    if (call === undefined) keys?.answer({ method, target, reply: this, before, form })
-    else calls?.answer(call.path, call.body, this, before)
+    const { method, target, baseHeaders, form, call } = request
+    if (call === undefined) keys?.respond({ method, target, reply: this, baseHeaders, form })
+    else calls?.respond(call.path, call.body, this, baseHeaders)
   }
 
   /** Many clients send head and body apart. */
@@ -233,16 +235,16 @@ class LaneConnection implements Reply, Pieces {
     this.#partial = new PartialRequest(start, length, () => this.drop())
   }
 
-  send(status: number, before: HeaderList, more: HeaderList, body: string): void {
+  send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
     const { heads } = this.#lane
-    const head = `${heads.start(status, before)}${heads.lines(more)}${heads.dateAndLength}`
+    const head = `${heads.start(status, baseHeaders)}${heads.lines(more)}${heads.dateAndLength}`
     this.#answer(head, body, false)
   }
 
-  sendAt(status: number, before: HeaderList, place: Place, { body, isAscii }: Body): void {
+  sendAt(status: number, baseHeaders: HeaderList, place: Place, { body, isAscii }: Body): void {
     const { heads } = this.#lane
     const { etcdIndex, raftIndex, term } = place
-    const start = heads.placedStart(status, before)
+    const start = heads.placedStart(status, baseHeaders)
     const end = heads.placedEnd(term)
     this.#answer(`${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}${end}`, body, isAscii)
   }
@@ -270,10 +272,10 @@ class LaneConnection implements Reply, Pieces {
     this.#isAscii = true
   }
 
-  begin(before: HeaderList, place: Place, listener: PieceListener): Pieces {
+  begin(baseHeaders: HeaderList, place: Place, listener: PieceListener): Pieces {
     const { heads } = this.#lane
     const { etcdIndex, raftIndex, term } = place
-    const start = `${heads.placedStart(200, before)}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}`
+    const start = `${heads.placedStart(200, baseHeaders)}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}`
     const end = `X-Raft-Term: ${term}\r\n${heads.date}Transfer-Encoding: chunked${HEAD_END}`
     this.#outgoing += `${start}\r\n${end}`
     this.#listener = listener
@@ -281,9 +283,9 @@ class LaneConnection implements Reply, Pieces {
     return this
   }
 
-  beginPage(before: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
+  beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
     const { heads } = this.#lane
-    const start = `${heads.start(200, before)}${headerText(pageHeaders(head))}`
+    const start = `${heads.start(200, baseHeaders)}${headerText(pageHeaders(head))}`
     this.#outgoing += `${start}${heads.date}Transfer-Encoding: chunked${HEAD_END}`
     this.#listener = listener
     this.#isPage = true
@@ -335,7 +337,7 @@ class LaneConnection implements Reply, Pieces {
     this.#rest = undefined
     if (this.#isEnded) {
       // Nothing can be given back to a socket that has ended: another one brings what it sent.
-      const { client, server } = MemorySocket.createPair(socket)
+      const { client, server } = this.#lane.createSocketPair(socket)
       client.pipe(socket)
       socket.once('close', () => client.destroy())
       client.end(rest)

@@ -1,12 +1,11 @@
 /** Requests about keys that the fast lane answers itself, read from the bytes of a connection. */
-import type { HttpAccess } from '../../base/http-access.js'
-import type { HeaderList } from '../../net/http1/answer.js'
-import { bufferText } from '../../net/http1/buffer-text.js'
-import { type FormBody, parseFormBody } from '../../net/http1/form-body.js'
-import { Form } from '../../net/http1/go-form.js'
-import { cleanMuxPath, parseTarget, type Target } from '../../net/http1/go-path.js'
-import { type PlainFields, parsePlainFields } from '../../net/http1/plain-fields.js'
-import { KEYS_PREFIX } from './key-request.js'
+import type { HttpAccess } from '../../../base/http-access.js'
+import type { HeaderList } from '../answer.js'
+import { bufferText } from '../buffer-text.js'
+import { type FormBody, parseFormBody } from '../form-body.js'
+import { Form } from '../go-form.js'
+import { cleanMuxPath, parseTarget, type Target } from '../go-path.js'
+import { type PlainFields, parsePlainFields } from './header-parser.js'
 
 /** A request whose header is longer goes to Node.js, which has its own limit. */
 export const PLAIN_HEAD_BYTES_MAX = 8 * 1024
@@ -15,10 +14,7 @@ export const PLAIN_BODY_BYTES_MAX = 64 * 1024
 
 export const HEAD_END = '\r\n\r\n'
 const VERSION = ' HTTP/1.1'
-const LINE_STARTS = ['GET', 'PUT', 'POST', 'DELETE'].map((method) => ({
-  method,
-  start: `${method} ${KEYS_PREFIX}`,
-}))
+const METHODS = ['GET', 'PUT', 'POST', 'DELETE']
 
 /** What begins a request for a path of another API. */
 const callLine = (path: string): string => `POST ${path}${VERSION}`
@@ -34,7 +30,7 @@ export interface PlainRequest {
   readonly method: string
   readonly target: Target
   /** Headers that the access rules add to the answer. */
-  readonly before: HeaderList
+  readonly baseHeaders: HeaderList
   readonly form: FormBody | undefined
   readonly authorization: string
   /** Of another API than that of keys: then `method`, `target` and `form` say nothing. */
@@ -47,36 +43,40 @@ export interface PlainRequest {
 
 export class PlainRequestParser {
   readonly #access: HttpAccess
+  readonly #prefixLength: number
+  readonly #lineStarts: readonly Readonly<{ method: string; start: string }>[]
   readonly #calls: ReadonlyMap<string, string>
   #block = ''
   #fields: PlainFields | undefined
 
   /** `callPaths`: what is posted there may be read too. */
-  constructor(access: HttpAccess, callPaths: readonly string[] = []) {
+  constructor(access: HttpAccess, prefix: string | undefined, callPaths: readonly string[] = []) {
     this.#access = access
+    this.#prefixLength = prefix?.length ?? 0
+    this.#lineStarts = prefix === undefined ? [] : METHODS.map((method) => ({ method, start: `${method} ${prefix}` }))
     this.#calls = new Map(callPaths.map((path) => [callLine(path), path]))
   }
 
   /** The request at the start of `bytes`; `undefined` = not a plain one, or not all of its head. */
   parse(bytes: Buffer): PlainRequest | undefined {
     const text = bytes.toString('latin1', 0, Math.min(bytes.length, PLAIN_HEAD_BYTES_MAX))
-    const method = methodOf(text)
+    const method = this.#methodOf(text)
     if (method === undefined) return this.#parseCall(text, bytes)
     const lineEnd = text.indexOf('\r\n')
     const headEnd = text.indexOf(HEAD_END, lineEnd)
     if (headEnd <= lineEnd || !text.startsWith(VERSION, lineEnd - VERSION.length)) return undefined
-    const target = plainTarget(text.slice(method.length + 1, lineEnd - VERSION.length))
+    const target = plainTarget(text.slice(method.length + 1, lineEnd - VERSION.length), this.#prefixLength)
     const fields = this.#fieldsOf(text.slice(lineEnd + 2, headEnd))
     if (target === undefined || fields === undefined) return undefined
-    const before = this.#access(fields.host, fields.origin)
-    if (before === undefined) return undefined
+    const baseHeaders = this.#access(fields.host, fields.origin)
+    if (baseHeaders === undefined) return undefined
     const bodyStart = headEnd + HEAD_END.length
     const length = bodyStart + fields.contentLength
     if (fields.contentLength > PLAIN_BODY_BYTES_MAX) return undefined
     const hasForm = method === 'PUT' || method === 'POST'
     const form = hasForm ? plainForm(fields, bytes, bodyStart) : undefined
     const { authorization } = fields
-    return { method, target, before, form, length, authorization, call: undefined }
+    return { method, target, baseHeaders, form, length, authorization, call: undefined }
   }
 
   #parseCall(text: string, bytes: Buffer): PlainRequest | undefined {
@@ -86,11 +86,11 @@ export class PlainRequestParser {
     const headEnd = text.indexOf(HEAD_END, lineEnd)
     const fields = headEnd <= lineEnd ? undefined : this.#fieldsOf(text.slice(lineEnd + 2, headEnd))
     if (fields === undefined || fields.hasGrpc) return undefined
-    const before = this.#access(fields.host, fields.origin)
+    const baseHeaders = this.#access(fields.host, fields.origin)
     const bodyStart = headEnd + HEAD_END.length
     const length = bodyStart + fields.contentLength
     if (fields.contentLength > PLAIN_BODY_BYTES_MAX) return undefined
-    if (before === undefined) return undefined
+    if (baseHeaders === undefined) return undefined
     const isInText = length <= text.length
     const body = isInText
       ? text.slice(bodyStart, length)
@@ -100,7 +100,7 @@ export class PlainRequestParser {
     return {
       method: 'POST',
       target: NO_TARGET,
-      before,
+      baseHeaders,
       form: undefined,
       length,
       authorization,
@@ -116,25 +116,29 @@ export class PlainRequestParser {
     }
     return this.#fields
   }
-}
 
-function methodOf(text: string): string | undefined {
-  for (const { method, start } of LINE_STARTS) if (text.startsWith(start)) return method
-  return undefined
+  #methodOf(text: string): string | undefined {
+    for (const { method, start } of this.#lineStarts) if (text.startsWith(start)) return method
+    return undefined
+  }
 }
 
 /** The path of a key as nearly all are: nothing to decode, clean, and no query. */
-const PLAIN_PATH = /^\/v2\/keys(?:\/[\w~!$&'()*+,:;=@-][\w~!$&'()*+,:;=@.-]*)*\/?$/
+const PLAIN_PATH = /^(?:\/[\w~!$&'()*+,:;=@-][\w~!$&'()*+,:;=@.-]*)*\/?$/
 
 /** The target, if it is that of a key in its clean form. */
-function plainTarget(typed: string): Target | undefined {
-  if (PLAIN_PATH.test(typed)) return { path: typed, query: '', hasQuery: false }
+function plainTarget(typed: string, prefixLength: number): Target | undefined {
+  const target = PLAIN_PATH.test(typed) ? { path: typed, query: '', hasQuery: false } : cleanTarget(typed)
+  const next = target?.path.charAt(prefixLength)
+  return next === '' || next === '/' ? target : undefined
+}
+
+/** Decodes a target; `undefined` if it is malformed or needs a redirect to its clean form. */
+function cleanTarget(typed: string): Target | undefined {
   const url = escapeBytes(typed)
   if (!/^[\x21-\x7e]+$/.test(url)) return undefined
   const target = parseTarget(url)
-  if (target === undefined || cleanMuxPath(target.path) !== target.path) return undefined
-  const next = target.path.charAt(KEYS_PREFIX.length)
-  return next === '' || next === '/' ? target : undefined
+  return target !== undefined && cleanMuxPath(target.path) === target.path ? target : undefined
 }
 
 function plainForm(fields: PlainFields, bytes: Buffer, start: number): FormBody | undefined {

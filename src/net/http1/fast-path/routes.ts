@@ -1,0 +1,30 @@
+/** The routes that an API can put on the fast path. Node's HTTP server serves all others. */
+import type { HeaderList } from '../answer.js'
+import type { FormBody } from '../form-body.js'
+import type { Target } from '../go-path.js'
+import type { Reply } from '../reply.js'
+
+/** A complete GET, HEAD, PUT, POST or DELETE request. */
+export interface FormRequest {
+  readonly method: string
+  readonly target: Target
+  readonly reply: Reply
+  /** Headers that the access rules add to the response. */
+  readonly baseHeaders: HeaderList
+  /** `undefined` if the method or the Content-Type has no form. */
+  readonly form: FormBody | undefined
+}
+
+/** Serves a path and everything below it, with parameters in the query or in a form body. */
+export interface PrefixRoute {
+  /** Without a trailing slash. */
+  readonly prefix: string
+  respond(request: FormRequest): void
+}
+
+/** Serves POST requests to fixed paths. They must finish soon even if the client disconnects. */
+export interface PostRoutes {
+  readonly paths: readonly string[]
+  /** `body` is decoded as latin1. */
+  respond(path: string, body: string, reply: Reply, baseHeaders: HeaderList): void
+}
