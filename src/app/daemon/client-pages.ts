@@ -8,12 +8,13 @@ import type { Gateway } from '../../api/gateway/json-gateway.js'
 import { registerFrontPage } from '../../api/ops/front-page.js'
 import { type OpsSource, registerInfoRoutes } from '../../api/ops/ops-routes.js'
 import { registerProfileRoutes } from '../../api/ops/pprof-pages.js'
-import { createFastLane } from '../../api/v2/fast-lane.js'
 import type { V2Handler } from '../../api/v2/v2-handler.js'
 import { registerV2Routes } from '../../api/v2/v2-routes.js'
 import { createHttpAccess } from '../../base/http-access.js'
 import { isEncrypted, requestedHost } from '../../net/http1/access-control.js'
+import { createFastLane } from '../../net/http1/fast-path/connection.js'
 import type { OpenAnswers } from '../../net/http1/open-answers.js'
+import { MemorySocket } from '../../net/http2/memory-socket.js'
 import type { Log } from '../../ports/log.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { createHttpPages } from './http-pages.js'
@@ -89,7 +90,12 @@ export async function createClientPages(options: ClientPagesOptions): Promise<Cl
         })
   const calls = gateway?.quickCalls
   if (v2 === undefined && calls === undefined) return { app, http1: toNode }
-  const shared = { keys: v2?.keys, calls, fallback: toNode }
+  const shared = {
+    keys: v2?.keys,
+    calls,
+    fallback: toNode,
+    createSocketPair: MemorySocket.createPair,
+  }
   const plainLane = createFastLane({ ...shared, access: plainAccess })
   const secureLane = createFastLane({ ...shared, access: secureAccess })
   const http1 = (socket: Socket): void =>
