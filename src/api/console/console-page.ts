@@ -1,4 +1,4 @@
-/** The console: a page for browsers, with its script and its style, all from this member. */
+/** Serves the web console's static files. */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -12,15 +12,15 @@ import {
   type HeaderList,
 } from '../../net/http1/answer.js'
 
-/** What is served below `/console/`, and as what. */
+/** The files below `/console/` and their content types. */
 const TYPES: Readonly<Record<string, string>> = {
   'index.html': 'text/html; charset=utf-8',
   'console.js': 'text/javascript; charset=utf-8',
 }
-const START = 'index.html'
+const INDEX_FILE = 'index.html'
 
-/** The folder that the build makes, seen from the bundle, the built module and its source. */
-const FOLDERS = [
+/** The console's build directory, relative to the bundle, the compiled module and the source. */
+const DIRECTORIES = [
   ['..', 'console'],
   ['..', '..', 'console'],
   ['..', '..', '..', 'dist', 'console'],
@@ -30,10 +30,10 @@ const digestOf = (content: string | Uint8Array, encoding: 'base64' | 'base64url'
   createHash('sha256').update(content).digest(encoding)
 
 /**
- * The page runs its own script only, calls this member only, and is shown in no other page. Keys
- * and values cannot become scripts or styles there, and no other site can have its buttons clicked.
+ * Security headers: the page runs only its own script, calls only this member, and cannot be
+ * framed. This prevents script and style injection through keys or values, and clickjacking.
  */
-const securityOf = (styles: readonly string[]): HeaderList => [
+const securityHeaders = (styles: readonly string[]): HeaderList => [
   'Content-Security-Policy',
   [
     "default-src 'none'; script-src 'self'; connect-src 'self'",
@@ -45,18 +45,18 @@ const securityOf = (styles: readonly string[]): HeaderList => [
   ...['Referrer-Policy', 'no-referrer'],
 ]
 
-/** What stands in the page's own style elements. */
+/** The contents of the page's inline style elements. */
 const stylesIn = (page: string): string[] =>
   Array.from(page.matchAll(/<style>(.*?)<\/style>/gs), ([, style = '']) => style)
 
 interface PageFile {
   readonly headers: HeaderList
-  readonly tag: string
+  readonly etag: string
   readonly bytes: Uint8Array
-  readonly packed: Uint8Array
+  readonly gzipped: Uint8Array
 }
 
-/** One request, and what its answer has whatever it says. */
+/** One request, its response, and the headers of every response. */
 interface Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
@@ -64,17 +64,17 @@ interface Exchange {
 }
 
 export class ConsolePage {
-  readonly #folder: string | undefined
-  /** Read when they are first asked for; an update of the package is seen after a restart. */
+  readonly #directory: string | undefined
+  /** Cached on first request, so a package update takes effect after a restart. */
   readonly #files = new Map<string, PageFile>()
 
-  constructor(folder = FOLDERS.find((place) => existsSync(join(place, START)))) {
-    this.#folder = folder
+  constructor(directory = DIRECTORIES.find((path) => existsSync(join(path, INDEX_FILE)))) {
+    this.#directory = directory
   }
 
-  /** Answers the request for `name`, which is what follows `/console/`. */
+  /** Serves the request for `name`, the part of the URL after `/console/`. */
   handle(name: string, { request, response, headers }: Exchange): void {
-    const file = this.#file(name === '' ? START : name)
+    const file = this.#file(name === '' ? INDEX_FILE : name)
     if (file === undefined) {
       answerText(response, 404, headers, '404 page not found')
       return
@@ -85,29 +85,29 @@ export class ConsolePage {
     }
     const all = [...headers, ...file.headers]
     const { 'if-none-match': known = '', 'accept-encoding': encodings = '' } = request.headers
-    if (known.includes(file.tag)) {
+    if (known.includes(file.etag)) {
       answerEmpty(response, 304, all)
     } else if (/\bgzip\b/.test(String(encodings))) {
-      answer(response, 200, [...all, 'Content-Encoding', 'gzip'], file.packed)
+      answer(response, 200, [...all, 'Content-Encoding', 'gzip'], file.gzipped)
     } else answer(response, 200, all, file.bytes)
   }
 
   #file(name: string): PageFile | undefined {
     const type = Object.hasOwn(TYPES, name) ? TYPES[name] : undefined
-    if (type === undefined || this.#folder === undefined) return undefined
+    if (type === undefined || this.#directory === undefined) return undefined
     const read = this.#files.get(name)
     if (read !== undefined) return read
-    const place = join(this.#folder, name)
-    if (!existsSync(place)) return undefined
-    const bytes = readFileSync(place)
-    const tag = `"${digestOf(bytes, 'base64url').slice(0, 22)}"`
-    const styles = name === START ? stylesIn(bytes.toString()) : []
-    const caching = ['Cache-Control', 'no-cache', 'ETag', tag, 'Vary', 'Accept-Encoding']
+    const path = join(this.#directory, name)
+    if (!existsSync(path)) return undefined
+    const bytes = readFileSync(path)
+    const etag = `"${digestOf(bytes, 'base64url').slice(0, 22)}"`
+    const styles = name === INDEX_FILE ? stylesIn(bytes.toString()) : []
+    const caching = ['Cache-Control', 'no-cache', 'ETag', etag, 'Vary', 'Accept-Encoding']
     const file = {
-      headers: ['Content-Type', type, ...caching, ...securityOf(styles)],
-      tag,
+      headers: ['Content-Type', type, ...caching, ...securityHeaders(styles)],
+      etag,
       bytes,
-      packed: gzipSync(bytes),
+      gzipped: gzipSync(bytes),
     }
     this.#files.set(name, file)
     return file

@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { headersOf } from '../../net/http1/page-reply.js'
 import type { ConsolePage } from './console-page.js'
 
-/** `/console/`, behind the access rules of all pages. */
+/** Registers `/console/`, subject to the common access rules. */
 export function registerConsoleRoutes(app: FastifyInstance, page: ConsolePage): void {
   app.all('/console/*', (request: FastifyRequest, reply: FastifyReply) => {
     const { '*': name = '' } = request.params as Readonly<Record<string, string>>
@@ -10,6 +10,6 @@ export function registerConsoleRoutes(app: FastifyInstance, page: ConsolePage): 
     reply.hijack()
     page.handle(name, { request: request.raw, response: reply.raw, headers })
   })
-  // Relative: a proxy may show the member below a path of its own.
+  // Relative, because a reverse proxy may serve the member under a path prefix.
   app.get('/console', (_request, reply) => reply.redirect('console/', 301))
 }

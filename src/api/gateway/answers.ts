@@ -1,4 +1,4 @@
-/** What the gateway answers when a call fails: grpc-gateway's codes and bodies. */
+/** The gateway's error responses, with the status codes and bodies of grpc-gateway. */
 import type { ServerResponse } from 'node:http'
 import { STATUS } from '../../net/grpc/status.js'
 import { answer, type HeaderList, JSON_TYPE } from '../../net/http1/answer.js'
@@ -26,13 +26,13 @@ const HTTP_STATUS: Readonly<Record<GrpcStatus, readonly [number, string]>> = {
 
 export const httpStatusOf = (status: GrpcStatus): number => HTTP_STATUS[status][0]
 
-/** The headers of an answer that a method gave. */
+/** The headers of a successful call. */
 export const ANSWERED: HeaderList = [
   ...['Content-Type', JSON_TYPE],
   ...['Grpc-Metadata-Content-Type', 'application/grpc'],
 ]
 
-/** Ends a call that has failed before it gave anything. */
+/** Responds to a call that failed before its first message. */
 export function answerFailure(
   response: ServerResponse,
   headers: HeaderList,
@@ -42,7 +42,7 @@ export function answerFailure(
   answer(response, httpStatusOf(failure.status), more, failureBody(failure))
 }
 
-/** The headers of an answer that says why a call failed. */
+/** The headers of an error response. */
 export function failureHeaders({ status, message }: RpcFailure): HeaderList {
   if (status !== STATUS.UNAUTHENTICATED) return FAILED
   return [...FAILED, 'WWW-Authenticate', message.replace(/[^ -~]/g, ' ')]
@@ -50,13 +50,13 @@ export function failureHeaders({ status, message }: RpcFailure): HeaderList {
 
 const FAILED: HeaderList = ['Content-Type', JSON_TYPE]
 
-/** `error` is what clients read that were written for the gateway of etcd up to 3.5. */
+/** The `error` field is for clients written for the gateway of etcd 3.5 and earlier. */
 export function failureBody({ status, message }: RpcFailure): string {
   const text = quoteJson(message)
   return `{"code":${status},"message":${text},"error":${text}}`
 }
 
-/** The last line of a stream that fails. What follows `message` is for those older clients. */
+/** The last line of a failed stream. The fields after `message` are for those older clients. */
 export function streamFailure({ status, message }: RpcFailure): string {
   const [code, text] = HTTP_STATUS[status]
   const parts = [

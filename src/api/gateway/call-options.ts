@@ -11,10 +11,10 @@ import { bytesFromBase64 } from './json-base64.js'
 import { JsonError } from './json-text.js'
 
 const METADATA = 'grpc-metadata-'
-/** Digits of a timeout that surely fit into 64 bits, and its unit. */
+/** Longest `Grpc-Timeout`: as many digits as always fit into 64 bits, plus the unit. */
 const TIMEOUT_LENGTH_MAX = 19
 
-/** The same for a request that has no header of its own for gRPC. */
+/** Call options of a fast-path request, which has no `Grpc-*` headers. */
 export function quickOptionsOf({ authorization, socket }: Requester): MemoryCallOptions {
   const metadata = authorization === '' ? NO_METADATA : { authorization }
   return { metadata, remoteAddress: addressOf(socket), client: new HttpCaller(socket) }
@@ -28,9 +28,9 @@ function addressOf(socket: Duplex): string {
 }
 
 /**
- * What a request's headers say about its call: `Authorization` and `Grpc-Metadata-*` are metadata,
- * `Grpc-Timeout` is how long the client waits. `Etcd-Authorization` is a token in place of the
- * first. Throws JsonError when that cannot be read.
+ * Call options from the request headers. `Authorization` and `Grpc-Metadata-*` become metadata, and
+ * `Grpc-Timeout` the timeout. `Etcd-Authorization` replaces `Authorization`. Throws JsonError if a
+ * header is malformed.
  */
 export function callOptionsOf(request: IncomingMessage): MemoryCallOptions {
   const { headers, socket } = request

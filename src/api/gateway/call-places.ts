@@ -6,21 +6,21 @@ import { setTimeout } from '../../platform/timers.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 
 /**
- * Bounds how many calls of the gateway are under way at a time. The gateway of etcd is one client
- * of its own member, so that `--max-concurrent-streams` holds for all who use it together: with all
- * places taken, a call waits until another ends.
+ * A semaphore that limits the gateway's concurrent calls. etcd's gateway is a single gRPC client of
+ * its member, so `--max-concurrent-streams` applies to all gateway clients together. When all slots
+ * are taken, a call waits for another to finish.
  */
 export class CallPlaces {
   readonly #count: number
   #taken = 0
-  /** Those who wait, in the order in which they came. */
+  /** Waiting calls, in arrival order. */
   readonly #waiting = new Set<() => void>()
 
   constructor(count: number) {
     this.#count = count
   }
 
-  /** Takes a place if one is free. */
+  /** Acquires a slot if one is free. */
   maybeTake(): boolean {
     if (this.#taken >= this.#count) return false
     this.#taken++
@@ -28,26 +28,26 @@ export class CallPlaces {
   }
 
   /**
-   * Takes a place, once there is one. Resolves to the options of the call with the time that is
-   * left for it; rejects with an RpcError when the time has passed, or the client has hung up.
+   * Waits for a slot. Resolves to the call options with the remaining timeout; rejects with an
+   * RpcError if the deadline passes or the client disconnects.
    */
   async take(client: Duplex, options: MemoryCallOptions): Promise<MemoryCallOptions> {
     if (this.maybeTake()) return options
     const { timeoutMs } = options
     const startedMs = performance.now()
-    await this.#placeFor(client, timeoutMs)
+    await this.#waitForSlot(client, timeoutMs)
     if (timeoutMs === undefined) return options
     return { ...options, timeoutMs: Math.max(0, timeoutMs - (performance.now() - startedMs)) }
   }
 
-  /** Ends a call: its place goes to the one who waits longest. */
+  /** Releases a slot, to the longest-waiting call if there is one. */
   giveBack(): void {
     const [next] = this.#waiting
     if (next === undefined) this.#taken--
     else next()
   }
 
-  #placeFor(client: Duplex, timeoutMs: number | undefined): Promise<void> {
+  #waitForSlot(client: Duplex, timeoutMs: number | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const stopWaiting = (): void => {
         this.#waiting.delete(begin)

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 /**
- * Takes a client that ends its side of the connection for one that has hung up: destroys the
- * response. For calls that may wait for ever; the server itself lets such clients get their answer.
+ * Treats a half-close as a disconnect and destroys the response. For calls that may block
+ * indefinitely; by default the server still responds after a half-close.
  */
 export function endWithClient({ socket }: IncomingMessage, response: ServerResponse): void {
   const end = (): void => void response.destroy()

@@ -4,7 +4,7 @@ import { headersOf, sendRedirect } from '../../net/http1/page-reply.js'
 import { redirectTo, redirectToClean } from '../../net/http1/redirect.js'
 import type { Gateway } from './json-gateway.js'
 
-/** `/v3/` and its older name, behind the access rules of all pages. */
+/** Registers `/v3/` and its older name `/v3beta/`, subject to the common access rules. */
 export function registerGatewayRoutes(app: FastifyInstance, gateway: Gateway): void {
   const serve = (request: FastifyRequest, reply: FastifyReply): unknown => {
     const target = parseTarget(request.raw.url ?? '')
@@ -12,7 +12,7 @@ export function registerGatewayRoutes(app: FastifyInstance, gateway: Gateway): v
       return reply.callNotFound()
     }
     const headers = headersOf(reply)
-    // The router's parameter lacks what stands behind a `#` or `;`.
+    // The router's parameter is cut off at a `#` or `;`.
     const path = target.path.slice(target.path.indexOf('/', 1) + 1)
     reply.hijack()
     gateway.handle(path, { request: request.raw, response: reply.raw, headers })

@@ -29,47 +29,47 @@ export interface GatewayOptions {
   readonly channel: MemoryChannel
   /** Largest request as protobuf, bytes: what gRPC clients may send. */
   readonly receiveBytesMax: number
-  /** Calls under way at a time, of all clients together; more wait. Default no limit. */
+  /** Limit on concurrent calls of all clients together; further calls wait. Default: none. */
   readonly callsMax?: number
   readonly onError: (error: unknown) => void
 }
 
-/** Base64 takes a third more; the rest is for names, spaces and escapes. */
+/** Base64 adds a third; the rest is for field names, whitespace and escapes. */
 const JSON_BYTES_PER_BYTE = 2
 const JSON_BYTES_MORE = 64 * 1024
 
-/** These wait until other clients let them go on. */
-const WAITING = new Set(['/v3lockpb.Lock/Lock', '/v3electionpb.Election/Campaign'])
+/** Methods that block until another client releases them. */
+const BLOCKING_METHODS = new Set(['/v3lockpb.Lock/Lock', '/v3electionpb.Election/Campaign'])
 
-const QUICK_PATHS = ['kv/range', 'kv/put', 'kv/deleterange', 'kv/txn']
+const FAST_PATH_ROUTES = ['kv/range', 'kv/put', 'kv/deleterange', 'kv/txn']
 
-/** A method whose requests are bytes already, and whose responses are read as JSON. */
+/** A method whose requests are already encoded, and whose responses are decoded to JSON. */
 type JsonMethod = CalledMethod<Uint8Array, string>
 interface Route {
   readonly method: RpcMethod
   readonly called: JsonMethod
 }
 
-/** One request for a method, and where its answer goes. */
+/** One HTTP request and its response. */
 interface Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** What the answer has whatever it says. */
+  /** Headers of every response, including errors. */
   readonly headers: HeaderList
 }
 
 /** The v3 API as JSON over HTTP: each request is a call of the method table. */
 export class Gateway {
   readonly #options: GatewayOptions
-  readonly #places: CallPlaces
+  readonly #slots: CallPlaces
   readonly #openCalls = new OpenCalls()
   readonly #routes = new Map<string, Route>()
-  /** Made when it is first asked for. */
+  /** Built on first request. */
   #openApi: string | undefined
 
   constructor(options: GatewayOptions) {
     this.#options = options
-    this.#places = new CallPlaces(options.callsMax ?? Number.POSITIVE_INFINITY)
+    this.#slots = new CallPlaces(options.callsMax ?? Number.POSITIVE_INFINITY)
     const methods = new Map(options.methods.map((method) => [method.path, method]))
     for (const [path, name] of METHOD_OF_PATH) {
       const method = methods.get(name)
@@ -84,21 +84,22 @@ export class Gateway {
     }
   }
 
-  /** What the fast lane may answer: calls that end soon by themselves, even without a client. */
+  /** The routes of the fast path: calls that finish soon even if the client disconnects. */
   get quickCalls(): PostRoutes {
-    const paths = QUICK_PATHS.flatMap((path) => [`/v3/${path}`, `/v3beta/${path}`])
+    const paths = FAST_PATH_ROUTES.flatMap((path) => [`/v3/${path}`, `/v3beta/${path}`])
     return {
       paths,
-      respond: (path, body, reply, baseHeaders) => this.#quick(path, body, reply, baseHeaders),
+      respond: (path, body, reply, baseHeaders) =>
+        this.#serveFastPath(path, body, reply, baseHeaders),
     }
   }
 
-  /** Longest request as JSON. */
+  /** Largest JSON request body, bytes. */
   get bodyBytesMax(): number {
     return this.#options.receiveBytesMax * JSON_BYTES_PER_BYTE + JSON_BYTES_MORE
   }
 
-  /** Answers the request for `path`, which is what follows `/v3/`. */
+  /** Serves the request for `path`, the part of the URL after `/v3/`. */
   handle(path: string, exchange: Exchange): void {
     const { request, response, headers } = exchange
     if (path === 'openapi.json' && (request.method === 'GET' || request.method === 'HEAD')) {
@@ -123,12 +124,12 @@ export class Gateway {
     else this.#stream(route, exchange)
   }
 
-  /** Ends the calls that would last: the member stops. */
+  /** Aborts long-running calls at shutdown. */
   stop(): void {
     this.#openCalls.stop()
   }
 
-  #quick(path: string, body: string, reply: Reply, baseHeaders: HeaderList): void {
+  #serveFastPath(path: string, body: string, reply: Reply, baseHeaders: HeaderList): void {
     const fail = (error: unknown): void => {
       const failure = this.#failureOf(error)
       const headers = failureHeaders(failure)
@@ -136,41 +137,42 @@ export class Gateway {
     }
     try {
       const route = this.#routes.get(path.slice(path.indexOf('/', 1) + 1))
-      invariant(route !== undefined, 'a quick call has a method')
+      invariant(route !== undefined, 'a fast-path route has a method')
       const { method, called } = route
-      const lent = lendRequest(method.request, body)
-      checkSize(lent, this.#options.receiveBytesMax)
-      const places = this.#places
+      const borrowed = lendRequest(method.request, body)
+      checkSize(borrowed, this.#options.receiveBytesMax)
+      const slots = this.#slots
       const answered: Answered = {
         resolve: (response) => {
-          places.giveBack()
+          slots.giveBack()
           let text: string
           try {
             if (response === undefined) throw new Error('the call ended without a response')
             text = called.response.decode(response)
           } catch (error) {
-            // As JSON it may be longer than a string can be. The caller here is the member itself.
+            // The JSON may exceed the maximum string length. The caller is the member, so do not
+            // throw.
             fail(error)
             return
           }
           reply.send(200, baseHeaders, ANSWERED, text)
         },
         resolvePieces: (pieces) => {
-          places.giveBack()
+          slots.giveBack()
           answerInPieces(reply, baseHeaders, method.response, pieces)
         },
         reject: (error) => {
-          places.giveBack()
+          slots.giveBack()
           fail(error)
         },
       }
       const { channel } = this.#options
       const options = quickOptionsOf(reply)
-      if (places.maybeTake()) channel.ask(called.path, lent, options, answered)
+      if (slots.maybeTake()) channel.ask(called.path, borrowed, options, answered)
       else {
-        const encoded = lent.slice()
+        const encoded = borrowed.slice()
         const ask = (): void => channel.ask(called.path, encoded, options, answered)
-        places.take(reply.socket, options).then(ask, fail)
+        slots.take(reply.socket, options).then(ask, fail)
       }
     } catch (error) {
       fail(error)
@@ -180,7 +182,7 @@ export class Gateway {
   #stream(route: Route, exchange: Exchange): void {
     const { channel, onError } = this.#options
     const limits = { requestCharactersMax: this.bodyBytesMax }
-    const shared = { places: this.#places, openCalls: this.#openCalls }
+    const shared = { slots: this.#slots, openCalls: this.#openCalls }
     const call = { ...route, ...exchange, ...limits, ...shared, channel, onError }
     answerStream(call).catch((error: unknown) => {
       const { response, headers } = exchange
@@ -202,10 +204,10 @@ export class Gateway {
         const encoded = lendRequest(method.request, body.bytes.toString('latin1')).slice()
         checkSize(encoded, receiveBytesMax)
         const signal = this.#openCalls.begin(response)
-        if (WAITING.has(method.path)) endWithClient(request, response)
-        const options = await this.#places.take(request.socket, given)
-        const answered = await this.#ask(called.path, encoded, { ...options, signal }).finally(() =>
-          this.#places.giveBack(),
+        if (BLOCKING_METHODS.has(method.path)) endWithClient(request, response)
+        const options = await this.#slots.take(request.socket, given)
+        const answered = await this.#call(called.path, encoded, { ...options, signal }).finally(
+          () => this.#slots.giveBack(),
         )
         if (answered instanceof Uint8Array) {
           const text = called.response.decode(answered)
@@ -218,7 +220,7 @@ export class Gateway {
     })
   }
 
-  #ask(
+  #call(
     path: string,
     encoded: Uint8Array,
     options: MemoryCallOptions,
@@ -244,7 +246,7 @@ export class Gateway {
   }
 }
 
-/** Throws what a gRPC client gets for such a request. */
+/** Throws the error that a gRPC client gets for an oversized request. */
 function checkSize(encoded: Uint8Array, bytesMax: number): void {
   if (encoded.length <= bytesMax) return
   const message = `grpc: received message larger than max (${encoded.length} vs. ${bytesMax})`

@@ -1,22 +1,22 @@
-/** What fields and enums are called in etcd's schemas, from the tables of src/wire. */
+/** Derives the field and enum names of etcd's .proto files from the codecs' field tables. */
 import { invariant } from '../../base/invariant.js'
 import type { Codec, Field } from '../../wire/codec.js'
 import { EVENT_TYPES, PERMISSION_TYPES } from '../../wire/mvccpb.js'
 import { OUTCOMES } from '../../wire/overviewpb.js'
 import * as rpc from '../../wire/rpc.js'
 
-/** One field as JSON knows it. */
+/** A field with its JSON names. */
 export interface JsonField {
-  /** Its name in the message as decoded. */
+  /** The property name in the decoded message. */
   readonly key: string
-  /** Its name in the schema, which answers use. */
+  /** The name in the .proto file, which responses use. */
   readonly name: string
-  /** The same in lowerCamel, which requests may use. */
+  /** The lowerCamelCase name, which requests may use. */
   readonly jsonName: string
   readonly field: Field<unknown>
 }
 
-/** Schemas that spell these like the tables do; all others are in snake_case. */
+/** Fields that the .proto files spell as the codecs do; all others are in snake_case. */
 const SPELLED_AS_HERE = new Set([
   ...['isLearner', 'peerURLs', 'clientURLs', 'memberID', 'targetID', 'grantedTTL'],
   ...['hashedPassword', 'permType', 'keyPermission', 'authRevision'],
@@ -44,7 +44,7 @@ export function enumNameOf(names: readonly string[]): string {
   return name
 }
 
-/** What the schema calls a field or a group of fields that this project calls `key`. */
+/** The .proto name of the field or oneof that the codec calls `key`. */
 export function schemaName(message: string, key: string): string {
   if (SPELLED_AS_HERE.has(key) || MESSAGES_SPELLED_AS_HERE.has(message)) return key
   return key.replace(/[a-z][A-Z](?=[a-z])/g, (pair) => `${pair[0]}_${pair[1]?.toLowerCase()}`)

@@ -1,7 +1,7 @@
 /** Integers of JSON requests, as Go's protojson reads them: in quotes or not, `1e3` too. */
 import type { JsonNode } from './json-text.js'
 
-/** What protobuf calls a type of integers, and which it has. */
+/** A protobuf integer type and its range. */
 export interface IntegerRange {
   readonly type: string
   readonly min: bigint
@@ -13,18 +13,18 @@ export const UINT32: IntegerRange = { type: 'uint32', min: 0n, max: 2n ** 32n - 
 export const UINT64: IntegerRange = { type: 'uint64', min: 0n, max: 2n ** 64n - 1n }
 
 const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
-/** Digits of the largest number of 64 bits, and characters of one that is written at length. */
+/** Digits of the largest 64-bit number, and the longest number literal that is parsed. */
 const DIGITS_MAX = 20
 const TEXT_LENGTH_MAX = 100
 
-/** The value of a number, in quotes or not; undefined if it is none of this range. */
+/** The value of a quoted or bare number; `undefined` unless it is an integer in the range. */
 export function integerOf(node: JsonNode, { min, max }: IntegerRange): bigint | undefined {
   if (node.kind !== 'number' && node.kind !== 'string') return undefined
   const value = wholeNumber(node.kind === 'number' ? node.text : node.value)
   return value === undefined || value < min || value > max ? undefined : value
 }
 
-/** The value of a decimal number; undefined when its exponent leaves something behind the point. */
+/** The value of a decimal number; `undefined` if it has a fractional part. */
 function wholeNumber(text: string): bigint | undefined {
   const parts = text.length > TEXT_LENGTH_MAX ? null : NUMBER.exec(text)
   if (parts === null) return undefined

@@ -1,4 +1,4 @@
-/** Large answers of the gateway: written as their clients take them. */
+/** Streams large gateway responses in chunks, with backpressure. */
 import { PieceSender } from '../../net/grpc/piece-sender.js'
 import type { HeaderList } from '../../net/http1/answer.js'
 import type { Reply } from '../../net/http1/reply.js'
@@ -7,16 +7,16 @@ import { ANSWERED } from './answers.js'
 import type { MessageTable } from './json-request.js'
 import { TextInPieces } from './json-response.js'
 
-/** Answers with a message of this table. Its length as JSON is not known before its end. */
+/** Sends a message of type `table` as chunked JSON, because its length is not known in advance. */
 export function answerInPieces(
   reply: Reply,
   baseHeaders: HeaderList,
   table: MessageTable,
-  pieces: PiecedResponse,
+  chunks: PiecedResponse,
 ): void {
-  // No event would say so any more.
+  // The `close` event has already fired.
   if (reply.socket.destroyed) {
-    pieces.close()
+    chunks.close()
     return
   }
   const text = new TextInPieces(table)
@@ -24,13 +24,13 @@ export function answerInPieces(
     onClosed: () => sender.close(),
     onDrained: () => sender.resume(),
   })
-  const sender = new PieceSender(pieces, {
+  const sender = new PieceSender(chunks, {
     write: (parts) => {
       out.write(text.add(Buffer.concat(parts)))
       return !out.mustWait
     },
     end: () => out.end(text.end()),
-    // The client must not take what it has for the whole: its connection ends in the middle.
+    // Drop the connection, so that the client cannot mistake a partial response for a whole one.
     fail: () => reply.drop(),
   })
   sender.resume()

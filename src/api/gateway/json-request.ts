@@ -1,7 +1,7 @@
 /**
- * Requests from JSON to protobuf, by the rules of Go's protojson. Bytes are written rather than
- * messages made, so that a handler sees what it sees of a gRPC client: numbers of 64 bits and
- * unknown enum values included.
+ * Converts JSON requests to protobuf by the rules of Go's protojson. It writes bytes instead of
+ * building message objects, so that handlers see exactly what a gRPC client would send, including
+ * 64-bit numbers and unknown enum values.
  */
 import { exhaustive, invariant } from '../../base/invariant.js'
 import type { Codec, Field } from '../../wire/codec.js'
@@ -17,17 +17,17 @@ import {
   objectOfStrings,
 } from './json-text.js'
 
-/** A message's codec, of which only the table counts here. */
+/** The name and field table of a message's codec. */
 export type MessageTable = Pick<Codec<unknown, unknown>, 'name' | 'fields'>
 
 const VARINT = 0
 const LENGTH = 2
 
-/** One request is encoded at a time, so that all can have the same buffer. */
+/** Requests are encoded one at a time, so they share one buffer. */
 const shared = new Writer()
 
-/** Good JSON that is no such request: what is wrong at which character of the text. */
-class Misfit extends Error {
+/** Valid JSON that does not match the request's schema, and the position of the mismatch. */
+class SchemaMismatch extends Error {
   readonly at: number
 
   constructor(at: number, message: string) {
@@ -37,57 +37,57 @@ class Misfit extends Error {
 }
 
 /**
- * The encoding of the request `node`, which was read from `text`. Throws JsonError, in Go's words,
- * if it is not one.
+ * Encodes the request `node`, which was parsed from `text`. Throws JsonError with Go's error text
+ * if it does not match the schema.
  */
 export const encodeRequest = (table: MessageTable, node: JsonNode, text: string): Uint8Array =>
-  lend(table, node, text).slice()
+  encodeShared(table, node, text).slice()
 
 /**
- * The encoding of the request that a text begins with; nothing is an empty one. It is lent: the
- * caller is done with it before the next request is encoded.
+ * Encodes the first JSON value of `text`; an empty text is an empty request. The result is a view
+ * of a shared buffer, valid until the next request is encoded.
  */
 export function lendRequest(table: MessageTable, text: string): Uint8Array {
   const strings = objectOfStrings(text)
   if (strings !== undefined) {
     try {
-      return lend(table, strings, text)
+      return encodeShared(table, strings, text)
     } catch (error) {
-      // The other reader knows where the mistake is.
+      // Parse again with JsonReader, which reports the position of the error.
       if (!(error instanceof JsonError)) throw error
     }
   }
-  return lend(table, new JsonReader(text).next() ?? { kind: 'null', at: 0 }, text)
+  return encodeShared(table, new JsonReader(text).next() ?? { kind: 'null', at: 0 }, text)
 }
 
-function lend(table: MessageTable, node: JsonNode, text: string): Uint8Array {
+function encodeShared(table: MessageTable, node: JsonNode, text: string): Uint8Array {
   shared.reset()
   try {
-    // protojson refuses `null`, which the gateway of etcd 3.5 took for an empty request.
+    // protojson rejects `null`, but the gateway of etcd 3.5 took it as an empty request.
     if (node.kind !== 'null') writeMessage(table, node, shared)
   } catch (error) {
-    if (!(error instanceof Misfit)) throw error
-    throw new JsonError(`proto: ${placed(error, text.slice(node.at, error.at))}`)
+    if (!(error instanceof SchemaMismatch)) throw error
+    throw new JsonError(`proto: ${withPosition(error, text.slice(node.at, error.at))}`)
   }
   return shared.view()
 }
 
-/** Go counts lines and characters from the beginning of the request. */
-function placed({ message }: Misfit, before: string): string {
+/** Adds the line and column, which Go counts from the start of the request. */
+function withPosition({ message }: SchemaMismatch, before: string): string {
   const lines = Buffer.from(before, 'latin1').toString().split('\n')
   const column = [...(lines.at(-1) ?? '')].length + 1
-  const place = `(line ${lines.length}:${column})`
+  const position = `(line ${lines.length}:${column})`
   return message.startsWith(SYNTAX)
-    ? `${SYNTAX} ${place}: ${message.slice(SYNTAX.length)}`
-    : `${place}: ${message}`
+    ? `${SYNTAX} ${position}: ${message.slice(SYNTAX.length)}`
+    : `${position}: ${message}`
 }
 
 const SYNTAX = 'syntax error'
 
-const unexpected = (node: JsonNode): Misfit =>
-  new Misfit(node.at, `${SYNTAX}unexpected token ${tokenOf(node)}`)
+const unexpected = (node: JsonNode): SchemaMismatch =>
+  new SchemaMismatch(node.at, `${SYNTAX}unexpected token ${tokenOf(node)}`)
 
-/** The first thing that Go reads of a value. */
+/** The first token of a value, for Go's error texts. */
 function tokenOf(node: JsonNode): string {
   switch (node.kind) {
     case 'null':
@@ -116,7 +116,8 @@ function writeMessage(table: MessageTable, node: JsonNode, writer: Writer): void
   for (const [name, member] of node.members) {
     const known = fields.get(name)
     if (known === undefined) continue
-    if (seen.has(known)) throw new Misfit(member.at, `duplicate field ${quoted(member.raw)}`)
+    if (seen.has(known))
+      throw new SchemaMismatch(member.at, `duplicate field ${quoted(member.raw)}`)
     seen.add(known)
     if (member.value.kind === 'null') continue
     const { field } = known
@@ -124,7 +125,7 @@ function writeMessage(table: MessageTable, node: JsonNode, writer: Writer): void
       if (seen.has(field.oneof)) {
         const group = `${table.name}.${schemaName(table.name, field.oneof)}`
         const message = `error parsing ${quoted(member.raw)}, oneof ${group} is already set`
-        throw new Misfit(member.at, message)
+        throw new SchemaMismatch(member.at, message)
       }
       seen.add(field.oneof)
     }
@@ -139,7 +140,7 @@ function writeMember(known: JsonField, { value }: JsonMember, writer: Writer): v
   else for (const item of value.items) writeField(known, item, writer, true)
 }
 
-/** The integers that fit into a field, by its type. */
+/** The integer range of each field type. */
 const INTEGERS: Readonly<Partial<Record<Field<unknown>['scalar'], IntegerRange>>> = {
   uint32: UINT32,
   int32: INT32,
@@ -149,13 +150,16 @@ const INTEGERS: Readonly<Partial<Record<Field<unknown>['scalar'], IntegerRange>>
   signedId: INT64,
 }
 
-/** `isKept`: it is written even when it is zero. */
-function writeField(known: JsonField, node: JsonNode, writer: Writer, isKept: boolean): void {
+/** With `keepsZero`, the field is written even if it is zero. */
+function writeField(known: JsonField, node: JsonNode, writer: Writer, keepsZero: boolean): void {
   const { field, jsonName } = known
   if (field.scalar !== 'message') {
-    if (writeScalar(field, node, writer, isKept)) return
+    if (writeScalar(field, node, writer, keepsZero)) return
     const type = INTEGERS[field.scalar]?.type ?? (field.scalar === 'text' ? 'string' : field.scalar)
-    throw new Misfit(node.at, `invalid value for ${type} field ${jsonName}: ${tokenOf(node)}`)
+    throw new SchemaMismatch(
+      node.at,
+      `invalid value for ${type} field ${jsonName}: ${tokenOf(node)}`,
+    )
   }
   const table = field.message?.()
   invariant(table !== undefined, 'a message field has a codec')
@@ -165,28 +169,28 @@ function writeField(known: JsonField, node: JsonNode, writer: Writer, isKept: bo
   writer.close(start)
 }
 
-/** Returns whether the field can have this value. */
+/** Returns whether the value is valid for the field. */
 function writeScalar(
   field: Field<unknown>,
   node: JsonNode,
   writer: Writer,
-  isKept: boolean,
+  keepsZero: boolean,
 ): boolean {
   const { scalar, number, names = [] } = field
   const writeNumber = (value: bigint | undefined): boolean => {
-    if (value !== undefined && (value !== 0n || isKept)) {
+    if (value !== undefined && (value !== 0n || keepsZero)) {
       writer.uint32(number * 8 + VARINT)
       writer.id(BigInt.asUintN(64, value))
     }
     return value !== undefined
   }
-  if (node.kind === 'string' && !node.isWhole) {
-    throw new Misfit(node.at, `${SYNTAX}invalid UTF-8 in string`)
+  if (node.kind === 'string' && !node.isWellFormed) {
+    throw new SchemaMismatch(node.at, `${SYNTAX}invalid UTF-8 in string`)
   }
   switch (scalar) {
     case 'bytes': {
       const given = node.kind === 'string' ? node.value : bytesOfNumbers(node)
-      if (given === undefined || (given.length === 0 && !isKept)) return given !== undefined
+      if (given === undefined || (given.length === 0 && !keepsZero)) return given !== undefined
       writer.uint32(number * 8 + LENGTH)
       if (typeof given === 'string') return writeBase64(given, writer)
       writer.bytes(given)
@@ -195,7 +199,7 @@ function writeScalar(
     case 'string':
     case 'text':
       if (node.kind !== 'string') return false
-      if (node.value === '' && !isKept) return true
+      if (node.value === '' && !keepsZero) return true
       writer.uint32(number * 8 + LENGTH)
       writer.bytes(Buffer.from(node.value))
       return true
@@ -203,7 +207,7 @@ function writeScalar(
       return node.kind === 'bool' && writeNumber(node.value ? 1n : 0n)
     case 'enum': {
       if (node.kind !== 'string') return writeNumber(integerOf(node, INT32))
-      // Like an unknown field, a name of a later version is left out.
+      // An unknown enum name, perhaps of a later version, is ignored like an unknown field.
       const known = names.indexOf(node.value)
       return known < 0 || writeNumber(BigInt(known))
     }
@@ -215,7 +219,7 @@ function writeScalar(
   }
 }
 
-/** The bytes of an array of numbers, which the gateway of etcd 3.5 took beside base64. */
+/** Bytes given as an array of numbers, which the gateway of etcd 3.5 accepted besides base64. */
 function bytesOfNumbers(node: JsonNode): Uint8Array | undefined {
   if (node.kind !== 'array') return undefined
   const bytes = node.items.map((item) => (item.kind === 'number' ? Number(item.text) : -1))

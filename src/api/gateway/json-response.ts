@@ -1,6 +1,6 @@
 /**
- * Responses as JSON, as Go's protojson writes them with the names of the schema. They are
- * read from their bytes field by field: to make a message of them first would take longer.
+ * Converts responses to JSON as Go's protojson does, with the .proto field names. It reads the
+ * encoded bytes field by field, which is faster than decoding a message object first.
  */
 import { invariant } from '../../base/invariant.js'
 import type { Field } from '../../wire/codec.js'
@@ -11,37 +11,39 @@ import type { MessageTable } from './json-request.js'
 
 const { base64Slice } = Buffer.prototype
 
-/** A field, with what all answers say of it. */
-interface AnswerField {
+/** A field with its precomputed JSON fragments. */
+interface ResponseField {
   readonly field: Field<unknown>
   readonly label: string
-  /** The text of a value that is left out; undefined = none is. */
+  /**
+   * The JSON of the default value, which is omitted; `undefined` if the field is always written.
+   */
   readonly zero: string | undefined
-  /** The last id, which most answers have in common: those of the cluster and the member. */
+  /** The last id formatted. Most responses repeat the cluster id and the member id. */
   id: bigint
   idText: string
 }
 
-/** Of each table, by their numbers. */
-const answerFields = new WeakMap<MessageTable['fields'], readonly (AnswerField | undefined)[]>()
+/** The fields of each message, indexed by field number. */
+const responseFields = new WeakMap<MessageTable['fields'], readonly (ResponseField | undefined)[]>()
 
 /**
- * An encoded message as JSON. Fields that are zero are left out, members of a oneof are not. The
- * bytes are those of an encoder: no field but a list has two values, and a list is in one piece.
+ * Converts an encoded message to JSON. Zero values are omitted, except in a oneof. The bytes must
+ * come from an encoder: only repeated fields occur twice, and their items are contiguous.
  */
 export function messageText(table: MessageTable, bytes: Uint8Array): string {
   return textUpTo(table, new Reader(bytes), bytes.length)
 }
 
-function fieldsOf(table: MessageTable): readonly (AnswerField | undefined)[] {
-  const found = answerFields.get(table.fields)
+function fieldsOf(table: MessageTable): readonly (ResponseField | undefined)[] {
+  const found = responseFields.get(table.fields)
   if (found !== undefined) return found
-  const fields: AnswerField[] = []
+  const fields: ResponseField[] = []
   for (const { name, field } of jsonFieldsOf(table)) {
     const zero = field.presence === 'implicit' ? zeroText(field) : undefined
     fields[field.number] = { field, label: `"${name}":`, zero, id: 0n, idText: '"0"' }
   }
-  answerFields.set(table.fields, fields)
+  responseFields.set(table.fields, fields)
   return fields
 }
 
@@ -68,16 +70,16 @@ function textUpTo(table: MessageTable, reader: Reader, end: number): string {
   return openList === undefined ? `${text}}` : `${text}]}`
 }
 
-/** The list that the last `fieldsText` ended in: a result with two parts would cost time. */
-let openList: AnswerField | undefined
+/** The repeated field that the last `fieldsText` left open. Returning a pair would be slower. */
+let openList: ResponseField | undefined
 
-/** Continues `start`, which begins with a brace; `openBefore` is the list that it ends in. */
+/** Appends to `start`, which begins with a brace. `openBefore` is the array that it leaves open. */
 function fieldsText(
-  fields: readonly (AnswerField | undefined)[],
+  fields: readonly (ResponseField | undefined)[],
   reader: Reader,
   end: number,
   start: string,
-  openBefore: AnswerField | undefined,
+  openBefore: ResponseField | undefined,
 ): string {
   let out = start
   let list = openBefore
@@ -104,37 +106,37 @@ function fieldsText(
   return out
 }
 
-/** What stands for the text before a later piece. It is longer than a brace: a comma follows. */
+/** Placeholder for earlier chunks. It is longer than a brace, so the next field gets a comma. */
 const BEFORE = '{ '
 
-/** An encoded message as JSON, in pieces. */
+/** Converts an encoded message to JSON, chunk by chunk. */
 export class TextInPieces {
-  readonly #fields: readonly (AnswerField | undefined)[]
-  #list: AnswerField | undefined
+  readonly #fields: readonly (ResponseField | undefined)[]
+  #list: ResponseField | undefined
   #isEmpty = true
 
   constructor(table: MessageTable) {
     this.#fields = fieldsOf(table)
   }
 
-  /** The text of the next bytes, which are a whole number of fields. */
+  /** Converts the next chunk, which must consist of whole fields. */
   add(bytes: Uint8Array): string {
     const start = this.#isEmpty ? '{' : BEFORE
     const text = fieldsText(this.#fields, new Reader(bytes), bytes.length, start, this.#list)
     this.#list = openList
     if (!this.#isEmpty) return text.slice(BEFORE.length)
-    // Nothing but zeros: the brace comes with the next piece.
+    // If all fields were zero, the opening brace goes with the next chunk.
     this.#isEmpty = text.length === 1
     return this.#isEmpty ? '' : text
   }
 
-  /** What closes the message. */
+  /** The text that closes the message. */
   end(): string {
     return `${this.#isEmpty ? '{' : ''}${this.#list === undefined ? '' : ']'}}`
   }
 }
 
-function valueText(known: AnswerField, reader: Reader, end: number): string {
+function valueText(known: ResponseField, reader: Reader, end: number): string {
   const { field } = known
   switch (field.scalar) {
     case 'message': {

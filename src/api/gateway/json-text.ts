@@ -1,11 +1,11 @@
 /**
- * JSON as Go's encoding/json reads it, with its error texts: clients of the gateway see them. Input
- * is latin1, one character a byte, so that text which is not UTF-8 is read as Go does.
+ * A JSON parser with the behaviour and error texts of Go's encoding/json, which gateway clients
+ * see. Input is latin1, one character per byte, so that invalid UTF-8 is handled as in Go.
  */
 
 import { isUtf8 } from 'node:buffer'
 
-/** What was read. Numbers stay text, to keep 64 bits; `at` is where the value begins. */
+/** A parsed value. Numbers stay strings, to keep 64 bits; `at` is the position of the value. */
 export type JsonNode = { readonly at: number } & (
   | { readonly kind: 'null' }
   | { readonly kind: 'bool'; readonly value: boolean }
@@ -18,44 +18,44 @@ export type JsonNode = { readonly at: number } & (
 interface JsonString {
   readonly kind: 'string'
   readonly value: string
-  /** What stood in the quotes. */
+  /** The source text between the quotes. */
   readonly raw: string
-  /** False when `raw` is not UTF-8, or has half a surrogate pair: `value` has U+FFFD there. */
-  readonly isWhole: boolean
+  /** False if `raw` has invalid UTF-8 or a lone surrogate; `value` has U+FFFD in its place. */
+  readonly isWellFormed: boolean
 }
 
 export interface JsonMember {
-  /** Where its name begins. */
+  /** The position of the member's name. */
   readonly at: number
-  /** The name as it stood in the quotes. */
+  /** The source text of the name, between the quotes. */
   readonly raw: string
   readonly value: JsonNode
 }
 
-/** The text is not such JSON as the caller wants; the message is Go's. */
+/** Malformed or unexpected JSON. The message is Go's. */
 export class JsonError extends Error {
   override readonly name = 'JsonError'
 }
 
-/** The text ended within a value: with more of it, it could be JSON. */
+/** The input ended inside a value; more input could complete it. */
 export class JsonCut extends JsonError {}
 
-/** What Go says of a text that ends too early. */
+/** Go's error text for truncated input. */
 export const TEXT_CUT = 'unexpected EOF'
 
-/** Go allows 10,000. No request of the API needs more than a few; a transaction nests. */
+/** Go allows 10,000. Only transactions nest, and no request needs more than a few levels. */
 const DEPTH_MAX = 1000
 
 const SPACE = /[ \t\r\n]*/y
 const PLAIN = /[ !#-[\]-\xff]*/y
 const DIGITS = /[0-9]*/y
 const HEX = /[0-9a-fA-F]/
-/** What a string has that cannot be taken as it is. */
+/** Characters that make a string need decoding. */
 const NOT_PLAIN = /[^ !#-[\]-\x7f]/
-/** No character of space is behind this one. */
+/** The highest code of a whitespace character. */
 const LAST_SPACE = 0x20
 
-const SHOWN: Readonly<Record<string, string>> = {
+const QUOTED_CHARACTERS: Readonly<Record<string, string>> = {
   "'": "'\\''",
   '\\': "'\\\\'",
   '\x07': "'\\a'",
@@ -67,8 +67,8 @@ const SHOWN: Readonly<Record<string, string>> = {
   '\v': "'\\v'",
 }
 
-function shown(character: string): string {
-  const known = SHOWN[character]
+function quoteCharacter(character: string): string {
+  const known = QUOTED_CHARACTERS[character]
   if (known !== undefined) return known
   const code = character.charCodeAt(0)
   const isUnprintable = code < 0x20 || (code >= 0x7f && code <= 0xa0) || code === 0xad
@@ -80,9 +80,9 @@ function shown(character: string): string {
 const isAscii = (text: string): boolean => Buffer.byteLength(text) === text.length
 
 /**
- * A text that is one object of plain strings, as nearly all requests are: Node's own parser reads
- * it several times quicker, but does not say where a value begins: `at` is 0 everywhere. Undefined
- * for all others, wrong ones included.
+ * Fast path for the common request: one object of ASCII strings without escapes. JSON.parse is
+ * several times faster, but reports no positions, so `at` is always 0. Returns `undefined` for any
+ * other input, including malformed JSON.
  */
 export function objectOfStrings(text: string): JsonNode | undefined {
   if (text.includes('\\') || !isAscii(text)) return undefined
@@ -90,7 +90,7 @@ export function objectOfStrings(text: string): JsonNode | undefined {
   try {
     parsed = JSON.parse(text)
   } catch {
-    // JsonReader says what is wrong, in Go's words.
+    // JsonReader will report the error with Go's text.
     return undefined
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return undefined
@@ -99,15 +99,15 @@ export function objectOfStrings(text: string): JsonNode | undefined {
   for (const name in strings) {
     const value = strings[name]
     if (typeof value !== 'string') return undefined
-    const node = { kind: 'string', at: 0, value, raw: value, isWhole: true } as const
+    const node = { kind: 'string', at: 0, value, raw: value, isWellFormed: true } as const
     members.set(name, { at: 0, raw: name, value: node })
   }
   return { kind: 'object', at: 0, members }
 }
 
-/** Reads one value after the other from a text. */
+/** Parses consecutive JSON values from a string. */
 export class JsonReader {
-  /** Where the next value begins, or space before it. */
+  /** The position of the next value, or of the whitespace before it. */
   position = 0
   readonly #text: string
 
@@ -115,36 +115,36 @@ export class JsonReader {
     this.#text = text
   }
 
-  /** The next value; undefined when only space is left. Throws JsonError. */
+  /** The next value; `undefined` if only whitespace is left. Throws JsonError. */
   next(): JsonNode | undefined {
-    this.#run(SPACE)
+    this.#skip(SPACE)
     return this.position === this.#text.length ? undefined : this.#value(0)
   }
 
-  #run(pattern: RegExp): void {
+  #skip(pattern: RegExp): void {
     pattern.lastIndex = this.position
     pattern.test(this.#text)
     this.position = pattern.lastIndex
   }
 
-  /** The next character, after any space. */
+  /** The next character after any whitespace. */
   #peek(): string {
-    if (this.#text.charCodeAt(this.position) <= LAST_SPACE) this.#run(SPACE)
-    return this.#here()
+    if (this.#text.charCodeAt(this.position) <= LAST_SPACE) this.#skip(SPACE)
+    return this.#current()
   }
 
-  #here(): string {
+  #current(): string {
     if (this.position >= this.#text.length) throw new JsonCut(TEXT_CUT)
     return this.#text.charAt(this.position)
   }
 
-  #refuse(context: string): never {
-    throw new JsonError(`invalid character ${shown(this.#here())} ${context}`)
+  #fail(context: string): never {
+    throw new JsonError(`invalid character ${quoteCharacter(this.#current())} ${context}`)
   }
 
   #value(depth: number): JsonNode {
     const first = this.#peek()
-    if (depth > DEPTH_MAX) this.#refuse('exceeded max depth')
+    if (depth > DEPTH_MAX) this.#fail('exceeded max depth')
     const at = this.position
     switch (first) {
       case '{':
@@ -170,7 +170,7 @@ export class JsonReader {
   #literal(word: string): void {
     for (let at = 0; at < word.length; at++, this.position++) {
       const expected = word.charAt(at)
-      if (this.#here() !== expected) this.#refuse(`in literal ${word} (expecting '${expected}')`)
+      if (this.#current() !== expected) this.#fail(`in literal ${word} (expecting '${expected}')`)
     }
   }
 
@@ -182,14 +182,14 @@ export class JsonReader {
       return { kind: 'object', at: start, members }
     }
     for (;;) {
-      if (this.#peek() !== '"') this.#refuse('looking for beginning of object key string')
+      if (this.#peek() !== '"') this.#fail('looking for beginning of object key string')
       const at = this.position
       const { value: name, raw } = this.#string()
-      if (this.#peek() !== ':') this.#refuse('after object key')
+      if (this.#peek() !== ':') this.#fail('after object key')
       this.position++
       members.set(name, { at, raw, value: this.#value(depth + 1) })
       const after = this.#peek()
-      if (after !== ',' && after !== '}') this.#refuse('after object key:value pair')
+      if (after !== ',' && after !== '}') this.#fail('after object key:value pair')
       this.position++
       if (after === '}') return { kind: 'object', at: start, members }
     }
@@ -205,7 +205,7 @@ export class JsonReader {
     for (;;) {
       items.push(this.#value(depth + 1))
       const after = this.#peek()
-      if (after !== ',' && after !== ']') this.#refuse('after array element')
+      if (after !== ',' && after !== ']') this.#fail('after array element')
       this.position++
       if (after === ']') return { kind: 'array', at, items }
     }
@@ -216,17 +216,17 @@ export class JsonReader {
     const start = ++this.position
     const end = this.#text.indexOf('"', start)
     const plain = this.#text.slice(start, Math.max(start, end))
-    // Nearly all are such, and the longest ones, which are base64.
+    // The common case, which includes the longest strings: base64 values.
     if (end >= 0 && !NOT_PLAIN.test(plain)) {
       this.position = end + 1
-      return { kind: 'string', at, value: plain, raw: plain, isWhole: true }
+      return { kind: 'string', at, value: plain, raw: plain, isWellFormed: true }
     }
     let hasEscapes = false
     for (;;) {
-      this.#run(PLAIN)
-      const stop = this.#here()
+      this.#skip(PLAIN)
+      const stop = this.#current()
       if (stop === '"') break
-      if (stop !== '\\') this.#refuse('in string literal')
+      if (stop !== '\\') this.#fail('in string literal')
       hasEscapes = true
       this.#escape()
     }
@@ -235,26 +235,26 @@ export class JsonReader {
     const bytes = Buffer.from(raw, 'latin1')
     const text = bytes.toString('utf8')
     const value = hasEscapes ? String(JSON.parse(`"${text}"`)) : text
-    const isWhole = value.isWellFormed() && isUtf8(bytes)
-    return { kind: 'string', at, value: value.toWellFormed(), raw, isWhole }
+    const isWellFormed = value.isWellFormed() && isUtf8(bytes)
+    return { kind: 'string', at, value: value.toWellFormed(), raw, isWellFormed }
   }
 
   #escape(): void {
     this.position++
-    const escaped = this.#here()
-    if (!'bfnrt\\/"u'.includes(escaped)) this.#refuse('in string escape code')
+    const escaped = this.#current()
+    if (!'bfnrt\\/"u'.includes(escaped)) this.#fail('in string escape code')
     this.position++
     if (escaped !== 'u') return
     for (let digits = 0; digits < 4; digits++, this.position++) {
-      if (!HEX.test(this.#here())) this.#refuse('in \\u hexadecimal character escape')
+      if (!HEX.test(this.#current())) this.#fail('in \\u hexadecimal character escape')
     }
   }
 
   #number(): JsonNode {
     const start = this.position
-    const isNegative = this.#here() === '-'
+    const isNegative = this.#current() === '-'
     if (isNegative) this.position++
-    if (this.#here() === '0') this.position++
+    if (this.#current() === '0') this.position++
     else this.#digits(isNegative ? 'in numeric literal' : 'looking for beginning of value')
     if (this.#text.charAt(this.position) === '.') {
       this.position++
@@ -262,14 +262,14 @@ export class JsonReader {
     }
     if (/[eE]/.test(this.#text.charAt(this.position))) {
       this.position++
-      if (/[+-]/.test(this.#here())) this.position++
+      if (/[+-]/.test(this.#current())) this.position++
       this.#digits('in exponent of numeric literal')
     }
     return { kind: 'number', at: start, text: this.#text.slice(start, this.position) }
   }
 
   #digits(context: string): void {
-    if (!/[0-9]/.test(this.#here())) this.#refuse(context)
-    this.#run(DIGITS)
+    if (!/[0-9]/.test(this.#current())) this.#fail(context)
+    this.#skip(DIGITS)
   }
 }

@@ -4,27 +4,27 @@ import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
 
 /**
- * The calls of the gateway that are under way. Some last as long as their clients want: they end
- * with an error when the member stops, or their answers would be cut in the middle.
+ * The gateway's in-flight calls. Streams last as long as their clients want, so at shutdown they
+ * are ended with an error; otherwise their responses would be truncated.
  */
 export class OpenCalls {
   readonly #open = new Set<AbortController>()
   #isStopped = false
 
-  /** Begins a call. Its signal aborts when the client is gone too early, or the member stops. */
+  /** Registers a call. The signal aborts if the client disconnects early or the member stops. */
   begin(response: ServerResponse): AbortSignal {
     const call = new AbortController()
     this.#open.add(call)
     response.once('close', () => {
       this.#open.delete(call)
-      // Each abort makes an error with a stack: only for a client that is gone too early.
+      // An abort creates an error with a stack trace, so skip it for completed responses.
       if (!response.writableFinished) call.abort()
     })
     if (this.#isStopped) abortStopped(call)
     return call.signal
   }
 
-  /** Ends all calls, and those that still come. */
+  /** Aborts all current and future calls. */
   stop(): void {
     this.#isStopped = true
     for (const call of this.#open) abortStopped(call)

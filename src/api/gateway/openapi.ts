@@ -1,4 +1,4 @@
-/** The JSON gateway described as OpenAPI 3.1, made from the tables that requests are read by. */
+/** The OpenAPI 3.1 description of the JSON gateway, generated from the codecs' field tables. */
 import { exhaustive } from '../../base/invariant.js'
 import { SERVER_VERSION } from '../../base/version.js'
 import type { RpcMethod } from '../../ports/rpc.js'
@@ -19,7 +19,7 @@ class Schemas {
   message(table: MessageTable): Json {
     const { name } = table
     if (this.byName[name] === undefined) {
-      // In place before its fields: messages may contain themselves.
+      // Register the name before the fields: messages may be recursive.
       this.byName[name] = {}
       const fields = jsonFieldsOf(table).map(({ name: key, field }) => [key, this.#field(field)])
       this.byName[name] = { type: 'object', properties: Object.fromEntries(fields) as Json }
@@ -71,7 +71,7 @@ const ERROR: Json = {
   required: ['error', 'code', 'message'],
   properties: {
     error: { type: 'string' },
-    code: { type: 'integer', description: 'The status of gRPC.' },
+    code: { type: 'integer', description: 'The gRPC status code.' },
     message: { type: 'string' },
   },
 }
@@ -80,8 +80,10 @@ function operation(path: string, method: RpcMethod, schemas: Schemas): Json {
   const [, service = '', name = ''] = method.path.split('/')
   const isStream = method.kind !== 'unary'
   const result = schemas.message(method.response)
-  const answer = isStream ? { type: 'object', properties: { result } } : result
-  const description = isStream ? 'One such object a line.' : 'The answer.'
+  const response = isStream ? { type: 'object', properties: { result } } : result
+  const description = isStream
+    ? 'A stream of these objects, one per line.'
+    : 'A successful response.'
   return {
     // Two paths may lead to one method.
     operationId: path.replace(/\W+/g, '_'),
@@ -89,8 +91,8 @@ function operation(path: string, method: RpcMethod, schemas: Schemas): Json {
     tags: [service],
     requestBody: { required: true, content: json(schemas.message(method.request)) },
     responses: {
-      200: { description, content: json(answer) },
-      default: { description: 'Why not.', content: json(reference('Error')) },
+      200: { description, content: json(response) },
+      default: { description: 'An error response.', content: json(reference('Error')) },
     },
   }
 }
@@ -110,8 +112,8 @@ export function openApiDocument(methods: readonly RpcMethod[]): Json {
       title: 'etcd v3 API as JSON',
       version: SERVER_VERSION,
       description:
-        'Keys and values are base64. Numbers of 64 bits are strings in answers; requests may ' +
-        'have either. Fields that are zero are left out of answers.',
+        'Keys and values are base64. 64-bit integers are strings in responses; requests may use ' +
+        'strings or numbers. Responses omit fields with zero values.',
     },
     servers: [{ url: '/' }],
     security: [{}, { token: [] }],
@@ -123,7 +125,7 @@ export function openApiDocument(methods: readonly RpcMethod[]): Json {
           type: 'apiKey',
           in: 'header',
           name: 'Authorization',
-          description: 'The token that /v3/auth/authenticate gives.',
+          description: 'The token that /v3/auth/authenticate returns.',
         },
       },
     },

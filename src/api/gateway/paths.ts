@@ -1,4 +1,4 @@
-/** The gateway's paths and the methods behind them, as etcd 3.5 has them; the last is ours. */
+/** The gateway's paths and their gRPC methods, as in etcd 3.5. The last service is ours. */
 
 const SERVICES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'etcdserverpb.KV': {

@@ -1,6 +1,6 @@
 /**
- * Methods with a stream of responses, as JSON: one object a line. Requests are read as they come,
- * one JSON value behind the other.
+ * Streaming methods as JSON: one response object per line. Requests are consecutive JSON values,
+ * parsed as they arrive.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureOfHandler } from '../../net/grpc/call-failures.js'
@@ -19,7 +19,7 @@ import type { OpenCalls } from './open-calls.js'
 
 export interface StreamedCall {
   readonly channel: MemoryChannel
-  readonly places: CallPlaces
+  readonly slots: CallPlaces
   readonly openCalls: OpenCalls
   readonly method: RpcMethod
   /** The method with requests as bytes and responses as JSON. */
@@ -27,17 +27,17 @@ export interface StreamedCall {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly headers: HeaderList
-  /** Most characters of a request that has not ended yet. */
+  /** Most characters that may be buffered for an incomplete request. */
   readonly requestCharactersMax: number
   readonly onError: (error: unknown) => void
 }
 
 /**
- * Answers until the method has no more to say or the client hangs up. Rejects when it fails before
- * the answer has begun; nothing is written then.
+ * Streams responses until the call ends or the client disconnects. Rejects, without writing
+ * anything, if the call fails before the response has begun.
  */
 export async function answerStream(options: StreamedCall): Promise<void> {
-  const { channel, places, method, called, request, response, headers } = options
+  const { channel, slots, method, called, request, response, headers } = options
   const given = callOptionsOf(request)
   const requests = requestsOf(request, method.request, options.requestCharactersMax)
   const isBidirectional = method.kind === 'bidi-stream'
@@ -46,7 +46,7 @@ export async function answerStream(options: StreamedCall): Promise<void> {
   endWithClient(request, response)
   request.socket.setKeepAlive(true, KEEP_ALIVE_MS)
   if (response.destroyed) return
-  const callOptions = await places.take(request.socket, given)
+  const callOptions = await slots.take(request.socket, given)
   const stream = channel.stream(called, { ...callOptions, signal })
   const hasRequest = first.done !== true
   if (hasRequest) void stream.send(first.value)
@@ -56,12 +56,14 @@ export async function answerStream(options: StreamedCall): Promise<void> {
     void stream.end()
     request.resume()
   }
-  const answered = hasRequest || !isBidirectional ? ANSWERED : ['Content-Type', JSON_TYPE]
-  const baseHeaders = [...headers, ...answered]
-  await writeResponses(stream, response, baseHeaders).finally(() => places.giveBack())
+  const contentHeaders = hasRequest || !isBidirectional ? ANSWERED : ['Content-Type', JSON_TYPE]
+  const baseHeaders = [...headers, ...contentHeaders]
+  await writeResponses(stream, response, baseHeaders).finally(() => slots.giveBack())
 }
 
-/** Sends the other requests. One that cannot be read ends them, not the responses. */
+/**
+ * Forwards the remaining requests. A malformed one ends the request stream, but not the responses.
+ */
 async function forward(
   requests: AsyncGenerator<Uint8Array, void, void>,
   stream: MemoryStream<Uint8Array, string>,
@@ -70,13 +72,13 @@ async function forward(
   try {
     for await (const request of requests) await stream.send(request)
   } catch (error) {
-    if (!(error instanceof JsonError) && !isOfConnection(error)) failureOfHandler(error, onError)
+    if (!(error instanceof JsonError) && !isConnectionError(error)) failureOfHandler(error, onError)
   }
   await stream.end()
 }
 
-/** Node's errors have a code: the client hung up before its last request had come. */
-const isOfConnection = (error: unknown): boolean => error instanceof Error && 'code' in error
+/** Node's errors have a code. Here one means that the client disconnected during a request. */
+const isConnectionError = (error: unknown): boolean => error instanceof Error && 'code' in error
 
 async function writeResponses(
   stream: MemoryStream<Uint8Array, string>,
@@ -102,7 +104,7 @@ async function writeResponses(
   }
 }
 
-/** Resolves once the client has taken what was written, or is gone. */
+/** Resolves once the response has drained or closed. */
 function drained(response: ServerResponse): Promise<void> {
   if (response.destroyed) return Promise.resolve()
   return new Promise((resolve) => {
@@ -116,7 +118,7 @@ function drained(response: ServerResponse): Promise<void> {
   })
 }
 
-/** The requests in a body, encoded. What has come is given before the body has ended. */
+/** Yields each request in the body, encoded as protobuf, as soon as it is complete. */
 async function* requestsOf(
   body: IncomingMessage,
   table: MessageTable,
@@ -128,8 +130,8 @@ async function* requestsOf(
     const reader = new JsonReader(text)
     for (;;) {
       const start = reader.position
-      const node = nextOrCut(reader)
-      if (node === 'cut') {
+      const node = nextOrTruncated(reader)
+      if (node === 'truncated') {
         text = text.slice(start)
         break
       }
@@ -144,11 +146,11 @@ async function* requestsOf(
   if (text !== '') throw new JsonError(TEXT_CUT)
 }
 
-function nextOrCut(reader: JsonReader): ReturnType<JsonReader['next']> | 'cut' {
+function nextOrTruncated(reader: JsonReader): ReturnType<JsonReader['next']> | 'truncated' {
   try {
     return reader.next()
   } catch (error) {
-    if (error instanceof JsonCut) return 'cut'
+    if (error instanceof JsonCut) return 'truncated'
     throw error
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The gateway over web sockets, as etcd has it for browsers, which can read no stream of a request
- * that goes on: each message is a request, each line of the answer a message.
+ * The JSON gateway over WebSockets, which etcd offers because browsers cannot stream in both
+ * directions over HTTP. Each incoming message is a request; each response line becomes a message.
  */
 import { type IncomingMessage, request as sendRequest } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -11,23 +11,24 @@ import { setInterval } from '../../platform/timers.js'
 import { METHOD_OF_PATH } from './paths.js'
 
 const GATEWAY_PATH = /^\/v3(?:beta)?\/([^?#]*)/
-/** Methods whose requests go on; all others have one. */
-const GOES_ON: ReadonlySet<string> = new Set(['watch', 'lease/keepalive'])
+/** Methods with a request stream; all others take a single request. */
+const CLIENT_STREAMING_PATHS: ReadonlySet<string> = new Set(['watch', 'lease/keepalive'])
 const NEWLINE = 10
 const TOKEN_PROTOCOL = 'Bearer'
 /**
- * The console's way: the header of that name. It leaves `Authorization` to a proxy on the way, and
- * counts before a cookie, which may be that of another program behind the same proxy.
+ * The console's subprotocol, passed on as the header of the same name. It leaves `Authorization` to
+ * a reverse proxy, and takes precedence over a cookie, which may belong to another application
+ * behind the same proxy.
  */
-const OWN_PROTOCOL = 'Etcd-Authorization'
-/** Proxies close connections that are silent, most after a minute. */
+const CONSOLE_PROTOCOL = 'Etcd-Authorization'
+/** Proxies close idle connections, most of them after a minute. */
 const PING_MS = 25_000
 const TOKEN_COOKIE = /(?:^|;) *token="?([^";]*)/
 
 export const isGatewayPath = (url: string): boolean => GATEWAY_PATH.test(url)
 
 export interface WebSocketCall extends WebSocketUpgrade {
-  /** Whether the page that asks is one whose cookies count. */
+  /** Whether the request's origin may authenticate with a cookie. */
   readonly maySendCookies: boolean
   /** Serves an HTTP/1.1 connection with one request. */
   readonly serve: (socket: Duplex) => unknown
@@ -38,7 +39,7 @@ export function serveWebSocket(call: WebSocketCall): void {
   const headers = innerHeaders(call.request, call.maySendCookies)
   const offered = protocolsOf(call.request)
   // Browsers close the connection if the response names a subprotocol that they did not offer.
-  const protocol = [OWN_PROTOCOL, TOKEN_PROTOCOL].find((name) => offered.includes(name))
+  const protocol = [CONSOLE_PROTOCOL, TOKEN_PROTOCOL].find((name) => offered.includes(name))
   acceptWebSocket(call, protocol, (webSocket) => relay(webSocket, call, headers))
 }
 
@@ -54,7 +55,7 @@ function relay(webSocket: WebSocket, call: WebSocketCall, headers: Record<string
   })
   inner.flushHeaders()
   const path = GATEWAY_PATH.exec(request.url ?? '')?.[1] ?? ''
-  const hasMore = GOES_ON.has(path) || !METHOD_OF_PATH.has(path)
+  const hasMore = CLIENT_STREAMING_PATHS.has(path) || !METHOD_OF_PATH.has(path)
   const pings = setInterval(() => webSocket.ping(), PING_MS)
   const cancel = (): void => {
     clearInterval(pings)
@@ -86,32 +87,32 @@ function relay(webSocket: WebSocket, call: WebSocketCall, headers: Record<string
 const protocolsOf = ({ headers }: IncomingMessage): readonly string[] =>
   (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim())
 
-/** What stands behind a protocol; undefined = it was not offered. */
-function behind(protocol: string, request: IncomingMessage): string | undefined {
+/** The entry after `protocol` in the subprotocol list; `undefined` if it was not offered. */
+function valueAfter(protocol: string, request: IncomingMessage): string | undefined {
   const protocols = protocolsOf(request)
   const at = protocols.indexOf(protocol)
   return at < 0 ? undefined : (protocols[at + 1] ?? '')
 }
 
 /**
- * A browser cannot set headers. Its token comes in a cookie, or as if it were a protocol: `Bearer`,
- * and the token behind it. As on etcd, the cookie counts first.
+ * A browser cannot set headers on a WebSocket. It sends its token in a cookie, or in the
+ * subprotocol list after `Bearer`. As in etcd, the cookie takes precedence.
  */
 function authorizationOf(request: IncomingMessage, maySendCookies: boolean): string | undefined {
   const { cookie = '', authorization } = request.headers
   const [, inCookie] = (maySendCookies && TOKEN_COOKIE.exec(cookie)) || []
   if (inCookie !== undefined) return `Bearer ${inCookie}`
-  const token = behind(TOKEN_PROTOCOL, request)
+  const token = valueAfter(TOKEN_PROTOCOL, request)
   return token === undefined ? authorization : `Bearer ${token}`
 }
 
 function innerHeaders(request: IncomingMessage, maySendCookies: boolean): Record<string, string> {
   const { headers } = request
   const authorization = authorizationOf(request, maySendCookies)
-  const own = behind(OWN_PROTOCOL, request)
+  const consoleToken = valueAfter(CONSOLE_PROTOCOL, request)
   return {
     host: headers.host ?? '',
-    ...(own !== undefined && { [OWN_PROTOCOL]: own }),
+    ...(consoleToken !== undefined && { [CONSOLE_PROTOCOL]: consoleToken }),
     ...(authorization !== undefined && { authorization }),
     ...(headers.origin !== undefined && { origin: headers.origin }),
   }

@@ -1,15 +1,15 @@
 /**
- * The value below which this share of the observations is, as Prometheus estimates it: even within
- * a bucket. `counts` by bucket, the last above all `bounds`. Undefined = there were none.
+ * Estimates a quantile as Prometheus does, by linear interpolation within a bucket. `counts` is per
+ * bucket, the last one above all `bounds`. Returns `undefined` without observations.
  */
 export function bucketQuantile(
   bounds: readonly number[],
   counts: readonly number[],
-  share: number,
+  quantile: number,
 ): number | undefined {
   const total = counts.reduce((sum, count) => sum + count, 0)
   if (total <= 0) return undefined
-  const wanted = share * total
+  const wanted = quantile * total
   let below = 0
   for (const [at, bound] of bounds.entries()) {
     const count = counts[at] ?? 0

@@ -1,29 +1,29 @@
 import type { FastifyInstance } from 'fastify'
 import type { OpsSource } from './ops-routes.js'
 
-/** What the member serves beside the pages that it always has. */
+/** The optional APIs that the member serves. */
 export interface ServedApis {
   readonly hasGateway: boolean
   readonly hasConsole: boolean
   readonly hasV2: boolean
 }
 
-const PAGES: Readonly<Record<string, string>> = {
-  health: 'whether the member serves',
-  'readyz?verbose': 'each check of its health',
-  version: 'its version, and the version of the cluster',
-  metrics: 'figures for Prometheus',
+const ENDPOINTS: Readonly<Record<string, string>> = {
+  health: 'health status of this member',
+  'readyz?verbose': 'result of each readiness check',
+  version: 'server version and cluster version',
+  metrics: 'Prometheus metrics',
 }
 
 /** Nothing in it comes from users, so nothing needs escaping. */
 function frontPage(source: OpsSource, { hasGateway, hasConsole, hasV2 }: ServedApis): string {
-  const pages = {
-    ...(hasConsole && { 'console/': 'what the cluster holds and does, to look at and to change' }),
-    ...PAGES,
+  const endpoints = {
+    ...(hasConsole && { 'console/': 'web console for keys and cluster administration' }),
+    ...ENDPOINTS,
     ...(hasGateway && { 'v3/openapi.json': 'the v3 API as JSON over HTTP' }),
     ...(hasV2 && { 'v2/keys': 'the keys of the v2 API' }),
   }
-  const links = Object.entries(pages).map(
+  const links = Object.entries(endpoints).map(
     ([path, meaning]) => `<li><a href="${path}">/${path}</a> ${meaning}</li>`,
   )
   return `<!doctype html>
@@ -35,7 +35,7 @@ function frontPage(source: OpsSource, { hasGateway, hasConsole, hasV2 }: ServedA
 body { font: 1rem/1.6 system-ui, sans-serif; margin: 2rem auto; max-width: 40rem; padding: 0 1rem }
 </style>
 <h1>etcd</h1>
-<p>This is a member of an etcd cluster. It answers as etcd ${source.serverVersion};
+<p>This is a member of an etcd cluster. It reports itself as etcd ${source.serverVersion};
 the cluster's version is ${source.clusterVersion()}.
 Programs use it through <code>etcdctl</code> or a client library.</p>
 <ul>
@@ -44,7 +44,7 @@ ${links.join('\n')}
 `
 }
 
-/** `/` for browsers. Others get what etcd answers there: there is no such page. */
+/** Serves `/` to browsers. Other clients get 404, as from etcd. */
 export function registerFrontPage(app: FastifyInstance, source: OpsSource, apis: ServedApis): void {
   app.get('/', (request, reply) => {
     if (request.headers.accept?.includes('text/html') !== true) return reply.callNotFound()

@@ -1,18 +1,18 @@
 /**
- * What Go's client library shows of its runtime, with the nearest true value of Node.js: general
- * dashboards for programs in Go then show something. docs/monitoring.md says what each one means.
+ * The `go_*` metrics of Go's Prometheus client, filled with the closest Node.js equivalents so that
+ * generic Go dashboards work. docs/monitoring.md defines each one.
  */
 import { PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import { networkBytes, threadCount } from '../../platform/open-files.js'
 import type { MetricFamily, MetricSample } from './metrics-text.js'
 
-/** Pauses that the quantiles are taken from: Go's library does so too, over fewer. */
+/** Recent GC pauses from which the quantiles are computed. Go's client uses a smaller window. */
 const RECENT_PAUSES_MAX = 1000
 const QUANTILES = [0, 0.25, 0.5, 0.75, 1] as const
 
-/** Pauses of the collector. One for the process, however many members there are. */
-class CollectorPauses {
+/** GC pauses. One instance per process, shared by all its members. */
+class GcPauses {
   readonly #recentSeconds: number[] = []
   #next = 0
   #count = 0
@@ -53,19 +53,19 @@ class CollectorPauses {
   }
 }
 
-let pauses: CollectorPauses | undefined
+let pauses: GcPauses | undefined
 
 const single = (
   type: 'gauge' | 'counter',
   [name, help, value]: readonly [name: string, help: string, value: number],
 ): MetricFamily => ({ name, help, type, values: [{ labels: {}, value }] })
 
-/** Begins to measure at the first call. */
+/** The first call starts observing GC pauses. */
 export function goRuntimeFamilies(): readonly MetricFamily[] {
-  pauses ??= new CollectorPauses()
+  pauses ??= new GcPauses()
   const threads = threadCount()
   const network = networkBytes()
-  const ofGc = 'go_gc_duration_seconds'
+  const gcName = 'go_gc_duration_seconds'
   const help = 'A summary of the pause duration of garbage collection cycles.'
   const version = `node ${process.version}`
   const gauges: [string, string, number][] = [
@@ -96,7 +96,7 @@ export function goRuntimeFamilies(): readonly MetricFamily[] {
     )
   }
   return [
-    { name: ofGc, help, type: 'summary', values: pauses.samples(ofGc) },
+    { name: gcName, help, type: 'summary', values: pauses.samples(gcName) },
     {
       name: 'go_info',
       help: 'Information about the runtime.',
@@ -108,9 +108,9 @@ export function goRuntimeFamilies(): readonly MetricFamily[] {
   ]
 }
 
-/** V8 counts neither objects nor what it has allocated in all. */
+/** V8 counts neither objects nor total allocated bytes. */
 const NOT_COUNTED = ['alloc_bytes', 'frees', 'mallocs'].map((name) => `go_memstats_${name}_total`)
-/** Memory that Go keeps for purposes that V8 has not, or has within its heap. */
+/** Go memory classes that V8 lacks or includes in its heap. */
 const WITHIN_HEAP = [
   ...['buck_hash_sys', 'gc_sys', 'mcache_inuse', 'mcache_sys', 'mspan_inuse', 'mspan_sys'],
   ...['stack_inuse', 'stack_sys'],
@@ -151,19 +151,19 @@ function memoryGauges(): [name: string, help: string, value: number][] {
       total + external,
     ],
     ['other_sys_bytes', 'Number of bytes that V8 uses outside its heap.', heap.malloced_memory],
-    ['next_gc_bytes', 'Not known before it happens.', Number.NaN],
+    ['next_gc_bytes', 'Not available in this runtime.', Number.NaN],
     ...WITHIN_HEAP.map((name): [string, string, number] => [
       `${name}_bytes`,
-      'Always 0: within the heap, if there is such memory.',
+      'Always 0: V8 has no such memory, or counts it as heap.',
       0,
     ]),
   ]
-  const ofCollector: [string, string, number][] = [
+  const gcSettings: [string, string, number][] = [
     ['go_gc_gogc_percent', 'Not a setting of this runtime.', Number.NaN],
-    ['go_gc_gomemlimit_bytes', 'How large the heap may become.', heap.heap_size_limit],
+    ['go_gc_gomemlimit_bytes', 'Heap size limit in bytes.', heap.heap_size_limit],
   ]
   return [
-    ...ofCollector,
+    ...gcSettings,
     ...named.map(([name, help, value]): [string, string, number] => [
       `go_memstats_${name}`,
       help,

@@ -4,21 +4,21 @@ export type AlarmKind = 'NOSPACE' | 'CORRUPT'
 
 export type CheckPage = 'livez' | 'readyz'
 
-/** What the health pages need to know of the member. */
+/** What the health endpoints need from the member. */
 export interface HealthSource {
   /** Kinds of the alarms that are active anywhere in the cluster. */
   activeAlarms(): readonly AlarmKind[]
   hasLeader(): boolean
   isLearner(): boolean
-  /** Why `/health` says no, in etcd's words. */
+  /** Reports why `/health` failed, with etcd's log message. */
   onUnhealthy(line: string, fields?: Readonly<Record<string, string>>): void
   /** One check of `livez` or `readyz` has run. */
-  onChecked(page: CheckPage, check: string, isHealthy: boolean): void
-  /** One key read through the store; rejects with what made it fail. */
+  onChecked(endpoint: CheckPage, check: string, isHealthy: boolean): void
+  /** Reads one key from the MVCC store; rejects if the read fails. */
   probeRead(kind: 'linearizable' | 'serializable'): Promise<void>
 }
 
-/** Answer of `/health`. */
+/** The result of `/health`. */
 export interface HealthAnswer {
   readonly isHealthy: boolean
   /** '' when healthy. */
@@ -26,9 +26,9 @@ export interface HealthAnswer {
 }
 
 /**
- * `/health` of 3.5: alarms first, then a leader, then a read that works.
- * @param excluded alarm kinds that do not count
- * @param serializable asks this member only, whether or not there is a leader
+ * `/health` as in etcd 3.5: checks for alarms, then for a leader, then that a read succeeds.
+ * @param excluded alarm kinds to ignore
+ * @param serializable checks this member only, and needs no leader
  */
 export async function checkHealth(
   source: HealthSource,
@@ -54,7 +54,7 @@ export async function checkHealth(
   }
 }
 
-/** One named check of `/livez` or `/readyz`; resolves to what is wrong, or undefined. */
+/** One named check of `/livez` or `/readyz`; resolves to an error message, or `undefined`. */
 interface Check {
   readonly name: string
   readonly run: (source: HealthSource) => Promise<string | undefined>
@@ -89,12 +89,12 @@ export const READYZ_CHECKS: readonly Check[] = [
   nonLearner,
 ]
 
-/** The text page of `/livez` and `/readyz`: `ok`, or a line per check. */
+/** Runs the checks and builds the body of `/livez` or `/readyz`: `ok`, or one line per check. */
 export async function checkzPage(
   source: HealthSource,
   checks: readonly Check[],
   options: {
-    readonly page: CheckPage
+    readonly endpoint: CheckPage
     readonly excluded: ReadonlySet<string>
     readonly isVerbose: boolean
   },
@@ -104,7 +104,7 @@ export async function checkzPage(
   for (const check of checks) {
     if (options.excluded.has(check.name)) continue
     const failure = await check.run(source)
-    source.onChecked(options.page, check.name, failure === undefined)
+    source.onChecked(options.endpoint, check.name, failure === undefined)
     if (failure === undefined) lines.push(`[+]${check.name} ok\n`)
     else {
       isHealthy = false

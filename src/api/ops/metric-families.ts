@@ -1,4 +1,4 @@
-/** The names under which dashboards and alerts made for etcd find their series. */
+/** The metric families, under the names that etcd's dashboards and alerts use. */
 
 export type Family =
   | {
@@ -13,7 +13,7 @@ export type Family =
       readonly buckets: readonly number[]
     }
 
-/** `count` bounds from `first` on, each twice the one before. */
+/** `count` bucket bounds that start at `first` and double. */
 const doubling = (first: number, count: number): number[] =>
   Array.from({ length: count }, (_, at) => first * 2 ** at)
 
@@ -61,54 +61,54 @@ export const FAMILIES = {
     ['server_go_version'],
   ),
   etcd_server_authentications_total: counter(
-    'Attempts to log in by their outcome: success, failure or refused unseen.',
+    'Login attempts by outcome: success, failure, or refused without a password check.',
     ['outcome'],
   ),
   etcd_server_authentications_delayed_total: counter(
-    'Attempts to log in that waited because of wrong passwords before them.',
+    'Login attempts that were delayed because of earlier wrong passwords.',
   ),
-  etcd_server_audit_lines_lost_total: counter('Lines that the audit log could not take.'),
+  etcd_server_audit_lines_lost_total: counter('Audit log lines that could not be written.'),
   etcd_server_trace_spans_total: counter(
-    'Spans that the trace collector took, and those dropped as it was away or slow.',
+    'Spans that were exported, or dropped because the trace collector was unreachable or slow.',
     ['outcome'],
   ),
-  etcd_server_backups_total: counter('Backups that the member made by itself, by outcome.', [
+  etcd_server_backups_total: counter('Automatic backups made by this member, by outcome.', [
     'outcome',
   ]),
   etcd_server_backup_last_success_timestamp_seconds: gauge(
-    'When the newest good backup was begun, in seconds since 1970; 0 without one.',
+    'Start time of the latest successful backup in Unix seconds; 0 if there is none.',
   ),
   etcd_server_backup_log_files_total: counter(
-    'Files of the log that were to be kept behind the backups, by outcome.',
+    'Attempts to write a file of the WAL archive, by outcome.',
     ['outcome'],
   ),
   etcd_server_backup_log_lag_seconds: gauge(
-    'Age of the oldest entry that is not kept behind the backups yet.',
+    'Age of the oldest entry that is not in the WAL archive yet.',
   ),
   etcd_server_certificate_end_timestamp_seconds: gauge(
-    'When the first of the own certificates of a side ends, in seconds since 1970.',
+    "Earliest expiry of this member's client or peer certificates, in Unix seconds.",
     ['side'],
   ),
-  etcd_server_tenant_bytes: gauge('What the living keys of a tenant take.', ['tenant']),
-  etcd_server_tenant_keys: gauge('Living keys of a tenant.', ['tenant']),
+  etcd_server_tenant_bytes: gauge('Size of the live keys of a tenant in bytes.', ['tenant']),
+  etcd_server_tenant_keys: gauge('Number of live keys of a tenant.', ['tenant']),
   etcd_server_tenant_watches: gauge('Watches of a tenant at this member.', ['tenant']),
-  etcd_server_tenant_limit: gauge('What a tenant may have; no series where there is no limit.', [
+  etcd_server_tenant_limit: gauge('Limits of a tenant. An unlimited resource has no series.', [
     ...['tenant', 'of'],
   ]),
   etcd_server_tenant_refusals_total: counter(
-    'Requests and watches that this member refused because a tenant had reached a limit.',
+    'Requests and watches that this member rejected because a tenant had reached a limit.',
     ['tenant'],
   ),
   etcd_server_backup_last_restore_timestamp_seconds: gauge(
-    'When a backup of the folder was last restored, in seconds since 1970; 0 when none was.',
+    'Time of the last restore from the backup directory in Unix seconds; 0 if there was none.',
   ),
   etcd_server_heartbeat_interval_seconds: gauge('Time between two heartbeats of a leader.'),
   etcd_server_election_timeout_seconds: gauge('Time without a leader before an election.'),
   etcd_server_dead_members: gauge(
-    'Members that this one has not heard for as long as --replace-dead-members-after says.',
+    'Members that this member has not heard from for --replace-dead-members-after.',
   ),
   etcd_server_dead_members_removed_total: counter(
-    'Dead members that this one removed as the leader, since another had taken their place.',
+    'Dead members that this member removed as the leader, after they had been replaced.',
   ),
   etcd_cluster_version: gauge(
     "Which version is running. 1 for 'cluster_version' label with current cluster version",
@@ -216,7 +216,7 @@ export const FAMILIES = {
     0.001,
     14,
   ),
-  // Of bbolt alone: there, and never moved.
+  // Specific to bbolt: exported, but never observed.
   etcd_debugging_disk_backend_commit_rebalance_duration_seconds: histogram(
     'The latency distributions of commit.rebalance called by bboltdb backend.',
     0.001,
@@ -427,12 +427,12 @@ export const FAMILIES = {
     'Total number of incoming watch requests (new or reestablished).',
   ),
   etcd_debugging_store_watchers: gauge('Count of currently active watchers.'),
-  // This project's own.
+  // Not in etcd.
   etcd_server_log_lines_lost_total: counter(
-    'Total number of log lines that an output did not take: its disk was full, or no one read it.',
+    'Total number of log lines dropped because their output was full or was not being read.',
     ['output'],
   ),
-  // Every etcd has these, and only its proxy moves them.
+  // Every etcd exports these, but only its gRPC proxy updates them.
   etcd_grpc_proxy_cache_hits_total: gauge('Total number of cache hits'),
   etcd_grpc_proxy_cache_keys_total: gauge('Total number of keys/ranges cached'),
   etcd_grpc_proxy_cache_misses_total: gauge('Total number of cache misses'),

@@ -4,13 +4,13 @@ import type { Registry } from 'prom-client'
 type Labels = Readonly<Partial<Record<string, string | number>>>
 
 export interface MetricSample {
-  /** Where it is not the family's: `…_bucket`, `…_sum`, `…_count`. */
+  /** Set if it differs from the family's name: `…_bucket`, `…_sum`, `…_count`. */
   readonly metricName?: string
   readonly labels: Labels
   readonly value: number
 }
 
-/** What prom-client gives as JSON. */
+/** A metric family as prom-client exports it to JSON. */
 export interface MetricFamily {
   readonly name: string
   readonly help: string
@@ -18,13 +18,13 @@ export interface MetricFamily {
   readonly values: readonly MetricSample[]
 }
 
-/** Labels that differ within one series. They stand behind the others, whatever their names. */
+/** Labels that vary within one series. They are written after all other labels. */
 const BOUNDS = ['le', 'quantile'] as const
 const isBound = (label: string): boolean => label === 'le' || label === 'quantile'
 
 /**
- * A number as Go's `strconv` writes it in its shortest form: an exponent from a million on and
- * below a ten-thousandth.
+ * Formats a number like the shortest form of Go's `strconv`: with an exponent from 1e6 up and below
+ * 1e-4.
  */
 export function goFloat(value: number): string {
   if (Number.isNaN(value)) return 'NaN'
@@ -55,7 +55,7 @@ function labelsText(labels: Labels, names: readonly string[]): string {
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }
 
-/** The lines of one family; series in the order of their labels' values. */
+/** The lines of one family, with the series sorted by label values. */
 function familyText({ name, help, type, values }: MetricFamily): string {
   const series = new Map<string, string[]>()
   for (const { metricName = name, labels, value } of values) {
@@ -78,13 +78,13 @@ export function metricsText(families: readonly MetricFamily[]): string {
     .join('')
 }
 
-/** What a registry holds now. */
+/** The current metric families of a registry. */
 export async function familiesOf(registry: Registry): Promise<readonly MetricFamily[]> {
   const families = await registry.getMetricsAsJSON()
   return families.map((family) => ({ ...family, type: String(family.type) }))
 }
 
-/** A registry's page. */
+/** A registry in the Prometheus text format. */
 export async function registryText(registry: Registry): Promise<string> {
   return metricsText(await familiesOf(registry))
 }

@@ -7,30 +7,30 @@ import { PlainHistogram } from './plain-histogram.js'
 import { collectProcessFigures } from './process-figures.js'
 
 type Labels = Readonly<Record<string, string | number>>
-/** Node.js cannot ask for the limit; this is what the others show when there is none. */
+/** Node.js cannot query the limit. This is the value that Go reports for "unlimited". */
 const VIRTUAL_MEMORY_UNLIMITED = 2 ** 64
 
-/** What Go's handler of scrapes answers; the series are there from the start. */
+/** Status codes of Go's scrape handler. Their series exist from startup. */
 const SCRAPE_CODES = [200, 500, 503] as const
 
-let ofProcess: Registry | undefined
+let processRegistry: Registry | undefined
 
-/** Memory, processor time and the like are measured once, however many members there are. */
+/** Process metrics such as memory and CPU time are collected once and shared by all members. */
 function addProcessMetrics(registry: Registry): void {
-  if (ofProcess === undefined) {
-    ofProcess = new Registry()
-    collectProcessFigures(ofProcess)
+  if (processRegistry === undefined) {
+    processRegistry = new Registry()
+    collectProcessFigures(processRegistry)
   }
-  for (const { name } of ofProcess.getMetricsAsArray()) {
-    const metric = ofProcess.getSingleMetric(name)
+  for (const { name } of processRegistry.getMetricsAsArray()) {
+    const metric = processRegistry.getSingleMetric(name)
     const isKnown = registry.getSingleMetric(name) !== undefined
     if (metric !== undefined && !isKnown) registry.registerMetric(metric)
   }
 }
 
 /**
- * etcd's metrics over prom-client. What changes on a hot path is counted in plain numbers by its
- * owner and set here by `onScrape`, so that a put costs nothing for being measured.
+ * etcd's metrics on top of prom-client. Hot paths count in plain numbers, which an `onScrape`
+ * callback copies here, so that metrics add no cost to a put.
  */
 export class Metrics {
   readonly registry: Registry
@@ -41,11 +41,11 @@ export class Metrics {
   readonly #onScrape: (() => void)[] = []
   #scrapesInFlight = 0
 
-  /** `registry` gets the metrics; it may have others already, but not those of another member. */
+  /** `registry` may already hold other metrics, but not those of another member. */
   constructor(registry = new Registry()) {
     this.registry = registry
     addProcessMetrics(registry)
-    // The collector's pauses are counted from now on.
+    // Starts observing GC pauses.
     goRuntimeFamilies()
     for (const [key, family] of Object.entries(FAMILIES) as [MetricName, Family][]) {
       const common = {
@@ -69,7 +69,7 @@ export class Metrics {
     for (const code of SCRAPE_CODES) this.add('promhttp_metric_handler_requests_total', 0, { code })
   }
 
-  /** Runs before each scrape, to bring figures up to date. */
+  /** Registers a callback that updates metrics before each scrape. */
   onScrape(update: () => void): void {
     this.#onScrape.push(update)
   }
@@ -79,7 +79,7 @@ export class Metrics {
     metric?.inc(labels, amount)
   }
 
-  /** Sets a gauge; for a counter, the total that its owner has counted. */
+  /** Sets a gauge, or sets a counter to a total that was counted elsewhere. */
   set(name: MetricName, value: number, labels: Labels = {}): void {
     const total = this.#counters.get(name)
     if (total === undefined) this.#gauges.get(name)?.set(labels, value)
@@ -89,7 +89,7 @@ export class Metrics {
     }
   }
 
-  /** Removes all series of a family whose labels come and go. */
+  /** Removes all series of a family whose label values change over time. */
   clear(name: MetricName): void {
     ;(this.#counters.get(name) ?? this.#gauges.get(name))?.reset()
   }
@@ -98,7 +98,7 @@ export class Metrics {
     this.#histograms.get(name)?.observe(labels, value)
   }
 
-  /** Makes a series that its owner observes itself, where each nanosecond counts. */
+  /** Creates a histogram series that a hot path can update without prom-client's overhead. */
   plainHistogram(name: MetricName, labels: Labels): PlainHistogram {
     const family: Family = FAMILIES[name]
     invariant(family.type === 'histogram', 'only a histogram has buckets')
@@ -109,26 +109,26 @@ export class Metrics {
     return histogram
   }
 
-  /** The series that `plainHistogram` made, as they are now. */
+  /** The series created by `plainHistogram`. */
   plainSeries(name: MetricName): readonly { labels: Labels; histogram: PlainHistogram }[] {
     return this.#plain.get(name) ?? []
   }
 
-  /** The page for a scrape, which counts itself. */
+  /** The response body of a scrape. Also counts the scrape. */
   async text(): Promise<string> {
     this.#scrapesInFlight++
     let code = 500
     try {
-      const page = await this.#page()
+      const body = await this.#render()
       code = 200
-      return page
+      return body
     } finally {
       this.#scrapesInFlight--
       this.add('promhttp_metric_handler_requests_total', 1, { code })
     }
   }
 
-  async #page(): Promise<string> {
+  async #render(): Promise<string> {
     this.set('promhttp_metric_handler_requests_in_flight', this.#scrapesInFlight)
     for (const update of this.#onScrape) update()
     const families = await familiesOf(this.registry)
@@ -139,7 +139,7 @@ export class Metrics {
         const own = series.flatMap(({ labels, histogram }) =>
           histogram.samples(family.name, labels),
         )
-        // A family without labels has one series, which is then its owner's.
+        // A family without labels has a single series, so the plain one replaces prom-client's.
         const others = series.some(({ labels }) => Object.keys(labels).length === 0)
           ? []
           : family.values

@@ -13,25 +13,25 @@ import {
   READYZ_CHECKS,
 } from './health-checks.js'
 
-/** In a thread of Node's, so that no one waits for it. */
+/** Runs in the thread pool, so that it does not block the event loop. */
 const compress = promisify<string, Buffer>(gzip)
 
-/** What the operators' pages show. */
+/** The data behind the health, metrics, version and debug endpoints. */
 export interface OpsSource extends HealthSource {
   readonly serverVersion: string
   /** `3.7.0`, or `not_decided` while the cluster has no version yet. */
   clusterVersion(): string
-  /** `3.7.0`: which etcd the store is for. */
+  /** `3.7.0`: the etcd version that the stored data is compatible with. */
   storageVersion(): string
   /** Prometheus text format 0.0.4. */
   metricsText(): Promise<string>
-  /** The members of `/debug/vars` beside `cmdline`. */
+  /** The fields of `/debug/vars` other than `cmdline`. */
   debugVars(): Readonly<Record<string, unknown>>
-  /** `/health` was asked; `body` is the answer. */
+  /** Called after each `/health` request with the response body. */
   onHealthChecked(isHealthy: boolean, body: string): void
 }
 
-const wordsOf = (value: unknown): ReadonlySet<string> =>
+const queryValues = (value: unknown): ReadonlySet<string> =>
   new Set(
     (Array.isArray(value) ? value : [value]).filter(
       (word): word is string => typeof word === 'string',
@@ -51,10 +51,7 @@ function getOnly(
   )
 }
 
-/**
- * `/health`, `/livez`, `/readyz` and `/metrics`: what the metrics port serves, and the client port
- * too.
- */
+/** `/health`, `/livez`, `/readyz` and `/metrics`, served on the metrics and client ports. */
 export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): void {
   app.all('/metrics', async (request, reply) => {
     const text = await source.metricsText()
@@ -64,24 +61,28 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
   })
   getOnly(app, '/health', async (request, reply) => {
     const query = queryOf(request)
-    const answer = await checkHealth(source, wordsOf(query.exclude), query.serializable === 'true')
-    const body = JSON.stringify({ health: String(answer.isHealthy), reason: answer.reason })
-    source.onHealthChecked(answer.isHealthy, body)
-    if (answer.isHealthy) return reply.type(TEXT_TYPE).send(body)
+    const result = await checkHealth(
+      source,
+      queryValues(query.exclude),
+      query.serializable === 'true',
+    )
+    const body = JSON.stringify({ health: String(result.isHealthy), reason: result.reason })
+    source.onHealthChecked(result.isHealthy, body)
+    if (result.isHealthy) return reply.type(TEXT_TYPE).send(body)
     return sendText(reply, 503, `${body}\n`)
   })
-  for (const [page, checks] of [
+  for (const [endpoint, checks] of [
     ['livez', LIVEZ_CHECKS],
     ['readyz', READYZ_CHECKS],
   ] as const) {
-    const root = `/${page}`
+    const root = `/${endpoint}`
     getOnly(app, root, (request, reply) => {
       const { exclude, verbose } = queryOf(request)
       return sendCheckz(
         reply,
         checkzPage(source, checks, {
-          page,
-          excluded: wordsOf(exclude),
+          endpoint,
+          excluded: queryValues(exclude),
           isVerbose: verbose !== undefined,
         }),
       )
@@ -91,7 +92,7 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
         const isVerbose = queryOf(request).verbose !== undefined
         return sendCheckz(
           reply,
-          checkzPage(source, [check], { page, excluded: new Set(), isVerbose }),
+          checkzPage(source, [check], { endpoint, excluded: new Set(), isVerbose }),
         )
       })
     }
@@ -100,16 +101,16 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
 
 async function sendCheckz(
   reply: FastifyReply,
-  page: ReturnType<typeof checkzPage>,
+  result: ReturnType<typeof checkzPage>,
 ): Promise<FastifyReply> {
-  const { isHealthy, text } = await page
+  const { isHealthy, text } = await result
   return sendText(reply, isHealthy ? 200 : 503, text)
 }
 
 /** `/version` and `/debug/vars`. */
 export function registerInfoRoutes(app: FastifyInstance, source: OpsSource): void {
   getOnly(app, '/version', (_request, reply) =>
-    /* As bytes: to a string of JSON fastify adds a charset, which etcd does not. */
+    /** Sent as bytes: for a JSON string fastify adds a charset, which etcd does not. */
     reply.type('application/json').send(Buffer.from(versionJson(source))),
   )
   getOnly(app, '/debug/vars', (_request, reply) =>

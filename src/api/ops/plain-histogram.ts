@@ -1,9 +1,8 @@
 import type { MetricSample } from './metrics-text.js'
 
-/** A histogram in plain numbers: observing costs nanoseconds, so it may stand on a hot path. */
+/** A histogram backed by a plain array. An observation costs nanoseconds, so it suits hot paths. */
 export class PlainHistogram {
   readonly #bounds: readonly number[]
-  /** By bucket, not cumulated; the last one is above all bounds. */
   readonly #counts: number[]
   #sum = 0
 
@@ -17,12 +16,12 @@ export class PlainHistogram {
     return this.#bounds
   }
 
-  /** By bucket, not cumulated; the last one is above all bounds. */
+  /** Count per bucket, not cumulative. The last bucket is above all bounds. */
   get counts(): readonly number[] {
     return this.#counts
   }
 
-  /** Adds what another histogram with the same bounds has observed; `counts` by bucket. */
+  /** Merges the bucket counts and the sum of another histogram with the same bounds. */
   add(counts: readonly number[], sum: number): void {
     counts.forEach((count, at) => {
       this.#counts[at] = (this.#counts[at] ?? 0) + count
@@ -30,7 +29,7 @@ export class PlainHistogram {
     this.#sum += sum
   }
 
-  /** `times`: how many had this value. */
+  /** Records `value`, `times` times. */
   observe(value: number, times = 1): void {
     this.#sum += value * times
     const bounds = this.#bounds
@@ -39,7 +38,7 @@ export class PlainHistogram {
     this.#counts[at] = (this.#counts[at] ?? 0) + times
   }
 
-  /** The lines of this series in a family of this name. */
+  /** The samples of this series in the metric family `name`. */
   samples(name: string, labels: MetricSample['labels']): readonly MetricSample[] {
     let count = 0
     const buckets = this.#counts.map((own, at) => {

@@ -13,13 +13,13 @@ const PREFIX = '/debug/pprof'
 const DEFAULT_SECONDS = 30
 const SECONDS_MAX = 3600
 
-/** What Go has and V8 has not, with where to look instead. */
+/** Go profiles that V8 cannot provide, with an alternative where there is one. */
 const MISSING: Readonly<Record<string, string>> = {
-  allocs: 'V8 does not note down what is free again; see heap',
-  block: 'one thread waits for nobody; see nodejs_eventloop_lag_seconds in /metrics',
-  goroutine: 'there are none; see nodejs_active_resources in /metrics',
-  mutex: 'there are none',
-  threadcreate: 'threads do not say who started them; see go_threads in /metrics',
+  allocs: 'V8 does not record freed allocations; see heap',
+  block: 'JavaScript does not block on locks; see nodejs_eventloop_lag_seconds in /metrics',
+  goroutine: 'Node.js has no goroutines; see nodejs_active_resources in /metrics',
+  mutex: 'JavaScript has no mutexes',
+  threadcreate: 'Node.js does not record thread creation; see go_threads in /metrics',
   trace: 'start the process with `node --trace-event-categories v8,node`',
 }
 
@@ -27,7 +27,7 @@ const INDEX = `<html><head><title>/debug/pprof/</title></head><body>
 <p>Profiles for <code>go tool pprof http://HOST/debug/pprof/NAME</code>:</p>
 <ul>
 <li><a href="profile?seconds=30">profile</a>: where the main thread spends its time</li>
-<li><a href="heap">heap</a>: what is allocated now, sampled since the start</li>
+<li><a href="heap">heap</a>: live allocations, sampled since startup</li>
 <li><a href="cmdline">cmdline</a>: the command line</li>
 </ul></body></html>
 `
@@ -37,7 +37,7 @@ let profiler: Promise<ProcessProfiler> | undefined
 export const isProfilePath = (path: string): boolean =>
   path === PREFIX || path.startsWith(`${PREFIX}/`)
 
-/** Begins to sample allocations. */
+/** Starts sampling allocations. */
 export function startProfiling(): void {
   profiler ??= ProcessProfiler.start()
 }
@@ -47,7 +47,7 @@ function profileHeaders(headers: HeaderList, name: string): HeaderList {
   return [...headers, 'Content-Type', 'application/octet-stream', ...disposition]
 }
 
-/** The pages in fastify. */
+/** Registers the endpoints with fastify. */
 export function registerProfileRoutes(app: FastifyInstance): void {
   startProfiling()
   const serve = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
@@ -63,7 +63,7 @@ export function registerProfileRoutes(app: FastifyInstance): void {
   app.get(`${PREFIX}/*`, serve)
 }
 
-/** Answers a request for a path below `/debug/pprof`. */
+/** Serves a request for a path below `/debug/pprof`. */
 export async function answerProfile(
   request: IncomingMessage,
   response: ServerResponse,
@@ -90,8 +90,8 @@ export async function answerProfile(
       answer(response, 200, profileHeaders(headers, name), heapProfile(await source.heap()))
       return
     case 'profile': {
-      const asked = Number(url.searchParams.get('seconds'))
-      const seconds = asked > 0 ? Math.min(asked, SECONDS_MAX) : DEFAULT_SECONDS
+      const requested = Number(url.searchParams.get('seconds'))
+      const seconds = requested > 0 ? Math.min(requested, SECONDS_MAX) : DEFAULT_SECONDS
       const hangUp = new AbortController()
       response.once('close', () => hangUp.abort())
       const profile = await source.cpu(seconds * 1000, hangUp.signal)

@@ -1,4 +1,4 @@
-/** V8's profiles in the format of Go's. */
+/** Converts V8 profiles to Go's pprof format. */
 import { gzipSync } from 'node:zlib'
 import {
   CPU_PERIOD_MICROS,
@@ -11,13 +11,13 @@ import { Profile } from '../../wire/pprof.js'
 type CallFrame = HeapNode['callFrame']
 type Kind = readonly [type: string, unit: string]
 
-/** What is no work of the process. */
+/** V8's pseudo-frames, which do not represent work. */
 const IDLE: ReadonlySet<string> = new Set(['(root)', '(idle)', '(program)'])
 
-/** Gathers samples; each text and each place in the code is written once. */
+/** Collects samples, and deduplicates strings and code locations. */
 class ProfileBuilder {
   readonly #strings = new Map<string, number>([['', 0]])
-  readonly #places = new Map<string, number>()
+  readonly #locationIds = new Map<string, number>()
   readonly #locations: { id: number; line: { functionId: number; line: number }[] }[] = []
   readonly #functions: {
     id: number
@@ -34,12 +34,12 @@ class ProfileBuilder {
     return known
   }
 
-  place({ functionName, url, lineNumber }: CallFrame): number {
+  locationOf({ functionName, url, lineNumber }: CallFrame): number {
     const key = `${functionName} ${url}:${lineNumber}`
-    const known = this.#places.get(key)
+    const known = this.#locationIds.get(key)
     if (known !== undefined) return known
-    const id = this.#places.size + 1
-    this.#places.set(key, id)
+    const id = this.#locationIds.size + 1
+    this.#locationIds.set(key, id)
     const name = this.#string(functionName === '' ? '(anonymous)' : functionName)
     const filename = this.#string(url.replace(/^file:\/\//, ''))
     const startLine = lineNumber + 1
@@ -52,7 +52,7 @@ class ProfileBuilder {
     this.#samples.push({ locationId, value })
   }
 
-  /** Compressed, as Go's handler sends it. */
+  /** Encodes and gzips the profile, as Go's handler does. */
   build(options: {
     readonly kinds: readonly Kind[]
     readonly period: number
@@ -92,7 +92,7 @@ export function cpuProfile({
   const spent = new Map<number, { count: number; nanos: number }>()
   for (const [at, id] of (samples ?? []).entries()) {
     const sum = spent.get(id) ?? { count: 0, nanos: 0 }
-    // A difference is the time until the next look.
+    // The next delta is the time until the next sample.
     const micros = Math.max(0, timeDeltas?.[at + 1] ?? CPU_PERIOD_MICROS)
     spent.set(id, { count: sum.count + 1, nanos: sum.nanos + micros * 1000 })
   }
@@ -101,7 +101,8 @@ export function cpuProfile({
     const stack: number[] = []
     for (let at: number | undefined = id; at !== undefined; at = parentOf.get(at)) {
       const frame = frames.get(at)
-      if (frame !== undefined && frame.functionName !== '(root)') stack.push(builder.place(frame))
+      if (frame !== undefined && frame.functionName !== '(root)')
+        stack.push(builder.locationOf(frame))
     }
     builder.add(stack, [count, nanos])
   }
@@ -119,7 +120,7 @@ export function heapProfile(head: HeapNode): Uint8Array {
   const builder = new ProfileBuilder()
   const visit = (node: HeapNode, outer: readonly number[]): void => {
     const isRoot = node.callFrame.functionName === '(root)'
-    const stack = isRoot ? outer : [builder.place(node.callFrame), ...outer]
+    const stack = isRoot ? outer : [builder.locationOf(node.callFrame), ...outer]
     if (node.selfSize > 0) {
       const count = Math.max(1, Math.round(node.selfSize / HEAP_PERIOD_BYTES))
       builder.add(stack, [count, node.selfSize])

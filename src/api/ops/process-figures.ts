@@ -1,26 +1,27 @@
 import { collectDefaultMetrics, Gauge, type Registry } from 'prom-client'
 
-/** Between two looks how late the event loop is, ms. Each one wakes up a process that rests. */
-const LOOK_MS = 100
-/** At rest the delay is the time between two looks: dashboards know Node.js programs with this. */
-const REST_MS = 10
+/** Sampling interval of the event-loop lag, ms. Each sample wakes an idle process. */
+const SAMPLE_INTERVAL_MS = 100
+/** An idle process reports its sampling interval as lag. Dashboards expect this default, ms. */
+const DEFAULT_INTERVAL_MS = 10
 const DELAYS = ['min', 'max', 'mean', 'p50', 'p90', 'p99']
 
 /**
- * Memory, processor time and the like of this process, as Node.js programs show them. prom-client
- * would look at the event loop a hundred times a second, also in a process that has nothing to do.
+ * Registers the standard Node.js process metrics: memory, CPU time and so on. By default
+ * prom-client samples the event loop 100 times per second even when the process is idle; this
+ * samples less often and corrects the reported lag.
  */
 export function collectProcessFigures(register: Registry): void {
-  collectDefaultMetrics({ register, eventLoopMonitoringPrecision: LOOK_MS })
+  collectDefaultMetrics({ register, eventLoopMonitoringPrecision: SAMPLE_INTERVAL_MS })
   const lag = register.getSingleMetric('nodejs_eventloop_lag_seconds')
   const collect: unknown = lag === undefined ? undefined : Reflect.get(lag, 'collect')
   if (lag === undefined || typeof collect !== 'function') return
-  // This one reads the delays for all of them.
+  // This metric's collector updates all the lag gauges.
   Reflect.set(lag, 'collect', () => {
     collect.call(lag)
     for (const name of DELAYS) {
       const delay = register.getSingleMetric(`nodejs_eventloop_lag_${name}_seconds`)
-      if (delay instanceof Gauge) delay.dec((LOOK_MS - REST_MS) / 1000)
+      if (delay instanceof Gauge) delay.dec((SAMPLE_INTERVAL_MS - DEFAULT_INTERVAL_MS) / 1000)
     }
   })
 }

@@ -1,4 +1,4 @@
-/** Reports the requests of the v2 API to the audit log: who asked for what, and the outcome. */
+/** Writes v2 requests to the audit log: the caller, the operation and the outcome. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -16,20 +16,20 @@ import type { AuditSink } from '../../ports/audit.js'
 import { KEYS_PREFIX } from './key-request.js'
 import type { CertificateNames } from './v2-access.js'
 
-/** Of a key and of other names, characters. */
+/** Keys and other names are truncated to these lengths, in characters. */
 const KEY_LENGTH_MAX = 1024
 const NAME_LENGTH_MAX = 128
-/** Of the pages of users and members, as far as a name follows. */
-const NAMING = /^(\/v2\/(?:auth\/users|auth\/roles|members))\/(.+)$/
+/** Paths that end in the name of a user, role or member. */
+const NAMED_RESOURCE = /^(\/v2\/(?:auth\/users|auth\/roles|members))\/(.+)$/
 
 export const AUDIT_BLOCKED = 'etcdserver: audit log cannot be written'
 
 export interface V2AuditOptions extends AuditSink {
-  /** Those of the client's certificate first. */
+  /** The client's own certificate comes first. */
   readonly certificateNames: CertificateNames
 }
 
-/** One request that is under way. */
+/** One request in flight. */
 class AuditedRequest {
   readonly #sink: V2AuditOptions
   readonly #method: string
@@ -50,20 +50,20 @@ class AuditedRequest {
     this.#startedMs = sink.nowMs()
   }
 
-  /** The status is 0 when the client left before it had an answer. */
+  /** The status is 0 if the client disconnected before the response. */
   end(status: number, error = '', revision = 0): void {
     if (this.#isDone) return
     this.#isDone = true
     const { level, nowMs, write } = this.#sink
     const isKey = this.#path.startsWith(KEYS_PREFIX)
-    // A key that is no file, for one, is 403 too.
+    // For keys, 403 also reports errors such as "Not a file".
     const isDenied = status === 401 || (status === 403 && !isKey)
     const isRead = this.#method === 'GET' || this.#method === 'HEAD'
     if (!isDenied && (level === 'denied' || (level === 'write' && isRead))) return
-    const [, page = this.#path, name = ''] = NAMING.exec(this.#path) ?? []
+    const [, endpoint = this.#path, name = ''] = NAMED_RESOURCE.exec(this.#path) ?? []
     const key = this.#path.slice(KEYS_PREFIX.length, KEYS_PREFIX.length + KEY_LENGTH_MAX)
     write({
-      method: `${this.#method} ${isKey ? KEYS_PREFIX : page.slice(0, NAME_LENGTH_MAX)}`,
+      method: `${this.#method} ${isKey ? KEYS_PREFIX : endpoint.slice(0, NAME_LENGTH_MAX)}`,
       user: this.user.slice(0, NAME_LENGTH_MAX),
       certificate: this.#certificate,
       address: this.#address,
@@ -77,7 +77,7 @@ class AuditedRequest {
   }
 }
 
-/** What an error about a key says; its cause may have values of the key, and is left out. */
+/** The message of a v2 error. Its cause may contain values, so it is omitted. */
 function messageOf(body: string): string {
   try {
     const { message }: { message?: unknown } = JSON.parse(body)
@@ -87,7 +87,7 @@ function messageOf(body: string): string {
   }
 }
 
-/** The same reply, which also reports its end. A client that waits has its answer at the start. */
+/** Wraps a reply and audits its outcome. A watch is audited when it starts. */
 class AuditedReply implements Reply {
   readonly #reply: Reply
   readonly #audited: AuditedRequest
@@ -114,30 +114,30 @@ class AuditedReply implements Reply {
     this.#reply.drop()
   }
 
-  send(status: number, before: HeaderList, more: HeaderList, body: string): void {
+  send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
     this.#audited.end(status, messageOf(body))
-    this.#reply.send(status, before, more, body)
+    this.#reply.send(status, baseHeaders, more, body)
   }
 
-  sendAt(status: number, before: HeaderList, place: Place, body: Body): void {
-    this.#audited.end(status, '', place.etcdIndex)
-    this.#reply.sendAt(status, before, place, body)
+  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, body: Body): void {
+    this.#audited.end(status, '', indexes.etcdIndex)
+    this.#reply.sendAt(status, baseHeaders, indexes, body)
   }
 
-  begin(before: HeaderList, place: Place, listener: PieceListener): Pieces {
-    this.#audited.end(200, '', place.etcdIndex)
-    return this.#reply.begin(before, place, listener)
+  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces {
+    this.#audited.end(200, '', indexes.etcdIndex)
+    return this.#reply.begin(baseHeaders, indexes, listener)
   }
 
-  beginPage(before: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
-    this.#audited.end(200, '', 'etcdIndex' in head ? head.etcdIndex : undefined)
-    return this.#reply.beginPage(before, head, listener)
+  beginPage(baseHeaders: HeaderList, headers: Place | HeaderList, listener: PieceListener): Pieces {
+    this.#audited.end(200, '', 'etcdIndex' in headers ? headers.etcdIndex : undefined)
+    return this.#reply.beginPage(baseHeaders, headers, listener)
   }
 }
 
 export class V2Audit {
   readonly #sink: V2AuditOptions
-  /** By what stands for the caller in `Access`. */
+  /** Keyed by the object that `Access` passes to `named`. */
   readonly #requests = new WeakMap<object, AuditedRequest>()
 
   constructor(sink: V2AuditOptions) {
@@ -148,25 +148,25 @@ export class V2Audit {
     return this.#sink.isBlocked()
   }
 
-  /** A request about keys: its answer goes through the reply that this returns. */
+  /** Audits a /v2/keys request. Its response must go through the returned reply. */
   ofKey(method: string, path: string, reply: Reply): Reply {
     const audited = new AuditedRequest(this.#sink, method, path, reply.socket)
-    const heard = new AuditedReply(reply, audited)
-    this.#requests.set(heard, audited)
-    return heard
+    const wrapped = new AuditedReply(reply, audited)
+    this.#requests.set(wrapped, audited)
+    return wrapped
   }
 
-  /** Any other request. */
+  /** Audits any other request. */
   ofPage({ method = '', socket }: IncomingMessage, response: ServerResponse, path: string): void {
     const audited = new AuditedRequest(this.#sink, method, path, socket)
     this.#requests.set(response, audited)
     response.once('close', () => audited.end(response.writableEnded ? response.statusCode : 0))
   }
 
-  /** Notes the user name of a request; the status of the answer shows whether it was accepted. */
+  /** Records the user name of a request. The response status shows whether it was accepted. */
   named(requester: Requester, user: string): void {
-    const place = requester instanceof ResponseReply ? requester.response : requester
-    const audited = this.#requests.get(place)
+    const key = requester instanceof ResponseReply ? requester.response : requester
+    const audited = this.#requests.get(key)
     if (audited !== undefined) audited.user = user
   }
 }

@@ -1,4 +1,4 @@
-/** Why a change of users and roles, or a look at them, came to nothing. */
+/** Why reading or changing users and roles failed. */
 import {
   refuseV2Auth,
   type V2AuthErrorCode,
@@ -8,12 +8,12 @@ import type { V2Error } from '../../base/v2-errors.js'
 
 export type AuthProblem =
   | { readonly kind: 'refused'; readonly refusal: V2AuthRefusal }
-  /** The store said no in a way that this API has no words of its own for. */
+  /** An error of the v2 store for which the auth API has no message of its own. */
   | { readonly kind: 'store'; readonly error: V2Error }
-  /** The client sees an internal error, the log the reason. */
+  /** The client gets an internal error; the reason goes to the server log. */
   | { readonly kind: 'internal'; readonly reason: string }
 
-/** Ends a request about users and roles; the handler answers with the problem. */
+/** Aborts a request about users and roles; the handler turns `problem` into the response. */
 export class AuthFailure extends Error {
   override readonly name = 'AuthFailure'
   readonly problem: AuthProblem

@@ -1,4 +1,4 @@
-/** /v2/auth: users, roles, and whether they count. */
+/** /v2/auth: users, roles, and enabling authentication. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureText } from '../../base/failure-text.js'
 import { quoteGo } from '../../base/go-json.js'
@@ -29,38 +29,42 @@ import type { Access, Verdict } from './v2-access.js'
 
 export const AUTH_PREFIX = '/v2/auth'
 
-/** One request on its way to the answer. */
+/** One request in flight. */
 interface Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly target: Target
-  readonly before: HeaderList
-  /** What every answer has once it is known who asks. */
+  readonly baseHeaders: HeaderList
+  /** Headers of the response once the caller is authorized. */
   readonly headers: HeaderList
   readonly client: HttpCaller
 }
 
-/** An answer; nothing for one without a body. */
-interface Page {
+/** A response; `json` is empty if it has no body. */
+interface JsonResponse {
   readonly status: number
   readonly json: string
 }
 
-const EMPTY: Page = { status: 200, json: '' }
-const page = (json: string, status = 200): Page => ({ status, json: `${json}\n` })
+const EMPTY: JsonResponse = { status: 200, json: '' }
+const jsonResponse = (json: string, status = 200): JsonResponse => ({ status, json: `${json}\n` })
 
-function answerRefusal(response: ServerResponse, headers: HeaderList, code: V2AuthErrorCode): void {
+function sendAuthError(response: ServerResponse, headers: HeaderList, code: V2AuthErrorCode): void {
   const { httpStatus, message } = refuseV2Auth(code)
   answerMessage(response, httpStatus, headers, message)
 }
 
-/** Answers that the requester may not administer, or that it cannot be found out now. */
+/** Responds that the caller is not an administrator, or that this cannot be checked now. */
 export function answerNotAdmitted(
   response: ServerResponse,
-  before: HeaderList,
+  baseHeaders: HeaderList,
   verdict: Exclude<Verdict, 'allowed'>,
 ): void {
-  answerRefusal(response, before, verdict === 'denied' ? 'INSUFFICIENT_CREDENTIALS' : 'INTERNAL')
+  sendAuthError(
+    response,
+    baseHeaders,
+    verdict === 'denied' ? 'INSUFFICIENT_CREDENTIALS' : 'INTERNAL',
+  )
 }
 
 export class AuthHandler {
@@ -81,12 +85,12 @@ export class AuthHandler {
     this.#log = options.log
   }
 
-  /** Answers one request for a path under the prefix. */
+  /** Serves a request for a path below `/v2/auth`. */
   handle(
     request: IncomingMessage,
     response: ServerResponse,
     target: Target,
-    before: HeaderList,
+    baseHeaders: HeaderList,
   ): void {
     const [, kind, name, ...more] = target.path
       .replace(/\/$/, '')
@@ -94,20 +98,20 @@ export class AuthHandler {
       .split('/')
     const isEnable = kind === 'enable' && target.path === `${AUTH_PREFIX}/enable`
     if (!isEnable && kind !== 'users' && kind !== 'roles') {
-      answerText(response, 404, before, '404 page not found')
+      answerText(response, 404, baseHeaders, '404 page not found')
       return
     }
     if (!this.#source.isVersionDecided()) {
-      answerRefusal(response, before, 'NOT_CAPABLE')
+      sendAuthError(response, baseHeaders, 'NOT_CAPABLE')
       return
     }
     if (more.length > 0) {
-      answerRefusal(response, before, 'INVALID_PATH')
+      sendAuthError(response, baseHeaders, 'INVALID_PATH')
       return
     }
-    const headers = [...before, 'X-Etcd-Cluster-Id', this.#source.clusterIdText]
+    const headers = [...baseHeaders, 'X-Etcd-Cluster-Id', this.#source.clusterIdText]
     const client = new HttpCaller(request.socket)
-    const exchange = { request, response, target, before, headers, client }
+    const exchange = { request, response, target, baseHeaders, headers, client }
     if (isEnable) this.#serve(exchange, 'GET,PUT,DELETE', () => this.#enable(exchange))
     else if (name === undefined) {
       this.#serve(exchange, 'GET', () =>
@@ -118,11 +122,15 @@ export class AuthHandler {
     } else this.#serve(exchange, 'GET,PUT,DELETE', () => this.#role(exchange, name))
   }
 
-  /** Checks the method and who asks, and answers with what `work` gives. */
-  #serve(exchange: Exchange, allowed: string, work: () => Promise<Page> | Page): void {
-    const { request, response, target, before, headers } = exchange
+  /** Checks the method, authorizes the caller, and responds with the result of `work`. */
+  #serve(
+    exchange: Exchange,
+    allowed: string,
+    work: () => Promise<JsonResponse> | JsonResponse,
+  ): void {
+    const { request, response, target, baseHeaders, headers } = exchange
     if (!allowed.split(',').includes(request.method ?? '')) {
-      answerNotAllowed(response, before, allowed)
+      answerNotAllowed(response, baseHeaders, allowed)
       return
     }
     const isOpen = target.path === `${AUTH_PREFIX}/enable` && request.method === 'GET'
@@ -130,7 +138,7 @@ export class AuthHandler {
       const requester = new ResponseReply(response)
       const verdict = isOpen ? 'allowed' : await this.#access.mayAdminister(requester, target.path)
       if (verdict !== 'allowed') {
-        answerNotAdmitted(response, before, verdict)
+        answerNotAdmitted(response, baseHeaders, verdict)
         return
       }
       try {
@@ -159,20 +167,20 @@ export class AuthHandler {
         this.#log.warn('unexpected v2 response error', {
           'internal-server-error': problem.reason,
         })
-        answerRefusal(response, headers, 'INTERNAL')
+        sendAuthError(response, headers, 'INTERNAL')
         return
       default:
         exhaustive(problem)
     }
   }
 
-  async #enable({ request: { method }, client }: Exchange): Promise<Page> {
-    if (method === 'GET') return page(`{"enabled":${this.#store.isEnabled}}`)
+  async #enable({ request: { method }, client }: Exchange): Promise<JsonResponse> {
+    if (method === 'GET') return jsonResponse(`{"enabled":${this.#store.isEnabled}}`)
     await (method === 'PUT' ? this.#store.enable(client) : this.#store.disable(client))
     return EMPTY
   }
 
-  #users(target: Target): Page {
+  #users(target: Target): JsonResponse {
     const users = this.#store.users()
     checkQuery(target)
     const shown = users.map((user) =>
@@ -181,10 +189,10 @@ export class AuthHandler {
         (user.roles ?? []).flatMap((name) => this.#maybeRole(name)),
       ),
     )
-    return page(`{"users":${users.length === 0 ? 'null' : `[${shown.join(',')}]`}}`)
+    return jsonResponse(`{"users":${users.length === 0 ? 'null' : `[${shown.join(',')}]`}}`)
   }
 
-  /** Of a role that is gone nothing is shown in the list of users. */
+  /** The user list omits roles that no longer exist. */
   #maybeRole(name: string): readonly V2Role[] {
     try {
       return [this.#store.role(name)]
@@ -194,13 +202,13 @@ export class AuthHandler {
     }
   }
 
-  #roles(target: Target): Page {
+  #roles(target: Target): JsonResponse {
     const roles = this.#store.roles()
     checkQuery(target)
-    return page(`{"roles":[${roles.map(encodeRole).join(',')}]}`)
+    return jsonResponse(`{"roles":[${roles.map(encodeRole).join(',')}]}`)
   }
 
-  async #user(exchange: Exchange, name: string): Promise<Page> {
+  async #user(exchange: Exchange, name: string): Promise<JsonResponse> {
     const { request, target, client } = exchange
     if (request.method === 'PUT') return this.#putUser(exchange, name)
     if (request.method === 'DELETE') {
@@ -210,46 +218,47 @@ export class AuthHandler {
     const user = this.#store.user(name)
     checkQuery(target)
     const roles = (user.roles ?? []).map((role) => this.#store.role(role))
-    return page(encodeShownUser(user, roles))
+    return jsonResponse(encodeShownUser(user, roles))
   }
 
-  async #putUser({ request, client }: Exchange, name: string): Promise<Page> {
-    const asked = parseUserRequest(await readJson(request))
-    if (asked === undefined) throw AuthFailure.refused('INVALID_JSON')
-    if (asked.user !== name) throw AuthFailure.refused('USER_NAME_MISMATCH')
-    const isUpdate = (asked.grant?.length ?? 0) + (asked.revoke?.length ?? 0) > 0
-    const hasRoles = (asked.roles?.length ?? 0) > 0
+  async #putUser({ request, client }: Exchange, name: string): Promise<JsonResponse> {
+    const requested = parseUserRequest(await readJson(request))
+    if (requested === undefined) throw AuthFailure.refused('INVALID_JSON')
+    if (requested.user !== name) throw AuthFailure.refused('USER_NAME_MISMATCH')
+    const isUpdate = (requested.grant?.length ?? 0) + (requested.revoke?.length ?? 0) > 0
+    const hasRoles = (requested.roles?.length ?? 0) > 0
     if (isUpdate) {
       if (hasRoles) throw AuthFailure.refused('USER_AMBIGUOUS')
-      return page(encodePublicUser(await this.#store.updateUser(asked, client)))
+      return jsonResponse(encodePublicUser(await this.#store.updateUser(requested, client)))
     }
-    if (hasRoles) return page(encodePublicUser(await this.#store.createUser(asked, client)))
-    const { user, isNew } = await this.#store.createOrUpdateUser(asked, client)
-    return page(encodePublicUser(user), isNew ? 201 : 200)
+    if (hasRoles)
+      return jsonResponse(encodePublicUser(await this.#store.createUser(requested, client)))
+    const { user, isNew } = await this.#store.createOrUpdateUser(requested, client)
+    return jsonResponse(encodePublicUser(user), isNew ? 201 : 200)
   }
 
-  async #role(exchange: Exchange, name: string): Promise<Page> {
+  async #role(exchange: Exchange, name: string): Promise<JsonResponse> {
     const { request, client } = exchange
     if (request.method === 'PUT') return this.#putRole(exchange, name)
-    if (request.method === 'GET') return page(encodeRole(this.#store.role(name)))
+    if (request.method === 'GET') return jsonResponse(encodeRole(this.#store.role(name)))
     await this.#store.deleteRole(name, client)
     return EMPTY
   }
 
-  async #putRole({ request, client }: Exchange, name: string): Promise<Page> {
-    const asked = parseRoleRequest(await readJson(request))
-    if (asked === undefined) throw AuthFailure.refused('INVALID_JSON')
-    if (asked.role !== name) throw AuthFailure.refused('ROLE_NAME_MISMATCH')
-    if (isEmptyPermissions(asked.grant) && isEmptyPermissions(asked.revoke)) {
-      await this.#store.createRole(asked, client)
-      return page(encodeRole(asked), 201)
+  async #putRole({ request, client }: Exchange, name: string): Promise<JsonResponse> {
+    const requested = parseRoleRequest(await readJson(request))
+    if (requested === undefined) throw AuthFailure.refused('INVALID_JSON')
+    if (requested.role !== name) throw AuthFailure.refused('ROLE_NAME_MISMATCH')
+    if (isEmptyPermissions(requested.grant) && isEmptyPermissions(requested.revoke)) {
+      await this.#store.createRole(requested, client)
+      return jsonResponse(encodeRole(requested), 201)
     }
-    if (!isEmptyPermissions(asked.permissions)) throw AuthFailure.refused('ROLE_AMBIGUOUS')
-    return page(encodeRole(await this.#store.updateRole(asked, client)))
+    if (!isEmptyPermissions(requested.permissions)) throw AuthFailure.refused('ROLE_AMBIGUOUS')
+    return jsonResponse(encodeRole(await this.#store.updateRole(requested, client)))
   }
 }
 
-/** What a user looks like from outside: its roles in full, no password. */
+/** A user as clients see it: with expanded roles and without the password. */
 function encodeShownUser({ user }: V2User, roles: readonly V2Role[]): string {
   const shown = roles.length === 0 ? '' : `,"roles":[${roles.map(encodeRole).join(',')}]`
   return `{"user":${quoteGo(user)}${shown}}`
@@ -257,13 +266,13 @@ function encodeShownUser({ user }: V2User, roles: readonly V2Role[]): string {
 
 const encodePublicUser = (user: V2User): string => encodeUser({ ...user, password: '' })
 
-/** Parameters mean nothing here, but must be well formed. */
+/** Query parameters are ignored, but must be well formed. */
 function checkQuery({ query }: Target): void {
   const problem = query === '' ? undefined : addGoQuery(new Form(), query)
   if (problem !== undefined) throw AuthFailure.internal(problem)
 }
 
-/** The body as text; one that is too long is no JSON. */
+/** Reads the body. An oversized one yields '', which is invalid JSON. */
 function readJson(request: IncomingMessage): Promise<string> {
   return new Promise((resolve) => {
     readBody(request, FORM_BYTES_MAX, (body) =>

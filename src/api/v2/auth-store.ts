@@ -1,7 +1,7 @@
 /**
- * Users, roles and whether they count, as etcd's v2 API manages them: read, decided by the rules of
- * src/core/auth, and written through the log. Failures are `AuthFailure`s. A change fails
- * if its `client` leaves before it is proposed.
+ * Manages v2 users, roles and the enabled flag as etcd does: reads them, applies the rules of
+ * core/auth, and writes the result through Raft. Throws `AuthFailure`. A change fails if its
+ * `client` disconnects before it is proposed.
  */
 
 import type { WaitingCaller } from '../../base/caller-gone.js'
@@ -39,19 +39,18 @@ export interface AuthStoreOptions {
   readonly log: Log
 }
 
-/** Roles that are kept parsed; with more, all are forgotten and read again as they are needed. */
-const KEPT_ROLES_MAX = 1000
+/** Size of the cache of parsed roles. A full cache is cleared. */
+const CACHED_ROLES_MAX = 1000
 
-/** For a `catch`: when the store said `code`, the failure is `refusal` for `name` instead. */
-const instead =
+/** A `catch` handler that turns the store error `code` into `refusal` for `name`. */
+const translateError =
   (code: V2ErrorCode, refusal: V2AuthErrorCode, name: string) =>
   (thrown: unknown): never => {
     throw isStoreError(thrown, code) ? AuthFailure.refused(refusal, name) : thrown
   }
 
 function parsed<T>(value: T | undefined): T {
-  if (value === undefined)
-    throw AuthFailure.internal('a stored user or role is not as it should be')
+  if (value === undefined) throw AuthFailure.internal('a stored user or role is malformed')
   return value
 }
 
@@ -72,76 +71,76 @@ export class AuthStore {
     this.#tree = new AuthTree(options.source)
   }
 
-  /** Whether who asks must be allowed to. Costs a comparison where there never was a user. */
+  /** Whether v2 authentication is enabled. Costs one comparison if there never was a user. */
   get isEnabled(): boolean {
     const store = this.#source.store()
     if (store.authChanges === 0) return false
-    this.#follow(store)
+    this.#refreshCache(store)
     return this.#isEnabled
   }
 
-  /** A user as this member knows it. */
+  /** Reads a user locally. */
   user(name: string): V2User {
     try {
       return withRootRole(parsed(parseStoredUser(this.#tree.localUser(name))))
     } catch (thrown) {
-      return instead(V2_CODES.keyNotFound, 'USER_NOT_FOUND', name)(thrown)
+      return translateError(V2_CODES.keyNotFound, 'USER_NOT_FOUND', name)(thrown)
     }
   }
 
-  /** A role as this member knows it. */
+  /** Reads a role locally. */
   role(name: string): V2Role {
     if (name === ROOT_ROLE_NAME) return ROOT_ROLE
-    this.#follow(this.#source.store())
-    const kept = this.#roles.get(name)
-    if (kept !== undefined) return kept
+    this.#refreshCache(this.#source.store())
+    const cached = this.#roles.get(name)
+    if (cached !== undefined) return cached
     try {
       const role = parsed(parseStoredRole(this.#tree.localRole(name)))
-      if (this.#roles.size >= KEPT_ROLES_MAX) this.#roles.clear()
+      if (this.#roles.size >= CACHED_ROLES_MAX) this.#roles.clear()
       this.#roles.set(name, role)
       return role
     } catch (thrown) {
-      return instead(V2_CODES.keyNotFound, 'ROLE_NOT_FOUND', name)(thrown)
+      return translateError(V2_CODES.keyNotFound, 'ROLE_NOT_FOUND', name)(thrown)
     }
   }
 
-  /** All users, by name. */
+  /** All users, sorted by name. */
   users(): readonly V2User[] {
     return this.#tree.userNames().map((name) => this.user(name))
   }
 
-  /** All roles, the root role among them, by name. */
+  /** All roles including the root role, sorted by name. */
   roles(): readonly V2Role[] {
     const names = [ROOT_ROLE_NAME, ...this.#tree.roleNames()].sort(compareGo)
     return names.map((name) => this.role(name))
   }
 
-  /** Whether the password of a request is the user's. */
+  /** Checks a password against the user's hash. */
   checkPassword(user: V2User, password: string): Promise<CheckOutcome> {
     return new Promise((resolve) => {
       this.#passwords.check(user.password, password, resolve)
     })
   }
 
-  /** Makes a user; its password is the hash afterwards. */
+  /** Creates a user. The result's `password` is the hash. */
   async createUser(request: V2UserRequest, client?: WaitingCaller): Promise<V2User> {
     const { user: name, password, roles } = withRootRole(request)
     if (password === '') throw AuthFailure.refused('EMPTY_PASSWORD', name)
     const user: V2User = { user: name, password: await this.#hash(password, client), roles }
     await this.#tree
       .putUser(name, encodeUser(user), false, client)
-      .catch(instead(V2_CODES.keyExists, 'USER_EXISTS', name))
+      .catch(translateError(V2_CODES.keyExists, 'USER_EXISTS', name))
     this.#log.info('created a user', { 'user-name': name })
     return user
   }
 
-  /** Makes a user, or changes one that is there: a password alone does not say which is meant. */
+  /** Creates or updates a user: a request with only a password may mean either. */
   async createOrUpdateUser(
     request: V2UserRequest,
     client?: WaitingCaller,
   ): Promise<{ readonly user: V2User; readonly isNew: boolean }> {
-    const isThere = await isFound(this.#quorumUser(request.user))
-    return isThere
+    const exists = await isFound(this.#quorumUser(request.user))
+    return exists
       ? { user: await this.updateUser(request, client), isNew: false }
       : { user: await this.createUser(request, client), isNew: true }
   }
@@ -161,7 +160,7 @@ export class AuthStore {
     if (name === ROOT_USER_NAME && this.isEnabled) throw AuthFailure.refused('ROOT_USER_IN_USE')
     await this.#tree
       .deleteUser(name, client)
-      .catch(instead(V2_CODES.keyNotFound, 'USER_TO_DELETE_NOT_FOUND', name))
+      .catch(translateError(V2_CODES.keyNotFound, 'USER_TO_DELETE_NOT_FOUND', name))
     this.#log.info('deleted a user', { 'user-name': name })
   }
 
@@ -170,7 +169,7 @@ export class AuthStore {
     if (name === ROOT_ROLE_NAME) throw AuthFailure.refused('ROLE_IS_ROOT', name)
     await this.#tree
       .putRole(name, encodeRole(role), false, client)
-      .catch(instead(V2_CODES.keyExists, 'ROLE_EXISTS', name))
+      .catch(translateError(V2_CODES.keyExists, 'ROLE_EXISTS', name))
     this.#log.info('created a new role', { 'role-name': name })
   }
 
@@ -188,11 +187,11 @@ export class AuthStore {
     if (name === ROOT_ROLE_NAME) throw AuthFailure.refused('ROLE_IS_ROOT', name)
     await this.#tree
       .deleteRole(name, client)
-      .catch(instead(V2_CODES.keyNotFound, 'ROLE_TO_DELETE_NOT_FOUND', name))
+      .catch(translateError(V2_CODES.keyNotFound, 'ROLE_TO_DELETE_NOT_FOUND', name))
     this.#log.info('delete a new role', { 'role-name': name })
   }
 
-  /** Turns authentication on; unless there is a guest role, makes one that may do everything. */
+  /** Enables authentication. Creates a guest role with full access if there is no guest role. */
   async enable(client?: WaitingCaller): Promise<void> {
     if (this.isEnabled) throw AuthFailure.refused('ALREADY_ENABLED')
     if (!(await isFound(this.#quorumUser(ROOT_USER_NAME)))) {
@@ -213,7 +212,7 @@ export class AuthStore {
     this.#log.info('disabled auth')
   }
 
-  #follow(store: V2Store): void {
+  #refreshCache(store: V2Store): void {
     if (store === this.#knownStore && store.authChanges === this.#knownChanges) return
     this.#knownStore = store
     this.#knownChanges = store.authChanges
@@ -224,7 +223,7 @@ export class AuthStore {
   async #quorumUser(name: string): Promise<V2User> {
     const json = await this.#tree
       .quorumUser(name)
-      .catch(instead(V2_CODES.keyNotFound, 'USER_NOT_FOUND', name))
+      .catch(translateError(V2_CODES.keyNotFound, 'USER_NOT_FOUND', name))
     return withRootRole(parsed(parseStoredUser(json)))
   }
 
@@ -232,7 +231,7 @@ export class AuthStore {
     if (name === ROOT_ROLE_NAME) return ROOT_ROLE
     const json = await this.#tree
       .quorumRole(name)
-      .catch(instead(V2_CODES.keyNotFound, 'ROLE_NOT_FOUND', name))
+      .catch(translateError(V2_CODES.keyNotFound, 'ROLE_NOT_FOUND', name))
     return parsed(parseStoredRole(json))
   }
 
@@ -241,7 +240,8 @@ export class AuthStore {
       const done = (outcome: HashOutcome): void => {
         if (outcome.kind === 'hash') resolve(outcome.hash)
         else if (outcome.kind === 'failed') reject(AuthFailure.internal(outcome.reason))
-        else if (outcome.kind === 'busy') reject(AuthFailure.internal('too many passwords wait'))
+        else if (outcome.kind === 'busy')
+          reject(AuthFailure.internal('the password hashing queue is full'))
         else reject(AuthFailure.internal('password length exceeds 72 bytes'))
       }
       this.#passwords.hash(password, done, client)
@@ -249,10 +249,10 @@ export class AuthStore {
   }
 }
 
-/** Whether what is looked for is there: any failure counts as "no", as with etcd. */
-async function isFound(looking: Promise<unknown>): Promise<boolean> {
+/** Whether the lookup succeeds. As in etcd, any failure counts as "not found". */
+async function isFound(lookup: Promise<unknown>): Promise<boolean> {
   try {
-    await looking
+    await lookup
     return true
   } catch (thrown) {
     if (thrown instanceof AuthFailure) return false

@@ -1,7 +1,7 @@
 /**
- * The part of the v2 tree that holds users and roles: `/2/enabled`, `/2/users/NAME`,
- * `/2/roles/NAME`. Reads are local or go through the log; writes always do, with etcd's very
- * requests, so that members of both kinds see the same.
+ * The part of the v2 store that holds users and roles: `/2/enabled`, `/2/users/NAME` and
+ * `/2/roles/NAME`. Reads are local or quorum reads. Writes propose exactly the requests that etcd
+ * does, so that a mixed cluster stays consistent.
  */
 import type { WaitingCaller } from '../../base/caller-gone.js'
 import { compareGo } from '../../base/go-json.js'
@@ -17,7 +17,7 @@ const ENABLED = `${AUTH_NAMESPACE}/enabled`
 const USERS = `${AUTH_NAMESPACE}/users/`
 const ROLES = `${AUTH_NAMESPACE}/roles/`
 
-/** Whether a failure is the store's with this code. */
+/** Whether `thrown` is the v2 store error with this code. */
 export const isStoreError = (thrown: unknown, code: V2ErrorCode): boolean =>
   thrown instanceof AuthFailure &&
   thrown.problem.kind === 'store' &&
@@ -28,10 +28,10 @@ function eventOf(result: V2Result): V2Event {
   throw new AuthFailure({ kind: 'store', error: result.error })
 }
 
-/** An empty name leads to a directory, which etcd's connection does not survive. */
+/** An empty name resolves to a directory. etcd drops the connection in that case. */
 function nodeValue(event: V2Event): string {
   if (event.node.value !== undefined) return event.node.value
-  throw AuthFailure.internal('a directory is no user and no role')
+  throw AuthFailure.internal('expected a user or role, but found a directory')
 }
 
 export class AuthTree {
@@ -42,7 +42,7 @@ export class AuthTree {
     this.#source = source
   }
 
-  /** Whether authentication is on, as this member knows. */
+  /** Whether authentication is enabled, by a local read. */
   isEnabled(): boolean {
     try {
       return this.#get(ENABLED).node.value?.trim() === 'true'
@@ -52,13 +52,12 @@ export class AuthTree {
     }
   }
 
-  /** Turns it on or off. */
   async setEnabled(isEnabled: boolean, client?: WaitingCaller): Promise<void> {
     await this.#prepare()
     await this.#put(ENABLED, String(isEnabled), true, client)
   }
 
-  /** The JSON of a user as this member has it; fails with 100 when there is none. */
+  /** The JSON of a user, by a local read. Fails with error 100 if there is no such user. */
   localUser(name: string): string {
     return nodeValue(this.#get(USERS + name))
   }
@@ -67,7 +66,7 @@ export class AuthTree {
     return nodeValue(this.#get(ROLES + name))
   }
 
-  /** The same through the log: what all have agreed on. */
+  /** Like `localUser`, by a quorum read. */
   async quorumUser(name: string): Promise<string> {
     return nodeValue(await this.#propose({ Method: 'QGET', Path: USERS + name }))
   }
@@ -76,7 +75,7 @@ export class AuthTree {
     return nodeValue(await this.#propose({ Method: 'QGET', Path: ROLES + name }))
   }
 
-  /** Names in order, as this member has them; those that begin with `_` are hidden. */
+  /** Sorted names, by a local read. Names that begin with `_` are hidden. */
   userNames(): readonly string[] {
     return this.#names(USERS)
   }
@@ -85,7 +84,9 @@ export class AuthTree {
     return this.#names(ROLES)
   }
 
-  /** Fails with 105 when a user must be new and is not, with 100 when it is missing. */
+  /**
+   * Fails with error 105 if a new user already exists, and with 100 if an existing one is missing.
+   */
   async putUser(
     name: string,
     json: string,
@@ -116,7 +117,7 @@ export class AuthTree {
     await this.#delete(ROLES + name, client)
   }
 
-  /** Makes the directories, before the first change that comes through this member. */
+  /** Creates the directories before the first change through this member. */
   async #prepare(): Promise<void> {
     if (this.#isPrepared) return
     const exists = (thrown: unknown): void => {

@@ -1,4 +1,4 @@
-/** What answers to requests about keys look like on the wire. */
+/** Encodes and sends the responses of /v2/keys. */
 import { Quoter } from '../../base/go-json.js'
 import { encodeV2Error, type V2Error, v2HttpStatus } from '../../base/v2-errors.js'
 import { KEYS_NAMESPACE } from '../../base/v2-paths.js'
@@ -10,21 +10,21 @@ import type { V2Source } from './source.js'
 /** Actions whose nodes `noValueOnSuccess` leaves out. */
 const WRITES: ReadonlySet<string> = new Set(['set', 'create', 'update', 'compareAndSwap'])
 
-/** Characters of a listing that are written at a time; a value is not cut. */
-const PIECE_LENGTH = 64 * 1024
+/** Characters per chunk of a directory listing. A value is never split. */
+const CHUNK_LENGTH = 64 * 1024
 
-/** `/1/a` → `/a`: what clients call the path that an error is about. */
+/** Strips the internal namespace from the path in an error: `/1/a` → `/a`. */
 const shownCause = (cause: string): string =>
   cause.startsWith(KEYS_NAMESPACE) ? cause.slice(KEYS_NAMESPACE.length) : cause
 
-/** An error with the status, the index and the body that belong to it. */
+/** Sends a v2 error with its HTTP status and index header. */
 export function v2ErrorAnswer(reply: Reply, headers: HeaderList, error: V2Error): void {
   const shown = { ...error, cause: shownCause(error.cause) }
   const more = ['Content-Type', JSON_TYPE, 'X-Etcd-Index', String(error.index)]
   reply.send(v2HttpStatus(error), headers, more, `${encodeV2Error(shown)}\n`)
 }
 
-/** An event, with the index and the place in the log that it belongs to. */
+/** Sends a v2 event with its index headers. */
 export function v2EventAnswer(
   reply: Reply,
   headers: HeaderList,
@@ -33,53 +33,53 @@ export function v2EventAnswer(
 ): void {
   const { source } = options
   if (event.action === 'get' && event.node.nodes !== undefined) {
-    answerListing(reply, headers, event, source)
+    sendListing(reply, headers, event, source)
     return
   }
   const isBare = options.noValueOnSuccess && WRITES.has(event.action)
   const quoter = new Quoter()
   const body = isBare ? `{"action":"${event.action}"}\n` : eventLine(event, quoter)
-  reply.sendAt(isCreation(event) ? 201 : 200, headers, placeOf(event, source), {
+  reply.sendAt(isCreation(event) ? 201 : 200, headers, indexesOf(event, source), {
     body,
     isAscii: quoter.isAscii,
   })
 }
 
-const placeOf = (event: V2Event, source: V2Source): Place => ({
+const indexesOf = (event: V2Event, source: V2Source): Place => ({
   etcdIndex: event.etcdIndex,
   raftIndex: source.raftIndex(),
   term: source.term(),
 })
 
-/** A directory, which is written as its client takes it where it is large. */
-function answerListing(reply: Reply, headers: HeaderList, event: V2Event, source: V2Source): void {
+/** Sends a directory listing; a large one in chunks, with backpressure. */
+function sendListing(reply: Reply, headers: HeaderList, event: V2Event, source: V2Source): void {
   const text = new V2EventPieces(event, KEYS_NAMESPACE)
-  const first = text.next(PIECE_LENGTH)
-  const place = placeOf(event, source)
+  const first = text.next(CHUNK_LENGTH)
+  const indexes = indexesOf(event, source)
   if (text.isEnd) {
-    reply.sendAt(200, headers, place, { body: `${first}\n`, isAscii: text.isAscii })
+    reply.sendAt(200, headers, indexes, { body: `${first}\n`, isAscii: text.isAscii })
     return
   }
   let isDone = false
   const sendMore = (): void => {
-    while (!isDone && !pieces.mustWait) {
-      const next = text.next(PIECE_LENGTH)
+    while (!isDone && !writer.mustWait) {
+      const next = text.next(CHUNK_LENGTH)
       isDone = text.isEnd
-      if (isDone) pieces.end(`${next}\n`)
-      else pieces.write(next)
+      if (isDone) writer.end(`${next}\n`)
+      else writer.write(next)
     }
   }
   const onClosed = (): void => {
     isDone = true
   }
-  const pieces = reply.beginPage(headers, place, { onClosed, onDrained: sendMore })
-  pieces.write(first)
+  const writer = reply.beginPage(headers, indexes, { onClosed, onDrained: sendMore })
+  writer.write(first)
   sendMore()
 }
 
 /**
- * An event as clients get it, with its newline. It does not say whether the event was a refresh, as
- * in etcd. `quoter` knows afterwards whether the text is ASCII.
+ * Encodes an event as one line. As in etcd, it omits the refresh flag. Afterwards `quoter` reports
+ * whether the line is ASCII.
  */
 export function eventLine(event: V2Event, quoter = new Quoter()): string {
   const shown = event.refresh ? { ...event, refresh: false } : event

@@ -1,10 +1,10 @@
-/** Counts requests for keys. Each method is called on a hot path, so it must be quick. */
+/** Metrics of /v2/keys requests. All methods are called on the hot path. */
 export interface KeyFigures {
-  /** `method` as etcd counts it: QGET is a read through the log. Waits do not count. */
+  /** `method` is etcd's label: QGET is a quorum read. Watches are not counted. */
   received(method: string): void
   completed(method: string, tookMs: number): void
-  /** With the HTTP status of the answer. */
+  /** `status` is the HTTP status of the response. */
   failed(method: string, status: number): void
-  /** A client waits for a change. */
+  /** Counts a watch request. */
   waited(): void
 }

@@ -1,4 +1,4 @@
-/** A request to /v2/keys → the operation that it asks for. */
+/** Parses a request to /v2/keys into a v2 operation. */
 import { createV2Error, type V2Error, type V2ErrorCode } from '../../base/v2-errors.js'
 import { KEYS_NAMESPACE } from '../../base/v2-paths.js'
 import { type Form, parseGoBool, parseGoUint64 } from '../../net/http1/go-form.js'
@@ -6,20 +6,20 @@ import type { V2Operation } from '../../wire/v2-request.js'
 
 export const KEYS_PREFIX = '/v2/keys'
 
-/** What a request asks for; the id is given when it is proposed. */
+/** A v2 operation without its id, which is assigned when it is proposed. */
 export type KeyOperation = V2Operation
 
 export type ParsedKeyRequest =
   | {
       readonly kind: 'operation'
       readonly operation: KeyOperation
-      /** Leave the nodes out of the answer to a write that succeeded. */
+      /** Omit the nodes from the response to a successful write. */
       readonly noValueOnSuccess: boolean
     }
   | { readonly kind: 'error'; readonly error: V2Error }
 
-/** A request refused before it reached the store: index 0. */
-class Refusal extends Error {
+/** A request rejected before it reached the v2 store; its error has index 0. */
+class InvalidRequest extends Error {
   readonly error: V2Error
 
   constructor(code: V2ErrorCode, cause: string) {
@@ -37,28 +37,25 @@ function boolOf(form: Form, name: string): boolean {
   const text = form.get(name)
   if (text === undefined) return false
   const value = parseGoBool(text)
-  if (value === undefined) throw new Refusal(BAD_FIELD, `invalid value for "${name}"`)
+  if (value === undefined) throw new InvalidRequest(BAD_FIELD, `invalid value for "${name}"`)
   return value
 }
 
-/** A parameter that may be absent; etcd quotes the names of these not. */
+/** An optional boolean. etcd's error text does not quote the names of these parameters. */
 function maybeBoolOf(form: Form, name: string): boolean | undefined {
   const text = form.get(name)
   if (text === undefined) return undefined
   const value = parseGoBool(text)
-  if (value === undefined) throw new Refusal(BAD_FIELD, `invalid value for ${name}`)
+  if (value === undefined) throw new InvalidRequest(BAD_FIELD, `invalid value for ${name}`)
   return value
 }
 
-/**
- * An index. Above 2^53 - 1, which no store reaches, it is taken for 2^53 - 1: neither is ever equal
- * to the index of a node.
- */
+/** An index, clamped to 2^53 - 1. No store reaches that, so clamping changes no comparison. */
 function indexOf(form: Form, name: string): number {
   const text = form.get(name)
   if (text === undefined) return 0
   const value = parseGoUint64(text)
-  if (value === undefined) throw new Refusal(BAD_INDEX, `invalid value for "${name}"`)
+  if (value === undefined) throw new InvalidRequest(BAD_INDEX, `invalid value for "${name}"`)
   return value > BigInt(Number.MAX_SAFE_INTEGER) ? Number.MAX_SAFE_INTEGER : Number(value)
 }
 
@@ -66,8 +63,8 @@ const NANOS_PER_SECOND = 1_000_000_000n
 const NANOS_PER_MILLI = 1_000_000n
 
 /**
- * Unix nanoseconds of `seconds` from now, wrapping around 64 bits as Go's arithmetic does. Of whole
- * milliseconds: by that members know who set it (src/core/v2store/directory-update.ts).
+ * The time `seconds` from now in Unix nanoseconds, wrapping at 64 bits as in Go. It is always a
+ * whole millisecond, which lets members tell our expirations from etcd's.
  */
 function expirationAfter(seconds: bigint, nowMs: number): bigint {
   const duration = BigInt.asIntN(64, seconds * NANOS_PER_SECOND)
@@ -78,11 +75,11 @@ function expirationOf(form: Form, nowMs: () => number): bigint | undefined {
   const text = form.get('ttl') ?? ''
   if (text === '') return undefined
   const seconds = parseGoUint64(text)
-  if (seconds === undefined) throw new Refusal(BAD_TTL, 'invalid value for "ttl"')
+  if (seconds === undefined) throw new InvalidRequest(BAD_TTL, 'invalid value for "ttl"')
   return expirationAfter(seconds, nowMs())
 }
 
-/** What a request without any parameter but a value asks for, as nearly all writes are. */
+/** The operation for the common request, which has no parameter other than `value`. */
 const plainOperation = (method: string, path: string, value: string): KeyOperation => ({
   Method: method,
   Path: storePath(path),
@@ -104,7 +101,7 @@ const plainOperation = (method: string, path: string, value: string): KeyOperati
 
 function parse(options: KeyRequestParts): ParsedKeyRequest {
   const { form, method } = options
-  if (options.formProblem !== undefined) throw new Refusal(BAD_FORM, options.formProblem)
+  if (options.formProblem !== undefined) throw new InvalidRequest(BAD_FORM, options.formProblem)
   const prevIndex = indexOf(form, 'prevIndex')
   const since = indexOf(form, 'waitIndex')
   const recursive = boolOf(form, 'recursive')
@@ -114,17 +111,19 @@ function parse(options: KeyRequestParts): ParsedKeyRequest {
   const quorum = boolOf(form, 'quorum')
   const stream = boolOf(form, 'stream')
   if (wait && method !== 'GET') {
-    throw new Refusal(BAD_FIELD, '"wait" can only be used with GET requests')
+    throw new InvalidRequest(BAD_FIELD, '"wait" can only be used with GET requests')
   }
   const prevValue = form.get('prevValue')
-  if (prevValue === '') throw new Refusal(201, '"prevValue" cannot be empty')
+  if (prevValue === '') throw new InvalidRequest(201, '"prevValue" cannot be empty')
   const noValueOnSuccess = boolOf(form, 'noValueOnSuccess')
   const expiration = expirationOf(form, options.nowMs)
   const prevExist = maybeBoolOf(form, 'prevExist')
   const refresh = maybeBoolOf(form, 'refresh')
   const value = form.get('value') ?? ''
-  if (refresh === true && value !== '') throw new Refusal(211, 'A value was provided on a refresh')
-  if (refresh === true && expiration === undefined) throw new Refusal(212, 'No TTL value set')
+  if (refresh === true && value !== '')
+    throw new InvalidRequest(211, 'A value was provided on a refresh')
+  if (refresh === true && expiration === undefined)
+    throw new InvalidRequest(212, 'No TTL value set')
   const operation: KeyOperation = {
     Method: method,
     Path: storePath(options.path),
@@ -146,7 +145,7 @@ function parse(options: KeyRequestParts): ParsedKeyRequest {
   return { kind: 'operation', operation, noValueOnSuccess }
 }
 
-/** `/v2/keys/a/` → `/1/a`. The path is clean already, but for a slash at its end. */
+/** `/v2/keys/a/` → `/1/a`. The path is already clean, apart from a trailing slash. */
 export function storePath(path: string): string {
   const key = path.slice(KEYS_PREFIX.length)
   return KEYS_NAMESPACE + (key.endsWith('/') ? key.slice(0, -1) : key)
@@ -157,13 +156,13 @@ export interface KeyRequestParts {
   /** Clean and decoded; begins with the prefix. */
   readonly path: string
   readonly form: Form
-  /** Why the form could not be read. */
+  /** The error text if the form is malformed. */
   readonly formProblem: string | undefined
-  /** Wall clock, unix milliseconds: TTLs count from here. Asked only when there is one. */
+  /** Wall clock in Unix milliseconds. Called only if the request has a TTL. */
   readonly nowMs: () => number
 }
 
-/** Checks in etcd's order; the first problem is the answer. */
+/** Validates the parameters in etcd's order and returns the first error. */
 export function parseKeyRequest(parts: KeyRequestParts): ParsedKeyRequest {
   const { method, path, form, formProblem } = parts
   const value = form.get('value')
@@ -174,7 +173,7 @@ export function parseKeyRequest(parts: KeyRequestParts): ParsedKeyRequest {
   try {
     return parse(parts)
   } catch (thrown) {
-    if (thrown instanceof Refusal) return { kind: 'error', error: thrown.error }
+    if (thrown instanceof InvalidRequest) return { kind: 'error', error: thrown.error }
     throw thrown
   }
 }

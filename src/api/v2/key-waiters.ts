@@ -1,7 +1,7 @@
 /**
- * Clients that wait for changes of keys: long polls and streams. One waiter costs its connection,
- * one watcher of the store and one callback; no timer. What a slow client does not take stays in
- * the watcher's queue, which ends the watcher when it is full.
+ * v2 watches: long polls and streams. A waiting client costs its connection, one store watcher and
+ * one callback, but no timer. Events for a slow client stay in the watcher's queue; when the queue
+ * is full, the watcher ends.
  */
 
 import type { V2Event } from '../../core/v2store/event.js'
@@ -13,31 +13,26 @@ import { eventLine, v2ErrorAnswer } from './key-answer.js'
 import type { KeyOperation } from './key-request.js'
 import type { V2Source } from './source.js'
 
-/**
- * Waiters that are served in one turn of the event loop, so that one event cannot hold up the
- * daemon.
- */
+/** Waiters served per event-loop iteration, so that one event cannot stall the server. */
 export const WAITERS_PER_TURN_MAX = 512
-/**
- * How often it is looked at whether the member took over a snapshot, ms; one timer for all waiters.
- */
+/** Interval of the check for a newly installed snapshot, ms. One timer serves all waiters. */
 const STORE_CHECK_MS = 1000
 
-/** Gets the reports of a waiter. */
+/** Receives the notifications of a waiter. */
 interface WaiterHost {
   onReadable(waiter: Waiter): void
   onGone(waiter: Waiter): void
 }
 
-/** One client that waits. There may be tens of thousands: it holds no more than is needed. */
+/** One waiting client. There may be tens of thousands, so it holds as little as possible. */
 class Waiter implements PieceListener {
   readonly #host: WaiterHost
   readonly path: string
   readonly isRecursive: boolean
   readonly isStream: boolean
   readonly sinceIndex: number
-  /** Both are there from right after the start: until then no event is sent. */
-  pieces: Pieces | undefined
+  /** `writer` and `watcher` are set right after construction; no event is sent before that. */
+  writer: Pieces | undefined
   watcher: V2Watcher | undefined
   isQueued = false
 
@@ -50,7 +45,7 @@ class Waiter implements PieceListener {
   }
 
   readonly onReadable = (): void => {
-    if (this.pieces !== undefined) this.#host.onReadable(this)
+    if (this.writer !== undefined) this.#host.onReadable(this)
   }
 
   onClosed(): void {
@@ -77,14 +72,14 @@ export class KeyWaiters implements WaiterHost {
     this.#store = source.store()
   }
 
-  /** How many clients wait. */
+  /** Number of waiting clients. */
   get count(): number {
     return this.#open.size
   }
 
-  /** Answers a wait: with an error, with what the history has, or later. */
+  /** Starts a watch. Responds at once with an error or an event from the history, or else later. */
   open(reply: Reply, headers: HeaderList, operation: KeyOperation): void {
-    // Who asked may have left while their password was checked.
+    // The client may have disconnected during the password check.
     if (reply.isGone) {
       reply.drop()
       return
@@ -99,20 +94,20 @@ export class KeyWaiters implements WaiterHost {
     const { watcher } = result
     waiter.watcher = watcher
     const source = this.#source
-    const place = {
+    const indexes = {
       etcdIndex: watcher.startIndex,
       raftIndex: source.raftIndex(),
       term: source.term(),
     }
-    const pieces = reply.begin(headers, place, waiter)
-    waiter.pieces = pieces
+    const writer = reply.begin(headers, indexes, waiter)
+    waiter.writer = writer
     this.#open.add(waiter)
     this.#timer ??= setInterval(() => this.followStore(), STORE_CHECK_MS).unref()
     this.#deliver(waiter)
-    if (this.#open.has(waiter)) pieces.flush()
+    if (this.#open.has(waiter)) writer.flush()
   }
 
-  /** Serves the waiter after the apply that brought the event, and not within it. */
+  /** Queues the waiter, so that it is served after the apply that produced the event. */
   onReadable(waiter: Waiter): void {
     if (waiter.isQueued) return
     waiter.isQueued = true
@@ -123,10 +118,10 @@ export class KeyWaiters implements WaiterHost {
   }
 
   #serve(): void {
-    const turn = this.#readable.slice(0, WAITERS_PER_TURN_MAX)
+    const batch = this.#readable.slice(0, WAITERS_PER_TURN_MAX)
     this.#readable = this.#readable.slice(WAITERS_PER_TURN_MAX)
     this.#isScheduled = this.#readable.length > 0
-    for (const waiter of turn) {
+    for (const waiter of batch) {
       waiter.isQueued = false
       if (this.#open.has(waiter)) this.#deliver(waiter)
     }
@@ -136,9 +131,9 @@ export class KeyWaiters implements WaiterHost {
   }
 
   #deliver(waiter: Waiter): void {
-    const { pieces, watcher } = waiter
-    if (pieces === undefined || watcher === undefined) return
-    while (!pieces.mustWait) {
+    const { writer, watcher } = waiter
+    if (writer === undefined || watcher === undefined) return
+    while (!writer.mustWait) {
       const event = watcher.take()
       if (event === undefined) {
         if (watcher.isEnded) this.#end(waiter, '')
@@ -149,11 +144,11 @@ export class KeyWaiters implements WaiterHost {
         this.#end(waiter, text)
         return
       }
-      pieces.write(text)
+      writer.write(text)
     }
   }
 
-  /** Many wait for one event: it is encoded once. */
+  /** Encodes an event once for all of its waiters. */
   #encode(event: V2Event): string {
     if (this.#lastEvent !== event) {
       this.#lastEvent = event
@@ -164,10 +159,10 @@ export class KeyWaiters implements WaiterHost {
 
   #end(waiter: Waiter, text: string): void {
     this.onGone(waiter)
-    waiter.pieces?.end(text)
+    waiter.writer?.end(text)
   }
 
-  /** No client waits there any more. */
+  /** Removes a waiter that has ended or disconnected. */
   onGone(waiter: Waiter): void {
     waiter.watcher?.remove()
     this.#open.delete(waiter)
@@ -177,9 +172,9 @@ export class KeyWaiters implements WaiterHost {
   }
 
   /**
-   * When the member took over a snapshot its tree is another one: who waits goes on waiting there,
-   * from where the old one ended. Who missed more than the new history has is sent away to ask
-   * again.
+   * Installing a snapshot replaces the v2 store. This moves the watchers to the new store, from the
+   * index where the old one ended. A watcher that has missed more than the new history holds is
+   * ended, so that its client retries.
    */
   followStore(): void {
     const store = this.#source.store()
@@ -195,7 +190,7 @@ export class KeyWaiters implements WaiterHost {
     if (this.#store.adopt(watcher, nextIndex) !== undefined) this.#end(waiter, '')
   }
 
-  /** Sends everybody away with an empty body, which clients take as "ask again". */
+  /** Ends all watches with an empty body, which makes clients retry. */
   closeAll(): void {
     for (const waiter of [...this.#open]) this.#end(waiter, '')
   }

@@ -1,4 +1,4 @@
-/** /v2/keys: reads, writes and waits. */
+/** /v2/keys: reads, writes and watches. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errors } from '../../base/errors.js'
 import { exhaustive } from '../../base/invariant.js'
@@ -28,14 +28,14 @@ const RAFT_INTERNAL = 300
 const UNAUTHORISED = 110
 const NO_CREDENTIALS = v2AuthErrors.INSUFFICIENT_CREDENTIALS.message
 
-/** One request on its way to the answer. */
+/** One request in flight. */
 interface Exchange {
   readonly method: string
   readonly target: Target
   readonly reply: Reply
-  /** What every answer has from here on. */
+  /** Headers of every response to it. */
   readonly headers: HeaderList
-  /** For the figures; 0 without them. */
+  /** For the metrics; 0 if there are none. */
   readonly startedMs: number
 }
 
@@ -46,18 +46,18 @@ export class KeysHandler implements PrefixRoute {
   readonly #clusterHeader: HeaderList
   readonly waiters: KeyWaiters
   readonly #nowMs = (): number => this.#source.nowMs()
-  #lastBefore: HeaderList = []
+  #lastBaseHeaders: HeaderList = []
   #lastHeaders: HeaderList
 
-  readonly #figures: KeyFigures | undefined
+  readonly #metrics: KeyFigures | undefined
   readonly #audit: V2Audit | undefined
 
   constructor(
     source: V2Source,
     access: Access,
-    observers: { readonly figures?: KeyFigures | undefined; readonly audit?: V2Audit | undefined },
+    observers: { readonly metrics?: KeyFigures | undefined; readonly audit?: V2Audit | undefined },
   ) {
-    this.#figures = observers.figures
+    this.#metrics = observers.metrics
     this.#audit = observers.audit
     this.#source = source
     this.#access = access
@@ -66,7 +66,7 @@ export class KeysHandler implements PrefixRoute {
     this.waiters = new KeyWaiters(source)
   }
 
-  /** Answers one request. `before` are the headers that the connection's own rules add. */
+  /** Serves a request from Node's HTTP server. `baseHeaders` come from the access rules. */
   handle(
     request: IncomingMessage,
     response: ServerResponse,
@@ -92,11 +92,11 @@ export class KeysHandler implements PrefixRoute {
     }
   }
 
-  /** Answers a request whose body is there: GET, HEAD, PUT, POST or DELETE. */
+  /** Serves a request whose body has been read. */
   respond(options: FormRequest): void {
     const { method, target, form } = options
-    const headers = this.#headersAfter(options.baseHeaders)
-    const startedMs = this.#figures === undefined ? 0 : performance.now()
+    const headers = this.#withClusterHeader(options.baseHeaders)
+    const startedMs = this.#metrics === undefined ? 0 : performance.now()
     const isBlocked = this.#audit?.isBlocked === true
     const audit = isBlocked ? undefined : this.#audit
     const reply = audit?.ofKey(method, target.path, options.reply) ?? options.reply
@@ -107,15 +107,15 @@ export class KeysHandler implements PrefixRoute {
     }
     const isPlainRead = target.query === '' && (method === 'GET' || method === 'HEAD')
     if (isPlainRead && !this.#access.isEnforced) {
-      this.#figures?.received(method)
+      this.#metrics?.received(method)
       this.#read(exchange, storePath(target.path), false, false)
     } else this.#run(exchange, form?.form ?? new Form(), form?.problem)
   }
 
-  /** The same array for the same `before`. */
-  #headersAfter(baseHeaders: HeaderList): HeaderList {
-    if (baseHeaders !== this.#lastBefore) {
-      this.#lastBefore = baseHeaders
+  /** Adds the cluster id. Returns the same array for the same `baseHeaders`. */
+  #withClusterHeader(baseHeaders: HeaderList): HeaderList {
+    if (baseHeaders !== this.#lastBaseHeaders) {
+      this.#lastBaseHeaders = baseHeaders
       this.#lastHeaders = [...baseHeaders, ...this.#clusterHeader]
     }
     return this.#lastHeaders
@@ -133,7 +133,7 @@ export class KeysHandler implements PrefixRoute {
     })
   }
 
-  /** Parameters in the body come first, those of the query after them. */
+  /** Body parameters take precedence over query parameters. */
   #run(exchange: Exchange, form: Form, bodyProblem: string | undefined): void {
     const { method, target, reply, headers } = exchange
     const queryProblem = target.query === '' ? undefined : addQuery(form, target.query)
@@ -172,8 +172,8 @@ export class KeysHandler implements PrefixRoute {
   ): void {
     const { method, reply, headers } = exchange
     const isWait = method === 'GET' && operation.Wait && !operation.Quorum
-    if (isWait) this.#figures?.waited()
-    else this.#figures?.received(method === 'GET' && operation.Quorum ? 'QGET' : method)
+    if (isWait) this.#metrics?.waited()
+    else this.#metrics?.received(method === 'GET' && operation.Quorum ? 'QGET' : method)
     if (method === 'GET' && operation.Quorum) {
       const exchanged = { ...exchange, method: 'QGET' }
       this.#propose(exchanged, { ...operation, Method: 'QGET' }, noValueOnSuccess)
@@ -187,7 +187,7 @@ export class KeysHandler implements PrefixRoute {
   #read(exchange: Exchange, path: string, isRecursive: boolean, isSorted: boolean): void {
     const source = this.#source
     const result = source.store().get({ path, nowMs: source.nowMs(), isRecursive, isSorted })
-    this.#answer(exchange, result, false)
+    this.#sendResult(exchange, result, false)
   }
 
   #propose(
@@ -196,23 +196,23 @@ export class KeysHandler implements PrefixRoute {
     noValueOnSuccess: boolean,
     client?: HttpCaller,
   ): void {
-    const isOfAll = operation.PrevExist !== true || this.#source.isAmongItsOwn()
+    const canProposeAsIs = operation.PrevExist !== true || this.#source.isAmongItsOwn()
     const done = (outcome: V2Outcome): void => {
-      if (outcome.kind === 'applied') this.#answer(exchange, outcome.result, noValueOnSuccess)
+      if (outcome.kind === 'applied') this.#sendResult(exchange, outcome.result, noValueOnSuccess)
       else this.#fail(exchange, outcome.reason)
     }
-    this.#source.propose(isOfAll ? operation : proposedAmongEtcd(operation), done, client)
+    this.#source.propose(canProposeAsIs ? operation : proposedAmongEtcd(operation), done, client)
   }
 
-  #answer(exchange: Exchange, result: V2ApplyResult, noValueOnSuccess: boolean): void {
+  #sendResult(exchange: Exchange, result: V2ApplyResult, noValueOnSuccess: boolean): void {
     const { reply, headers, method } = exchange
     switch (result.kind) {
       case 'event':
-        this.#figures?.completed(method, performance.now() - exchange.startedMs)
+        this.#metrics?.completed(method, performance.now() - exchange.startedMs)
         v2EventAnswer(reply, headers, result.event, { source: this.#source, noValueOnSuccess })
         return
       case 'error':
-        this.#figures?.failed(method, v2HttpStatus(result.error))
+        this.#metrics?.failed(method, v2HttpStatus(result.error))
         v2ErrorAnswer(reply, headers, result.error)
         return
       case 'failed':
@@ -232,12 +232,12 @@ export class KeysHandler implements PrefixRoute {
   }
 
   #fail({ reply, headers, method }: Exchange, reason: string): void {
-    this.#figures?.failed(method, 500)
+    this.#metrics?.failed(method, 500)
     v2ErrorAnswer(reply, headers, createV2Error(RAFT_INTERNAL, reason, 0))
   }
 }
 
-/** Adds what the query says and the body does not. */
+/** Adds the query parameters that the body did not set. */
 function addQuery(form: Form, query: string): string | undefined {
   const isInBody = form.has('value')
   const problem = addGoQuery(form, query)

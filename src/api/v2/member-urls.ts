@@ -1,6 +1,4 @@
-/**
- * The peer URLs in the body of a change of membership, checked with etcd's texts.
- */
+/** Parses and validates the peer URLs of a membership change, with etcd's error texts. */
 import { compareGo, quoteGo } from '../../base/go-json.js'
 
 export type PeerUrls =
@@ -12,7 +10,7 @@ const bad = (reason: string): PeerUrls => ({ kind: 'bad', reason })
 /** The body's type as Go prints it. */
 const GO_TYPE = 'struct { PeerURLs []string "json:\\"peerURLs\\"" }'
 
-/** What Go calls the kind of a JSON value in its errors. */
+/** The name that Go's errors use for the type of a JSON value. */
 function jsonKind(value: unknown): string {
   if (Array.isArray(value)) return 'array'
   if (typeof value === 'boolean') return 'bool'
@@ -62,9 +60,7 @@ function parseJson(text: string): Json {
 
 const VALUE_START = /[{["\-0-9tfn]/
 
-/**
- * Go's text for the commonest ways not to be JSON: a wrong start, or an end that comes too early.
- */
+/** Go's error text for the most common JSON errors: an invalid first character, or truncation. */
 function jsonProblem(text: string): string {
   const [first = ''] = text.trimStart()
   if (VALUE_START.test(first)) return 'unexpected end of JSON input'
@@ -75,7 +71,7 @@ function jsonProblem(text: string): string {
 const PARTS = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)/
 const SCHEMES = new Set(['http', 'https', 'unix', 'unixs'])
 
-/** Sorted, without spaces around, as etcd keeps them. */
+/** Validates the URLs and returns them trimmed and sorted, as etcd stores them. */
 function checkUrls(texts: readonly string[]): PeerUrls {
   if (texts.length === 0) return bad('no valid URLs given')
   const urls: string[] = []

@@ -37,7 +37,7 @@ export function encodeV2Member(member: ClusterMember): string {
   return `{${fields.join(',')}}`
 }
 
-/** One request on its way to the answer. */
+/** One request in flight. */
 interface Exchange {
   readonly response: ServerResponse
   readonly headers: HeaderList
@@ -57,26 +57,26 @@ export class MembersHandler {
     request: IncomingMessage,
     response: ServerResponse,
     path: string,
-    before: HeaderList,
+    baseHeaders: HeaderList,
   ): void {
     const { method = '' } = request
     if (!ALLOWED.includes(method)) {
-      answerNotAllowed(response, before, ALLOWED.join(','))
+      answerNotAllowed(response, baseHeaders, ALLOWED.join(','))
       return
     }
-    // Users of v2 are no answer: until there are any, everyone may make them.
+    // v2 users cannot authorize this: until v2 authentication is enabled, anyone can create them.
     if (method !== 'GET' && this.#source.isV3AuthEnabled()) {
-      answerMessage(response, 403, before, USE_V3)
+      answerMessage(response, 403, baseHeaders, USE_V3)
       return
     }
     const client = new HttpCaller(request.socket)
     if (method === 'GET' || !this.#access.isEnforced) {
-      this.#serve(request, response, path, before, client)
+      this.#serve(request, response, path, baseHeaders, client)
       return
     }
     void this.#access.mayAdminister(new ResponseReply(response), path).then((verdict) => {
-      if (verdict === 'allowed') this.#serve(request, response, path, before, client)
-      else answerNotAdmitted(response, before, verdict)
+      if (verdict === 'allowed') this.#serve(request, response, path, baseHeaders, client)
+      else answerNotAdmitted(response, baseHeaders, verdict)
     })
   }
 
@@ -84,10 +84,10 @@ export class MembersHandler {
     request: IncomingMessage,
     response: ServerResponse,
     path: string,
-    before: HeaderList,
+    baseHeaders: HeaderList,
     client: HttpCaller,
   ): void {
-    const headers = [...before, 'X-Etcd-Cluster-Id', this.#source.clusterIdText]
+    const headers = [...baseHeaders, 'X-Etcd-Cluster-Id', this.#source.clusterIdText]
     const exchange = { response, headers, client }
     const rest = path.slice(MEMBERS_PREFIX.length).replace(/^\//, '')
     switch (request.method) {
@@ -138,7 +138,7 @@ export class MembersHandler {
       answerText(exchange.response, 405, exchange.headers, 'Method Not Allowed')
       return
     }
-    // Longer than 16 digits may still be a number of 64 bits, as zeros may lead.
+    // With leading zeros, more than 16 digits may still be a 64-bit number.
     const id = parseHexId(text.replace(/^0+(?=[0-9a-fA-F])/, ''))
     if (id !== undefined) next(memberId(id))
     else answerMessage(exchange.response, 404, exchange.headers, `No such member: ${text}`)

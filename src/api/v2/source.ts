@@ -1,4 +1,4 @@
-/** What the v2 API needs of the member that it speaks for. */
+/** What the v2 API needs from its member. */
 import type { WaitingCaller } from '../../base/caller-gone.js'
 import type { MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
@@ -9,57 +9,57 @@ import type { FollowerStatistics, TrafficStatistics } from './statistics.js'
 
 export type V2Outcome =
   | { readonly kind: 'applied'; readonly result: V2ApplyResult }
-  /** etcd's text of why it is not known to be applied: the cause of error 300. */
+  /** The request may or may not be applied. `reason` is etcd's text for the cause of error 300. */
   | { readonly kind: 'failed'; readonly reason: string }
 
-/** What a change of membership came to. */
+/** The result of a membership change. */
 export type V2MembershipOutcome =
   | { readonly kind: 'changed' }
   | { readonly kind: 'id-exists' }
   | { readonly kind: 'peer-url-exists' }
   | { readonly kind: 'not-found' }
   | { readonly kind: 'removed' }
-  /** Anything else: the client sees an internal error, etcd's log the reason. */
+  /** Any other failure. The client gets an internal error; etcd only logs the reason. */
   | { readonly kind: 'failed'; readonly reason: string }
 
 export interface V2Source {
-  /** Of the member, as etcd prints it. */
+  /** The member id, as etcd prints it. */
   readonly idText: string
-  /** Of the cluster, as etcd prints it. */
+  /** The cluster id, as etcd prints it. */
   readonly clusterIdText: string
   readonly name: string
   /** When the process started; wall clock, unix milliseconds. */
   readonly startedMs: number
 
-  /** The local tree. Another object after the member took over a snapshot. */
+  /** The local v2 store. Installing a snapshot replaces the object. */
   store(): V2Store
   /** Wall clock, unix milliseconds. */
   nowMs(): number
   /** The commit index, for X-Raft-Index. */
   raftIndex(): number
   term(): number
-  /** Whether the cluster has agreed on its version: before, users and roles cannot be looked at. */
+  /** Whether the cluster version is decided. Until then, users and roles are unavailable. */
   isVersionDecided(): boolean
 
   /** Whether no member of the cluster is known to run etcd. */
   isAmongItsOwn(): boolean
 
   /**
-   * Proposes one request; `done` is called once, within the request timeout. Like a membership
-   * change, the request fails if `client` leaves before Raft has taken it.
+   * Proposes one request and calls `done` once, within the request timeout. Like a membership
+   * change, the request fails if `client` disconnects before Raft has accepted it.
    */
   propose(operation: KeyOperation, done: (outcome: V2Outcome) => void, client?: WaitingCaller): void
 
-  /** Whether the v3 API asks its callers who they are: then it alone changes the cluster. */
+  /** Whether v3 authentication is enabled. If so, only the v3 API may change the membership. */
   isV3AuthEnabled(): boolean
 
-  /** All members, by id. */
+  /** All members, sorted by id. */
   members(): readonly ClusterMember[]
-  /** 0n = there is none. */
+  /** 0n if there is no leader. */
   leaderId(): MemberId
-  /** Since when the leader has been leading, as seen here; wall clock, unix milliseconds. */
+  /** When this member first saw the current leader; wall clock, Unix milliseconds. */
   leaderSinceMs(): number
-  /** A member that is to be added, with the id that it gets. */
+  /** Creates the description of a new member, including its id. */
   newMember(peerUrls: readonly string[]): ClusterMember
   addMember(
     member: ClusterMember,
@@ -78,7 +78,7 @@ export interface V2Source {
     client?: WaitingCaller,
   ): void
 
-  /** Append requests to and from the others. */
+  /** Statistics of the append requests to and from peers. */
   traffic(): TrafficStatistics
   /** The leader's followers by id, as etcd prints it. */
   followers(): ReadonlyMap<string, FollowerStatistics>

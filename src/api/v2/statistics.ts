@@ -1,6 +1,6 @@
-/** The figures of /v2/stats that are not the store's. */
+/** The statistics of /v2/stats/self and /v2/stats/leader. */
 
-/** Requests whose rate is shown. */
+/** Number of recent requests over which rates are computed. */
 export const RATE_SAMPLES_MAX = 200
 /** Rates are reported only while the last request is younger than this, ms. */
 const RATE_STALE_MS = 1000
@@ -12,10 +12,7 @@ export class AppendRate {
   readonly #sizes: number[] = []
   #next = 0
 
-  /**
-   * Notes a request of `bytes` at `nowMs` (any clock that only goes forward, the same for all
-   * calls).
-   */
+  /** Records a request of `bytes`. `nowMs` must come from the same monotonic clock in all calls. */
   add(bytes: number, nowMs: number): void {
     this.#count++
     this.#times[this.#next] = nowMs
@@ -27,7 +24,7 @@ export class AppendRate {
     return this.#count
   }
 
-  /** Requests and bytes a second over the last samples; zeros when there is nothing recent. */
+  /** Requests and bytes per second over the recent samples; zeros if there are none. */
   rates(nowMs: number): { readonly packages: number; readonly bytes: number } {
     const none = { packages: 0, bytes: 0 }
     const length = this.#times.length
@@ -47,7 +44,7 @@ export class AppendRate {
   }
 }
 
-/** Both directions at one moment. */
+/** A snapshot of both directions. */
 export interface TrafficStatistics {
   readonly received: number
   readonly receivedRates: { readonly packages: number; readonly bytes: number }
@@ -62,7 +59,7 @@ export const NO_TRAFFIC: TrafficStatistics = {
   sentRates: { packages: 0, bytes: 0 },
 }
 
-/** How one follower takes its append requests. Latencies in milliseconds. */
+/** Outcomes and latencies of the append requests to one follower, in milliseconds. */
 export class FollowerStatistics {
   #current = 0
   #sum = 0
@@ -101,17 +98,11 @@ export class FollowerStatistics {
   }
 }
 
-/**
- * A number as Go writes a float64 in JSON; what JavaScript rounds differently is the first value
- * only.
- */
+/** Formats a float64 as Go's JSON does. Only the initial minimum, 2^63, differs in JavaScript. */
 const goFloat = (value: number): string =>
   value === 2 ** 63 ? '9223372036854775808' : String(value)
 
-/**
- * A duration as Go prints it: `1m2.5s`, `44.7s`, `12.5ms`. Nanoseconds are not known below a
- * microsecond.
- */
+/** Formats a duration as Go does: `1m2.5s`, `44.7s`, `12.5ms`. It never uses the unit `ns`. */
 export function formatGoDuration(ms: number): string {
   if (ms <= 0) return '0s'
   if (ms < 1) return `${trimmed(ms * 1000, 3)}µs`
@@ -125,7 +116,7 @@ export function formatGoDuration(ms: number): string {
 
 const trimmed = (value: number, digits: number): string => String(Number(value.toFixed(digits)))
 
-const two = (value: number): string => String(value).padStart(2, '0')
+const twoDigits = (value: number): string => String(value).padStart(2, '0')
 
 /** A time as Go's RFC3339Nano in the zone of this process. */
 export function formatLocalTime(unixMs: number): string {
@@ -137,5 +128,5 @@ export function formatLocalTime(unixMs: number): string {
   if (offsetMinutes === 0) return `${base}Z`
   const size = Math.abs(offsetMinutes)
   const sign = offsetMinutes < 0 ? '-' : '+'
-  return `${base}${sign}${two(Math.floor(size / 60))}:${two(size % 60)}`
+  return `${base}${sign}${twoDigits(Math.floor(size / 60))}:${twoDigits(size % 60)}`
 }

@@ -13,7 +13,7 @@ const rateFields = (
   (rates.packages === 0 ? '' : `,"${direction}PkgRate":${rates.packages}`) +
   (rates.bytes === 0 ? '' : `,"${direction}BandwidthRate":${rates.bytes}`)
 
-/** What this member says of itself. */
+/** The statistics of this member. */
 export function selfStatsJson(source: V2Source): string {
   const leader = idToHex(source.leaderId())
   const role = leader === source.idText ? 'StateLeader' : 'StateFollower'
@@ -36,11 +36,11 @@ export function selfStatsJson(source: V2Source): string {
   return `{${fields.join(',')}}`
 }
 
-/** What the leader knows of its followers; `undefined` when this member does not lead. */
+/** The leader's statistics of its followers; `undefined` if this member is not the leader. */
 export function leaderStatsJson(source: V2Source): string | undefined {
   if (idToHex(source.leaderId()) !== source.idText) return undefined
   const followers = [...source.followers()]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([id, figures]) => `"${id}":${figures.encode()}`)
+    .map(([id, statistics]) => `"${id}":${statistics.encode()}`)
   return `{"leader":"${source.idText}","followers":{${followers.join(',')}}}`
 }

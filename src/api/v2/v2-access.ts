@@ -1,4 +1,4 @@
-/** Who may do what through the v2 API while authentication is on. */
+/** Authenticates and authorizes v2 requests while v2 authentication is enabled. */
 import type { Duplex } from 'node:stream'
 import { allows, GUEST_ROLE_NAME, type KeyAccess, ROOT_ROLE_NAME } from '../../core/auth/v2-role.js'
 import type { V2User } from '../../core/auth/v2-user.js'
@@ -8,7 +8,7 @@ import type { Log } from '../../ports/log.js'
 import { AuthFailure } from './auth-failure.js'
 import type { AuthStore } from './auth-store.js'
 
-/** The common names of the certificates that a connection was verified with, the client's first. */
+/** The common names in a connection's verified certificate chain, starting with the client's. */
 export type CertificateNames = (socket: Duplex) => readonly string[]
 
 export interface AccessOptions {
@@ -16,17 +16,17 @@ export interface AccessOptions {
   readonly log: Log
   /** Only with --client-cert-auth: then a certificate may name the user. */
   readonly certificateNames?: CertificateNames | undefined
-  /** Gets the user that a requester names; the password may be wrong. */
+  /** Called with the user name that a request claims; its password may be wrong. */
   readonly onNamed?: ((requester: Requester, user: string) => void) | undefined
 }
 
 /**
- * Whether a requester may do something. `overloaded`: it could not be found out, as too many
- * passwords wait to be checked; the same request may succeed later.
+ * The result of an authorization check. `overloaded` means that too many password checks are
+ * queued; the request may succeed later.
  */
 export type Verdict = 'allowed' | 'denied' | 'overloaded'
 
-/** The user that a requester is, if any. */
+/** The authenticated user, if any. */
 type Identity =
   | { readonly kind: 'user'; readonly user: V2User }
   | { readonly kind: 'nobody' }
@@ -34,10 +34,10 @@ type Identity =
 
 const NOBODY: Identity = { kind: 'nobody' }
 
-/** What a look into the store gives, or nothing where it fails. */
-function maybe<T>(look: () => T): T | undefined {
+/** The result of a lookup in the auth store, or `undefined` if it fails. */
+function maybe<T>(lookup: () => T): T | undefined {
   try {
-    return look()
+    return lookup()
   } catch (thrown) {
     if (thrown instanceof AuthFailure) return undefined
     throw thrown
@@ -57,16 +57,18 @@ export class Access {
     this.#onNamed = options.onNamed
   }
 
-  /** Whether requesters must show who they are. */
+  /** Whether v2 authentication is enabled. */
   get isEnforced(): boolean {
     return this.#store.isEnabled
   }
 
-  /** Whether a requester may change the cluster, its users and roles. `path` is for the log. */
+  /** Whether the caller may change members, users and roles. `path` is for the server log. */
   async mayAdminister(requester: Requester, path: string): Promise<Verdict> {
     if (!this.isEnforced) return 'allowed'
-    const isNameless = requester.authorization === '' && this.#certificateNames !== undefined
-    const identity = isNameless ? this.#byCertificate(requester) : await this.#byPassword(requester)
+    const hasNoPassword = requester.authorization === '' && this.#certificateNames !== undefined
+    const identity = hasNoPassword
+      ? this.#byCertificate(requester)
+      : await this.#byPassword(requester)
     if (identity.kind !== 'user') return identity.kind === 'nobody' ? 'denied' : identity.kind
     const { user } = identity
     if (user.roles?.includes(ROOT_ROLE_NAME) === true) return 'allowed'
@@ -78,14 +80,16 @@ export class Access {
     return 'denied'
   }
 
-  /** Whether a requester may do this with a key. One without a name is a guest. */
+  /** Whether the caller may access a key. An anonymous caller is a guest. */
   async mayUse(requester: Requester, access: KeyAccess): Promise<Verdict> {
     if (!this.isEnforced) return 'allowed'
-    const isNameless = requester.authorization === ''
-    const identity = isNameless ? this.#byCertificate(requester) : await this.#byPassword(requester)
+    const hasNoPassword = requester.authorization === ''
+    const identity = hasNoPassword
+      ? this.#byCertificate(requester)
+      : await this.#byPassword(requester)
     if (identity.kind === 'overloaded') return identity.kind
     if (identity.kind === 'user') return this.#mayUser(identity.user, access)
-    return isNameless ? this.#mayGuest(access) : 'denied'
+    return hasNoPassword ? this.#mayGuest(access) : 'denied'
   }
 
   #mayUser({ user, roles }: V2User, access: KeyAccess): Verdict {
@@ -98,7 +102,7 @@ export class Access {
     return 'denied'
   }
 
-  /** Guests need no right to what is below a key to ask for all of it: so has etcd. */
+  /** As in etcd, a guest's recursive request needs no permission for the keys below the key. */
   #mayGuest(access: KeyAccess): Verdict {
     const role = maybe(() => this.#store.role(GUEST_ROLE_NAME))
     if (role === undefined) return 'denied'
@@ -121,7 +125,7 @@ export class Access {
     if (user === undefined) return NOBODY
     const outcome = await this.#store.checkPassword(user, credentials.password)
     if (outcome.kind !== 'checked') {
-      const error = outcome.kind === 'busy' ? 'too many wait' : outcome.reason
+      const error = outcome.kind === 'busy' ? 'too many password checks are queued' : outcome.reason
       this.#log.warn('failed to check a password', { 'user-name': user.user, error })
       return { kind: 'overloaded' }
     }
@@ -130,7 +134,7 @@ export class Access {
     return NOBODY
   }
 
-  /** The first name in the chain of certificates that is a user's. */
+  /** The first common name in the certificate chain that is a user. */
   #byCertificate(requester: Requester): Identity {
     for (const name of this.#certificateNames?.(requester.socket) ?? []) {
       const user = maybe(() => this.#store.user(name))

@@ -1,7 +1,4 @@
-/**
- * All of /v2 on Node's own request and response: what fastify's routes call, and what may stand
- * before it.
- */
+/** Routes all of /v2 on Node's request and response objects, from within fastify or before it. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpAccess } from '../../base/http-access.js'
 import { requestedHost } from '../../net/http1/access-control.js'
@@ -42,8 +39,8 @@ export interface V2HandlerOptions {
   readonly log: Log
   /** Only with --client-cert-auth. */
   readonly certificateNames?: CertificateNames | undefined
-  readonly figures?: KeyFigures | undefined
-  /** undefined = requests are not written down. */
+  readonly metrics?: KeyFigures | undefined
+  /** `undefined` disables audit logging. */
   readonly audit?: V2AuditOptions | undefined
 }
 
@@ -56,7 +53,7 @@ export class V2Handler {
   readonly #audit: V2Audit | undefined
 
   constructor(options: V2HandlerOptions) {
-    const { source, passwords, log, certificateNames, figures } = options
+    const { source, passwords, log, certificateNames, metrics } = options
     const audit = options.audit && new V2Audit(options.audit)
     const onNamed = audit?.named.bind(audit)
     const store = new AuthStore({ source, passwords, log })
@@ -64,40 +61,39 @@ export class V2Handler {
     this.#source = source
     this.#access = access
     this.#audit = audit
-    this.#keys = new KeysHandler(source, access, { figures, audit })
+    this.#keys = new KeysHandler(source, access, { metrics, audit })
     this.#members = new MembersHandler(source, access)
     this.#auth = new AuthHandler({ source, store, access, log })
   }
 
-  /** For the fast lane. */
+  /** The route for the HTTP/1 fast path. */
   get keys(): KeysHandler {
     return this.#keys
   }
 
-  /** Whether every caller may use all keys: no users of this API are turned on. */
+  /** Whether v2 authentication is disabled, so that every caller may use all keys. */
   get isOpen(): boolean {
     return !this.#access.isEnforced
   }
 
-  /** Clients that wait for a change now. */
+  /** Number of open watches. */
   get waiterCount(): number {
     return this.#keys.waiters.count
   }
 
-  /** Sends all waiting clients away: the daemon stops. */
+  /** Ends all watches, at shutdown. */
   close(): void {
     this.#keys.waiters.closeAll()
   }
 
   /**
-   * Answers a request for a path under /v2, or for a path that Go's mux would redirect to its clean
-   * form, and returns true. Other requests are left untouched: false. `before` are headers that
-   * every answer gets.
+   * Serves a request for a path under /v2, or one that Go's mux would redirect to its clean path,
+   * and returns true. Returns false for any other request. `baseHeaders` go into every response.
    */
   maybeHandle(
     request: IncomingMessage,
     response: ServerResponse,
-    before: HeaderList = NO_HEADERS,
+    baseHeaders: HeaderList = NO_HEADERS,
   ): boolean {
     const url = request.url ?? '/'
     const target = parseTarget(url)
@@ -107,17 +103,18 @@ export class V2Handler {
     }
     const redirect = redirectToClean(request.method, target)
     if (redirect !== undefined) {
-      answerRedirect(response, before, redirect)
+      answerRedirect(response, baseHeaders, redirect)
       return true
     }
     if (!isBelow(target.path, '/v2')) return false
-    this.#dispatch(request, response, target, before)
+    this.#dispatch(request, response, target, baseHeaders)
     return true
   }
 
   /**
-   * The same in front of a server whose router would refuse what Go takes, such as escapes that are
-   * not UTF-8. What the access rules have an answer of their own for is left to the router: false.
+   * Like `maybeHandle`, but runs before fastify, whose router rejects some paths that Go accepts,
+   * such as escapes that are not UTF-8. Returns false for requests that the access rules respond
+   * to.
    */
   maybeHandleFirst(
     request: IncomingMessage,
@@ -125,64 +122,65 @@ export class V2Handler {
     access: HttpAccess,
   ): boolean {
     const { origin } = request.headers
-    const before = request.method === 'OPTIONS' ? undefined : access(requestedHost(request), origin)
-    return before !== undefined && this.maybeHandle(request, response, before)
+    const baseHeaders =
+      request.method === 'OPTIONS' ? undefined : access(requestedHost(request), origin)
+    return baseHeaders !== undefined && this.maybeHandle(request, response, baseHeaders)
   }
 
   #dispatch(
     request: IncomingMessage,
     response: ServerResponse,
     target: Target,
-    before: HeaderList,
+    baseHeaders: HeaderList,
   ): void {
     const { path } = target
     if (isBelow(path, KEYS_PREFIX)) {
-      this.#keys.handle(request, response, target, before)
+      this.#keys.handle(request, response, target, baseHeaders)
       return
     }
     if (this.#audit?.isBlocked) {
-      answerMessage(response, 503, before, AUDIT_BLOCKED)
+      answerMessage(response, 503, baseHeaders, AUDIT_BLOCKED)
       return
     }
     this.#audit?.ofPage(request, response, path)
-    if (isBelow(path, MEMBERS_PREFIX)) this.#members.handle(request, response, path, before)
-    else if (path === '/v2/machines') this.#machines(request, response, before)
-    else if (isBelow(path, STATS_PREFIX)) this.#stats(request, response, path, before)
-    else if (isBelow(path, AUTH_PREFIX)) this.#auth.handle(request, response, target, before)
-    else answerText(response, 404, before, '404 page not found')
+    if (isBelow(path, MEMBERS_PREFIX)) this.#members.handle(request, response, path, baseHeaders)
+    else if (path === '/v2/machines') this.#machines(request, response, baseHeaders)
+    else if (isBelow(path, STATS_PREFIX)) this.#stats(request, response, path, baseHeaders)
+    else if (isBelow(path, AUTH_PREFIX)) this.#auth.handle(request, response, target, baseHeaders)
+    else answerText(response, 404, baseHeaders, '404 page not found')
   }
 
-  #machines(request: IncomingMessage, response: ServerResponse, before: HeaderList): void {
+  #machines(request: IncomingMessage, response: ServerResponse, baseHeaders: HeaderList): void {
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      answerNotAllowed(response, before, 'GET,HEAD')
+      answerNotAllowed(response, baseHeaders, 'GET,HEAD')
       return
     }
     const text = machinesText(this.#source.members())
-    answer(response, 200, [...before, 'Content-Type', TEXT_TYPE], text)
+    answer(response, 200, [...baseHeaders, 'Content-Type', TEXT_TYPE], text)
   }
 
   #stats(
     request: IncomingMessage,
     response: ServerResponse,
     path: string,
-    before: HeaderList,
+    baseHeaders: HeaderList,
   ): void {
-    const page = path.slice(STATS_PREFIX.length)
-    if (page !== '/self' && page !== '/leader' && page !== '/store') {
-      answerText(response, 404, before, '404 page not found')
+    const endpoint = path.slice(STATS_PREFIX.length)
+    if (endpoint !== '/self' && endpoint !== '/leader' && endpoint !== '/store') {
+      answerText(response, 404, baseHeaders, '404 page not found')
       return
     }
     if (request.method !== 'GET') {
-      answerNotAllowed(response, before, 'GET')
+      answerNotAllowed(response, baseHeaders, 'GET')
       return
     }
     const json =
-      page === '/self'
+      endpoint === '/self'
         ? selfStatsJson(this.#source)
-        : page === '/leader'
+        : endpoint === '/leader'
           ? leaderStatsJson(this.#source)
           : this.#source.store().statisticsJson()
-    if (json === undefined) answerMessage(response, 403, before, 'not current leader')
-    else answer(response, 200, [...before, 'Content-Type', JSON_TYPE], json)
+    if (json === undefined) answerMessage(response, 403, baseHeaders, 'not current leader')
+    else answer(response, 200, [...baseHeaders, 'Content-Type', JSON_TYPE], json)
   }
 }

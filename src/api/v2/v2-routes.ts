@@ -5,9 +5,8 @@ import type { V2Handler } from './v2-handler.js'
 
 /**
  * Registers all of /v2, and Go's redirects of unclean paths for every route registered after it.
- * The answers are written to Node's response directly, before fastify reads the body. The handler
- * may also stand before fastify (`V2Handler.maybeHandleFirst`). Waiting clients are sent away when
- * the application closes.
+ * Responses are written directly to Node's response, before fastify reads the body. The handler may
+ * also run before fastify (`V2Handler.maybeHandleFirst`). Closing the application ends all watches.
  */
 export function registerV2Routes(app: FastifyInstance, handler: V2Handler): void {
   app.addHook('onRequest', (request, reply, done) => {

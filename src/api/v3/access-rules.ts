@@ -4,11 +4,10 @@ import { inviteOfCaller, refusalOfInvite } from './invited-joins.js'
 import { neededBefore } from './method-rights.js'
 import type { ServedMember } from './served-member.js'
 
-/** What access by the member's own rules looks at. */
-type RulingMember = Pick<ServedMember, 'auth' | 'authorise'>
+type AuthorizingMember = Pick<ServedMember, 'auth' | 'authorise'>
 
-/** Callers without an identity: while authentication is on, every call is refused. */
-export function rulesOf(member: RulingMember): Access {
+/** Authorization by the member's auth state, with every caller anonymous. */
+export function rulesOf(member: AuthorizingMember): Access {
   return {
     authenticate: () => NOBODY,
     isTokenAhead: () => false,
@@ -22,7 +21,7 @@ export function rulesOf(member: RulingMember): Access {
   }
 }
 
-/** Authentication is off: no caller is asked for a name, and all may do everything. */
+/** No authentication: every caller is anonymous and may do everything. */
 export const OPEN_ACCESS: Access = {
   authenticate: () => NOBODY,
   isTokenAhead: () => false,

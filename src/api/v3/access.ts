@@ -4,18 +4,18 @@ import type { CallContext } from '../../ports/rpc.js'
 
 export type { Caller }
 
-/** Who may do what. Asked for each call, so it must be quick; it must not throw. */
+/** Authentication and authorization. Called for every request, so it must be fast and not throw. */
 export interface Access {
-  /** Who makes the call, or why that is refused. */
+  /** The caller's identity, or the authentication error. */
   authenticate(call: CallContext): Caller | ErrorCode
   /**
-   * Whether a call that is refused for its token may be let in once this member is in step with the
-   * cluster: another member may have given the token a moment ago.
+   * Whether a rejected token may become valid once this member has caught up: another member may
+   * have just issued it.
    */
   isTokenAhead(call: CallContext): boolean
   /**
-   * Why the caller may not make this call; undefined = they may. A method with a stream of requests
-   * is asked for once, without a request.
+   * The authorization error, or `undefined` if the call is allowed. A method with a request stream
+   * is checked once, without a request.
    */
   authorise(caller: Caller, path: string, request: unknown): ErrorCode | undefined
 }

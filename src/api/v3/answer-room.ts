@@ -2,35 +2,35 @@ import { setTimeout } from '../../platform/timers.js'
 import { AnswerTurns } from './answer-turns.js'
 
 /**
- * How much of large answers is in memory, over all clients. What has no room is not refused: it is
- * read once more while it is sent.
+ * The memory budget that the large responses of all clients share. A response that exceeds it is
+ * not rejected: it is read a second time while it is sent.
  */
 export class AnswerRoom {
   readonly bytesMax: number
-  readonly turns = new AnswerTurns()
+  readonly scheduler = new AnswerTurns()
   #bytes = 0
-  /** Answers that are read while they are sent. */
+  /** Number of responses that are read from the MVCC store while they are sent. */
   #reading = 0
   #onIdle: (() => void) | undefined
 
-  readonly #onTurnOver: ((bytes: number) => void) | undefined
+  readonly #onChurn: ((bytes: number) => void) | undefined
 
   /**
-   * `onTurnOver` is for little memory: it is called for bytes that were read or let go, which leave
-   * garbage behind.
+   * `onChurn` is set when memory is tight. It is called with the size of data that was read or
+   * released, which becomes garbage.
    */
-  constructor(bytesMax = Number.POSITIVE_INFINITY, onTurnOver?: (bytes: number) => void) {
+  constructor(bytesMax = Number.POSITIVE_INFINITY, onChurn?: (bytes: number) => void) {
     this.bytesMax = bytesMax
-    this.#onTurnOver = onTurnOver
+    this.#onChurn = onChurn
   }
 
   get isFull(): boolean {
     return this.#bytes > this.bytesMax
   }
 
-  /** How many values of so many bytes may be read at once. */
+  /** How many values of this size may be read at once. */
   fitting(valueBytes: number): number {
-    if (this.#onTurnOver === undefined) return Number.POSITIVE_INFINITY
+    if (this.#onChurn === undefined) return Number.POSITIVE_INFINITY
     return Math.max(1, Math.floor(this.bytesMax / valueBytes))
   }
 
@@ -45,12 +45,15 @@ export class AnswerRoom {
     this.#maybeIdle()
   }
 
-  /** So many bytes are in memory for a moment. */
+  /** Reports bytes that are in memory only briefly. */
   turnOver(bytes: number): void {
-    this.#onTurnOver?.(bytes)
+    this.#onChurn?.(bytes)
   }
 
-  /** An answer begins that needs the store until its client has all of it; call the result then. */
+  /**
+   * Registers a response that reads from the MVCC store while it is sent. Call the result at its
+   * end.
+   */
   beginReading(): () => void {
     this.#reading++
     return () => {
@@ -59,12 +62,12 @@ export class AnswerRoom {
     }
   }
 
-  /** Resolves when no large answer is on its way, after `graceMs` at the latest. */
+  /** Resolves when no large response is in flight, or after `graceMs`. */
   async settle(graceMs: number): Promise<void> {
-    const late = new AbortController()
-    const timer = setTimeout(() => late.abort(), graceMs)
-    // What was read is let go for a moment before it is sent.
-    while (!this.#isIdle && !late.signal.aborted) await this.#nextIdle(late.signal)
+    const timeout = new AbortController()
+    const timer = setTimeout(() => timeout.abort(), graceMs)
+    // Check again: a response briefly releases its memory between being read and being sent.
+    while (!this.#isIdle && !timeout.signal.aborted) await this.#nextIdle(timeout.signal)
     clearTimeout(timer)
   }
 
@@ -72,10 +75,10 @@ export class AnswerRoom {
     return this.#bytes === 0 && this.#reading === 0
   }
 
-  #nextIdle(late: AbortSignal): Promise<void> {
+  #nextIdle(timeout: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       this.#onIdle = resolve
-      late.addEventListener('abort', () => resolve(), { once: true })
+      timeout.addEventListener('abort', () => resolve(), { once: true })
     })
   }
 

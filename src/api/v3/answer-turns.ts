@@ -1,96 +1,98 @@
 import { ClientTurns, NO_CLIENT } from '../../base/client-turns.js'
 import { setTimeout } from '../../platform/timers.js'
 
-/** Pieces run until they have taken so long together; each takes less than two milliseconds. */
-const TURN_MS = 1
-/** A client with so many answers waiting floods the member. */
+/** Time slice per event-loop iteration, ms. A single task takes less than 2 ms. */
+const TIME_SLICE_MS = 1
+/** A client with at least this many queued responses may be throttled. */
 export const FLOOD_ANSWERS_MIN = 128
-/** Other clients count as active for so long after a request of theirs, ms. */
+/** Other clients count as active for this long after their last request, ms. */
 export const OTHERS_ACTIVE_MS = 1000
-/** After each turn a flood waits so many times as long as it took. */
-const REST_FACTOR = 3
+/** A throttled client pauses for this multiple of each time slice that it used. */
+const PAUSE_FACTOR = 3
 
-type Piece = () => void
+type Task = () => void
 
-/** Where the work on one answer waits for its turns. */
+/** Schedules the tasks of one response. */
 export interface PieceTurns {
-  /** Runs a piece in a later turn of the event loop. */
-  add(piece: Piece): void
-  /** Runs it at once when it may, else in its turn. */
-  run(piece: Piece): void
+  /** Runs a task in a later event-loop iteration. */
+  add(task: Task): void
+  /** Runs a task at once if the scheduler is free, and queues it otherwise. */
+  run(task: Task): void
 }
 
 const ONE = (): number => 1
 
 /**
- * Work on large answers, a little in each turn of the event loop. However many clients read much,
- * everything else is served in between, and a client with one answer waits for one piece of each
- * other client. While others are active a flood gets a quarter of the time: a thread that is never
- * idle keeps small requests waiting for a processor too.
+ * Cooperative fair scheduling of the work on large responses: a short time slice per event-loop
+ * iteration, round-robin among clients. Other requests are served in between, and a client waits
+ * for at most one task of each other client.
+ *
+ * While others are active, a client with very many queued responses is throttled to a quarter of
+ * the time: a thread that is never idle also makes small requests wait for a CPU.
  */
 export class AnswerTurns implements PieceTurns {
-  /** At most one for each answer that is read, and one for each client in `#unbegun`. */
-  readonly #waiting = new ClientTurns<Piece>()
-  /** First pieces by client, oldest first; no list is empty. */
-  readonly #unbegun = new Map<string, Piece[]>()
+  /** At most one task per response being read, and one per client in `#notStarted`. */
+  readonly #waiting = new ClientTurns<Task>()
+  /** The first tasks of responses, by client, oldest first. No list is empty. */
+  readonly #notStarted = new Map<string, Task[]>()
   readonly #nowMs: () => number
-  /** `#run` will come. */
+  /** Whether `#run` is scheduled. */
   #isScheduled = false
-  /** When the pieces of this turn of the event loop began. */
-  #sinceMs = 0
-  #othersMs = Number.NEGATIVE_INFINITY
-  /** The client whose flood is all that waits. Written here alone. */
-  flooder: string | undefined = undefined
+  /** Start of the current time slice. */
+  #sliceStartMs = 0
+  #otherRequestMs = Number.NEGATIVE_INFINITY
+  /** The client to throttle: it has very many queued responses, and no other client has any. */
+  heavyClient: string | undefined = undefined
 
   constructor(nowMs = () => performance.now()) {
     this.#nowMs = nowMs
   }
 
-  add(piece: Piece, client = NO_CLIENT): void {
-    this.#waiting.add(client, piece)
+  add(task: Task, client = NO_CLIENT): void {
+    this.#waiting.add(client, task)
     this.#schedule()
   }
 
-  run(piece: Piece, client = NO_CLIENT): void {
-    if (this.isFree) piece()
-    else this.add(piece, client)
+  run(task: Task, client = NO_CLIENT): void {
+    if (this.isFree) task()
+    else this.add(task, client)
   }
 
   /**
-   * Adds the first piece of an answer. Of one client, the answers that have begun get a piece each
-   * before the next one begins: a thousand that begin together would all be in memory.
+   * Queues the first task of a response. Each started response of a client runs one task before the
+   * client's next response starts; otherwise a thousand concurrent ones would all be in memory.
    */
-  begin(piece: Piece, client: string): void {
-    const known = this.#unbegun.get(client)
+  begin(task: Task, client: string): void {
+    const known = this.#notStarted.get(client)
     if (known !== undefined) {
-      known.push(piece)
+      known.push(task)
       return
     }
-    const pieces = [piece]
+    const tasks = [task]
     const beginNext = (): void => {
-      const first = pieces.shift()
-      if (pieces.length > 0) this.add(beginNext, client)
-      else this.#unbegun.delete(client)
+      const first = tasks.shift()
+      if (tasks.length > 0) this.add(beginNext, client)
+      else this.#notStarted.delete(client)
       first?.()
     }
-    this.#unbegun.set(client, pieces)
+    this.#notStarted.set(client, tasks)
     this.add(beginNext, client)
   }
 
-  /** A client makes a request while there is a `flooder`. */
+  /** Records a request that arrives while there is a `heavyClient`. */
   onRequest(client: string): void {
-    if (client !== this.flooder) this.#othersMs = this.#nowMs()
+    if (client !== this.heavyClient) this.#otherRequestMs = this.#nowMs()
   }
 
-  /** The turns of one client. */
+  /** The scheduler for one client's responses. */
   of(client: string): PieceTurns {
-    return { add: (piece) => this.add(piece, client), run: (piece) => this.run(piece, client) }
+    return { add: (task) => this.add(task, client), run: (task) => this.run(task, client) }
   }
 
-  /** Whether a piece may run at once: nothing waits, and this turn of the event loop has time. */
+  /** Whether a task may run at once: the queue is empty and the time slice is not used up. */
   get isFree(): boolean {
     if (this.#waiting.count > 0) return false
-    if (this.#isScheduled) return this.#nowMs() - this.#sinceMs < TURN_MS
+    if (this.#isScheduled) return this.#nowMs() - this.#sliceStartMs < TIME_SLICE_MS
     this.#schedule()
     return true
   }
@@ -98,28 +100,29 @@ export class AnswerTurns implements PieceTurns {
   #schedule(next = this.#run): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    this.#sinceMs = this.#nowMs()
+    this.#sliceStartMs = this.#nowMs()
     setImmediate(next)
   }
 
-  #findFlooder(): string | undefined {
+  #findHeavyClient(): string | undefined {
     const client = this.#waiting.onlyClient
     if (client === undefined) return undefined
-    const count = this.#waiting.count + (this.#unbegun.get(client)?.length ?? 0)
+    const count = this.#waiting.count + (this.#notStarted.get(client)?.length ?? 0)
     return count >= FLOOD_ANSWERS_MIN ? client : undefined
   }
 
   readonly #run = (): void => {
     this.#isScheduled = false
-    this.flooder = this.#findFlooder()
+    this.heavyClient = this.#findHeavyClient()
     if (this.#waiting.count === 0) return
-    const isShared = this.flooder !== undefined && this.#nowMs() - this.#othersMs < OTHERS_ACTIVE_MS
-    // Before a piece that may throw.
-    this.#schedule(isShared ? this.#rest : this.#run)
-    do for (const piece of this.#waiting.take(ONE, 0)) piece()
-    while (this.#waiting.count > 0 && this.#nowMs() - this.#sinceMs < TURN_MS)
+    const isThrottled =
+      this.heavyClient !== undefined && this.#nowMs() - this.#otherRequestMs < OTHERS_ACTIVE_MS
+    // Schedule first, because a task may throw.
+    this.#schedule(isThrottled ? this.#pause : this.#run)
+    do for (const task of this.#waiting.take(ONE, 0)) task()
+    while (this.#waiting.count > 0 && this.#nowMs() - this.#sliceStartMs < TIME_SLICE_MS)
   }
 
-  readonly #rest = (): void =>
-    void setTimeout(this.#run, REST_FACTOR * (this.#nowMs() - this.#sinceMs))
+  readonly #pause = (): void =>
+    void setTimeout(this.#run, PAUSE_FACTOR * (this.#nowMs() - this.#sliceStartMs))
 }

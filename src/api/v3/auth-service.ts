@@ -11,25 +11,25 @@ type Codecs<Request, Response> = readonly [Codec<Request, unknown>, Codec<unknow
 
 const pathOf = (name: string): string => `/etcdserverpb.Auth/${name}`
 
-/** What a method asks for, as an entry would name it; the codec gave it the right shape. */
-const askedFor = (operation: AuthRequest['operation'], request: unknown): AuthRequest =>
+/** Pairs a decoded request with its operation. The codec guarantees the type. */
+const authRequestOf = (operation: AuthRequest['operation'], request: unknown): AuthRequest =>
   ({ operation, request }) as AuthRequest
 
-/** A method that changes users or roles: its request goes through the log as it came. */
-function change<Request, Response extends object>(
+/** A method that changes users or roles: its request is proposed unchanged. */
+function writeMethod<Request, Response extends object>(
   context: ServiceContext,
   name: string,
   [request, response]: Codecs<Request, Response>,
   operation: AuthRequest['operation'],
 ): RpcMethod {
   return unary(context, pathOf(name), { request, response }, (message, call, encoded, caller) => {
-    const asked = askedFor(operation, message)
-    proposeAllowed(context, call, { asked, encoded, caller }, answerProposal(context, call))
+    const requested = authRequestOf(operation, message)
+    proposeAllowed(context, call, { requested, encoded, caller }, answerProposal(context, call))
   })
 }
 
-/** A method that changes nothing is answered once this member is in step: no entry is needed. */
-function question<Request, Response extends object>(
+/** A read-only method: a linearizable read of the auth state, without a Raft entry. */
+function readMethod<Request, Response extends object>(
   context: ServiceContext,
   name: string,
   [request, response]: Codecs<Request, Response>,
@@ -37,78 +37,103 @@ function question<Request, Response extends object>(
 ): RpcMethod {
   const { member } = context
   return unary(context, pathOf(name), { request, response }, (message, call) => {
-    const asked = askedFor(operation, message)
+    const requested = authRequestOf(operation, message)
     member.linearize((failure) => {
-      const refusal = failure ?? refusalNow(context, call, asked)
-      const answer = refusal ?? applyAuthRequest(member.auth, asked, () => 0)
-      if (typeof answer === 'string') call.fail(failureOf(answer))
+      const refusal = failure ?? refusalNow(context, call, requested)
+      const result = refusal ?? applyAuthRequest(member.auth, requested, () => 0)
+      if (typeof result === 'string') call.fail(failureOf(result))
       else {
         const header = member.header(member.currentRevision)
-        call.reply({ ...answer, header } as unknown as Response)
+        call.reply({ ...result, header } as unknown as Response)
       }
     })
   })
 }
 
-/** The Auth service. As on etcd, every answer waits for a quorum. */
+/** The Auth service. As in etcd, every response needs a quorum. */
 export function authMethods(context: ServiceContext): RpcMethod[] {
   return [
     authenticateMethod(context),
-    change(context, 'AuthEnable', [rpc.AuthEnableRequest, rpc.AuthEnableResponse], 'authEnable'),
-    change(
+    writeMethod(
+      context,
+      'AuthEnable',
+      [rpc.AuthEnableRequest, rpc.AuthEnableResponse],
+      'authEnable',
+    ),
+    writeMethod(
       context,
       'AuthDisable',
       [rpc.AuthDisableRequest, rpc.AuthDisableResponse],
       'authDisable',
     ),
-    question(context, 'AuthStatus', [rpc.AuthStatusRequest, rpc.AuthStatusResponse], 'authStatus'),
+    readMethod(
+      context,
+      'AuthStatus',
+      [rpc.AuthStatusRequest, rpc.AuthStatusResponse],
+      'authStatus',
+    ),
     ...passwordMethods(context),
-    question(context, 'UserGet', [rpc.AuthUserGetRequest, rpc.AuthUserGetResponse], 'authUserGet'),
-    question(
+    readMethod(
+      context,
+      'UserGet',
+      [rpc.AuthUserGetRequest, rpc.AuthUserGetResponse],
+      'authUserGet',
+    ),
+    readMethod(
       context,
       'UserList',
       [rpc.AuthUserListRequest, rpc.AuthUserListResponse],
       'authUserList',
     ),
-    change(
+    writeMethod(
       context,
       'UserDelete',
       [rpc.AuthUserDeleteRequest, rpc.AuthUserDeleteResponse],
       'authUserDelete',
     ),
-    change(
+    writeMethod(
       context,
       'UserGrantRole',
       [rpc.AuthUserGrantRoleRequest, rpc.AuthUserGrantRoleResponse],
       'authUserGrantRole',
     ),
-    change(
+    writeMethod(
       context,
       'UserRevokeRole',
       [rpc.AuthUserRevokeRoleRequest, rpc.AuthUserRevokeRoleResponse],
       'authUserRevokeRole',
     ),
-    change(context, 'RoleAdd', [rpc.AuthRoleAddRequest, rpc.AuthRoleAddResponse], 'authRoleAdd'),
-    question(context, 'RoleGet', [rpc.AuthRoleGetRequest, rpc.AuthRoleGetResponse], 'authRoleGet'),
-    question(
+    writeMethod(
+      context,
+      'RoleAdd',
+      [rpc.AuthRoleAddRequest, rpc.AuthRoleAddResponse],
+      'authRoleAdd',
+    ),
+    readMethod(
+      context,
+      'RoleGet',
+      [rpc.AuthRoleGetRequest, rpc.AuthRoleGetResponse],
+      'authRoleGet',
+    ),
+    readMethod(
       context,
       'RoleList',
       [rpc.AuthRoleListRequest, rpc.AuthRoleListResponse],
       'authRoleList',
     ),
-    change(
+    writeMethod(
       context,
       'RoleDelete',
       [rpc.AuthRoleDeleteRequest, rpc.AuthRoleDeleteResponse],
       'authRoleDelete',
     ),
-    change(
+    writeMethod(
       context,
       'RoleGrantPermission',
       [rpc.AuthRoleGrantPermissionRequest, rpc.AuthRoleGrantPermissionResponse],
       'authRoleGrantPermission',
     ),
-    change(
+    writeMethod(
       context,
       'RoleRevokePermission',
       [rpc.AuthRoleRevokePermissionRequest, rpc.AuthRoleRevokePermissionResponse],

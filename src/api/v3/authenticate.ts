@@ -1,4 +1,4 @@
-/** The method that gives a user a token for their password. */
+/** Auth.Authenticate: exchanges a password for a token. */
 import type { ErrorCode } from '../../base/errors.js'
 import { NOBODY } from '../../core/auth/authorise.js'
 import { setTimeout } from '../../platform/timers.js'
@@ -9,28 +9,28 @@ import * as rpc from '../../wire/rpc.js'
 import type { Attempt } from './login-delays.js'
 import { failureOf, type ServiceContext, unary } from './method.js'
 
-/** How often a password is looked at again because users changed while it was. */
+/** Attempts of one login. It is retried if users change during it, or if the leader is lost. */
 const ATTEMPTS_MAX = 10
 /**
- * How often, and after how long each time, a member without a leader is asked again, ms. Go's
- * client ends its watches when it gets no token for a new connection.
+ * Retries and retry interval (ms) while there is no leader. Go's client ends its watches if it gets
+ * no token for a new connection.
  */
 const LEADER_ATTEMPTS_MAX = 20
 const LEADER_PAUSE_MS = 250
-/** A login that came to a leader which is gone. To make it again does no harm. */
-const LOST: readonly ErrorCode[] = [
+/** The login was sent to a leader that was lost. Retrying it is safe. */
+const LEADER_LOST: readonly ErrorCode[] = [
   'LEADER_CHANGED',
   'TIMEOUT_LEADER_FAILURE',
   'TIMEOUT_CONNECTION_LOST',
 ]
-/** Hashed where there is no user: such a name is refused no sooner than a wrong password. */
+/** Hashed for an unknown user, so that the rejection takes as long as for a wrong password. */
 const ANY_PASSWORD = 'any'
 
 type Context = Pick<ServiceContext, 'member' | 'passwords' | 'tokens' | 'logins'>
 type Credentials = Pick<rpc.AuthenticateRequest, 'name' | 'password'>
 type Call = UnaryCall<Encodable<typeof rpc.AuthenticateResponse>>
 
-/** Ends with why the password is refused; `undefined` = it is the user's. */
+/** Called with the error, or with `undefined` if the password is correct. */
 type Checked = (refusal: ErrorCode | undefined) => void
 
 export function authenticateMethod(context: ServiceContext): RpcMethod {
@@ -39,14 +39,14 @@ export function authenticateMethod(context: ServiceContext): RpcMethod {
     '/etcdserverpb.Auth/Authenticate',
     { request: rpc.AuthenticateRequest, response: rpc.AuthenticateResponse },
     ({ name, password }, call: Call) =>
-      whenInStep(context, call, (failure) => {
+      linearizeWithRetry(context, call, (failure) => {
         if (failure === undefined) admit(context, { name, password }, call)
         else call.fail(failureOf(failure))
       }),
   )
 }
 
-/** Looks at a password as soon as the wrong ones before it allow. */
+/** Checks the password after the backoff that earlier wrong passwords impose. */
 function admit(context: Context, credentials: Credentials, call: Call): void {
   const { logins, member } = context
   const { name } = credentials
@@ -57,26 +57,29 @@ function admit(context: Context, credentials: Credentials, call: Call): void {
     return
   }
   const waitMs = logins.waitMs(name, remoteAddress)
-  const go = (): void => {
+  const proceed = (): void => {
     if (!call.isCancelled) authenticate(context, credentials, call)
   }
   if (waitMs === undefined) call.fail(failureOf('TOO_MANY_REQUESTS'))
-  else if (waitMs === 0) go()
-  else setTimeout(go, waitMs).unref()
+  else if (waitMs === 0) proceed()
+  else setTimeout(proceed, waitMs).unref()
 }
 
-/** As `linearize`, but an election is waited for. */
-function whenInStep(
+/** Like `linearize`, but waits for an election. */
+function linearizeWithRetry(
   context: Context,
   call: Call,
   done: (failure: ErrorCode | undefined) => void,
   attemptsLeft = LEADER_ATTEMPTS_MAX,
 ): void {
   context.member.linearize((failure) => {
-    const isPassing = failure === 'LEADER_CHANGED' || failure === 'NO_LEADER'
-    if (!isPassing || attemptsLeft === 0 || call.isCancelled) done(failure)
+    const isTransient = failure === 'LEADER_CHANGED' || failure === 'NO_LEADER'
+    if (!isTransient || attemptsLeft === 0 || call.isCancelled) done(failure)
     else
-      setTimeout(() => whenInStep(context, call, done, attemptsLeft - 1), LEADER_PAUSE_MS).unref()
+      setTimeout(
+        () => linearizeWithRetry(context, call, done, attemptsLeft - 1),
+        LEADER_PAUSE_MS,
+      ).unref()
   })
 }
 
@@ -102,24 +105,24 @@ function authenticate(
       return
     }
     logins.succeeded(name, call.remoteAddress)
-    // The log gets no password, and each member that applies the entry knows the token.
+    // The entry carries no password. Every member that applies it learns the token.
     const simpleToken = tokens.newSimpleToken()
     const entry = InternalAuthenticateRequest.encode({ name, simpleToken })
     const onApplied: Parameters<typeof member.propose>[2] = (outcome) => {
       const current = member.auth.revision
-      const isLost = outcome.kind === 'failed' && LOST.includes(outcome.code)
+      const isLost = outcome.kind === 'failed' && LEADER_LOST.includes(outcome.code)
       if (isLost && attemptsLeft > 1)
-        whenInStep(context, call, (failure) => {
+        linearizeWithRetry(context, call, (failure) => {
           if (failure === undefined) authenticate(context, credentials, call, attemptsLeft - 1)
           else call.fail(failureOf(failure))
         })
       else if (outcome.kind === 'failed') call.fail(failureOf(outcome.code))
       else if (current === revision) {
         const { token: simple } = outcome.response as { readonly token: string }
-        const given = tokens.give({ username: name, authRevision: current }, simple)
+        const issued = tokens.give({ username: name, authRevision: current }, simple)
         const header = member.header(outcome.revision)
-        if (given.kind === 'token') call.reply({ header, token: given.token })
-        else call.fail(given.failure)
+        if (issued.kind === 'token') call.reply({ header, token: issued.token })
+        else call.fail(issued.failure)
       } else if (attemptsLeft > 1) authenticate(context, credentials, call, attemptsLeft - 1)
       else call.fail(failureOf('AUTH_OLD_REVISION'))
     }
@@ -148,6 +151,6 @@ function checkPassword(
   }
 }
 
-/** Of passwords that no thread looked at. */
+/** The error for a password that could not be checked. */
 const failed = (kind: 'busy' | 'failed' | 'too-long'): ErrorCode =>
   kind === 'busy' ? 'TOO_MANY_REQUESTS' : 'INTERNAL'

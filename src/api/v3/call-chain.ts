@@ -1,7 +1,7 @@
 /**
- * What each call of the v3 API passes, whatever carries it: admitted, authenticated, authorised,
- * handled, measured. The links before the handler are here. The last is with the transports, which
- * report to an RpcObserver: they alone know when an answer is complete.
+ * The checks that every v3 call passes before its handler, on any transport: admission,
+ * authentication and authorization. Metrics are recorded by the transports, which report to an
+ * RpcObserver: only they know when a response is complete.
  */
 import type { ErrorCode } from '../../base/errors.js'
 import { NOBODY } from '../../core/auth/authorise.js'
@@ -10,10 +10,10 @@ import type { Codec } from '../../wire/codec.js'
 import type { Caller } from './access.js'
 import type { ServiceContext } from './service-context.js'
 
-/** What a learner may answer. */
+/** Whether a learner serves the method. */
 export type LearnerRule = 'refused-on-learner' | 'allowed-on-learner'
 
-/** What the chain knows of a method. */
+/** What the checks need to know about a method. */
 export interface ChainedMethod {
   readonly path: string
   readonly type: 'unary' | 'stream'
@@ -21,8 +21,8 @@ export interface ChainedMethod {
 }
 
 /**
- * Takes a call with one request through the chain: who makes it, or why it does not come to its
- * handler. With `isAhead` the refusal may not be the last word.
+ * Checks a call with a single request. Returns the caller, or the error that rejects the call. If
+ * `mayBeNewToken` holds for the error, the call should be checked again later.
  */
 export function passChain(
   context: ServiceContext,
@@ -31,17 +31,17 @@ export function passChain(
   request: unknown,
 ): Caller | ErrorCode {
   const caller = admit(context, method, call) ?? callerOf(context, method, call, request)
-  const { turns } = context.answers
-  if (turns.flooder !== undefined && typeof caller !== 'string')
-    turns.onRequest(caller.username || call.remoteAddress)
+  const { scheduler } = context.responseBudget
+  if (scheduler.heavyClient !== undefined && typeof caller !== 'string')
+    scheduler.onRequest(caller.username || call.remoteAddress)
   return caller
 }
 
-/** Whether a caller was refused who may be known to a member that is ahead of this one. */
+/** Whether the call was rejected for a token that this member may not have applied yet. */
 export const isAhead = ({ access }: ServiceContext, call: CallContext, refusal: string): boolean =>
   refusal === 'INVALID_AUTH_TOKEN' && access.isTokenAhead(call)
 
-/** Asks again who makes the call once this member is in step; `request` has to last until then. */
+/** Checks the caller again once this member has caught up. `request` must stay valid until then. */
 export function whenInStep(
   context: ServiceContext,
   method: ChainedMethod,
@@ -49,14 +49,14 @@ export function whenInStep(
   { request, settle }: { request: unknown; settle: (caller: Caller | ErrorCode) => void },
 ): void {
   context.member.linearize((failure) => {
-    // A client that has left gets no handler: its end was reported before one could listen.
+    // Skip the handler of a cancelled call: it would never get the cancellation event.
     if (!call.isCancelled) settle(failure ?? callerOf(context, method, call, request))
   })
 }
 
 /**
- * Who makes a call, or why they may not. As on etcd, a bad token counts only where something is
- * asked of the caller: with an old one a client can still get a new one.
+ * Authenticates and authorizes a call. As in etcd, an invalid token matters only if the method
+ * needs a permission, so a client with an expired token can still log in.
  */
 function callerOf(
   { access }: ServiceContext,
@@ -71,19 +71,22 @@ function callerOf(
   return typeof found === 'string' ? found : refusal
 }
 
-/** Requests of a stream that wait, and their bytes; a client that sends more is refused. */
-const REQUESTS_HELD_MAX = 1000
-const HELD_BYTES_MAX = 1 << 20
+/**
+ * Limits on the requests that a stream buffers while its token is unknown. Exceeding one fails the
+ * call.
+ */
+const BUFFERED_REQUESTS_MAX = 1000
+const BUFFERED_BYTES_MAX = 1 << 20
 
 interface OpenedStream<Request> {
   readonly codec: Codec<Request, unknown>
-  /** The handler's listener, or one that ignores requests after the call was refused. */
+  /** Returns the handler's listener, or one that ignores requests if the call is rejected. */
   open(refusal: ErrorCode | undefined): RequestListener<Request>
 }
 
 /**
- * Takes a call with a stream of requests through the chain. Who makes it is asked for each request
- * by the handler, as rights come and go while a stream lasts.
+ * Checks a call with a request stream. The handler authorizes each request, because permissions can
+ * change during the stream.
  */
 export function passStreamChain<Request>(
   context: ServiceContext,
@@ -93,14 +96,14 @@ export function passStreamChain<Request>(
 ): RequestListener<Request> {
   const refusal = admit(context, method, call)
   if (refusal !== undefined || !context.access.isTokenAhead(call)) return open(refusal)
-  const held: Uint8Array[] = []
-  let heldBytes = 0
+  const buffered: Uint8Array[] = []
+  let bufferedBytes = 0
   let isEnded = false
   let listener: RequestListener<Request> | undefined
   context.member.linearize((failure) => {
     if (listener !== undefined || call.isCancelled) return
     listener = open(failure)
-    for (const encoded of held) listener.onRequest(codec.decode(encoded))
+    for (const encoded of buffered) listener.onRequest(codec.decode(encoded))
     if (isEnded) listener.onRequestsEnd()
   })
   return {
@@ -110,13 +113,13 @@ export function passStreamChain<Request>(
         return
       }
       const encoded = codec.encode(request)
-      heldBytes += encoded.length
-      // One may be as large as any request.
-      const isTooMuch = held.length > 0 && heldBytes > HELD_BYTES_MAX
-      if (isTooMuch || held.length >= REQUESTS_HELD_MAX) {
-        held.length = 0
+      bufferedBytes += encoded.length
+      // The first request may be as large as any request.
+      const isTooMuch = buffered.length > 0 && bufferedBytes > BUFFERED_BYTES_MAX
+      if (isTooMuch || buffered.length >= BUFFERED_REQUESTS_MAX) {
+        buffered.length = 0
         listener = open('TOO_MANY_REQUESTS')
-      } else held.push(encoded)
+      } else buffered.push(encoded)
     },
     onRequestsEnd: () => {
       isEnded = true
@@ -125,7 +128,7 @@ export function passStreamChain<Request>(
   }
 }
 
-/** Whether this member can answer such a call now. Counts those that it could. */
+/** Whether this member can serve the call now. Also counts it by client API version. */
 function admit(
   { member, clientRequests }: ServiceContext,
   { type, learnerRule }: ChainedMethod,

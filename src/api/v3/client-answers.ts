@@ -1,4 +1,4 @@
-/** How the services answer that do their work by other calls of the v3 API. */
+/** Handlers and errors of the Lock and Election services, which are built on other v3 calls. */
 import { failureOfHandler } from '../../net/grpc/call-failures.js'
 import type { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import { RpcError } from '../../net/grpc/rpc-error.js'
@@ -8,12 +8,12 @@ import type { Codec } from '../../wire/codec.js'
 import { ClientCalls } from './client-calls.js'
 import type { ServiceContext } from './method.js'
 
-/** Ends a call as etcd ends it there: its own texts come without their code. */
+/** Fails the call as etcd's Lock and Election services do: with the status UNKNOWN. */
 export function refuse(message: string): never {
   throw new RpcError({ status: STATUS.UNKNOWN, message })
 }
 
-/** How a call ends whose work failed. */
+/** The status for an error that the work of a call threw. */
 export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcFailure {
   if (!(error instanceof RpcError)) {
     return failureOfHandler(error, (thrown) => onError?.(thrown))
@@ -22,7 +22,7 @@ export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcF
   return { status: status === STATUS.CANCELLED ? status : STATUS.UNKNOWN, message }
 }
 
-/** The handler of a unary method whose work takes other calls. */
+/** Creates the handler of a unary method that is implemented by other calls. */
 export function answerWith<Request, Response>(
   context: ServiceContext,
   channel: MemoryChannel,
@@ -30,7 +30,7 @@ export function answerWith<Request, Response>(
   work: (calls: ClientCalls, request: Request) => Promise<Response>,
 ): (request: Request, call: UnaryCall<Response>, bytes: Uint8Array) => void {
   return (_request, call, bytes) => {
-    // What was decoded are views of bytes that live only until this returns.
+    // The decoded request refers to bytes that are valid only until this function returns.
     const request = codec.decode(Uint8Array.from(bytes))
     work(new ClientCalls(channel, call), request).then(
       (response) => call.reply(response),

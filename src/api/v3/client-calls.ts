@@ -7,9 +7,9 @@ import type { CallContext } from '../../ports/rpc.js'
 import type { Codec, Encodable } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 
-/** What identifies the caller, and whether its certificate is that of a gateway. */
+/** Metadata that identifies the caller, and marks its certificate as a gateway's. */
 const IDENTITY = ['token', 'authorization', 'grpcgateway-accept'] as const
-/** Of a lease that is made for a caller who has none, as in etcd's sessions. */
+/** TTL of the lease granted to a caller that has none, as in etcd's sessions. */
 const TTL_SECONDS = 60
 
 const method = <Request, Response>(
@@ -27,7 +27,7 @@ const WATCH = method('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
 type RangeInit = Encodable<typeof rpc.RangeRequest>
 type WatchInit = Encodable<typeof rpc.WatchCreateRequest>
 
-/** Calls of the v3 API in the name of the client whose call is being answered. */
+/** Makes v3 calls on behalf of the client whose call is being served. */
 export class ClientCalls {
   readonly #channel: MemoryChannel
   readonly #call: CallContext
@@ -87,14 +87,14 @@ export class ClientCalls {
     return this.#channel.unary(DELETE, { key }, this.#cancellable())
   }
 
-  /** The caller's lease, or a new one for who has none. */
+  /** The caller's lease, or a new one if it has none. */
   async leaseOf(lease: LeaseId): Promise<LeaseId> {
     if (lease !== 0n) return lease
     return (await this.#channel.unary(GRANT, { TTL: TTL_SECONDS }, this.#cancellable())).ID
   }
 
   /**
-   * What happens from a revision on. Ends when that was compacted: what was missed is to be read.
+   * Watches from a revision. Ends if that revision is compacted; the caller must then read again.
    */
   async *watch(create: WatchInit & { startRevision: Revision }): AsyncGenerator<rpc.WatchResponse> {
     const stream = this.#channel.stream(WATCH, this.#cancellable())

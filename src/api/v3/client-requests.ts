@@ -3,17 +3,17 @@ import type { CallContext } from '../../ports/rpc.js'
 type CallType = 'unary' | 'stream'
 type Series = Readonly<{ client_api_version: string; type: CallType; count: number }>
 
-/** Clients may send anything as their version: further and longer ones are counted as unknown. */
+/** Clients can send any version string. Those beyond these limits are counted as unknown. */
 const VERSIONS_MAX = 100
 const VERSION_LENGTH_MAX = 64
 const UNKNOWN = 'unknown'
 
-/** Calls by the version of the API that their clients name, as `client-api-version`. */
+/** Counts calls by their `client-api-version` metadata. */
 export class ClientRequests {
   readonly #unary = new Map<string, { count: number }>()
   readonly #stream = new Map<string, { count: number }>()
 
-  /** Counts a call, whether it is then refused or not. */
+  /** Counts a call, even if it is then rejected. */
   add(type: CallType, call: Pick<CallContext, 'metadata'>): void {
     const counts = type === 'unary' ? this.#unary : this.#stream
     const named = call.metadata('client-api-version') ?? UNKNOWN

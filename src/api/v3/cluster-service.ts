@@ -11,8 +11,8 @@ import type { MembershipOutcome, ServedMember } from './served-member.js'
 
 type Listed = { readonly members: readonly rpc.Member[] }
 
-/** A member as the v3 API shows it. */
-const shown = (member: ClusterMember): rpc.Member => ({
+/** A member as the v3 API reports it. */
+const toRpcMember = (member: ClusterMember): rpc.Member => ({
   ID: member.id,
   name: member.name,
   peerURLs: member.peerUrls,
@@ -20,17 +20,17 @@ const shown = (member: ClusterMember): rpc.Member => ({
   isLearner: member.isLearner,
 })
 
-/** The header of the Cluster service names no revision. */
+/** Response headers of the Cluster service have no revision. */
 const headerOf = (member: ServedMember): rpc.ResponseHeader => member.header(undefined)
 
-const allOf = (member: ServedMember): Listed => ({
-  members: member.membership.members().map(shown),
+const memberList = (member: ServedMember): Listed => ({
+  members: member.membership.members().map(toRpcMember),
 })
 
 /** The Cluster service. */
 export function clusterMethods(context: ServiceContext): RpcMethod[] {
   const { member } = context
-  const answer =
+  const replyWith =
     <Init extends { readonly header?: rpc.ResponseHeader | undefined }>(
       call: UnaryCall<Init>,
       response: () => Omit<Init, 'header'>,
@@ -50,9 +50,9 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
           return
         }
         const added = member.members.newMember(request.peerURLs, request.isLearner)
-        const done = answer<Encodable<typeof rpc.MemberAddResponse>>(call, () => ({
-          member: { ...shown(added) },
-          ...allOf(member),
+        const done = replyWith<Encodable<typeof rpc.MemberAddResponse>>(call, () => ({
+          member: { ...toRpcMember(added) },
+          ...memberList(member),
         }))
         if (inviteOfCaller(member, caller) === undefined) member.members.add(added, done, call)
         else addInvited(context, caller, added, done, call)
@@ -64,7 +64,9 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
       { request: rpc.MemberRemoveRequest, response: rpc.MemberRemoveResponse },
       (request, call, _bytes, caller) => {
         const id = request.ID as MemberId
-        const done = answer<Encodable<typeof rpc.MemberRemoveResponse>>(call, () => allOf(member))
+        const done = replyWith<Encodable<typeof rpc.MemberRemoveResponse>>(call, () =>
+          memberList(member),
+        )
         const invite = inviteOfCaller(member, caller)
         const refusal = invite && refusalOfRemoval(member, invite, id)
         if (refusal === undefined) member.members.remove(id, done, call)
@@ -79,7 +81,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
         member.members.update(
           request.ID as MemberId,
           request.peerURLs,
-          answer<Encodable<typeof rpc.MemberUpdateResponse>>(call, () => allOf(member)),
+          replyWith<Encodable<typeof rpc.MemberUpdateResponse>>(call, () => memberList(member)),
           call,
         ),
     ),
@@ -90,7 +92,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
       (request, call) =>
         member.members.promote(
           request.ID as MemberId,
-          answer<Encodable<typeof rpc.MemberPromoteResponse>>(call, () => allOf(member)),
+          replyWith<Encodable<typeof rpc.MemberPromoteResponse>>(call, () => memberList(member)),
           tokenOf(call),
           call,
         ),
@@ -100,7 +102,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Cluster/MemberList',
       { request: rpc.MemberListRequest, response: rpc.MemberListResponse },
       (request, call) => {
-        const reply = (): void => call.reply({ ...allOf(member), header: headerOf(member) })
+        const reply = (): void => call.reply({ ...memberList(member), header: headerOf(member) })
         if (!request.linearizable) {
           reply()
           return

@@ -11,21 +11,21 @@ import { failureOf, type ServiceContext, serverStream, unary } from './method.js
 
 const NOT_LEADER = 'election: not leader'
 
-/** The place that a leader names as its own. */
-function placeOf(leader: pb.LeaderKey | undefined): Place & pb.LeaderKey {
+/** The queue key that a request's `leader` field names. */
+function queueKeyOf(leader: pb.LeaderKey | undefined): Place & pb.LeaderKey {
   if (leader === undefined) return refuse('"leader" field must be provided')
   return { ...leader, created: leader.rev }
 }
 
-/** Changes the value of a place, if it is still the same. */
+/** Updates the value of a queue key, unless the key was deleted or recreated. */
 async function proclaim(
   calls: ClientCalls,
-  place: Place,
+  queueKey: Place,
   put: { readonly value: Uint8Array; readonly lease: pb.LeaderKey['lease'] },
 ): Promise<Partial<pb.ProclaimResponse>> {
-  const requestPut = rpc.PutRequest.create({ key: place.key, ...put })
+  const requestPut = rpc.PutRequest.create({ key: queueKey.key, ...put })
   const success = [rpc.RequestOp.create({ requestPut })]
-  const { succeeded, header } = await calls.txn({ compare: [isStill(place)], success })
+  const { succeeded, header } = await calls.txn({ compare: [isStill(queueKey)], success })
   return succeeded ? { header } : refuse(NOT_LEADER)
 }
 
@@ -34,43 +34,43 @@ async function campaign(
   { name, lease: given, value }: pb.CampaignRequest,
 ): Promise<Partial<pb.CampaignResponse>> {
   const lease = await calls.leaseOf(given)
-  const place = await takePlace(calls, name, lease, value)
-  const { key, created, header, earlierValue } = place
+  const queueKey = await takePlace(calls, name, lease, value)
+  const { key, created, header, earlierValue } = queueKey
   if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0) {
-    await proclaim(calls, place, { value, lease }).catch((error: unknown) => {
-      // A cancelled candidate must reach `waitForTurn`, which removes it from the queue.
+    await proclaim(calls, queueKey, { value, lease }).catch((error: unknown) => {
+      // A cancelled candidate must reach `waitUntilFirst`, which removes it from the queue.
       if (!calls.isCancelled) throw error
     })
   }
   // A caller that lost its key while it waited does not lead; etcd reports that it won.
-  if ((await waitForTurn(calls, name, place)) === undefined) return refuse(NOT_LEADER)
+  if ((await waitForTurn(calls, name, queueKey)) === undefined) return refuse(NOT_LEADER)
   return { header, leader: { name, key, rev: created, lease } }
 }
 
-/** The leader of now and each later one, with each value. */
+/** Yields the current leader, then every new value and every new leader. */
 async function* leaders(
   calls: ClientCalls,
   name: Uint8Array,
 ): AsyncGenerator<Partial<pb.LeaderResponse>> {
-  let toldAt = 0
+  let sentRevision = 0
   for (;;) {
     const { header, kvs } = await calls.range(firstOf(name))
     const first =
       kvs[0] === undefined ? await nextLeader(calls, name, header) : { header, kv: kvs[0] }
-    // The watch ended early: what is there now is to be read.
+    // The watch ended early, so read the current state again.
     if (first?.kv === undefined) continue
-    // A watch that began again may find what was sent already.
-    if (first.kv.modRevision !== toldAt) yield first
-    toldAt = first.kv.modRevision
+    // After a restarted watch, this value may have been sent already.
+    if (first.kv.modRevision !== sentRevision) yield first
+    sentRevision = first.kv.modRevision
     const startRevision = nextRevision(first.header?.revision ?? first.kv.modRevision)
     for await (const next of valuesOf(calls, first.kv.key, startRevision)) {
       yield next
-      toldAt = next.kv?.modRevision ?? toldAt
+      sentRevision = next.kv?.modRevision ?? sentRevision
     }
   }
 }
 
-/** The first that stands for an election without a leader. */
+/** Waits for the first candidate of an election that has no leader. */
 async function nextLeader(
   calls: ClientCalls,
   name: Uint8Array,
@@ -80,7 +80,7 @@ async function nextLeader(
   const watch = calls.watch({ ...keysOf(name), startRevision, filters: ['NODELETE'] })
   for await (const { header, events } of watch) {
     const kv = events[0]?.kv
-    // The response may have later revisions too; those are watched for from here on.
+    // The response may include later revisions; the next watch continues from this one.
     if (kv !== undefined && header !== undefined) {
       return { header: { ...header, revision: kv.modRevision }, kv }
     }
@@ -88,7 +88,7 @@ async function nextLeader(
   return undefined
 }
 
-/** The values of a leader until it is none. */
+/** Yields the leader's values until its key is deleted. */
 async function* valuesOf(
   calls: ClientCalls,
   key: Uint8Array,
@@ -151,8 +151,8 @@ export function electionMethods(
       '/v3electionpb.Election/Proclaim',
       { request: pb.ProclaimRequest, response: pb.ProclaimResponse },
       answerWith(context, channel, pb.ProclaimRequest, async (calls, { leader, value }) => {
-        const place = placeOf(leader)
-        return proclaim(calls, place, { value, lease: await calls.leaseOf(place.lease) })
+        const queueKey = queueKeyOf(leader)
+        return proclaim(calls, queueKey, { value, lease: await calls.leaseOf(queueKey.lease) })
       }),
     ),
     unary(
@@ -170,7 +170,7 @@ export function electionMethods(
       '/v3electionpb.Election/Resign',
       { request: pb.ResignRequest, response: pb.ResignResponse },
       answerWith(context, channel, pb.ResignRequest, async (calls, { leader }) => {
-        const { header } = await leave(calls, placeOf(leader))
+        const { header } = await leave(calls, queueKeyOf(leader))
         return { header }
       }),
     ),

@@ -1,4 +1,4 @@
-/** Who makes a call: by a token, or by the name in a client's certificate. */
+/** Identifies the caller by its token, or by the common name of its client certificate. */
 import { createHash } from 'node:crypto'
 import { NOBODY } from '../../core/auth/authorise.js'
 import type { Log } from '../../ports/log.js'
@@ -18,22 +18,22 @@ export interface IdentityOptions {
 
 const SCHEME = 'Bearer '
 
-/** Enough to find who sends a token, and none to use it. */
+/** Identifies a token in the server log without revealing it. */
 const fingerprint = (token: string): string =>
   createHash('sha256').update(token).digest('hex').slice(0, 12)
 
-/** As on etcd, `authorization` counts without a `token`, and either may begin with `Bearer`. */
+/** As in etcd, `token` takes precedence over `authorization`; either may begin with `Bearer`. */
 export function tokenOf(call: CallContext): string | undefined {
   const given = call.metadata('token') ?? call.metadata('authorization')
   return given?.startsWith(SCHEME) === true ? given.slice(SCHEME.length) : given
 }
 
-/** Access by tokens and certificates, under the rules of the member. */
+/** Authenticates by token or certificate, and authorizes by the member's auth state. */
 export function accessByIdentity(options: IdentityOptions): Access {
   const { member, tokens, hasCertificateNames } = options
-  const certified = (call: CallContext): Caller => {
+  const callerByCertificate = (call: CallContext): Caller => {
     const { peerCertificate } = call
-    // A gateway shows its own certificate, not that of its client.
+    // A gateway presents its own certificate, not its client's.
     const isOwn = peerCertificate !== undefined && call.metadata('grpcgateway-accept') === undefined
     if (!hasCertificateNames || !isOwn) return NOBODY
     return { username: peerCertificate.commonName, authRevision: member.auth.revision }
@@ -43,15 +43,15 @@ export function accessByIdentity(options: IdentityOptions): Access {
     authenticate: (call) => {
       if (!member.auth.isEnabled) return NOBODY
       const token = tokenOf(call)
-      if (token === undefined) return certified(call)
-      const reading = tokens.read(token, member.auth.revision)
-      if (reading.kind !== 'caller') {
+      if (token === undefined) return callerByCertificate(call)
+      const checked = tokens.read(token, member.auth.revision)
+      if (checked.kind !== 'caller') {
         options.log?.warn('invalid auth token', { 'token-fingerprint': fingerprint(token) })
         return 'INVALID_AUTH_TOKEN'
       }
-      const { caller } = reading
-      // A JSON Web Token does not end by itself when its user gets another password. etcd lets it
-      // administer on.
+      const { caller } = checked
+      // A JWT outlives a password change, so check the user. etcd keeps accepting such a token for
+      // administrative calls.
       const isStill = member.auth.isStill(caller.username, caller.authRevision)
       return isStill ? caller : 'AUTH_OLD_REVISION'
     },

@@ -1,7 +1,7 @@
 /**
- * What an invite of `etcdctl member invite` opens: one new member, and the removal of the lost one
- * that it replaces. The user that stands for the invite goes before the member comes, by an entry
- * of the log, so that two calls at two members cannot both use it.
+ * An invite from `etcdctl member invite` permits adding one member, and removing the lost member
+ * that it replaces. The user that represents the invite is deleted through Raft before the member
+ * is added, so that concurrent calls to two members cannot both use it.
  */
 import type { ErrorCode } from '../../base/errors.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
@@ -13,8 +13,8 @@ import { AuthUserAddRequest, AuthUserDeleteRequest } from '../../wire/rpc.js'
 import type { MembershipOutcome, ServedMember } from './served-member.js'
 import type { ServiceContext } from './service-context.js'
 
-/** The calls of a member that joins. */
-const INVITED: ReadonlySet<string> = new Set([
+/** The methods that a joining member calls. */
+const INVITED_METHODS: ReadonlySet<string> = new Set([
   '/etcdserverpb.Cluster/MemberAdd',
   '/etcdserverpb.Cluster/MemberRemove',
   '/etcdserverpb.Cluster/MemberList',
@@ -23,17 +23,19 @@ const INVITED: ReadonlySet<string> = new Set([
 
 type Guarded = Pick<ServedMember, 'auth'>
 
-/** The invite that a caller came with; undefined for every other caller. */
+/** The caller's invite; `undefined` if the caller is not an invited member. */
 export function inviteOfCaller({ auth }: Guarded, { username }: Caller): Invite | undefined {
-  // A certificate may have any name: only the users say which invites there are.
+  // A certificate can carry any name, so the invite's user must exist.
   return auth.user(username) === undefined ? undefined : inviteOf(username)
 }
 
-/** Why an invite does not open a call; undefined = it does. */
+/** The error if the invite does not permit the call; otherwise `undefined`. */
 export const refusalOfInvite = (invite: Invite, path: string): ErrorCode | undefined =>
-  INVITED.has(path) && !isExpired(invite, Date.now() / 1000) ? undefined : 'PERMISSION_DENIED'
+  INVITED_METHODS.has(path) && !isExpired(invite, Date.now() / 1000)
+    ? undefined
+    : 'PERMISSION_DENIED'
 
-/** Why an invite does not open the removal of a member: it is for a place that is free or lost. */
+/** An invite may remove only an unstarted learner, or the lost member that it replaces. */
 export function refusalOfRemoval(
   member: Pick<ServedMember, 'membership' | 'header' | 'leaderId'>,
   invite: Invite,
@@ -47,7 +49,7 @@ export function refusalOfRemoval(
   return isOwn ? undefined : 'PERMISSION_DENIED'
 }
 
-/** After these the member was surely not added. */
+/** Errors after which the member was certainly not added. */
 const NOT_ADDED: readonly ErrorCode[] = [
   'MEMBER_EXISTS',
   'MEMBER_NOT_FOUND',
@@ -57,13 +59,13 @@ const NOT_ADDED: readonly ErrorCode[] = [
   'UNHEALTHY_CLUSTER',
 ]
 
-/** Adds a learner and uses up the caller's invite. From then on a cancellation has no effect. */
+/** Consumes the caller's invite and adds a learner. Once consumed, cancellation has no effect. */
 export function addInvited(
   { member, log }: Pick<ServiceContext, 'member' | 'log'>,
   { username }: Caller,
   added: ClusterMember,
   done: (outcome: MembershipOutcome) => void,
-  place?: CallerPlace,
+  origin?: CallerPlace,
 ): void {
   const fail = (code: ErrorCode): void => done({ kind: 'failed', code })
   const refusal = added.isLearner ? member.members.refusalToAdd(added) : 'PERMISSION_DENIED'
@@ -73,7 +75,7 @@ export function addInvited(
     return
   }
   const asRoot = (): Caller => ({ username: 'root', authRevision: member.auth.revision })
-  const giveBack = (): void => {
+  const restoreInvite = (): void => {
     const hashedPassword = Buffer.from(user.passwordHash).toString('base64')
     const again = AuthUserAddRequest.encode({
       name: username,
@@ -90,9 +92,9 @@ export function addInvited(
     }
     log?.info('a new member used its invite', { 'added-member-id': idToHex(added.id) })
     member.members.add(added, (outcome) => {
-      if (outcome.kind === 'failed' && NOT_ADDED.includes(outcome.code)) giveBack()
+      if (outcome.kind === 'failed' && NOT_ADDED.includes(outcome.code)) restoreInvite()
       done(outcome)
     })
   }
-  member.propose('authUserDelete', deletion, onUsed, asRoot(), place)
+  member.propose('authUserDelete', deletion, onUsed, asRoot(), origin)
 }

@@ -1,35 +1,35 @@
 /**
- * The queue behind locks and elections, as etcd's clients form it: a key for each lease below
- * `name/`. The oldest key has the lock or leads; the others wait for those before them.
+ * The queue behind locks and elections, as etcd's clients build it: one key per lease below
+ * `name/`. The oldest key holds the lock or leads; each other key waits for its predecessors.
  */
 import { type LeaseId, nextRevision, type Revision, revision } from '../../base/ids.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
 import * as rpc from '../../wire/rpc.js'
 import type { ClientCalls } from './client-calls.js'
 
-/** A place in a queue. */
+/** A waiter's key in a queue. */
 export interface Place {
   readonly key: Uint8Array
-  /** The revision that created the key: another of the same name is another place. */
+  /** The create revision, which distinguishes the key from a recreated one of the same name. */
   readonly created: Revision
 }
 
-/** A place, and what was seen when it was taken. */
+/** A queue key, and the state of the queue when it was enqueued. */
 export interface TakenPlace extends Place {
   readonly header: rpc.ResponseHeader | undefined
-  /** What the key holds, if it was there before. */
+  /** The key's value, if it already existed. */
   readonly earlierValue: Uint8Array | undefined
   readonly isFirst: boolean
 }
 
-/** All keys of a queue. */
+/** The key range of a queue. */
 export function keysOf(name: Uint8Array): { key: Uint8Array; rangeEnd: Uint8Array } {
   const text = latin1FromBytes(name)
   // '0' follows '/'.
   return { key: bytesFromLatin1(`${text}/`), rangeEnd: bytesFromLatin1(`${text}0`) }
 }
 
-/** The range of the oldest key alone. */
+/** A range request for the oldest key. */
 export const firstOf = (name: Uint8Array): rpc.RangeRequest =>
   rpc.RangeRequest.create({
     ...keysOf(name),
@@ -38,11 +38,11 @@ export const firstOf = (name: Uint8Array): rpc.RangeRequest =>
     sortOrder: 'ASCEND',
   })
 
-/** Whether the key is still the one that was created then. */
+/** A comparison that holds while the key has the same create revision. */
 export const isStill = ({ key, created }: Place): rpc.Compare =>
   rpc.Compare.create({ key, target: 'CREATE', result: 'EQUAL', createRevision: created })
 
-/** Takes the lease's place in a queue, or finds that it has one. */
+/** Creates the lease's key in a queue, or finds its existing key. */
 export async function takePlace(
   calls: ClientCalls,
   name: Uint8Array,
@@ -65,42 +65,42 @@ export async function takePlace(
 }
 
 /**
- * Waits until the place is the first. Who cancels, or cannot wait on, leaves the queue. Resolves to
- * undefined when the place was lost meanwhile, as when its lease expired.
+ * Waits until the key is the oldest. On cancellation or error, deletes the key. Resolves to
+ * `undefined` if the key was lost in the meantime, for example because its lease expired.
  */
 export async function waitForTurn(
   calls: ClientCalls,
   name: Uint8Array,
-  place: TakenPlace,
+  queueKey: TakenPlace,
 ): Promise<{ readonly header: rpc.ResponseHeader | undefined } | undefined> {
   // A caller that left while its key was being put leaves no key behind.
-  const isAbandoned = calls.isCancelled && place.earlierValue === undefined
-  if (place.isFirst && !isAbandoned) return place
+  const isAbandoned = calls.isCancelled && queueKey.earlierValue === undefined
+  if (queueKey.isFirst && !isAbandoned) return queueKey
   try {
-    await waitForEarlier(calls, name, place.created)
-    const { header, kvs } = await calls.range({ key: place.key })
-    return kvs[0]?.createRevision === place.created ? { header } : undefined
+    await waitForEarlier(calls, name, queueKey.created)
+    const { header, kvs } = await calls.range({ key: queueKey.key })
+    return kvs[0]?.createRevision === queueKey.created ? { header } : undefined
   } catch (error) {
-    // Without a leader the key stays until its lease ends.
-    await calls.cleanupTxn(removalOf(place)).catch(() => undefined)
+    // If this fails for lack of a leader, the key stays until its lease expires.
+    await calls.cleanupTxn(removalOf(queueKey)).catch(() => undefined)
     throw error
   }
 }
 
-/** Gives the place up, if it is still the same. */
-export function leave(calls: ClientCalls, place: Place): Promise<rpc.TxnResponse> {
-  return calls.txn(removalOf(place))
+/** Deletes the key, unless it was recreated. */
+export function leave(calls: ClientCalls, queueKey: Place): Promise<rpc.TxnResponse> {
+  return calls.txn(removalOf(queueKey))
 }
 
-function removalOf(place: Place): rpc.TxnRequestInit {
-  const requestDeleteRange = rpc.DeleteRangeRequest.create({ key: place.key })
+function removalOf(queueKey: Place): rpc.TxnRequestInit {
+  const requestDeleteRange = rpc.DeleteRangeRequest.create({ key: queueKey.key })
   const success = [rpc.RequestOp.create({ requestDeleteRange })]
-  return { compare: [isStill(place)], success }
+  return { compare: [isStill(queueKey)], success }
 }
 
 async function waitForEarlier(calls: ClientCalls, name: Uint8Array, own: Revision): Promise<void> {
   for (;;) {
-    // The youngest of those before: one deletion wakes one caller.
+    // Watch only the direct predecessor, so that one deletion wakes one waiter.
     const { header, kvs } = await calls.range({
       ...keysOf(name),
       limit: 1,
@@ -114,7 +114,7 @@ async function waitForEarlier(calls: ClientCalls, name: Uint8Array, own: Revisio
   }
 }
 
-/** Ends early when the watch does: the caller looks again. */
+/** Also returns if the watch ends early; the caller then checks again. */
 async function waitForDeletion(
   calls: ClientCalls,
   key: Uint8Array,

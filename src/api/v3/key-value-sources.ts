@@ -1,36 +1,36 @@
-/** Where the key-values of a large answer come from while it is sent. */
+/** The sources of a large response's key-values while it is sent: memory or the MVCC store. */
 import type { RangeCursor, RangeSlice } from '../../core/mvcc/range-cursor.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import type { PieceTurns } from './answer-turns.js'
 import { failureOf } from './method.js'
 
-/** Key-values that are given at a time, bytes; a single one may be larger. */
-const PIECE_BYTES = 256 * 1024
+/** Target size of a chunk, bytes. A single key-value may be larger. */
+const CHUNK_BYTES = 256 * 1024
 const KVS_MAX = 1000
 
 export interface KeyValueSource {
-  /** Gives the next ones, encoded; none = that was all. `done` is not called from inside. */
+  /** Returns the next encoded key-values, or none at the end. `done` is called asynchronously. */
   next(done: (kvs: readonly Uint8Array[] | RpcFailure) => void): void
-  /** Nothing more is read. Safe to call more than once. */
+  /** Stops reading. Idempotent. */
   close(): void
 }
 
 /**
- * How many key-values to read next, after some of so many bytes. The first slice has one: it may be
- * as large as a request.
+ * How many key-values to read next, given the count and bytes of the last slice. The first slice
+ * has a single one, which may be as large as a request.
  */
-export function nextSliceSize(kvs: number, bytes: number, before: number): number {
-  if (kvs === 0) return before
-  const fitting = Math.floor(PIECE_BYTES / Math.max(1, bytes / kvs))
-  return Math.min(KVS_MAX, before * 10, Math.max(1, fitting))
+export function nextSliceSize(kvs: number, bytes: number, previousSize: number): number {
+  if (kvs === 0) return previousSize
+  const fitting = Math.floor(CHUNK_BYTES / Math.max(1, bytes / kvs))
+  return Math.min(KVS_MAX, previousSize * 10, Math.max(1, fitting))
 }
 
 const NOTHING = new Uint8Array(0)
 
-/** Those that are in memory. `onTaken` gets how many bytes of them are no longer needed. */
+/** Serves key-values from memory. `onTaken` reports the bytes that are released. */
 export function heldKeyValues(
   kvs: Uint8Array[],
-  turns: PieceTurns,
+  scheduler: PieceTurns,
   onTaken: (bytes: number) => void,
 ): KeyValueSource {
   let at = 0
@@ -47,23 +47,23 @@ export function heldKeyValues(
     return taken
   }
   return {
-    next: (done) => turns.add(() => done(take(PIECE_BYTES))),
+    next: (done) => scheduler.add(() => done(take(CHUNK_BYTES))),
     close: () => void take(Number.POSITIVE_INFINITY),
   }
 }
 
-/** Those that are read from the store once more, as they are sent. */
+/** Serves key-values by reading the range again while it is sent. */
 export function storedKeyValues(
   cursor: RangeCursor,
   options: {
-    readonly turns: PieceTurns
-    /** Key-values to give at most. */
+    readonly scheduler: PieceTurns
+    /** Maximum number of key-values. */
     readonly limit: number
     readonly onRead: (bytes: number) => void
     readonly onClosed: () => void
   },
 ): KeyValueSource {
-  const { turns, limit, onRead, onClosed } = options
+  const { scheduler, limit, onRead, onClosed } = options
   let left = limit
   let isEnd = false
   let isClosed = false
@@ -80,14 +80,14 @@ export function storedKeyValues(
       setImmediate(done, [])
       return
     }
-    const give = (slice: RangeSlice): void => {
+    const deliver = (slice: RangeSlice): void => {
       const kvs = slice.kvs.slice(0, left)
       const bytes = slice.kvs.reduce((sum, kv) => sum + kv.length, 0)
       onRead(bytes)
       size = nextSliceSize(slice.kvs.length, bytes, size)
       left -= kvs.length
       isEnd = slice.isEnd
-      // A stretch of keys may have none that lived at the revision.
+      // A slice may contain no key that existed at the revision.
       if (kvs.length === 0) next(done)
       else done(kvs)
     }
@@ -95,7 +95,7 @@ export function storedKeyValues(
       if ('code' in slice) {
         close()
         done(failureOf(slice.code))
-      } else turns.add(() => give(slice))
+      } else scheduler.add(() => deliver(slice))
     })
   }
   return { next, close }

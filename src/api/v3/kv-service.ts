@@ -47,13 +47,13 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
           call.fail(failureOf('LEARNER_RPC_NOT_SUPPORTED'))
           return
         }
-        const asked = { request, query: queryOf(request), call, startedMs: member.nowMs() }
-        if (request.serializable) answerRange(context, asked)
+        const requested = { request, query: queryOf(request), call, startedMs: member.nowMs() }
+        if (request.serializable) answerRange(context, requested)
         else {
           member.linearize((failure) => {
-            if (failure === undefined) answerRange(context, asked)
-            else failRange(context, asked, failureOf(failure))
-          }, asked.startedMs)
+            if (failure === undefined) answerRange(context, requested)
+            else failRange(context, requested, failureOf(failure))
+          }, requested.startedMs)
         }
       },
       'allowed-on-learner',
@@ -73,9 +73,9 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
               call.reply({ header: member.header(outcome.revision), prevKv })
             }
           }
-          const asked = { operation: 'put', request } as const
-          const change = { asked, encoded: bytes, caller }
-          proposeFitting(context, call, change, putCost(request), done)
+          const requested = { operation: 'put', request } as const
+          const change = { requested, encoded: bytes, caller }
+          proposeWithinQuota(context, call, change, putCost(request), done)
         }
       },
     ),
@@ -89,8 +89,8 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
           call.fail(failureOf(refusal))
           return
         }
-        const asked = { operation: 'deleteRange', request } as const
-        const change = { asked, encoded: bytes, caller }
+        const requested = { operation: 'deleteRange', request } as const
+        const change = { requested, encoded: bytes, caller }
         proposeAllowed(context, call, change, answerProposal(context, call))
       },
     ),
@@ -99,8 +99,8 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.KV/Txn',
       { request: ClientTxnRequest, response: rpc.TxnResponse },
       (request, call, bytes, caller) =>
-        answerTxn(context, call, {
-          asked: { operation: 'txn', request },
+        serveTxn(context, call, {
+          requested: { operation: 'txn', request },
           encoded: bytes,
           caller,
         }),
@@ -110,20 +110,20 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.KV/Compact',
       { request: rpc.CompactionRequest, response: rpc.CompactionResponse },
       (request, call, bytes, caller) =>
-        answerCompaction(context, request, call, { encoded: bytes, caller }),
+        serveCompaction(context, request, call, { encoded: bytes, caller }),
     ),
   ]
 }
 
-const hasRoomFor = (member: ServiceContext['member'], cost: number): boolean =>
+const fitsQuota = (member: ServiceContext['member'], cost: number): boolean =>
   cost === 0 || member.hasRoomFor(cost)
 
 /**
- * Proposes a request that may make the store larger. One that exceeds the quota is refused and
- * raises the NOSPACE alarm. A caller without the right to write cannot raise it, since it stops all
- * writes.
+ * Proposes a request that may grow the backend. If it exceeds the quota, it is rejected and raises
+ * the NOSPACE alarm. Only a caller with write permission can raise the alarm, because the alarm
+ * stops all writes.
  */
-function proposeFitting(
+function proposeWithinQuota(
   context: ServiceContext,
   call: UnaryCall<never>,
   change: AskedChange,
@@ -131,14 +131,14 @@ function proposeFitting(
   done: (outcome: ProposalOutcome) => void,
 ): void {
   const { member } = context
-  const { operation } = change.asked
-  if (isAllowed(context, change) && hasRoomFor(member, cost)) {
-    const put = change.asked.operation === 'put' ? change.asked.request : undefined
+  const { operation } = change.requested
+  if (isAllowed(context, change) && fitsQuota(member, cost)) {
+    const put = change.requested.operation === 'put' ? change.requested.request : undefined
     member.propose(operation, change.encoded, done, change.caller, call, put)
     return
   }
   whenAllowed(context, call, change, (caller, encoded) => {
-    if (hasRoomFor(member, cost)) member.propose(operation, encoded, done, caller, call)
+    if (fitsQuota(member, cost)) member.propose(operation, encoded, done, caller, call)
     else {
       member.raiseNoSpace()
       call.fail(failureOf('NO_SPACE'))
@@ -148,13 +148,13 @@ function proposeFitting(
 
 type TxnCall = UnaryCall<rpc.TxnResponseInit>
 
-function answerTxn(
+function serveTxn(
   context: ServiceContext,
   call: TxnCall,
-  change: AskedChange & { readonly asked: { readonly request: rpc.TxnRequest } },
+  change: AskedChange & { readonly requested: { readonly request: rpc.TxnRequest } },
 ): void {
   const { member } = context
-  const { request } = change.asked
+  const { request } = change.requested
   const refusal = checkTxnRequest(request, context.txnOpsMax)
   if (refusal !== undefined) {
     call.fail(failureOf(refusal))
@@ -162,42 +162,42 @@ function answerTxn(
   }
   if (!isReadOnlyTxn(request)) {
     const done = answerProposal(context, call)
-    proposeFitting(context, call, change, txnCost(request), done)
+    proposeWithinQuota(context, call, change, txnCost(request), done)
     return
   }
-  const kept = rpc.TxnRequest.decode(change.encoded.slice())
-  const answer = (): void => {
+  const copy = rpc.TxnRequest.decode(change.encoded.slice())
+  const respond = (): void => {
     const startedMs = member.nowMs()
     const fail = (failure: RpcFailure): void => {
       call.fail(failure)
-      member.readEnded('readonlyTxn', false, startedMs, kept)
+      member.readEnded('readonlyTxn', false, startedMs, copy)
     }
-    const refused = refusalNow(context, call, { operation: 'txn', request: kept })
+    const refused = refusalNow(context, call, { operation: 'txn', request: copy })
     if (refused !== undefined) {
       fail(failureOf(refused))
       return
     }
     const { store } = member
-    const read = store.readWithin(context.answers.bytesMax, () => readTxn(store, kept))
+    const read = store.readWithin(context.responseBudget.bytesMax, () => readTxn(store, copy))
     if (read === undefined) fail(TOO_LARGE)
     else if (read.kind === 'failed') fail(failureOf(read.code))
     else {
       call.reply({ ...read.response, header: member.header(read.result.revision) })
-      member.readEnded('readonlyTxn', true, startedMs, kept)
+      member.readEnded('readonlyTxn', true, startedMs, copy)
     }
   }
   if (isSerializableTxn(request)) {
-    answer()
+    respond()
     return
   }
   member.linearize((failure) => {
-    if (failure === undefined) answer()
+    if (failure === undefined) respond()
     else call.fail(failureOf(failure))
   })
 }
 
-/** With `physical` the answer waits until the rows are gone from the store. */
-function answerCompaction(
+/** With `physical`, the response waits until the rows are deleted from the backend. */
+function serveCompaction(
   context: ServiceContext,
   request: rpc.CompactionRequest,
   call: UnaryCall<Encodable<typeof rpc.CompactionResponse>>,
@@ -205,11 +205,11 @@ function answerCompaction(
 ): void {
   const { member } = context
   const at: Revision = request.revision
-  const answer = answerProposal(context, call)
+  const respond = answerProposal(context, call)
   const isPhysical = request.physical
   const done = (outcome: ProposalOutcome): void => {
-    if (outcome.kind === 'failed' || !isPhysical) answer(outcome)
-    else member.whenCompacted(at, () => answer(outcome))
+    if (outcome.kind === 'failed' || !isPhysical) respond(outcome)
+    else member.whenCompacted(at, () => respond(outcome))
   }
   member.propose('compaction', encoded, done, caller, call)
 }

@@ -1,27 +1,27 @@
-/** Large answers to ranges. They are not made into one piece: others would wait meanwhile. */
+/** Encodes large range responses in parts or chunks. One big buffer would block other requests. */
 import { lendPart } from '../../base/lent-parts.js'
 import type { PiecedResponse, RpcFailure } from '../../ports/rpc.js'
 import { type Encodable, preEncodedBytes } from '../../wire/codec.js'
 import { RangeResponse } from '../../wire/rpc.js'
 import type { KeyValueSource } from './key-value-sources.js'
 
-/** Key-values of fewer bytes are copied once more with the rest of the answer. */
+/** Below this total size, key-values are copied into one buffer with the rest of the response. */
 const LARGE_BYTES_MIN = 64 * 1024
-/** Smaller key-values are copied together: each part of an answer has a price of its own. */
+/** Smaller key-values are copied together, because each part has a fixed overhead. */
 const REFERENCED_BYTES_MIN = 4096
 const PART_BYTES = 64 * 1024
-/** Answers with more bytes of key-values leave in pieces. */
+/** A response with more bytes of key-values is sent in chunks. */
 export const PIECED_BYTES_MIN = 1024 * 1024
 export const TOO_LARGE: RpcFailure = {
   status: 8,
-  message: 'the answer does not fit into memory; ask for fewer keys, or in the order of keys',
+  message: 'the response does not fit into memory; request fewer keys, or sort by key',
 }
-/** Field 2 with a length: a key-value. */
+/** Field 2, length-delimited: a key-value. */
 const KEY_VALUE_TAG = 2 * 8 + 2
 
 /**
- * A large answer in parts which together are its encoding. Key-values are as they were stored: made
- * into one piece, an answer of megabytes would be copied several times.
+ * Encodes a large response as parts that refer to the stored key-values. Joining them would copy
+ * megabytes several times. Returns `undefined` for a small response.
  */
 export function rangeInParts(
   response: Encodable<typeof RangeResponse>,
@@ -37,8 +37,8 @@ export function rangeInParts(
 }
 
 /**
- * Encoded key-values as they stand in an answer. Small ones are copied into buffers of their size,
- * large ones are parts of their own behind their length.
+ * Frames encoded key-values for a response. Small ones are copied into shared parts; a large one is
+ * its own part, after its tag and length.
  */
 function keyValueParts(kvs: readonly Uint8Array[]): readonly Uint8Array[] {
   const parts: Uint8Array[] = []
@@ -69,7 +69,7 @@ function keyValueParts(kvs: readonly Uint8Array[]): readonly Uint8Array[] {
   return parts
 }
 
-/** Writes the tag and the length of a key-value; returns the place behind them. */
+/** Writes the tag and the length of a key-value; returns the position after them. */
 function writeFrame(part: Uint8Array, start: number, length: number): number {
   let at = start
   part[at++] = KEY_VALUE_TAG
@@ -79,23 +79,23 @@ function writeFrame(part: Uint8Array, start: number, length: number): number {
   return at
 }
 
-/** Bytes that an encoded key-value takes in an answer: with its tag and its length. */
+/** The size of an encoded key-value in a response, including its tag and length. */
 export function framedBytes({ length }: Uint8Array): number {
   let bytes = 2 + length
   for (let left = length >>> 7; left > 0; left >>>= 7) bytes++
   return bytes
 }
 
-/** An answer whose key-values leave as the client takes them. */
+/** A range response that is sent in chunks, with backpressure. */
 export class RangeInPieces implements PiecedResponse {
   readonly header: Encodable<typeof RangeResponse>['header']
   readonly length: number
   readonly #source: KeyValueSource
-  /** The encoding in front of the key-values, until it is given; and what is behind them. */
+  /** The encoded fields before and after the key-values, each until it is sent. */
   #head: Uint8Array | undefined
   #tail: Uint8Array | undefined
 
-  /** `framedBytes`: what `source` will give, each with its frame. */
+  /** `framedBytes` is the total size of what `source` will return, including tags and lengths. */
   constructor(
     response: Omit<Encodable<typeof RangeResponse>, 'kvs'>,
     source: KeyValueSource,
@@ -135,6 +135,6 @@ export class RangeInPieces implements PiecedResponse {
   }
 }
 
-/** For the table of methods: most answers are in one piece. */
+/** For the method table: the chunked form of a response, if it has one. Most do not. */
 export const rangeInPieces = (response: object): PiecedResponse | undefined =>
   response instanceof RangeInPieces ? response : undefined

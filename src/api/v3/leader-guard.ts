@@ -1,9 +1,7 @@
 import type { CallContext } from '../../ports/rpc.js'
 import type { ServedMember } from './served-member.js'
 
-/**
- * Checks in a row without a leader after which streams that asked for one end.
- */
+/** Consecutive checks without a leader after which guarded streams are ended. */
 const MISSED_CHECKS_MAX = 3
 
 /**
@@ -18,14 +16,14 @@ export class LeaderGuard {
     this.#member = member
   }
 
-  /** Guards a call if it asked for that; the result takes it out again. */
+  /** Guards a call if it requires a leader. Returns a function that removes the guard. */
   watch(call: CallContext, onNoLeader: () => void): () => void {
     if (call.metadata('hasleader') !== 'true') return () => undefined
     this.#guarded.add(onNoLeader)
     return () => this.#guarded.delete(onNoLeader)
   }
 
-  /** Called once each election timeout. */
+  /** Called once per election timeout. */
   check(): void {
     this.#missed = this.#member.leaderId === 0n ? this.#missed + 1 : 0
     if (this.#missed < MISSED_CHECKS_MAX) return

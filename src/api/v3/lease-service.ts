@@ -32,8 +32,8 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Lease/LeaseRevoke',
       { request: rpc.LeaseRevokeRequest, response: rpc.LeaseRevokeResponse },
       (request, call, bytes, caller) => {
-        const asked = { operation: 'leaseRevoke', request } as const
-        const change = { asked, encoded: bytes, caller }
+        const requested = { operation: 'leaseRevoke', request } as const
+        const change = { requested, encoded: bytes, caller }
         proposeAllowed(context, call, change, answerProposal(context, call))
       },
     ),
@@ -47,7 +47,7 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
       context,
       '/etcdserverpb.Lease/LeaseTimeToLive',
       { request: rpc.LeaseTimeToLiveRequest, response: rpc.LeaseTimeToLiveResponse },
-      (request, call) => answerTimeToLive(context, request, call),
+      (request, call) => serveTimeToLive(context, request, call),
     ),
     unary(
       context,
@@ -62,7 +62,7 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
   ]
 }
 
-/** Renews the leases of one stream; it ends once all of them were answered. */
+/** Serves one keep-alive stream. After a half-close, it ends once all renewals have a response. */
 function renewals(
   context: ServiceContext,
   call: StreamCall<Encodable<typeof rpc.LeaseKeepAliveResponse>>,
@@ -75,8 +75,8 @@ function renewals(
   }
   return {
     onRequest: (request) => {
-      const asked = { operation: 'leaseKeepAlive', request } as const
-      const refusal = refusalNow(context, call, asked)
+      const requested = { operation: 'leaseKeepAlive', request } as const
+      const refusal = refusalNow(context, call, requested)
       if (refusal !== undefined) {
         call.fail(failureOf(refusal))
         return
@@ -90,7 +90,7 @@ function renewals(
           call.fail(failureOf(outcome.code))
           return
         }
-        // A lease that is gone is no error here: its TTL is 0.
+        // A missing lease is not an error here: its TTL is 0.
         call.send({ header, ID, TTL: outcome.kind === 'failed' ? 0 : outcome.ttlSeconds })
         endWhenIdle()
       })
@@ -102,18 +102,18 @@ function renewals(
   }
 }
 
-/** Says how long a lease has left, and which keys hang on it to those who may read all of them. */
-function answerTimeToLive(
+/** Reports a lease's remaining TTL, and its keys if the caller may read all of them. */
+function serveTimeToLive(
   context: ServiceContext,
   { ID, keys: wantsKeys }: rpc.LeaseTimeToLiveRequest,
   call: UnaryCall<Encodable<typeof rpc.LeaseTimeToLiveResponse>>,
 ): void {
   const { member } = context
-  const rights = rightsOf(member)
-  const answer = (outcome: TimeToLiveOutcome): void => {
+  const permissions = rightsOf(member)
+  const respond = (outcome: TimeToLiveOutcome): void => {
     const header = member.header(member.currentRevision)
     const keys = outcome.kind === 'found' ? outcome.keys : []
-    const isOutdated = wantsKeys && rights.haveChanged()
+    const isOutdated = wantsKeys && permissions.haveChanged()
     const refusal = isOutdated ? 'AUTH_OLD_REVISION' : refusalOfKeys(context, call, keys)
     if (refusal !== undefined) call.fail(failureOf(refusal))
     else if (outcome.kind === 'found') {
@@ -122,7 +122,7 @@ function answerTimeToLive(
     } else if (outcome.code === 'LEASE_NOT_FOUND') call.reply({ header, ID, TTL: -1 })
     else call.fail(failureOf(outcome.code))
   }
-  const lookUp = (): void => member.leaseTimeToLive(ID, wantsKeys, answer)
+  const lookUp = (): void => member.leaseTimeToLive(ID, wantsKeys, respond)
   if (member.isLeader) passFailpoint('beforeLookupWhenLeaseTimeToLive', lookUp)
   else lookUp()
 }

@@ -10,10 +10,10 @@ async function lock(
   calls: ClientCalls,
   { name, lease }: pb.LockRequest,
 ): Promise<Partial<pb.LockResponse>> {
-  const place = await takePlace(calls, name, await calls.leaseOf(lease))
-  const turn = await waitForTurn(calls, name, place)
-  if (turn === undefined) return refuse('mutex: session is expired')
-  return { header: turn.header, key: place.key }
+  const queueKey = await takePlace(calls, name, await calls.leaseOf(lease))
+  const acquired = await waitForTurn(calls, name, queueKey)
+  if (acquired === undefined) return refuse('mutex: session is expired')
+  return { header: acquired.header, key: queueKey.key }
 }
 
 /** The Lock service. */

@@ -1,48 +1,50 @@
 import { createHash } from 'node:crypto'
 
-/** Wrong passwords that cost nothing: people mistype, and clients start together. */
+/** Failures without backoff: people mistype, and clients start at the same time. */
 const FREE_FAILURES = 5
-/** Longest time between two attempts, ms. */
+/** Longest backoff between two attempts, ms. */
 const DELAY_MS_MAX = 5000
-/** Attempts that would wait longer are refused at once, ms. */
+/** An attempt that would wait longer is rejected at once, ms. */
 const WAIT_MS_MAX = 30_000
-/** After so long without a wrong password all is forgotten, ms. */
-const MEMORY_MS = 600_000
-/** Users and addresses that are remembered; beyond it the oldest are forgotten. */
+/** A record expires this long after its last wrong password, ms. */
+const EXPIRY_MS = 600_000
+/** Tracked pairs of user and address. Beyond this, the oldest are evicted. */
 export const REMEMBERED_MAX = 10_000
-/** What counts, and is written down, of a name: a client may choose it at any length. */
+/** User names are truncated to this length, because a client can send any length. */
 const NAME_LENGTH_MAX = 128
 
-/** Wrong passwords of a user and address that are known again; of more the oldest is forgotten. */
+/** Wrong passwords remembered per user and address. Beyond this, the oldest is evicted. */
 const WRONG_MAX = 8
 
-/** A password as it was given, and the hash that it was to fit; '' = there is no such user. */
+/** A submitted password, and the hash that it is checked against ('' for an unknown user). */
 export interface Attempt {
   readonly password: string
   readonly passwordHash: string
 }
 
-interface Remembered {
-  /** Digests. */
+interface FailureRecord {
+  /** Digests of recent wrong passwords. */
   readonly wrong: string[]
   failures: number
   lastMs: number
-  /** When the next attempt may be looked at. */
+  /** Earliest time of the next password check. */
   nextMs: number
 }
 
 /**
- * Slows down who guesses a password: after some wrong ones a user's attempts from one address are
- * looked at one after the other, with a pause between them that doubles each time.
+ * Throttles password guessing. After a few failures, a user's attempts from one address are checked
+ * one at a time, with exponential backoff.
  */
 export class LoginDelays {
   readonly #firstMs: number
   readonly #nowMs: () => number
   readonly #onFailed: ((user: string, address: string) => void) | undefined
-  /** By address and user; the one that failed last is at the end. */
-  readonly #records = new Map<string, Remembered>()
+  /** By address and user, in the order of their last failure. */
+  readonly #records = new Map<string, FailureRecord>()
 
-  /** `firstMs` is the first pause; 0 = never wait. `onFailed` gets each wrong password's user. */
+  /**
+   * `firstMs` is the initial backoff; 0 disables it. `onFailed` is called for each wrong password.
+   */
   constructor(
     firstMs: number,
     nowMs: () => number,
@@ -57,26 +59,26 @@ export class LoginDelays {
     return this.#records.size
   }
 
-  /** Attempts by what became of them; those that waited are among the others too. */
+  /** Attempts by outcome. Delayed attempts are also counted under their outcome. */
   readonly counts = { success: 0, failure: 0, refused: 0, delayed: 0 }
 
   /**
-   * Whether this very password was found wrong before. To say so again helps no one to guess, and
-   * costs nothing: so a program with an old password does not keep others of its user out.
+   * Whether this exact password already failed. Rejecting it again at once is cheap and does not
+   * help guessing, and a program with an old password then does not lock out others of its user.
    */
   isKnownWrong(user: string, address: string, attempt: Attempt): boolean {
     const record = this.#records.get(keyOf(user, address))
-    if (record === undefined || this.#nowMs() - record.lastMs > MEMORY_MS) return false
+    if (record === undefined || this.#nowMs() - record.lastMs > EXPIRY_MS) return false
     if (!record.wrong.includes(digestOf(attempt))) return false
     this.counts.failure++
     return true
   }
 
-  /** How long an attempt that came now has to wait, ms; undefined = it is refused. */
+  /** How long an attempt that arrives now must wait, ms; `undefined` if it is rejected. */
   waitMs(user: string, address: string): number | undefined {
     const record = this.#records.get(keyOf(user, address))
     const nowMs = this.#nowMs()
-    if (record === undefined || nowMs - record.lastMs > MEMORY_MS) return 0
+    if (record === undefined || nowMs - record.lastMs > EXPIRY_MS) return 0
     const doubled = record.failures - FREE_FAILURES
     if (doubled < 0) return 0
     const waitMs = Math.max(0, record.nextMs - nowMs)
@@ -96,7 +98,7 @@ export class LoginDelays {
     const key = keyOf(user, address)
     const nowMs = this.#nowMs()
     const known = this.#records.get(key)
-    const isFresh = known !== undefined && nowMs - known.lastMs <= MEMORY_MS
+    const isFresh = known !== undefined && nowMs - known.lastMs <= EXPIRY_MS
     const record = isFresh ? known : { wrong: [], failures: 0, lastMs: 0, nextMs: 0 }
     if (record.wrong.push(digestOf(attempt)) > WRONG_MAX) record.wrong.shift()
     record.failures++
@@ -114,10 +116,10 @@ export class LoginDelays {
   }
 }
 
-/** The hash has a salt of its own, and is another one when the user gets a new password. */
+/** Includes the hash, which is salted and changes with the user's password. */
 const digestOf = ({ password, passwordHash }: Attempt): string =>
   createHash('sha256').update(`${passwordHash} ${password}`).digest('base64')
 
-/** Ports change with each connection. */
+/** Omits the port, which changes with each connection. */
 const keyOf = (user: string, address: string): string =>
   `${address.replace(/:\d+$/, '')} ${user.slice(0, NAME_LENGTH_MAX)}`

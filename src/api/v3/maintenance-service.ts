@@ -116,7 +116,7 @@ function downgrade(
       member.downgrades.enable(target, done, call)
       return
     case 'CANCEL':
-      // As since etcd 3.6, there is nothing wrong with ending what is not under way.
+      // As in etcd 3.6 and later, cancelling succeeds even if no downgrade is in progress.
       member.downgrades.cancel(
         (failure) => done(failure === 'NO_INFLIGHT_DOWNGRADE' ? undefined : failure),
         call,
@@ -130,11 +130,10 @@ function downgrade(
   }
 }
 
-/** One member's view of itself. */
 function statusOf({ member }: ServiceContext): rpc.StatusResponse {
   const alarms = member.alarms.list(0n as never, 'NONE')
   const errors = alarms.map(({ memberId, kind }) => {
-    // An alarm of the whole cluster has no member, and protobuf's text leaves a zero out.
+    // A cluster-wide alarm has member id 0, which the protobuf text format omits.
     const member = memberId === 0n ? '' : `memberID:${memberId} `
     return `${member}alarm:${kind}`
   })
@@ -153,7 +152,7 @@ function statusOf({ member }: ServiceContext): rpc.StatusResponse {
     dbSizeInUse: member.backend.inUseBytes,
     isLearner: member.isLearner,
     storageVersion: formatVersion(reportedStorageVersion(version)),
-    // A negative one stands for no quota, as in the flag.
+    // A negative value means no quota, as in the flag.
     dbSizeQuota: Number.isFinite(quotaBytes) ? quotaBytes : -1,
     downgradeInfo: { enabled: downgrade.isEnabled, targetVersion: downgrade.targetVersion },
   }

@@ -1,7 +1,6 @@
 /**
- * What the methods need that etcd decides before it handles them, by what the member knows at that
- * moment. The others are decided while they are handled, once the member is in step
- * (src/api/v3/permission.ts), or need nothing.
+ * The permissions that etcd checks before it handles a method, against the member's current auth
+ * state. Other methods are authorized by their handlers, or need no permission.
  */
 import type { GuardedRequest } from '../../core/auth/authorise.js'
 import type { AlarmRequest, LeaseTimeToLiveRequest, MemberAddRequest } from '../../wire/rpc.js'
@@ -29,22 +28,22 @@ const FIXED: Readonly<Record<string, GuardedRequest>> = {
 }
 
 const PACKAGE = '/etcdserverpb.'
-/** What is not of etcd. */
-const OWN: Readonly<Record<string, GuardedRequest>> = {
+/** Methods that etcd does not have. */
+const EXTENSIONS: Readonly<Record<string, GuardedRequest>> = {
   '/capturepb.Capture/Calls': ANY_ADMIN,
   '/overviewpb.Overview/History': ANY_USER,
   '/overviewpb.Overview/Revisions': ANY_USER,
   '/overviewpb.Overview/SlowRequests': ANY_ADMIN,
 }
 
-/** undefined = nothing is asked of the caller yet. `request` is the method's own. */
+/** The permission to check before the handler runs; `undefined` if there is none. */
 export function neededBefore(path: string, request: unknown): GuardedRequest | undefined {
-  if (!path.startsWith(PACKAGE)) return OWN[path]
+  if (!path.startsWith(PACKAGE)) return EXTENSIONS[path]
   const name = path.slice(PACKAGE.length)
   if (name === 'Maintenance/Alarm') return { operation: 'alarm', request: request as AlarmRequest }
   if (name === 'Lease/LeaseTimeToLive')
     return { operation: 'leaseTimeToLive', request: request as LeaseTimeToLiveRequest }
-  // Invalid peer URLs are refused with that error, before the rights are checked.
+  // Invalid peer URLs are rejected with their own error before permissions are checked.
   if (name === 'Cluster/MemberAdd')
     return arePeerUrls((request as MemberAddRequest).peerURLs) ? ANY_ADMIN : undefined
   return FIXED[name]

@@ -24,19 +24,19 @@ import type { ServiceContext } from './service-context.js'
 
 export type { ServiceContext }
 
-/** How a catalogue error is sent, with a text of its own where it has one. */
+/** The gRPC status of a catalogued error. `text` overrides its message. */
 export function failureOf(code: ErrorCode, text?: string): RpcFailure {
   const { grpc, message } = errors[code]
   return { status: grpc as GrpcStatus, message: text ?? message }
 }
 
-/** How anything thrown is sent: the cause stays here. */
+/** The gRPC status of any thrown value. Its cause is not sent to the client. */
 export function failureOfThrown(thrown: unknown): RpcFailure {
   const error = DaemonError.from(thrown)
   return { status: error.grpcStatus as GrpcStatus, message: error.message }
 }
 
-/** Answers a unary call with what its proposal came to; the header is filled in here. */
+/** Returns a callback that responds with a proposal's outcome and adds the response header. */
 export function answerProposal<Init extends object>(
   context: ServiceContext,
   call: UnaryCall<Init>,
@@ -50,19 +50,19 @@ export function answerProposal<Init extends object>(
   }
 }
 
-/** A request whose bytes are its own. */
+/** A deep copy that shares no bytes with the transport's buffers. */
 const copyOf = <Request>(codec: Codec<Request, unknown>, request: Request): Request =>
   codec.decode(codec.encode(request))
 
-/** Lets a call go on once it is known who makes it, or fails it with why they may not. */
-const settling =
-  (call: Pick<UnaryCall<unknown>, 'fail'>, go: (caller: Caller) => void) =>
+/** Returns a callback that continues with an authorized caller, or fails the call. */
+const continueOrFail =
+  (call: Pick<UnaryCall<unknown>, 'fail'>, proceed: (caller: Caller) => void) =>
   (caller: Caller | ErrorCode): void => {
     if (typeof caller === 'string') call.fail(failureOf(caller))
-    else go(caller)
+    else proceed(caller)
   }
 
-/** A unary method: the links of the chain first, then `handle`. */
+/** Defines a unary method: the common checks run first, then `handle`. */
 export function unary<Request, Response>(
   context: ServiceContext,
   path: string,
@@ -75,11 +75,11 @@ export function unary<Request, Response>(
   handle: (request: Request, call: UnaryCall<Response>, bytes: Uint8Array, caller: Caller) => void,
   learnerRule: LearnerRule = 'refused-on-learner',
 ): RpcMethod {
-  const chained: ChainedMethod = { path, type: 'unary', learnerRule }
-  const keepUntilInStep = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
+  const checked: ChainedMethod = { path, type: 'unary', learnerRule }
+  const retryWhenCaughtUp = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
     const request = codecs.request.decode(encoded)
-    const go = (caller: Caller): void => handle(request, call, encoded, caller)
-    whenInStep(context, chained, call, { request, settle: settling(call, go) })
+    const proceed = (caller: Caller): void => handle(request, call, encoded, caller)
+    whenInStep(context, checked, call, { request, settle: continueOrFail(call, proceed) })
   }
   return {
     kind: 'unary',
@@ -89,20 +89,20 @@ export function unary<Request, Response>(
     inParts: codecs.inParts,
     inPieces: codecs.inPieces,
     handle: (request: Request, call: UnaryCall<Response>, bytes: Uint8Array): void => {
-      const caller = passChain(context, chained, call, request)
+      const caller = passChain(context, checked, call, request)
       if (typeof caller !== 'string') handle(request, call, bytes, caller)
-      else if (isAhead(context, call, caller)) keepUntilInStep(call, bytes.slice())
+      else if (isAhead(context, call, caller)) retryWhenCaughtUp(call, bytes.slice())
       else call.fail(failureOf(caller))
     },
   } as RpcMethod
 }
 
-const deaf: RequestListener<unknown> = {
+const IGNORE_REQUESTS: RequestListener<unknown> = {
   onRequest: () => undefined,
   onRequestsEnd: () => undefined,
 }
 
-/** A method with a stream of requests and one of responses. */
+/** Defines a bidirectional streaming method. */
 export function bidiStream<Request, Response>(
   context: ServiceContext,
   path: string,
@@ -112,26 +112,26 @@ export function bidiStream<Request, Response>(
   },
   handle: (call: StreamCall<Response>) => RequestListener<Request>,
 ): RpcMethod {
-  const chained: ChainedMethod = { path, type: 'stream', learnerRule: 'refused-on-learner' }
+  const checked: ChainedMethod = { path, type: 'stream', learnerRule: 'refused-on-learner' }
   const method: ClientStreamMethod<Request, Response> = {
     kind: 'bidi-stream',
     path,
     request: codecs.request,
     response: codecs.response,
     handle: (call) =>
-      passStreamChain(context, chained, call, {
+      passStreamChain(context, checked, call, {
         codec: codecs.request,
         open: (refusal) => {
           if (refusal === undefined) return handle(call)
           call.fail(failureOf(refusal))
-          return deaf
+          return IGNORE_REQUESTS
         },
       }),
   }
   return method as RpcMethod
 }
 
-/** A method with one request and a stream of responses. */
+/** Defines a server-streaming method. */
 export function serverStream<Request, Response>(
   context: ServiceContext,
   path: string,
@@ -142,19 +142,19 @@ export function serverStream<Request, Response>(
   handle: (request: Request, call: StreamCall<Response>) => void,
   learnerRule: LearnerRule = 'refused-on-learner',
 ): RpcMethod {
-  const chained: ChainedMethod = { path, type: 'stream', learnerRule }
+  const checked: ChainedMethod = { path, type: 'stream', learnerRule }
   return {
     kind: 'server-stream',
     path,
     request: codecs.request,
     response: codecs.response,
     handle: (request: Request, call: StreamCall<Response>): void => {
-      const caller = passChain(context, chained, call, request)
+      const caller = passChain(context, checked, call, request)
       if (typeof caller !== 'string') handle(request, call)
       else if (isAhead(context, call, caller)) {
-        const kept = copyOf(codecs.request, request)
-        const settle = settling(call, () => handle(kept, call))
-        whenInStep(context, chained, call, { request: kept, settle })
+        const copy = copyOf(codecs.request, request)
+        const settle = continueOrFail(call, () => handle(copy, call))
+        whenInStep(context, checked, call, { request: copy, settle })
       } else call.fail(failureOf(caller))
     },
   } as RpcMethod

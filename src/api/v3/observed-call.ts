@@ -1,11 +1,11 @@
 import type { RpcFailure, StreamCall, UnaryCall } from '../../ports/rpc.js'
 
-/** Reports how a call ended; it may come more than once, and the first time counts. */
+/** Reports how a call ended. It may be called more than once; the first time counts. */
 export type CallEnded = (failure: RpcFailure | undefined, response?: unknown) => void
 
 const CANCELLED: RpcFailure = { status: 1, message: 'the client left' }
 
-/** The same call, which also reports its end. Costs a microsecond or two a call. */
+/** Wraps a call so that it reports its end. Costs 1 to 2 microseconds per call. */
 export function observedCall<Call extends UnaryCall<unknown> | StreamCall<unknown>>(
   call: Call,
   ended: CallEnded,
@@ -16,7 +16,7 @@ export function observedCall<Call extends UnaryCall<unknown> | StreamCall<unknow
       listener()
     })
   onCancel(() => undefined)
-  const own: Partial<UnaryCall<unknown> & StreamCall<unknown>> = {
+  const overrides: Partial<UnaryCall<unknown> & StreamCall<unknown>> = {
     onCancel,
     fail: (failure) => {
       ended(failure)
@@ -33,7 +33,7 @@ export function observedCall<Call extends UnaryCall<unknown> | StreamCall<unknow
   }
   return new Proxy(call, {
     get: (target, name) => {
-      if (Object.hasOwn(own, name)) return Reflect.get(own, name)
+      if (Object.hasOwn(overrides, name)) return Reflect.get(overrides, name)
       const value: unknown = Reflect.get(target, name, target)
       return typeof value === 'function' ? value.bind(target) : value
     },

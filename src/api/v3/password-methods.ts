@@ -1,4 +1,4 @@
-/** The methods that set a password: the asked member hashes it, and the log gets the hash. */
+/** The methods that set a password. The receiving member hashes it and proposes the hash. */
 import { isCallerGone } from '../../base/caller-gone.js'
 import type { HashOutcome } from '../../ports/passwords.js'
 import type { RpcFailure, RpcMethod, UnaryCall } from '../../ports/rpc.js'
@@ -6,14 +6,14 @@ import * as rpc from '../../wire/rpc.js'
 import { answerProposal, failureOf, type ServiceContext, unary } from './method.js'
 import { whenAllowed } from './permission.js'
 
-/** As Go's bcrypt says it; etcd has no code of its own for it. */
+/** The error text of Go's bcrypt; etcd has no error code for it. */
 const TOO_LONG: RpcFailure = {
   status: 2,
   message: 'bcrypt: password length exceeds 72 bytes',
 }
 
-/** What the log gets for a password. */
-interface LoggedPassword {
+/** The password fields of the Raft entry. */
+interface ProposedPassword {
   readonly password: string
   readonly hashedPassword: string
 }
@@ -26,13 +26,13 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Auth/UserAdd',
       { request: rpc.AuthUserAddRequest, response: rpc.AuthUserAddResponse },
       (request, call, encoded, caller) => {
-        const asked = { operation: 'authUserAdd', request } as const
-        whenAllowed(context, call, { asked, encoded, caller }, (allowed) => {
-          const propose = (password: LoggedPassword): void => {
-            const logged = rpc.AuthUserAddRequest.encode({ ...request, ...password })
-            member.propose('authUserAdd', logged, answerProposal(context, call), allowed, call)
+        const requested = { operation: 'authUserAdd', request } as const
+        whenAllowed(context, call, { requested, encoded, caller }, (allowed) => {
+          const propose = (password: ProposedPassword): void => {
+            const proposed = rpc.AuthUserAddRequest.encode({ ...request, ...password })
+            member.propose('authUserAdd', proposed, answerProposal(context, call), allowed, call)
           }
-          // Without a name it is refused when it is applied: nothing needs to be hashed.
+          // An empty name is rejected at apply time, so there is nothing to hash.
           const needsNone = request.name === '' || request.options?.noPassword === true
           if (needsNone) propose({ password: '', hashedPassword: '' })
           else withPassword(context, request.password, call, propose)
@@ -47,13 +47,13 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
         response: rpc.AuthUserChangePasswordResponse,
       },
       (request, call, encoded, caller) => {
-        const asked = { operation: 'authUserChangePassword', request } as const
-        whenAllowed(context, call, { asked, encoded, caller }, (allowed) => {
-          const propose = (password: LoggedPassword): void => {
-            const logged = rpc.AuthUserChangePasswordRequest.encode({ ...request, ...password })
+        const requested = { operation: 'authUserChangePassword', request } as const
+        whenAllowed(context, call, { requested, encoded, caller }, (allowed) => {
+          const propose = (password: ProposedPassword): void => {
+            const proposed = rpc.AuthUserChangePasswordRequest.encode({ ...request, ...password })
             member.propose(
               'authUserChangePassword',
-              logged,
+              proposed,
               answerProposal(context, call),
               allowed,
               call,
@@ -68,25 +68,25 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
 }
 
 /**
- * Gives the log's form of a password to `go`, or fails the call. Members of etcd 3.4 know only the
- * password itself; from a hash they would make a user without one. While one of them is in the
- * cluster, every member hashes for itself.
+ * Passes the password fields of the Raft entry to `proceed`, or fails the call. etcd 3.4 knows only
+ * the plaintext field, and would create a user without a password from a hash. So while the cluster
+ * version is below 3.5, the entry carries the plaintext and each member hashes it.
  */
 function withPassword(
   { member, passwords }: Pick<ServiceContext, 'member' | 'passwords'>,
   password: string,
   call: Pick<UnaryCall<unknown>, 'fail' | 'isCancelled' | 'isAbandoned'>,
-  go: (logged: LoggedPassword) => void,
+  proceed: (proposed: ProposedPassword) => void,
 ): void {
   const { version } = member.membership
   if (version !== undefined && version.major === 3 && version.minor < 5) {
-    go({ password, hashedPassword: '' })
+    proceed({ password, hashedPassword: '' })
     return
   }
   const onHashed = (outcome: HashOutcome): void => {
     if (isCallerGone(call)) call.fail(failureOf('CANCELED'))
     else if (outcome.kind === 'hash')
-      go({ password: '', hashedPassword: Buffer.from(outcome.hash).toString('base64') })
+      proceed({ password: '', hashedPassword: Buffer.from(outcome.hash).toString('base64') })
     else if (outcome.kind === 'too-long') call.fail(TOO_LONG)
     else call.fail(failureOf(outcome.kind === 'busy' ? 'TOO_MANY_REQUESTS' : 'INTERNAL'))
   }

@@ -1,4 +1,4 @@
-/** Rights that can be decided only while a call is handled. */
+/** Permission checks that handlers make while they serve a call. */
 import { isCallerGone } from '../../base/caller-gone.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type Caller, type GuardedRequest, NOBODY } from '../../core/auth/authorise.js'
@@ -7,37 +7,37 @@ import { type OperationRequest, openOperation } from '../../wire/raft-envelope.j
 import { failureOf, type ServiceContext } from './method.js'
 import type { ProposalOutcome } from './served-member.js'
 
-/** Requests of callers without the right that wait for this member to be in step, bytes. */
+/** Limit on the bytes of denied requests that wait for a second check after catching up. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024
-/** How many there are now, by member. */
+/** The bytes that are waiting now, by member. */
 const waitingBytes = new WeakMap<object, number>()
 
 type Context = Pick<ServiceContext, 'access' | 'member'>
 type Call = CallContext & Pick<UnaryCall<unknown>, 'fail'>
 
 /**
- * Why the call may not have what it asks for, as things are now; undefined = it may. To be asked
- * after a wait: rights come and go meanwhile.
+ * Checks a request against the current auth state; returns the error, or `undefined`. Call it after
+ * any wait, because permissions may have changed in the meantime.
  */
 export function refusalNow(
   { access, member }: Context,
   call: CallContext,
-  asked: GuardedRequest,
+  requested: GuardedRequest,
 ): ErrorCode | undefined {
   if (!member.auth.isEnabled) return undefined
   const caller = access.authenticate(call)
-  return typeof caller === 'string' ? caller : member.authorise(caller, asked)
+  return typeof caller === 'string' ? caller : member.authorise(caller, requested)
 }
 
-/** Who takes turns with others for a call: its user, and without one its connection. */
+/** The fair-queuing key of a call: its user, or its connection if it has no user. */
 export function clientOf({ access, member }: Context, call: CallContext): string {
   const caller = member.auth.isEnabled ? access.authenticate(call) : NOBODY
   return (typeof caller === 'string' ? '' : caller.username) || call.remoteAddress
 }
 
 /**
- * The rights of all users as they are now: an answer that took several turns must not be given when
- * they have changed meanwhile.
+ * Records the auth revision. A response that was built over several event-loop iterations must not
+ * be sent if permissions changed in the meantime.
  */
 export function rightsOf(member: Pick<ServiceContext['member'], 'auth'>): {
   haveChanged(): boolean
@@ -47,8 +47,8 @@ export function rightsOf(member: Pick<ServiceContext['member'], 'auth'>): {
 }
 
 /**
- * Why the call may not see these keys, latin1 strings. What another member answers is newer
- * than what was looked at here before it was asked.
+ * Checks that the caller may read these keys (latin1). Keys that another member returned may be
+ * newer than the ones checked locally before the request was forwarded.
  */
 export function refusalOfKeys(
   { access, member }: Context,
@@ -60,38 +60,38 @@ export function refusalOfKeys(
   const caller = access.authenticate(call)
   if (typeof caller === 'string') return caller
   const { username } = caller
-  const isOpen =
+  const isReadable =
     auth.isAdmin(username) || keys.every((key) => auth.mayTouchKey(username, key, 'read'))
-  return isOpen ? undefined : 'PERMISSION_DENIED'
+  return isReadable ? undefined : 'PERMISSION_DENIED'
 }
 
-/** A change that a call wants to put through the log. */
+/** A write that a call wants to propose. */
 export interface AskedChange {
-  readonly asked: OperationRequest
-  /** The request as it came; a view that may end with the handler. */
+  readonly requested: OperationRequest
+  /** The encoded request: a view that may become invalid when the handler returns. */
   readonly encoded: Uint8Array
   readonly caller: Caller
 }
 
-/** Whether the caller may make the change as things are here now. */
-export const isAllowed = ({ member }: Context, { asked, caller }: AskedChange): boolean =>
-  !member.auth.isEnabled || member.authorise(caller, asked) === undefined
+/** Whether the current auth state allows the write. */
+export const isAllowed = ({ member }: Context, { requested, caller }: AskedChange): boolean =>
+  !member.auth.isEnabled || member.authorise(caller, requested) === undefined
 
 /**
- * Runs `go` if the caller may make the change, and otherwise fails the call. A right that was
- * granted at another member a moment ago may not have arrived here: who seems to have none is
- * looked at again once this member is in step. A call that is cancelled meanwhile is dropped.
+ * Runs `proceed` if the write is allowed, and fails the call otherwise. A permission just granted
+ * through another member may not be applied here yet, so a denied request is checked again once
+ * this member has caught up. A call that is cancelled in the meantime is dropped.
  */
 export function whenAllowed(
   context: Context,
   call: Call,
   change: AskedChange,
-  go: (caller: Caller, encoded: Uint8Array) => void,
+  proceed: (caller: Caller, encoded: Uint8Array) => void,
 ): void {
   const { member } = context
-  const { asked, encoded, caller } = change
+  const { requested, encoded, caller } = change
   if (isAllowed(context, change)) {
-    go(caller, encoded)
+    proceed(caller, encoded)
     return
   }
   const bytes = encoded.length
@@ -101,7 +101,7 @@ export function whenAllowed(
     return
   }
   waitingBytes.set(member, waiting + bytes)
-  const { operation } = asked
+  const { operation } = requested
   let held: Uint8Array | undefined = encoded.slice()
   const release = (): void => {
     if (held !== undefined) waitingBytes.set(member, (waitingBytes.get(member) ?? 0) - bytes)
@@ -121,19 +121,19 @@ export function whenAllowed(
       return
     }
     const refusal = member.authorise(now, openOperation(operation, kept))
-    if (refusal === undefined) go(now, kept)
+    if (refusal === undefined) proceed(now, kept)
     else call.fail(failureOf(refusal))
   })
 }
 
-/** Proposes what a call asks for, if its caller may do that. */
+/** Proposes a write if the caller is allowed to make it. */
 export function proposeAllowed(
   context: Context,
   call: Call,
   change: AskedChange,
   done: (outcome: ProposalOutcome) => void,
 ): void {
-  const { operation } = change.asked
+  const { operation } = change.requested
   whenAllowed(context, call, change, (caller, encoded) =>
     context.member.propose(operation, encoded, done, caller, call),
   )

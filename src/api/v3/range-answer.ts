@@ -1,6 +1,6 @@
 /**
- * Answers to ranges. Small ones are read at once. Larger ones are read in slices, so that others
- * are served in between, and sent as their clients take them.
+ * Serves range requests. Small ranges are read at once. Large ones are read in slices, with other
+ * requests served in between, and sent with backpressure.
  */
 import { revision } from '../../base/ids.js'
 import type { KeysPage, ReadFailure } from '../../core/mvcc/range-query.js'
@@ -14,35 +14,35 @@ import { failureOf, type ServiceContext } from './method.js'
 import { clientOf, refusalNow } from './permission.js'
 import { SlicedRange } from './sliced-range.js'
 
-/** Key-values that are read at once, where there is memory for as many of the largest. */
+/** Largest limit that is read at once, if the memory budget fits that many maximum-size values. */
 const DIRECT_LIMIT_MAX = 1000
-/** Longer lists wait for their turn where several come: each takes a part of a millisecond. */
+/** Ranges with a larger limit are queued under load: each takes a fraction of a millisecond. */
 const FEW_KEYS_MAX = 100
 
-/** Answers a range: small ones at once, lists when it is their client's turn. */
-export function answerRange(context: ServiceContext, asked: AskedRange): void {
-  const { member, answers } = context
-  const { request, query, call } = asked
+/** Serves a range: a small one at once, a list through the fair scheduler. */
+export function answerRange(context: ServiceContext, range: AskedRange): void {
+  const { member, responseBudget } = context
+  const { request, query, call } = range
   const isList = request.limit > FEW_KEYS_MAX && query.end !== ''
-  if (!isList || answers.turns.isFree) {
-    readRange(context, asked)
+  if (!isList || responseBudget.scheduler.isFree) {
+    readRange(context, range)
     return
   }
   const read = (): void => {
     if (call.isCancelled) return
-    if (member.isServing) readRange(context, asked)
-    else failRange(context, asked, failureOf('STOPPED'))
+    if (member.isServing) readRange(context, range)
+    else failRange(context, range, failureOf('STOPPED'))
   }
-  answers.turns.begin(read, clientOf(context, call))
+  responseBudget.scheduler.begin(read, clientOf(context, call))
 }
 
-/** Reads at once when the answer is small for sure, in slices otherwise. */
-function readRange(context: ServiceContext, asked: AskedRange): void {
-  const { member, answers, requestBytesMax } = context
-  const { request, query, call, startedMs } = asked
+/** Reads at once if the response is certain to be small, and in slices otherwise. */
+function readRange(context: ServiceContext, range: AskedRange): void {
+  const { member, responseBudget, requestBytesMax } = context
+  const { request, query, call, startedMs } = range
   const refusal = refusalNow(context, call, { operation: 'query', key: query.key, end: query.end })
   if (refusal !== undefined) {
-    failRange(context, asked, failureOf(refusal))
+    failRange(context, range, failureOf(refusal))
     return
   }
   const { store } = member
@@ -51,18 +51,18 @@ function readRange(context: ServiceContext, asked: AskedRange): void {
   const isSmall =
     query.end === '' ||
     query.isCountOnly === true ||
-    (limit > 0 && limit <= DIRECT_LIMIT_MAX && limit <= answers.fitting(requestBytesMax))
+    (limit > 0 && limit <= DIRECT_LIMIT_MAX && limit <= responseBudget.fitting(requestBytesMax))
   const isPage = isSmall && query.end !== '' && query.isKeysOnly === true && !request.countOnly
   if (isPage && isInKeyOrder(request)) {
     const page = store.keysPage({ ...query, limit: request.limit }, PIECED_BYTES_MIN)
     if (page !== undefined) {
-      answerKeys(context, asked, page)
+      replyKeys(context, range, page)
       return
     }
   }
   if (isSmall) {
     const evaluation = evaluationOf(request, store.range(query))
-    if (evaluation.kind === 'failed') failRange(context, asked, failureOf(evaluation.code))
+    if (evaluation.kind === 'failed') failRange(context, range, failureOf(evaluation.code))
     else {
       replyRange(context, call, evaluation.reply, evaluation.revision)
       member.rangeServed(request, query, startedMs, evaluation)
@@ -70,23 +70,19 @@ function readRange(context: ServiceContext, asked: AskedRange): void {
     return
   }
   const cursor = store.openRange(query)
-  if ('kind' in cursor) failRange(context, asked, failureOf(cursor.code))
+  if ('kind' in cursor) failRange(context, range, failureOf(cursor.code))
   else {
-    const fail = (failure: RpcFailure): void => failRange(context, asked, failure)
-    new SlicedRange({ ...asked, context, cursor, fail }).read()
+    const fail = (failure: RpcFailure): void => failRange(context, range, failure)
+    new SlicedRange({ ...range, context, cursor, fail }).read()
   }
 }
 
-/** Answers with keys that need no look at their values, and that are encoded as they leave. */
-function answerKeys(
-  context: ServiceContext,
-  asked: AskedRange,
-  page: KeysPage | ReadFailure,
-): void {
+/** Responds to a keys-only range from already encoded keys, without reading values. */
+function replyKeys(context: ServiceContext, range: AskedRange, page: KeysPage | ReadFailure): void {
   const { member } = context
-  const { request, call, startedMs, query } = asked
+  const { request, call, startedMs, query } = range
   if (page.kind === 'failed') {
-    failRange(context, asked, failureOf(page.code))
+    failRange(context, range, failureOf(page.code))
     return
   }
   const { fields, returned, count, revision: at } = page
@@ -100,7 +96,7 @@ function answerKeys(
   })
 }
 
-/** Ends a range with its failure. */
+/** Fails a range and reports the failure to the member's metrics. */
 export function failRange(
   { member }: ServiceContext,
   { call, startedMs }: AskedRange,
@@ -122,11 +118,11 @@ function replyRange(
     call.reply({ header, kvs: reply.kvs, more: reply.more, count: reply.count })
     return
   }
-  const { answers } = context
+  const { responseBudget } = context
   const kvs = [...(reply.kvs as readonly unknown[] as readonly Uint8Array[])]
-  answers.take(bytes)
-  const turns = answers.turns.of(clientOf(context, call))
-  const source = heldKeyValues(kvs, turns, (taken) => answers.giveBack(taken))
+  responseBudget.take(bytes)
+  const scheduler = responseBudget.scheduler.of(clientOf(context, call))
+  const source = heldKeyValues(kvs, scheduler, (taken) => responseBudget.giveBack(taken))
   const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
   call.reply(new RangeInPieces({ header, more: reply.more, count: reply.count }, source, framed))
 }

@@ -11,15 +11,13 @@ import { refusalNow, rightsOf } from './permission.js'
 
 type Call = StreamCall<Encodable<typeof rpc.RangeStreamResponse>>
 
-/**
- * Key-values of the first part; later ones are sized towards the request limit.
- */
+/** Key-values in the first message. Later messages are sized to approach the request limit. */
 const FIRST_KVS = 10
 const KVS_PER_PART_MAX = 1000
 
 /**
- * KV.RangeStream of 3.7: a range in parts, as of the revision at its start; only the last part has
- * the header.
+ * KV.RangeStream of etcd 3.7: a range in several messages, all at the revision of its start. Only
+ * the last message has the header.
  */
 export function rangeStreamMethod(context: ServiceContext): RpcMethod {
   return serverStream(
@@ -37,11 +35,11 @@ export function rangeStreamMethod(context: ServiceContext): RpcMethod {
         call.fail({ status: 12, message: `RangeStream does not support ${unsupported}` })
         return
       }
-      const kept = { ...request, key: request.key.slice(), rangeEnd: request.rangeEnd.slice() }
-      if (request.serializable) stream(context, kept, call)
+      const copy = { ...request, key: request.key.slice(), rangeEnd: request.rangeEnd.slice() }
+      if (request.serializable) stream(context, copy, call)
       else {
         context.member.linearize((failure) => {
-          if (failure === undefined) stream(context, kept, call)
+          if (failure === undefined) stream(context, copy, call)
           else call.fail(failureOf(failure))
         })
       }
@@ -67,7 +65,7 @@ function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call):
   }
   const { store } = context.member
   store.counts.ranges++
-  // Without an order the target sorts all the same, as for Range.
+  // As in Range, a sort target without a sort order still sorts.
   const isSorted = request.sortOrder === 'NONE' && request.sortTarget !== 'KEY'
   if (request.rangeEnd.length === 0 || request.countOnly || isSorted) {
     sendWhole(context, request, call)
@@ -79,11 +77,11 @@ function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call):
   else sendParts(context, request, call, cursor)
 }
 
-/** One key, only a count, or what has to be sorted first: all is read at once, as for Range. */
+/** Reads everything at once, as Range does: for one key, a count, or a range that needs sorting. */
 function sendWhole(context: ServiceContext, request: rpc.RangeRequest, call: Call): void {
-  const { answers, member, requestBytesMax } = context
+  const { responseBudget, member, requestBytesMax } = context
   const { store } = member
-  const evaluation = store.readWithin(answers.bytesMax, () =>
+  const evaluation = store.readWithin(responseBudget.bytesMax, () =>
     evaluateRange(request, (query) => store.range(query)),
   )
   if (evaluation === undefined || evaluation.kind === 'failed') {
@@ -115,7 +113,7 @@ function sendParts(
   cursor: RangeCursor,
 ): void {
   const { member } = context
-  const rights = rightsOf(member)
+  const permissions = rightsOf(member)
   let sent = 0
   let kvsMax = FIRST_KVS
   const next = (): void => {
@@ -123,7 +121,7 @@ function sendParts(
       cursor.close()
       return
     }
-    if (rights.haveChanged()) {
+    if (permissions.haveChanged()) {
       cursor.close()
       call.fail(failureOf('AUTH_OLD_REVISION'))
       return
@@ -135,22 +133,22 @@ function sendParts(
         return
       }
       const { kvs, isEnd } = slice
-      const shown = asKeyValues(kvs)
+      const keyValues = asKeyValues(kvs)
       sent += kvs.length
       const bytes = kvs.reduce((sum, kv) => sum + kv.length, 0)
       if (isEnd) {
         cursor.close()
         const header = context.member.header(revision(cursor.revision))
         const more = request.limit > 0 && cursor.count > sent
-        call.send({ rangeResponse: { header, kvs: shown, more, count: cursor.count } })
+        call.send({ rangeResponse: { header, kvs: keyValues, more, count: cursor.count } })
         call.end()
         return
       }
-      const hasRoom =
-        shown.length === 0 ||
-        call.send({ rangeResponse: { header: undefined, kvs: shown, more: false, count: 0 } })
+      const canSendMore =
+        keyValues.length === 0 ||
+        call.send({ rangeResponse: { header: undefined, kvs: keyValues, more: false, count: 0 } })
       kvsMax = nextPartSize(context, kvs.length, bytes)
-      if (hasRoom) next()
+      if (canSendMore) next()
       else call.onDrain(next)
     })
   }
@@ -158,7 +156,7 @@ function sendParts(
   next()
 }
 
-/** As many as fit into the request limit, by the average so far. */
+/** How many key-values fit into the request limit, going by the average size of the last slice. */
 function nextPartSize(context: ServiceContext, kvs: number, bytes: number): number {
   if (kvs === 0) return KVS_PER_PART_MAX
   const fitting = Math.floor(context.requestBytesMax / Math.max(1, bytes / kvs))

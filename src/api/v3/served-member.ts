@@ -1,4 +1,4 @@
-/** What the v3 API needs of the member that it speaks for. Types only; the member has all of it. */
+/** What the v3 API needs from its member. `Member` implements it. */
 
 import type { WaitingCaller } from '../../base/caller-gone.js'
 import type { ErrorCode } from '../../base/errors.js'
@@ -19,10 +19,10 @@ import type { PutRequest, ResponseHeader, TxnRequest, WatchRequest } from '../..
 
 type Failed = { readonly kind: 'failed'; readonly code: ErrorCode; readonly message?: string }
 
-/** What applying a proposal gave, or why it is not known to be applied. */
+/** The result of applying a proposal, or a failure after which it may or may not be applied. */
 export type ProposalOutcome = ApplyOutcome | Failed
 
-/** What a change of membership came to. */
+/** The result of a membership change. */
 export type MembershipOutcome = { readonly kind: 'changed' } | Failed
 type MembershipDone = (outcome: MembershipOutcome) => void
 
@@ -37,29 +37,26 @@ export type TimeToLiveOutcome =
     }
   | Failed
 
-/** Ends with why it failed. */
+/** Called with the error, or with `undefined` on success. */
 type Done = (failure: ErrorCode | undefined) => void
 
-/** The watches of one stream of requests. */
+/** The watches of one Watch stream. */
 export interface OpenWatches {
-  /** 'overflow' when the client sends requests and does not read the answers. */
+  /** Returns 'overflow' if the client keeps sending requests without reading the responses. */
   onRequest(request: WatchRequest): 'taken' | 'overflow'
   close(): void
 }
 
-/**
- * Why a range may not be watched; undefined = it may. Keys are latin1 strings, `end` is as in a
- * request.
- */
+/** Why a range may not be watched, or `undefined`. Keys are latin1; `end` is as in a request. */
 type WatchRule = (key: string, end: string) => string | undefined
 
-/** Which keys watches may see: when they begin, and after rights were taken away. */
+/** The permission checks of watches: at creation, and after permissions were revoked. */
 export interface WatchRights {
   readonly mayWatch: WatchRule
   readonly mayGoOn: WatchRule
 }
 
-/** Where their responses go: a call is one. */
+/** The destination of watch responses, usually the gRPC call. */
 export interface WatchResponses {
   sendEncoded(parts: readonly Uint8Array[]): boolean
   readonly queuedBytes: number
@@ -67,68 +64,68 @@ export interface WatchResponses {
 }
 
 export interface ServedMember {
-  // What it is.
-  /** Not while it stops, nor while a received snapshot takes the place of its state. */
+  // Status.
+  /** False during shutdown, and while a received snapshot is being installed. */
   readonly isServing: boolean
   readonly isLearner: boolean
   readonly isLeader: boolean
-  /** 0n = there is none. */
+  /** 0n if there is no leader. */
   readonly leaderId: MemberId
   readonly term: Term
   readonly committedIndex: LogIndex
   readonly appliedIndex: LogIndex
   readonly currentRevision: Revision
-  /** Without a revision for the services that name none. */
+  /** The response header. `at` is `undefined` for services that report no revision. */
   header(at: Revision | undefined): ResponseHeader
 
-  // Who may do what.
-  /** Users and roles; another object after the member took over a snapshot. */
+  // Authorization.
+  /** Users and roles. Installing a snapshot replaces the object. */
   readonly auth: V3AuthState
-  /** Why the caller may not make a request, as things are here now; undefined = they may. */
-  authorise(caller: Caller, asked: GuardedRequest): ErrorCode | undefined
+  /** Checks a request against the current auth state; returns the error, or `undefined`. */
+  authorise(caller: Caller, requested: GuardedRequest): ErrorCode | undefined
 
   // Keys.
-  /** For reading; another object after the member took over a snapshot. */
+  /** For reads. Installing a snapshot replaces the object. */
   readonly store: MvccStore
   /**
-   * Runs `done` once what is read here is at least as new as now anywhere in the cluster. A caller
-   * that has just asked for `nowMs` spares a look at the clock by giving it.
+   * Runs `done` once this member has applied everything committed before the call. A caller that
+   * has just read `nowMs` can pass it to save a clock read.
    */
   linearize(done: Done, nowMs?: number): void
   /**
-   * Puts one encoded request through the log; `done` comes once, within the request timeout. `put`:
-   * what the bytes of a put were decoded to. With a `place` the requests that wait there take turns
-   * with those of others, and a request whose caller leaves before it is proposed is dropped.
+   * Proposes one encoded request and calls `done` once, within the request timeout. `put` is the
+   * decoded request of a put. With an `origin`, the request is queued fairly with those of other
+   * clients, and is dropped if its caller disconnects before it is proposed.
    */
   propose(
     operation: Operation,
     encoded: Uint8Array,
     done: (outcome: ProposalOutcome) => void,
     caller: Caller,
-    place?: CallerPlace,
+    origin?: CallerPlace,
     put?: PutRequest,
   ): void
-  /** Whether the quota leaves room for so many bytes more. */
+  /** Whether the backend quota allows this many more bytes. */
   hasRoomFor(bytes: number): boolean
-  /** Raises the NOSPACE alarm: the quota is used up. */
+  /** Raises the NOSPACE alarm. */
   raiseNoSpace(): void
-  /** Runs `done` when everything below the revision is freed on disk. */
+  /** Runs `done` when everything below the revision is deleted on disk. */
   whenCompacted(at: Revision, done: () => void): void
-  /** The clock of `rangeServed`, ms. */
+  /** The clock of the `startedMs` parameters, ms. */
   nowMs(): number
-  /** A range that came at `startedMs` was answered. */
+  /** Reports a served range that arrived at `startedMs`. */
   rangeServed(
     request: RangeOptions,
     query: Readonly<{ key: string; end?: string }>,
     startedMs: number,
-    answer: Readonly<{
+    result: Readonly<{
       reply: RangeReply
       revision: number
-      /** Where `reply` is without its key-values: how many there were, and their bytes. */
+      /** Set if `reply` omits its key-values: their count and size. */
       sent?: Readonly<{ count: number; framedBytes: number }>
     }>,
   ): void
-  /** A range that came at `startedMs` failed, or a transaction without a write was answered. */
+  /** Reports a failed range or a finished read-only transaction that arrived at `startedMs`. */
   readEnded(
     read: 'range' | 'readonlyTxn',
     isSuccess: boolean,
@@ -148,15 +145,15 @@ export interface ServedMember {
   // The cluster.
   readonly membership: {
     members(): readonly ClusterMember[]
-    /** The lowest version of a member; undefined = not known yet. */
+    /** The cluster version: the lowest version of any member. `undefined` until it is decided. */
     readonly version: Version | undefined
     readonly downgrade: DowngradeInfo
   }
-  /** Changes of membership. */
+  /** Membership changes. */
   readonly members: {
-    /** A member to be added, with the id that it gets if it is added now. */
+    /** Describes a new member, with the id that it gets if it is added now. */
     newMember(peerUrls: readonly string[], isLearner: boolean): ClusterMember
-    /** Why `add` would fail as things are now; undefined = nothing speaks against it. */
+    /** The error with which `add` would fail now, or `undefined`. */
     refusalToAdd(member: ClusterMember): ErrorCode | undefined
     add(member: ClusterMember, done: MembershipDone, client?: WaitingCaller): void
     remove(id: MemberId, done: MembershipDone, client?: WaitingCaller): void
@@ -169,21 +166,21 @@ export interface ServedMember {
     promote(id: MemberId, done: MembershipDone, token?: string, client?: WaitingCaller): void
   }
   moveLeader(target: MemberId, done: Done): void
-  /** The way to the minor version below. */
+  /** Downgrade to the previous minor version. */
   readonly downgrades: {
     validate(target: string, done: Done): void
-    enable(target: string, done: Done, place?: CallerPlace): void
-    cancel(done: Done, place?: CallerPlace): void
+    enable(target: string, done: Done, origin?: CallerPlace): void
+    cancel(done: Done, origin?: CallerPlace): void
   }
 
   // Maintenance.
   readonly settings: {
-    /** The size that the store may have; infinite = there is no quota. */
+    /** The backend quota; infinite if there is none. */
     readonly quotaBytes: number
   }
   readonly alarms: Pick<Alarms, 'list'>
   readonly backend: Pick<Backend, 'sizeBytes' | 'inUseBytes' | 'whole'>
   defragment(done: (failure: Error | undefined) => void): void
-  /** Times a piece of work: the result is called when it has ended well. */
+  /** Starts timing an operation. Call the result when it has succeeded. */
   beginWork(work: 'hash' | 'hash-kv' | 'store-snapshot'): () => void
 }

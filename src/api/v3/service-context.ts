@@ -13,20 +13,20 @@ export interface ServiceContext {
   readonly access: Access
   /** Hashes the passwords of users. */
   readonly passwords: Passwords
-  /** Gives those who authenticate a token. */
+  /** Issues and verifies auth tokens. */
   readonly tokens: TokenProvider
-  /** Slows down who guesses passwords. */
+  /** Throttles password guessing. */
   readonly logins: LoginDelays
   readonly clientRequests: ClientRequests
-  /** Largest request that may become a log entry, bytes (`--max-request-bytes`). */
+  /** Largest request that may become a Raft entry, bytes (`--max-request-bytes`). */
   readonly requestBytesMax: number
-  /** The memory that large answers share. */
-  readonly answers: AnswerRoom
+  /** The memory budget of large responses. */
+  readonly responseBudget: AnswerRoom
   /** Most operations in a transaction, at each level (`--max-txn-ops`). */
   readonly txnOpsMax: number
   readonly log?: Log
-  /** Called when a client has the store defragmented, and when that has ended. */
+  /** Called when a client's defragmentation starts and when it ends. */
   readonly onDefragment?: (isRunning: boolean) => void
-  /** A handler failed in a way that it does not know: the call was answered INTERNAL. */
+  /** Called with an unexpected error of a handler; the call has failed with INTERNAL. */
   readonly onError?: (error: unknown) => void
 }

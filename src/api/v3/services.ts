@@ -13,9 +13,9 @@ import type { ServiceContext } from './method.js'
 import { rangeStreamMethod } from './range-stream.js'
 import { watchMethods } from './watch-service.js'
 
-/** All methods of the v3 API: the one way to the member, whatever carries the calls. */
+/** All methods of the v3 API. Every transport reaches the member through this table. */
 export function serviceMethods(context: ServiceContext, guard: LeaderGuard): readonly RpcMethod[] {
-  const channel = ownChannel(context, guard)
+  const channel = internalChannel(context, guard)
   return [
     ...kvMethods(context),
     rangeStreamMethod(context),
@@ -29,9 +29,15 @@ export function serviceMethods(context: ServiceContext, guard: LeaderGuard): rea
   ]
 }
 
-/** For the services that do their work by other calls; those are not counted as a client's. */
-function ownChannel(context: ServiceContext, guard: LeaderGuard): MemoryChannel {
-  const own = { ...context, clientRequests: new ClientRequests() }
-  const methods = [...kvMethods(own), ...watchMethods(own, guard), ...leaseMethods(own)]
+/**
+ * The channel for the internal calls of Lock and Election, which do not count as client requests.
+ */
+function internalChannel(context: ServiceContext, guard: LeaderGuard): MemoryChannel {
+  const internal = { ...context, clientRequests: new ClientRequests() }
+  const methods = [
+    ...kvMethods(internal),
+    ...watchMethods(internal, guard),
+    ...leaseMethods(internal),
+  ]
   return new MemoryChannel({ methods, onError: (error) => context.onError?.(error) })
 }

@@ -11,9 +11,9 @@ import { framedBytes, PIECED_BYTES_MIN, RangeInPieces, TOO_LARGE } from './large
 import { failureOf, type ServiceContext } from './method.js'
 import { clientOf, rightsOf } from './permission.js'
 
-/** Key-values that are put in order in one turn of the event loop: less than a millisecond. */
-const ORDERED_PER_TURN = 1000
-/** So few key-values are not worth a turn of their own. */
+/** Key-values sorted per task, which takes less than a millisecond. */
+const SORTED_PER_TASK = 1000
+/** A slice this small is not worth an event-loop iteration of its own. */
 const AT_ONCE_MAX = 100
 
 interface SlicedRangeOptions extends AskedRange {
@@ -23,22 +23,22 @@ interface SlicedRangeOptions extends AskedRange {
 }
 
 /**
- * A range that is read slice by slice as of one revision. While there is room, what was read is
- * kept for the answer. Without, only its size is: the answer begins with it, and what it says is
- * read again as it is sent.
+ * A range that is read slice by slice at one revision. While the memory budget allows, the
+ * key-values are kept for the response. Otherwise only their size is kept, which the response needs
+ * up front, and they are read again while they are sent.
  */
 export class SlicedRange {
   readonly #options: SlicedRangeOptions
-  readonly #turns: PieceTurns
-  readonly #rights: ReturnType<typeof rightsOf>
+  readonly #scheduler: PieceTurns
+  readonly #permissions: ReturnType<typeof rightsOf>
   readonly #limit: number
-  /** Filters and sorts; undefined = the answer is in the order in which it is read. */
+  /** Filters and sorts; `undefined` if the response is in key order. */
   readonly #order: RangeOrder | undefined
-  /** Those of the answer; undefined = there was no room for them. */
+  /** The key-values of the response; `undefined` once they exceeded the budget. */
   #kvs: Uint8Array[] | undefined = []
-  /** What this range has taken of the room for answers. */
-  #heldBytes = 0
-  /** Key-values of the answer, their bytes, and their bytes with their frames. */
+  /** Bytes that this range has reserved in the budget. */
+  #reservedBytes = 0
+  /** The response's key-values: their count, their bytes, and their bytes with tags and lengths. */
   #count = 0
   #bytes = 0
   #framedBytes = 0
@@ -47,8 +47,8 @@ export class SlicedRange {
   constructor(options: SlicedRangeOptions) {
     const { request, context } = options
     this.#options = options
-    this.#turns = context.answers.turns.of(clientOf(context, options.call))
-    this.#rights = rightsOf(context.member)
+    this.#scheduler = context.responseBudget.scheduler.of(clientOf(context, options.call))
+    this.#permissions = rightsOf(context.member)
     this.#order = isInKeyOrder(request) ? undefined : new RangeOrder(request)
     this.#limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY
   }
@@ -57,46 +57,48 @@ export class SlicedRange {
     const { cursor } = this.#options
     cursor.next(this.#sliceSize, (slice) => {
       if ('code' in slice) {
-        this.#refuse(failureOf(slice.code))
+        this.#fail(failureOf(slice.code))
         return
       }
-      const piece = (): void => this.#onSlice(slice)
-      if (slice.kvs.length <= AT_ONCE_MAX) this.#turns.run(piece)
-      else this.#turns.add(piece)
+      const task = (): void => this.#onSlice(slice)
+      if (slice.kvs.length <= AT_ONCE_MAX) this.#scheduler.run(task)
+      else this.#scheduler.add(task)
     })
   }
 
   #onSlice({ kvs, isEnd }: RangeSlice): void {
     if (this.#options.call.isCancelled) this.#close()
-    else if (!this.#take(kvs)) this.#refuse(TOO_LARGE)
+    else if (!this.#addSlice(kvs)) this.#fail(TOO_LARGE)
     else if (!isEnd) this.read()
-    else if (this.#order === undefined) this.#answer()
-    else this.#putInOrder(this.#order)
+    else if (this.#order === undefined) this.#respond()
+    else this.#sort(this.#order)
   }
 
-  /** False = there is no room, and the key-values cannot be read in the order of the answer. */
-  #take(kvs: readonly Uint8Array[]): boolean {
-    const { answers } = this.#options.context
+  /**
+   * Returns false if the budget is exceeded and the range needs sorting, so it cannot be reread.
+   */
+  #addSlice(kvs: readonly Uint8Array[]): boolean {
+    const { responseBudget } = this.#options.context
     const read = kvs.reduce((sum, kv) => sum + kv.length, 0)
     this.#sliceSize = nextSliceSize(kvs.length, read, this.#sliceSize)
     if (this.#order !== undefined) {
-      this.#hold(this.#order.add(kvs))
-      return !answers.isFull
+      this.#reserve(this.#order.add(kvs))
+      return !responseBudget.isFull
     }
     const before = this.#bytes
     this.#add(kvs)
     if (this.#kvs === undefined) return true
-    this.#hold(this.#bytes - before)
-    if (answers.isFull) this.#letGo()
+    this.#reserve(this.#bytes - before)
+    if (responseBudget.isFull) this.#release()
     return true
   }
 
-  #hold(bytes: number): void {
-    this.#heldBytes += bytes
-    this.#options.context.answers.take(bytes)
+  #reserve(bytes: number): void {
+    this.#reservedBytes += bytes
+    this.#options.context.responseBudget.take(bytes)
   }
 
-  /** Adds to the answer, up to its limit. */
+  /** Adds key-values to the response, up to its limit. */
   #add(kvs: readonly Uint8Array[]): void {
     for (const kv of kvs) {
       if (this.#count === this.#limit) return
@@ -107,20 +109,20 @@ export class SlicedRange {
     }
   }
 
-  #putInOrder(order: RangeOrder): void {
+  #sort(order: RangeOrder): void {
     if (this.#options.call.isCancelled) {
       this.#close()
       return
     }
-    const next = order.next(ORDERED_PER_TURN)
+    const next = order.next(SORTED_PER_TASK)
     this.#add(next)
-    if (next.length < ORDERED_PER_TURN) this.#answer()
-    else this.#turns.add(() => this.#putInOrder(order))
+    if (next.length < SORTED_PER_TASK) this.#respond()
+    else this.#scheduler.add(() => this.#sort(order))
   }
 
-  #answer(): void {
-    if (this.#rights.haveChanged()) {
-      this.#refuse(failureOf('AUTH_OLD_REVISION'))
+  #respond(): void {
+    if (this.#permissions.haveChanged()) {
+      this.#fail(failureOf('AUTH_OLD_REVISION'))
       return
     }
     const { context, request, call, startedMs, query, cursor } = this.#options
@@ -133,7 +135,8 @@ export class SlicedRange {
       this.#close()
       call.reply({ header, kvs, more, count })
     } else {
-      const source = this.#kvs === undefined ? this.#sourceInStore() : this.#handOver(this.#kvs)
+      const source =
+        this.#kvs === undefined ? this.#sourceInStore() : this.#sourceInMemory(this.#kvs)
       call.reply(new RangeInPieces({ header, more, count }, source, this.#framedBytes))
     }
     context.member.rangeServed(request, query, startedMs, {
@@ -143,40 +146,40 @@ export class SlicedRange {
     })
   }
 
-  /** The key-values hold their room until they are sent. */
-  #handOver(kvs: Uint8Array[]): ReturnType<typeof heldKeyValues> {
-    const { answers } = this.#options.context
-    answers.giveBack(this.#heldBytes - this.#bytes)
-    this.#heldBytes = 0
+  /** The key-values keep their reservation until they are sent. */
+  #sourceInMemory(kvs: Uint8Array[]): ReturnType<typeof heldKeyValues> {
+    const { responseBudget } = this.#options.context
+    responseBudget.giveBack(this.#reservedBytes - this.#bytes)
+    this.#reservedBytes = 0
     this.#close()
-    return heldKeyValues(kvs, this.#turns, (taken) => answers.giveBack(taken))
+    return heldKeyValues(kvs, this.#scheduler, (taken) => responseBudget.giveBack(taken))
   }
 
   #sourceInStore(): ReturnType<typeof storedKeyValues> {
     const { cursor, context } = this.#options
-    const { answers } = context
+    const { responseBudget } = context
     cursor.rewind()
     return storedKeyValues(cursor, {
-      turns: this.#turns,
+      scheduler: this.#scheduler,
       limit: this.#count,
-      onClosed: answers.beginReading(),
-      onRead: (bytes) => answers.turnOver(bytes),
+      onClosed: responseBudget.beginReading(),
+      onRead: (bytes) => responseBudget.turnOver(bytes),
     })
   }
 
-  #refuse(failure: RpcFailure): void {
+  #fail(failure: RpcFailure): void {
     this.#close()
     this.#options.fail(failure)
   }
 
-  #letGo(): void {
-    this.#options.context.answers.giveBack(this.#heldBytes)
-    this.#heldBytes = 0
+  #release(): void {
+    this.#options.context.responseBudget.giveBack(this.#reservedBytes)
+    this.#reservedBytes = 0
     this.#kvs = undefined
   }
 
   #close(): void {
-    this.#letGo()
+    this.#release()
     this.#options.cursor.close()
   }
 }

@@ -15,8 +15,8 @@ type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
 const BLOB_BYTES = 32 * 1024
 
 /**
- * Maintenance.Snapshot: this member's store as etcd's database file, and behind it the sha256 of
- * all that was sent, by which `etcdctl snapshot save` knows that the file is whole.
+ * Maintenance.Snapshot: streams the backend as an etcd database file, followed by its SHA-256, with
+ * which `etcdctl snapshot save` verifies the file.
  */
 export function snapshotMethod(context: ServiceContext): RpcMethod {
   return serverStream(
@@ -26,14 +26,14 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
     (_request, call) => {
       const { member } = context
       const { backend, membership } = member
-      // As the file itself has it. Before 3.6 there is none.
+      // The storage version in the file. There is none before 3.6.
       const version = storageVersionText(membership.version) ?? ''
       const fail = (error: unknown): void => {
-        // A stop, and a snapshot that takes the place of the store, end those who read it.
+        // A shutdown, or a snapshot that replaces the backend, aborts its readers.
         const isClosed = !member.isServing || member.backend !== backend
         call.fail(isClosed ? failureOf('STOPPED') : { status: 2, message: failureText(error) })
       }
-      const giveUp = backend.whole.openDatabaseFile((failure, file) => {
+      const cancel = backend.whole.openDatabaseFile((failure, file) => {
         if (file === undefined) {
           fail(failure)
           return
@@ -43,8 +43,8 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
         const sent = { 'total-bytes': file.bytes, size, 'storage-version': version }
         context.log?.info('sending database snapshot to client', sent)
         sendFile(file, version, call)
-          .then((isWhole) => {
-            if (isWhole) context.log?.info('successfully sent database snapshot to client', sent)
+          .then((isComplete) => {
+            if (isComplete) context.log?.info('successfully sent database snapshot to client', sent)
           })
           .catch(fail)
           .finally(() => {
@@ -52,13 +52,13 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
             onClosed()
           })
       })
-      call.onCancel(giveUp)
+      call.onCancel(cancel)
     },
     'allowed-on-learner',
   )
 }
 
-/** Whether the client took all of it. */
+/** Resolves to whether the whole file was sent. */
 async function sendFile(file: DatabaseFile, version: string, call: Call): Promise<boolean> {
   const hash = file.sum === undefined ? createHash('sha256') : undefined
   const drained = (): Promise<void> =>
@@ -78,8 +78,8 @@ async function sendFile(file: DatabaseFile, version: string, call: Call): Promis
       const blob = part.subarray(at, at + BLOB_BYTES)
       hash?.update(blob)
       remainingBytes -= blob.length
-      const hasRoom = call.sendEncoded([blobHead(remainingBytes, version, blob.length), blob])
-      if (!hasRoom && !call.isCancelled) await drained()
+      const canSendMore = call.sendEncoded([blobPrefix(remainingBytes, version, blob.length), blob])
+      if (!canSendMore && !call.isCancelled) await drained()
     }
   }
   return false
@@ -89,10 +89,8 @@ const REMAINING_TAG = (2 << 3) | 0
 const BLOB_TAG = (3 << 3) | 2
 const VERSION_TAG = (4 << 3) | 2
 
-/**
- * A SnapshotResponse up to its blob, which goes to the socket from where it is and so comes last.
- */
-function blobHead(remainingBytes: number, version: string, blobBytes: number): Uint8Array {
+/** Encodes a SnapshotResponse up to its blob. The blob comes last, so it is sent without a copy. */
+function blobPrefix(remainingBytes: number, version: string, blobBytes: number): Uint8Array {
   const writer = new Writer(32)
   if (remainingBytes > 0) {
     writer.byte(REMAINING_TAG)

@@ -8,14 +8,14 @@ import { failureOf, type ServiceContext } from './method.js'
 import { refusalNow } from './permission.js'
 import type { WatchRights } from './served-member.js'
 
-/** Refusals that a watch response names; any other is that of a right that is not there. */
+/** Errors that a watch response reports as such; any other becomes PermissionDenied. */
 const STATUS_NAMES: Partial<Record<ErrorCode, string>> = {
   INVALID_AUTH_TOKEN: 'Unauthenticated',
   AUTH_OLD_REVISION: 'InvalidArgument',
   USER_EMPTY: 'InvalidArgument',
 }
 
-/** A refusal as etcd puts it into a watch response: Go's text of a gRPC error. */
+/** The cancel reason of a watch as etcd writes it: Go's text of a gRPC error. */
 function reasonOf(refusal: ErrorCode | undefined): string | undefined {
   if (refusal === undefined) return undefined
   const name = STATUS_NAMES[refusal]
@@ -29,8 +29,8 @@ const watchOf = (key: string, end: string): GuardedRequest => ({
 })
 
 /**
- * Which keys the watches of a call may see. Who calls is asked for each watch, as on etcd. After
- * that the user counts, and not the token: it ends while the stream goes on.
+ * The permission checks for the watches of a call. As in etcd, each new watch authenticates the
+ * caller. Later checks use the user and not the token, which may expire during the stream.
  */
 export function watchRights(
   { access, member }: Pick<ServiceContext, 'access' | 'member'>,
@@ -51,27 +51,27 @@ export function watchRights(
       account = auth.accountOf(username)
       return undefined
     },
-    // Asked for many thousands of watches when a role changes.
+    // Called for many thousands of watches when a role changes.
     mayGoOn: (key, end) => {
       if (!member.auth.isEnabled) return undefined
       if (username === '') return reasonOf('USER_EMPTY')
       if (auth !== member.auth) {
-        // A snapshot has taken the place of all users: accounts are numbered anew.
+        // A snapshot has replaced all users and renumbered their accounts.
         auth = member.auth
         account = auth.accountOf(username)
       }
-      // A new user with the name of a deleted one did not ask for its watches.
+      // A new user with the name of a deleted one does not inherit its watches.
       if (account !== auth.accountOf(username)) return reasonOf('PERMISSION_DENIED')
-      const isOpen =
+      const isReadable =
         auth.isAdmin(username) || auth.mayTouchRange(username, keyRange(key, end), 'read')
-      return isOpen ? undefined : reasonOf('PERMISSION_DENIED')
+      return isReadable ? undefined : reasonOf('PERMISSION_DENIED')
     },
   }
 }
 
 /**
- * Finds out why a watch is refused, without making it; `undefined` = it is not. Like the watch, it
- * waits for a token that this member does not know yet.
+ * Checks whether a watch would be rejected, without creating it. Like the watch itself, it waits
+ * for a token that this member has not applied yet.
  */
 export function askWatchRefusal(
   context: Pick<ServiceContext, 'access' | 'member'>,
@@ -80,10 +80,10 @@ export function askWatchRefusal(
   done: (refusal: RpcFailure | undefined) => void,
 ): void {
   const request = { key: key.slice(), rangeEnd: rangeEnd.slice() }
-  const tell = (failure: ErrorCode | undefined): void => {
+  const check = (failure: ErrorCode | undefined): void => {
     const refusal = failure ?? refusalNow(context, call, { operation: 'watch', request })
     done(refusal && failureOf(refusal))
   }
-  if (context.access.isTokenAhead(call)) context.member.linearize(tell)
-  else tell(undefined)
+  if (context.access.isTokenAhead(call)) context.member.linearize(check)
+  else check(undefined)
 }

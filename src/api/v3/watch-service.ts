@@ -29,8 +29,7 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
             stream.close()
             call.fail(failureOf('TOO_MANY_REQUESTS'))
           },
-          // Events go on until the client cancels, as on etcd: a client that has sent all its
-          // requests may end its side, and reads on.
+          // As in etcd, events continue after a half-close, until the client cancels.
           onRequestsEnd: () => undefined,
         }
       },

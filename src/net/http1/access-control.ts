@@ -7,29 +7,29 @@ export interface AccessControlOptions extends Omit<HttpAccessOptions, 'isSecure'
   readonly onRefusedHost: (host: string) => void
 }
 
-/** Whether the client that asks came over TLS. */
+/** Whether the request arrived over TLS. */
 export const isEncrypted = ({ socket }: IncomingMessage): boolean =>
   'encrypted' in socket && socket.encrypted === true
 
 /**
- * The host that a request is for. A target with a host of its own counts before the header (RFC
- * 9112 3.2.2).
+ * The host that a request addresses. An absolute request target takes precedence over the Host
+ * header (RFC 9112 3.2.2).
  */
 export function requestedHost({ url = '', headers }: IncomingMessage): string | undefined {
   const authority = /^[a-z][a-z\d+.-]*:\/\/([^/?#]*)/i.exec(url)?.[1]
   return authority === undefined ? headers.host : authority.replace(/^.*@/, '')
 }
 
-/** CORS headers and the defence against DNS rebinding, before any route. */
+/** Adds CORS headers and the defence against DNS rebinding to every route. */
 export function registerAccessControl(app: FastifyInstance, options: AccessControlOptions): void {
   const plain = createHttpAccess({ ...options, isSecure: false })
   const secure = createHttpAccess({ ...options, isSecure: true })
   app.addHook('onRequest', async (request, reply) => {
     const access = isEncrypted(request.raw) ? secure : plain
-    const asked = requestedHost(request.raw)
-    const headers = access(asked, request.headers.origin)
+    const requested = requestedHost(request.raw)
+    const headers = access(requested, request.headers.origin)
     if (headers === undefined) {
-      const host = withoutPort(asked ?? '')
+      const host = withoutPort(requested ?? '')
       options.onRefusedHost(host)
       return sendText(reply, 421, misdirected(host))
     }

@@ -1,21 +1,17 @@
-/**
- * Answers to HTTP/1 requests, written straight to Node's response: the hot path has no framework
- * between. What the fast lane of the v2 API answers is in answer-head.ts, routes of fastify are in
- * page-reply.ts, and answers to other members in member-answer.ts.
- */
+/** Writes HTTP/1 responses directly to Node's ServerResponse, with no framework on the hot path. */
 import type { ServerResponse } from 'node:http'
 import { quoteGo } from '../../base/go-json.js'
 import { statusFor } from './own-credentials.js'
 
-/** Header names and values in turn. */
+/** Header names and values, alternating. */
 export type HeaderList = readonly string[]
 
 export const JSON_TYPE = 'application/json'
 export const TEXT_TYPE = 'text/plain; charset=utf-8'
 
 /**
- * Ends a response. Go says nothing about an HTTP/1.1 connection that stays open, so nothing is said
- * here either. Clients of HTTP/1.0 get the header `Connection`.
+ * Sends a complete response. Like Go's server, it omits the `Connection` header on an HTTP/1.1
+ * keep-alive connection. HTTP/1.0 clients get the header.
  */
 export function answer(
   response: ServerResponse,
@@ -32,7 +28,7 @@ export const lengthOf = (body: string | Uint8Array): HeaderList => [
   String(Buffer.byteLength(body)),
 ]
 
-/** Ends a response with these headers; Node adds the date and what becomes of the connection. */
+/** Sends a complete response with these headers; Node adds `Date` and `Connection`. */
 export function writeAnswer(
   response: ServerResponse,
   status: number,
@@ -43,7 +39,7 @@ export function writeAnswer(
   response.end(body)
 }
 
-/** Ends a response that has no body. */
+/** Sends a response without a body. */
 export function answerEmpty(
   response: ServerResponse,
   status: number,
@@ -53,23 +49,23 @@ export function answerEmpty(
   response.end()
 }
 
-/** Sends the headers of an answer whose body comes in pieces. */
+/** Sends the headers of a response with a streamed body. */
 export function beginAnswer(response: ServerResponse, status: number, headers: HeaderList): void {
   keepQuietAboutConnection(response)
   response.writeHead(statusFor(status, response), [...headers])
 }
 
-/** What Go's server answers to a request that it cannot parse; the connection ends. */
+/** Go's response to a request that it cannot parse. Closes the connection. */
 export function answerBadRequest(response: ServerResponse): void {
   beginAnswer(response, 400, ['Content-Type', TEXT_TYPE, 'Connection', 'close'])
   response.end('400 Bad Request')
 }
 
-/** Leaves `Connection: keep-alive` and `Keep-Alive` out where they are the default. */
+/** Omits `Connection: keep-alive` and `Keep-Alive` where keep-alive is the default. */
 export function keepQuietAboutConnection(response: ServerResponse): void {
   if (response.shouldKeepAlive && response.req.httpVersionMinor === 1) {
     response.removeHeader('Connection')
-    // Without the header Node keeps the connection, even of a client that sends nothing more.
+    // Without the header, Node would keep the connection open even after the client's FIN.
     if (response.req.socket.readableEnded) response.shouldKeepAlive = false
   }
 }
@@ -96,7 +92,7 @@ export function answerText(
   answer(response, status, [...headers, ...type], `${text}\n`)
 }
 
-/** 405 with the methods that work. */
+/** 405 with the allowed methods. */
 export function answerNotAllowed(
   response: ServerResponse,
   headers: HeaderList,

@@ -6,7 +6,7 @@ export interface Credentials {
 }
 
 const SCHEME = /^basic /i
-/** Standard base64 with its padding. Node would take much more. */
+/** Standard base64 with padding. Node's decoder is far more lenient. */
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 

@@ -1,7 +1,4 @@
-/**
- * Headers that belong to one connection and not to the message: a proxy passes none of them on (RFC
- * 9110, 7.6.1). In lower case.
- */
+/** Hop-by-hop headers in lower case. A proxy forwards none of them (RFC 9110 7.6.1). */
 export const CONNECTION_HEADERS: ReadonlySet<string> = new Set([
   ...['connection', 'keep-alive', 'proxy-authenticate', 'proxy-authorization', 'te', 'trailer'],
   ...['trailers', 'transfer-encoding', 'upgrade'],

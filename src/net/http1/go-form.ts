@@ -5,16 +5,16 @@
 import { bytesFromText, textFromBytes } from '../../base/byte-text.js'
 
 /**
- * Parameters by name. Only the first value of a name counts, in the order of parsing. Most forms
- * have one name only, for which a table takes longer to make than to use.
+ * Parameters by name. Only the first value of a name counts. Most forms have a single parameter,
+ * which is stored without a Map to save the allocation.
  */
 export class Form {
   #name: string | undefined
   #value = ''
-  /** All but the first. */
+  /** All parameters but the first. */
   #more: Map<string, string> | undefined
 
-  /** How many names there are. */
+  /** Number of distinct names. */
   get size(): number {
     return (this.#name === undefined ? 0 : 1) + (this.#more?.size ?? 0)
   }
@@ -51,7 +51,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\r': '\\r',
 }
 
-/** One character as Go's `%q` has it: what cannot be printed, or is no text, as an escape. */
+/** One character as Go's `%q` formats it: unprintable characters and invalid bytes are escaped. */
 function quotedCharacter(character: string): string {
   const short = SHORT_ESCAPES[character]
   if (short !== undefined) return short
@@ -67,7 +67,7 @@ function quotedEscape(text: string, at: number): string {
   return `"${[...textFromBytes(bytes)].map(quotedCharacter).join('')}"`
 }
 
-/** The place of the first `%` that two hex digits do not follow; -1 when all are well formed. */
+/** The position of the first `%` that is not followed by two hex digits, or -1. */
 export function findBadEscape(text: string): number {
   for (let at = text.indexOf('%'); at !== -1; at = text.indexOf('%', at + 3)) {
     if (!/^[0-9a-fA-F]{2}$/.test(text.slice(at + 1, at + 3))) return at
@@ -75,7 +75,7 @@ export function findBadEscape(text: string): number {
   return -1
 }
 
-/** Decodes escapes that are well formed, to any bytes (src/base/byte-text.ts). */
+/** Decodes well-formed percent escapes. Invalid UTF-8 is preserved by `textFromBytes`. */
 export function decodeEscapes(text: string): string {
   if (!text.includes('%')) return text
   try {
@@ -85,10 +85,10 @@ export function decodeEscapes(text: string): string {
   }
 }
 
-/** What an ASCII hex digit stands for. */
+/** The value of an ASCII hex digit. */
 const hexDigit = (code = 0): number => (code <= 0x39 ? code - 0x30 : (code | 0x20) - 0x57)
 
-/** For what decodeURIComponent refuses: bytes that are not UTF-8. */
+/** Decodes escapes that are not UTF-8, which decodeURIComponent rejects. */
 function decodeBytes(text: string): string {
   const bytes = bytesFromText(text)
   const out = new Uint8Array(bytes.length)
@@ -104,8 +104,8 @@ function decodeBytes(text: string): string {
 }
 
 /**
- * A copy that keeps nothing else in memory. A piece that was cut out of a longer text holds on to
- * all of that, and a value may live for years.
+ * Copies a string. A V8 substring retains its whole parent string, and a stored value may live for
+ * years.
  */
 export const detached = (text: string): string =>
   text.isWellFormed()
@@ -167,7 +167,7 @@ export function parseGoBool(text: string): boolean | undefined {
 }
 
 const UINT64_MAX = (1n << 64n) - 1n
-/** Digits of a number that is below 2^53 for sure. */
+/** A number with at most this many digits is below 2^53. */
 const SAFE_DIGITS = 15
 
 /** As Go's strconv.ParseUint(text, 10, 64); `undefined` = not such a number. */

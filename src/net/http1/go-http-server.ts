@@ -1,7 +1,7 @@
 /**
- * Node's HTTP server with the manners of Go's: how large a head may be, what is said to a request
- * that cannot be read, and how header names are written. What goes out before a handler has seen
- * the request are bare lines without a date, as Go writes them, and the connection ends.
+ * Node's HTTP server, configured to behave like Go's: the header size limit, the responses to
+ * malformed requests, and the capitalization of header names. As in Go, an error sent before any
+ * handler runs has no Date header and closes the connection.
  */
 import {
   createServer,
@@ -17,15 +17,15 @@ import { keepQuietAboutConnection } from './answer.js'
 import { canonicalName } from './canonical-name.js'
 
 /**
- * How long an HTTP/1 connection may be idle, ms: etcd's five minutes. Go's clients keep connections
- * for reuse, and a request sent into one that is being closed fails: a follower's lease call to the
- * leader would time out.
+ * Idle timeout of an HTTP/1 connection, ms: five minutes, as in etcd. Go clients reuse connections,
+ * and a request sent on one that is closing fails: a follower's lease call to the leader would time
+ * out.
  */
 export const HTTP_IDLE_MS = 5 * 60 * 1000
-/** Bytes of a request's head. Node's own limit is a sixty-fourth of Go's. */
+/** Largest request header section, bytes, as in Go. Node's default is 1/64 of it. */
 export const HTTP_HEAD_BYTES_MAX = 1024 * 1024
 
-/** Bytes that Go takes in a Host header. */
+/** The characters that Go allows in a Host header. */
 const HOST = /^[\w!$%&'()*+,\-.:;=[\]~]*$/
 
 type Headers = OutgoingHttpHeaders | OutgoingHttpHeader[]
@@ -38,8 +38,8 @@ function canonicalHeaders(headers: Headers | undefined): Headers | undefined {
 }
 
 /**
- * Sends all header names in Go's form, and none that Go has not. Lists come from answer.ts, which
- * writes them as they are to be.
+ * Capitalizes header names as Go does, and omits the keep-alive headers that Go does not send.
+ * Headers given as a list are already in that form.
  */
 class GoResponse extends ServerResponse {
   override writeHead(
@@ -54,9 +54,9 @@ class GoResponse extends ServerResponse {
   }
 }
 
-/** Says `status` to who sent what is no request, and ends the connection when that is out. */
-function answerBare(socket: Duplex, status: string, text = status): void {
-  // Node.js reports an error again for all that it reads after the first one.
+/** Responds to a malformed request with `status`, then closes the connection. */
+function sendBareError(socket: Duplex, status: string, text = status): void {
+  // After a parse error, Node.js reports another error for every chunk that it reads.
   if (!socket.writable) {
     if (socket.writableFinished) socket.destroy()
     return
@@ -67,29 +67,29 @@ function answerBare(socket: Duplex, status: string, text = status): void {
   )
 }
 
-const answerUnsupportedEncoding = (socket: Duplex): void =>
-  answerBare(socket, '501 Not Implemented', 'Unsupported transfer encoding')
+const sendUnsupportedEncoding = (socket: Duplex): void =>
+  sendBareError(socket, '501 Not Implemented', 'Unsupported transfer encoding')
 
-/** For the `clientError` of a server: the request could not be read. */
+/** The `clientError` listener of a server: the request could not be parsed. */
 export function answerUnreadable(error: Error, socket: Duplex): void {
   const { code } = error as NodeJS.ErrnoException
   switch (code) {
     case 'HPE_HEADER_OVERFLOW':
-      answerBare(socket, '431 Request Header Fields Too Large')
+      sendBareError(socket, '431 Request Header Fields Too Large')
       return
     case 'HPE_INVALID_TRANSFER_ENCODING':
-      answerUnsupportedEncoding(socket)
+      sendUnsupportedEncoding(socket)
       return
     case 'ECONNRESET':
     case 'ERR_HTTP_REQUEST_TIMEOUT':
       socket.destroy()
       return
     default:
-      answerBare(socket, '400 Bad Request')
+      sendBareError(socket, '400 Bad Request')
   }
 }
 
-/** What is wrong with the host that a request is for, as it is appended to the status. */
+/** The suffix of the 400 status line if the Host header is invalid; otherwise `undefined`. */
 function hostProblem(request: IncomingMessage): string | undefined {
   const { host } = request.headers
   if (host === undefined) {
@@ -102,16 +102,16 @@ function hostProblem(request: IncomingMessage): string | undefined {
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
 
 /**
- * Lets a client that has sent its request close its side and still get the answer, as with Go's
- * server. A handler that may wait for ever must listen for the socket's `end` itself.
+ * Lets a client half-close after its request and still receive the response, as with Go's server. A
+ * handler that may block indefinitely must listen for the socket's `end` itself.
  */
 export function answerHalfClosed(server: Server): void {
-  // Not in Node's types, and in its server since 2011.
+  // Missing from Node's types, but present since 2011.
   invariant('httpAllowHalfOpen' in server, 'an HTTP server can leave a connection half open')
   server.httpAllowHalfOpen = true
 }
 
-/** A server whose connections are handed to it. */
+/** Creates a server that does not listen: the caller passes connections to it. */
 export function createGoHttpServer(handle: RequestHandler): Server {
   const server = createServer(
     {
@@ -124,8 +124,8 @@ export function createGoHttpServer(handle: RequestHandler): Server {
     (request, response) => {
       const problem = hostProblem(request)
       const encoding = request.headers['transfer-encoding'] ?? 'chunked'
-      if (problem !== undefined) answerBare(request.socket, `400 Bad Request${problem}`)
-      else if (encoding.toLowerCase() !== 'chunked') answerUnsupportedEncoding(request.socket)
+      if (problem !== undefined) sendBareError(request.socket, `400 Bad Request${problem}`)
+      else if (encoding.toLowerCase() !== 'chunked') sendUnsupportedEncoding(request.socket)
       else handle(request, response)
     },
   )

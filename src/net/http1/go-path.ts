@@ -4,12 +4,12 @@
 import { bytesFromText } from '../../base/byte-text.js'
 import { decodeEscapes, findBadEscape } from './go-form.js'
 
-/** What stands before and after the question mark of a request target, the path decoded. */
+/** A request target, split into its decoded path and its query. */
 export interface Target {
   readonly path: string
   /** As sent, without the question mark. */
   readonly query: string
-  /** Whether there was a question mark: Go's redirects keep a lone one away. */
+  /** Whether there was a question mark. Go's redirects drop a lone one. */
   readonly hasQuery: boolean
 }
 
@@ -31,15 +31,12 @@ function stripOrigin(url: string): string {
   return rest === '' || rest.startsWith('?') ? `/${rest}` : rest
 }
 
-/** Whether Go's path.Clean would leave `path` as it is, but for a slash at its end. */
+/** Whether Go's path.Clean would leave `path` unchanged, apart from a trailing slash. */
 export function isCleanPath(path: string): boolean {
   return path.startsWith('/') && !path.includes('//') && !/\/\.{1,2}(?:\/|$)/.test(path)
 }
 
-/**
- * The path that Go's mux serves `path` as: absolute, without `//`, `.` and `..`; a last slash
- * stays.
- */
+/** Cleans a path as Go's mux does: absolute, without `//`, `.` and `..`; a trailing slash stays. */
 export function cleanMuxPath(path: string): string {
   const absolute = path.startsWith('/') ? path : `/${path}`
   if (isCleanPath(absolute)) return absolute
@@ -64,6 +61,6 @@ const percent = (text: string): string =>
 /** A decoded path as Go writes it in a URL. */
 export const escapePath = (path: string): string => path.replace(ESCAPED_IN_PATH, percent)
 
-/** A target as Go writes it: what is sent on is made of what was checked, not of what came. */
+/** Formats a target as Go does. Forwarding uses this validated form, never the raw input. */
 export const formatTarget = ({ path, query }: Target): string =>
   escapePath(path) + (query === '' ? '' : `?${query}`)

@@ -37,7 +37,7 @@ export class HttpCaller {
     this.#end = endOf(socket)
   }
 
-  /** Whether the client has disconnected. The request must still be answered. */
+  /** Whether the client has disconnected. The request still needs a response. */
   get isAbandoned(): boolean {
     return this.#socket.destroyed || this.#end.endedMs - this.#startedMs > HALF_CLOSE_MS
   }

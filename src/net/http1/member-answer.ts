@@ -1,7 +1,4 @@
-/**
- * Answers to other members. Unlike those to clients they say what becomes of the connection: Node
- * adds that by itself.
- */
+/** Responses to peers. Unlike responses to clients, they keep Node's `Connection` header. */
 import type { ServerResponse } from 'node:http'
 import { quoteGo } from '../../base/go-json.js'
 import { type HeaderList, JSON_TYPE, lengthOf, TEXT_TYPE, writeAnswer } from './answer.js'
@@ -23,7 +20,7 @@ export function answerMemberMessage(
   writeAnswer(response, status, ['Content-Type', JSON_TYPE, ...lengthOf(body)], body)
 }
 
-/** Begins an answer that goes on for as long as the member listens. */
+/** Begins a response that stays open for as long as the peer reads it. */
 export function beginMemberStream(response: ServerResponse): void {
   response.writeHead(200, ['Transfer-Encoding', 'chunked'])
   response.flushHeaders()

@@ -1,12 +1,12 @@
 /**
- * No route of ours describes its requests by a schema. Without these fastify would load the
- * packages that read and write JSON by schemas at every start; the bundle leaves them out.
+ * No route has a JSON schema. These stubs keep fastify from loading its schema compilers at
+ * startup; the bundle omits those packages.
  */
 const refuse = (): never => {
   throw new Error('routes have no schemas here')
 }
 
-/** An option for every application of fastify. */
+/** Options for every fastify instance. */
 export const NO_SCHEMAS = {
   schemaController: {
     compilersFactory: { buildValidator: () => refuse, buildSerializer: () => refuse },

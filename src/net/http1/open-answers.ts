@@ -1,19 +1,19 @@
 import type { ServerResponse } from 'node:http'
 import type { Writable } from 'node:stream'
 
-/** Answers on their way to clients, so that a server that stops can let them arrive. */
+/** Counts in-flight responses, so that a graceful shutdown can wait for them. */
 export class OpenAnswers {
   #count = 0
-  #isEnding = false
+  #isDraining = false
   #onSettled: (() => void) | undefined
 
-  /** Counts an answer of Node's server until it is written, or its client gone. */
+  /** Counts a response of Node's server until it is written or its client disconnects. */
   addResponse(response: ServerResponse): void {
-    if (this.#isEnding) response.shouldKeepAlive = false
+    if (this.#isDraining) response.shouldKeepAlive = false
     this.add(response)
   }
 
-  /** The same of a connection that carries one answer without an end, such as a web socket. */
+  /** Counts a long-lived stream, such as a WebSocket, until it finishes or closes. */
   add(stream: Writable): void {
     this.#count++
     let isOpen = true
@@ -28,11 +28,11 @@ export class OpenAnswers {
   }
 
   /**
-   * Resolves when all answers are written, after `graceMs` at the latest. Connections end with
-   * their next answer from now on.
+   * Resolves when all responses are written, or after `graceMs`. From now on, each connection
+   * closes after its next response.
    */
   async settle(graceMs: number): Promise<void> {
-    this.#isEnding = true
+    this.#isDraining = true
     if (this.#count === 0) return
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, graceMs)

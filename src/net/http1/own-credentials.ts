@@ -1,22 +1,25 @@
 /**
- * Credentials in a header that no proxy takes for its own. `Authorization` is the proxy's where it
- * asks for a password, as the console finds it there. Pages of other sites cannot send this header:
- * the answer to their preflight does not name it.
+ * The `Etcd-Authorization` header. The console sends its credentials in it, because an
+ * authenticating reverse proxy consumes `Authorization`. Cross-origin pages cannot send it: the
+ * preflight response does not allow it.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-/** As Node names it. */
+/** In lower case, as Node reports header names. */
 export const OWN_CREDENTIALS = 'etcd-authorization'
 
-/** Undefined = what `Authorization` has counts; empty = the caller has none, whatever is there. */
+/**
+ * `undefined` means that `Authorization` applies. An empty value means an anonymous caller,
+ * regardless of `Authorization`.
+ */
 export function ownCredentials({ headers }: IncomingMessage): string | undefined {
   const given = headers[OWN_CREDENTIALS]
   return typeof given === 'string' ? given : undefined
 }
 
 /**
- * 403 in place of 401 for such a request: a browser takes a 401 as the proxy's, forgets the
- * password that the user gave it, and asks again.
+ * Replaces 401 with 403 for requests with this header. A browser attributes a 401 to the proxy,
+ * discards the proxy password and prompts for it again.
  */
 export const statusFor = (status: number, { req }: ServerResponse): number =>
   status === 401 && ownCredentials(req) !== undefined ? 403 : status

@@ -1,10 +1,10 @@
-/** What the pages that are routes of fastify have in common with the other answers. */
+/** Response helpers for endpoints that are fastify routes. */
 import type { FastifyReply } from 'fastify'
 import { type HeaderList, TEXT_TYPE } from './answer.js'
 import { canonicalName } from './canonical-name.js'
 import { REDIRECT_STATUS, type Redirect } from './redirect.js'
 
-/** The headers that hooks have set so far, for a handler that writes the answer itself. */
+/** The headers that hooks have set so far, for a handler that writes the response itself. */
 export const headersOf = (reply: FastifyReply): HeaderList =>
   Object.entries(reply.getHeaders()).flatMap(([name, value]) =>
     value === undefined ? [] : [canonicalName(name), String(value)],
@@ -14,7 +14,7 @@ export const headersOf = (reply: FastifyReply): HeaderList =>
 export const sendText = (reply: FastifyReply, status: number, text: string): FastifyReply =>
   reply.code(status).header('X-Content-Type-Options', 'nosniff').type(TEXT_TYPE).send(text)
 
-/** What a wrong method gets: `Allow` names the methods that work. */
+/** 405 with the allowed methods. */
 export const sendNotAllowed = (reply: FastifyReply, allow: string): FastifyReply =>
   sendText(reply.header('Allow', allow), 405, 'Method Not Allowed\n')
 
@@ -23,6 +23,6 @@ export function sendRedirect(
   { location, contentType, page }: Redirect,
 ): FastifyReply {
   reply.code(REDIRECT_STATUS).header('Location', location)
-  // To an empty text fastify would add a type.
+  // fastify would add a Content-Type to an empty string.
   return contentType === undefined ? reply.send() : reply.type(contentType).send(page)
 }

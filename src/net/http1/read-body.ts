@@ -1,9 +1,9 @@
-/** Bodies of requests and answers, up to a limit. */
+/** Reads request and response bodies, up to a limit. */
 import type { IncomingMessage } from 'node:http'
 
 /** What Go's ParseForm accepts, bytes. */
 export const FORM_BYTES_MAX = 10 * 1024 * 1024
-/** The body of a change of membership, bytes. */
+/** Largest body of a membership change, bytes. */
 export const JSON_BYTES_MAX = 1024 * 1024
 
 export type Body =
@@ -13,8 +13,8 @@ export type Body =
 const EMPTY = Buffer.alloc(0)
 
 /**
- * Collects the body; `done` comes once, and not at all when the client goes away before its end.
- * What is beyond the limit is read and thrown away, so that the client gets to see the answer.
+ * Collects the body and calls `done` once, or never if the client disconnects first. Bytes beyond
+ * the limit are read and discarded, so that the client receives the error response.
  */
 export function readBody(
   request: IncomingMessage,
@@ -38,7 +38,7 @@ export function readBody(
   })
 }
 
-/** The same for a body that must come whole: fails for one that is longer, or breaks off. */
+/** Collects the body; rejects if it exceeds the limit or is truncated. */
 export function readWhole(message: IncomingMessage, bytesMax: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []

@@ -1,18 +1,18 @@
-/** The redirect to the clean form of a path, as Go's mux answers in front of every handler. */
+/** The redirect to the clean form of a path, which Go's mux sends before any handler runs. */
 import type { ServerResponse } from 'node:http'
 import { answer, type HeaderList } from './answer.js'
 import { cleanMuxPath, formatTarget, parseTarget, type Target } from './go-path.js'
 
-/** With this one a client repeats its request as it is: 301 makes a GET of a POST. */
+/** 307 preserves the method and body; 301 would turn a POST into a GET. */
 export const REDIRECT_STATUS = 307
 
 export interface Redirect {
   /**
-   * On the same host: one slash, and no backslash, which browsers take for another slash and with
-   * it the next word for a host.
+   * A path on the same host. It starts with a single slash and has no backslash: browsers read a
+   * backslash as a second slash, and the next segment as a host.
    */
   readonly location: string
-  /** `undefined` = the answer has none. */
+  /** `undefined` if the response has no Content-Type. */
   readonly contentType: string | undefined
   readonly page: string
 }
@@ -25,20 +25,20 @@ const HTML: Readonly<Record<string, string>> = {
   "'": '&#39;',
 }
 
-/** The page of a redirect to `location`, as Go's server writes it for GET. */
+/** The HTML body of a redirect to `location`, as Go's server writes it for GET. */
 export function redirectPage(location: string): string {
   const shown = location.replace(/[&<>"']/g, (found) => HTML[found] ?? found)
   return `<a href="${shown}">Temporary Redirect</a>.\n\n`
 }
 
-/** The redirect that a request needs; `undefined` = its path is clean, and served as it is. */
+/** The redirect that a request needs; `undefined` if its path is already clean. */
 export function redirectToClean(method: string | undefined, target: Target): Redirect | undefined {
   const path = cleanMuxPath(target.path)
   if (path === target.path || method === 'CONNECT') return undefined
   return redirectTo(method, formatTarget({ ...target, path }))
 }
 
-/** A redirect as Go's server answers it: with a page for those who read. */
+/** A redirect as Go's server sends it: only GET gets an HTML body. */
 export function redirectTo(method: string | undefined, location: string): Redirect {
   const isRead = method === 'GET' || method === 'HEAD'
   return {
@@ -48,7 +48,7 @@ export function redirectTo(method: string | undefined, location: string): Redire
   }
 }
 
-/** The same for a target as it was sent. One that cannot be read, and `*`, are not redirected. */
+/** `redirectToClean` for a raw request target. A malformed target and `*` are not redirected. */
 export function redirectOfUrl(method: string | undefined, url: string): Redirect | undefined {
   const target = url === '*' ? undefined : parseTarget(url)
   return target === undefined ? undefined : redirectToClean(method, target)

@@ -1,89 +1,89 @@
-/** Where an answer goes: to Node's response, or straight into the socket of the fast lane. */
+/** One interface for responding through Node's ServerResponse or through the fast path. */
 import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { answer, beginAnswer, type HeaderList, JSON_TYPE } from './answer.js'
 import { ownCredentials } from './own-credentials.js'
 
-/** Who asks, as far as that is known without a look into the store. */
+/** The credentials that a request presents, not yet verified. */
 export interface Requester {
   /**
-   * The Authorization header, or `Etcd-Authorization` in its place: a proxy on the way may take the
-   * first for itself. Empty = there is none.
+   * The `Etcd-Authorization` header if present, otherwise `Authorization`. Empty if there are no
+   * credentials.
    */
   readonly authorization: string
-  /** The connection, which may have come with a certificate. */
+  /** The connection, which may carry a client certificate. */
   readonly socket: Duplex
 }
 
-/** The headers that an answer about keys has of its own. */
+/** The values of `X-Etcd-Index`, `X-Raft-Index` and `X-Raft-Term` in a v2 key response. */
 export interface Place {
-  /** The store's index. */
+  /** The index of the v2 store. */
   readonly etcdIndex: number
-  /** What the log has committed. */
+  /** The Raft commit index. */
   readonly raftIndex: number
   readonly term: number
 }
 
-/** The body of an answer. */
+/** A response body. */
 export interface Body {
   readonly body: string
-  /** Whether it is known to be ASCII: its bytes need not be counted then. */
+  /** True if the body is known to be ASCII, so that its byte length need not be computed. */
   readonly isAscii: boolean
 }
 
-/** Callbacks of an answer in pieces. */
+/** Callbacks of a chunked response. */
 export interface PieceListener {
-  /** The client is gone: nothing more can be written. */
+  /** The client disconnected: nothing more can be written. */
   onClosed(): void
-  /** A client that was slow has taken what was written. */
+  /** The write buffer has drained. */
   onDrained(): void
 }
 
-/** An answer that comes in pieces. */
+/** A response with a chunked body. */
 export interface Pieces {
-  /** Whether the client has yet to take what was written: `onDrained` is called when it has. */
+  /** Backpressure: while true, wait for `onDrained` before writing more. */
   readonly mustWait: boolean
-  /** Sends the head now, if it has not left with a piece. */
+  /** Sends the headers now, unless they were sent with a chunk. */
   flush(): void
   write(text: string): void
-  /** Ends the answer, with a last piece unless `text` is empty. */
+  /** Ends the response, with a last chunk unless `text` is empty. */
   end(text: string): void
 }
 
 export interface Reply extends Requester {
-  /** Whether the client hung up, and waits for nothing more. */
+  /** Whether the client has closed its side of the connection. */
   readonly isGone: boolean
-  /** Ends the connection instead of an answer. */
+  /** Destroys the connection instead of responding. */
   drop(): void
   /**
-   * Answers the request, once. `before` is the same array for all requests under the same rules, so
-   * that its text can be kept; `more` is this answer's own.
+   * Sends the response; call it once. `baseHeaders` is the same array for all requests under the
+   * same access rules, so its text can be cached. `more` is specific to this response.
    */
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void
-  /** The same for what all requests about keys end in: JSON and a place. */
-  sendAt(status: number, baseHeaders: HeaderList, place: Place, body: Body): void
-  /** Begins an answer in pieces; its head waits for the first piece or `flush`. */
-  begin(baseHeaders: HeaderList, place: Place, listener: PieceListener): Pieces
+  /** Sends a v2 key response: JSON with index headers. */
+  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, body: Body): void
   /**
-   * The same for a page that has an end: a client that closes its side of the connection still
-   * wants it.
+   * Begins the chunked response of a watch, which ends when the client closes its side. The headers
+   * are sent with the first chunk or by `flush`.
    */
-  beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces
+  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces
+  /** Begins a finite chunked response, which a client still receives after a half-close. */
+  beginPage(baseHeaders: HeaderList, headers: Place | HeaderList, listener: PieceListener): Pieces
 }
 
-/** The headers that `head` stands for. */
-export const pageHeaders = (head: Place | HeaderList): HeaderList =>
-  'etcdIndex' in head ? placeHeaders(head) : head
+/** Converts index headers to a header list. */
+export const pageHeaders = (headers: Place | HeaderList): HeaderList =>
+  'etcdIndex' in headers ? indexHeaderList(headers) : headers
 
-const placeHeaders = ({ etcdIndex, raftIndex, term }: Place): HeaderList => [
+const indexHeaderList = ({ etcdIndex, raftIndex, term }: Place): HeaderList => [
   ...['Content-Type', JSON_TYPE, 'X-Etcd-Index', String(etcdIndex)],
   ...['X-Raft-Index', String(raftIndex), 'X-Raft-Term', String(term)],
 ]
 
-/** A client that vanished without a word is noticed by TCP after this much silence, ms. */
+/** Idle time before TCP keepalive probes look for a vanished client, ms. */
 export const KEEP_ALIVE_MS = 30_000
 
-/** A reply by Node's response. */
+/** A reply through Node's ServerResponse. */
 export class ResponseReply implements Reply, Pieces {
   readonly response: ServerResponse
 
@@ -113,22 +113,22 @@ export class ResponseReply implements Reply, Pieces {
     answer(this.response, status, [...baseHeaders, ...more], body)
   }
 
-  sendAt(status: number, baseHeaders: HeaderList, place: Place, { body }: Body): void {
-    this.send(status, baseHeaders, placeHeaders(place), body)
+  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, { body }: Body): void {
+    this.send(status, baseHeaders, indexHeaderList(indexes), body)
   }
 
-  begin(baseHeaders: HeaderList, place: Place, listener: PieceListener): Pieces {
+  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces {
     const { response } = this
-    beginAnswer(response, 200, [...baseHeaders, ...placeHeaders(place)])
+    beginAnswer(response, 200, [...baseHeaders, ...indexHeaderList(indexes)])
     response.socket?.setKeepAlive(true, KEEP_ALIVE_MS)
-    // A client that ends its side no longer waits for a change, though its socket is still open.
+    // A half-close cancels the watch, although the socket is still open.
     const { socket } = response.req
     const hangUp = (): void => {
       response.destroy()
     }
     socket.once('end', hangUp)
     response.once('close', () => {
-      // The connection serves further requests.
+      // The connection may serve further requests.
       socket.off('end', hangUp)
       listener.onClosed()
     })
@@ -136,9 +136,9 @@ export class ResponseReply implements Reply, Pieces {
     return this
   }
 
-  beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
+  beginPage(baseHeaders: HeaderList, headers: Place | HeaderList, listener: PieceListener): Pieces {
     const { response } = this
-    beginAnswer(response, 200, [...baseHeaders, ...pageHeaders(head)])
+    beginAnswer(response, 200, [...baseHeaders, ...pageHeaders(headers)])
     response.once('close', () => listener.onClosed())
     response.on('drain', () => listener.onDrained())
     return this

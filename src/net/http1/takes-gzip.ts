@@ -1,4 +1,4 @@
-/** Whether an `Accept-Encoding` header names gzip, and not with a weight of 0 (RFC 9110 12.5.3). */
+/** Whether an `Accept-Encoding` header lists gzip with a nonzero weight (RFC 9110 12.5.3). */
 export const takesGzip = (header: string | string[] | undefined): boolean =>
   String(header ?? '')
     .toLowerCase()

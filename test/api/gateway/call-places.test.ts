@@ -1,5 +1,5 @@
 // Goal: calls of all clients count together against --max-concurrent-streams, and wait as on etcd 3.5, with its answers. Method:
-// a gateway with one place, which a watch takes; requests come by the fast lane, and by Node's HTTP server.
+// a gateway with one place, which a watch takes; requests come by the fast path, and by Node's HTTP server.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'

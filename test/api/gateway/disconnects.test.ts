@@ -43,7 +43,7 @@ describe.each([
   ['a half-close keeps the write', 0, false],
 ])('%s', (_name, delayMs, isDropped) => {
   test.each([
-    ['fast lane', ''],
+    ['fast path', ''],
     ['HTTP server', 'Grpc-Metadata-A: b\r\n'],
   ])('JSON gateway, %s', async (_route, header) => {
     const gateway = await startLocalGateway({ onError: (error) => expect(error).toBeUndefined() })

@@ -1,4 +1,4 @@
-/** A member in memory whose gateway is reached as in the daemon: by the fast lane, with Node's HTTP server behind it. */
+/** A member in memory whose gateway is reached as in the daemon: by the fast path, with Node's HTTP server behind it. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { fastify } from 'fastify'

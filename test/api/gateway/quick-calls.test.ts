@@ -1,4 +1,4 @@
-// Goal: a request that the fast lane answers gets the bytes that Node's HTTP server would send. Method: each request goes
+// Goal: a request that the fast path answers gets the bytes that Node's HTTP server would send. Method: each request goes
 // out in one piece and with its body behind its head, which the lane takes, and with a field of gRPC, which it leaves to Node.
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
@@ -61,7 +61,7 @@ test.each([
   expect(gateway.toNode).toBe(before + 1)
 })
 
-test('fetch, which sends head and body apart, is answered on the fast lane', async () => {
+test('fetch, which sends head and body apart, is answered on the fast path', async () => {
   const before = gateway.toNode
   const body = JSON.stringify({ key: 'Zm9v', value: 'eA==' })
   const url = `http://localhost:${gateway.port}/v3/kv/put`

@@ -235,7 +235,7 @@ describe('enforcement', () => {
 
   test.each([
     ['Node', 'Connection: close\r\n'],
-    ['the fast lane', ''],
+    ['the fast path', ''],
   ])('who leaves %s while the password is checked does not wait for ever', async (_name, more) => {
     await enable()
     await new Promise<void>((resolve) => server.sockets.listen(0, '127.0.0.1', resolve))
@@ -376,13 +376,15 @@ describe('access without a server', () => {
         message: 'failed to check a password',
         fields: {
           'user-name': 'root',
-          error: outcome.kind === 'busy' ? 'too many wait' : 'broken',
+          error: outcome.kind === 'busy' ? 'too many password checks are queued' : 'broken',
         },
       })
       const store = new AuthStore({ source: server.source, passwords, log })
       const user = { user: 'new', password: 'p', roles: null, grant: null, revoke: null }
       await expect(store.createUser(user)).rejects.toMatchObject({
-        problem: { reason: outcome.kind === 'busy' ? 'too many passwords wait' : 'broken' },
+        problem: {
+          reason: outcome.kind === 'busy' ? 'the password hashing queue is full' : 'broken',
+        },
       })
     }
   })

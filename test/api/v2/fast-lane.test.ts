@@ -1,4 +1,4 @@
-// Goal: the fast lane answers as Node's server would, and leaves it what it does not understand.
+// Goal: the fast path answers as Node's server would, and leaves it what it does not understand.
 // Method: raw
 // bytes to both ports of one API; what comes back must be the same but for order and the Connection
 // headers.
@@ -76,7 +76,7 @@ const put = (path: string, body: string): string =>
   `PUT /v2/keys${path} HTTP/1.1\r\n${FORM}Content-Length: ${body.length}\r\n\r\n${body}`
 const read = (path: string): string => `GET /v2/keys${path} HTTP/1.1\r\n${HOST}\r\n`
 
-describe('the fast lane', () => {
+describe('the fast path', () => {
   const cases: readonly (readonly [string, readonly string[], number])[] = [
     ['a read', [read('/none')], 1],
     ['requests in a row', [read('/none') + read('/') + read('?sorted=x')], 3],
@@ -155,7 +155,7 @@ describe('the fast lane', () => {
     expect(await texts[0]).toContain('400 Bad Request')
   })
 
-  test('bytes in a path mean the same as their escapes, in the fast lane and outside it', async () => {
+  test('bytes in a path mean the same as their escapes, in the fast path and outside it', async () => {
     const wait = '?wait=true&waitIndex=x'
     for (const path of ['/ä%20ö', '//ä', `/ä${wait}`]) {
       const raw = Buffer.from(read(path), 'utf8').toString('latin1')

@@ -18,7 +18,7 @@ export interface LocalServer {
   readonly source: LocalSource
   readonly log: MemoryLog
   readonly passwords: QuickPasswords
-  /** The sockets' server: connections begin on the fast lane, as in the daemon. */
+  /** The sockets' server: connections begin on the fast path, as in the daemon. */
   readonly sockets: Server
 }
 

@@ -14,10 +14,10 @@ function turnsOf(tookMs: number): AnswerTurns {
 }
 
 test('gives each turn of the event loop to one long piece, first come, first served', async () => {
-  const turns = turnsOf(2)
+  const scheduler = turnsOf(2)
   const done: string[] = []
   const answer = (name: string, pieces: number): void => {
-    turns.add(() => {
+    scheduler.add(() => {
       done.push(name)
       if (pieces > 1) answer(name, pieces - 1)
     })
@@ -35,28 +35,28 @@ test('gives each turn of the event loop to one long piece, first come, first ser
 })
 
 test('clients take turns, and short pieces share one of the event loop', async () => {
-  const turns = turnsOf(0.3)
+  const scheduler = turnsOf(0.3)
   const done: string[] = []
-  for (let at = 0; at < 100; at++) turns.add(() => done.push('n'), 'noisy')
-  turns.of('quiet').add(() => done.push('q'))
+  for (let at = 0; at < 100; at++) scheduler.add(() => done.push('n'), 'noisy')
+  scheduler.of('quiet').add(() => done.push('q'))
   await new Promise(setImmediate)
   expect(done.join('')).toMatch(/^nqnn?$/)
-  expect(turns.isFree).toBe(false)
+  expect(scheduler.isFree).toBe(false)
   while (done.length < 101) await new Promise(setImmediate)
 })
 
 test('a piece may run at once when nothing else does', async () => {
-  const turns = turnsOf(0.6)
-  expect([turns.isFree, turns.isFree, turns.isFree]).toEqual([true, true, false])
+  const scheduler = turnsOf(0.6)
+  expect([scheduler.isFree, scheduler.isFree, scheduler.isFree]).toEqual([true, true, false])
   await new Promise(setImmediate)
-  expect(turns.isFree).toBe(true)
+  expect(scheduler.isFree).toBe(true)
   await new Promise(setImmediate)
 })
 
 test('many short pieces at once share turns of the event loop as well', async () => {
-  const turns = turnsOf(0.3)
+  const scheduler = turnsOf(0.3)
   let done = 0
-  for (let at = 0; at < 100; at++) turns.of('noisy').run(() => done++)
+  for (let at = 0; at < 100; at++) scheduler.of('noisy').run(() => done++)
   expect(done).toBeGreaterThan(0)
   expect(done).toBeLessThan(5)
   for (let before = done; done < 100; before = done) {
@@ -66,15 +66,15 @@ test('many short pieces at once share turns of the event loop as well', async ()
 })
 
 test('few answers of one client have begun at a time, and another client waits for one piece', async () => {
-  const turns = turnsOf(0.01)
+  const scheduler = turnsOf(0.01)
   const begun: string[] = []
   const open = { count: 0, most: 0 }
   const answer = (client: string): void => {
     const piece = (left: number) => (): void => {
-      if (left > 0) turns.add(piece(left - 1), client)
+      if (left > 0) scheduler.add(piece(left - 1), client)
       else open.count--
     }
-    turns.begin(() => {
+    scheduler.begin(() => {
       begun.push(client)
       open.most = Math.max(open.most, ++open.count)
       piece(3)()
@@ -93,8 +93,8 @@ describe('a flood of answers', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate', 'Date'], now: 0 })
     onTestFinished(() => void vi.useRealTimers())
     let workedMs = 0
-    const turns = new AnswerTurns(() => Date.now() + workedMs)
-    const add = (client: string): void => turns.begin(() => (workedMs += 2), client)
+    const scheduler = new AnswerTurns(() => Date.now() + workedMs)
+    const add = (client: string): void => scheduler.begin(() => (workedMs += 2), client)
     for (let at = 0; at < count; at++) add('noisy')
     vi.advanceTimersToNextTimer()
     /** How long the thread rests within the next turns, for each millisecond of work. */
@@ -103,15 +103,15 @@ describe('a flood of answers', () => {
       while (workedMs < before.workedMs + 40) vi.advanceTimersToNextTimer()
       return (Date.now() - before.restedMs) / (workedMs - before.workedMs)
     }
-    return { turns, add, restShare }
+    return { scheduler, add, restShare }
   }
 
   test('gets a quarter of the time while another client is active, and then all of it', () => {
-    const { turns, restShare } = flood(1000)
+    const { scheduler, restShare } = flood(1000)
     const alone = restShare()
-    turns.onRequest('noisy')
+    scheduler.onRequest('noisy')
     expect(restShare()).toBe(alone)
-    turns.onRequest('quiet')
+    scheduler.onRequest('quiet')
     expect(restShare() - alone).toBeGreaterThan(2.5)
     vi.setSystemTime(Date.now() + OTHERS_ACTIVE_MS)
     restShare()
@@ -119,11 +119,11 @@ describe('a flood of answers', () => {
   })
 
   test('is none with fewer answers, and does not hold up those of another client', () => {
-    expect(flood(FLOOD_ANSWERS_MIN - 2).turns.flooder).toBeUndefined()
-    const { turns, add } = flood(1000)
-    expect(turns.flooder).toBe('noisy')
+    expect(flood(FLOOD_ANSWERS_MIN - 2).scheduler.heavyClient).toBeUndefined()
+    const { scheduler, add } = flood(1000)
+    expect(scheduler.heavyClient).toBe('noisy')
     for (let at = 0; at < 50; at++) add('quiet')
     vi.advanceTimersToNextTimer()
-    expect(turns.flooder).toBeUndefined()
+    expect(scheduler.heavyClient).toBeUndefined()
   })
 })

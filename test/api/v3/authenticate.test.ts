@@ -162,7 +162,7 @@ test('a login waits for an election', async () => {
     member,
     access: OPEN_ACCESS,
     clientRequests: new ClientRequests(),
-    answers: new AnswerRoom(),
+    responseBudget: new AnswerRoom(),
     logins: new LoginDelays(0, () => 0),
   } as unknown as ServiceContext
   const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
@@ -194,7 +194,7 @@ test('a login that was lost with its leader is made again', async () => {
     member,
     access: OPEN_ACCESS,
     clientRequests: new ClientRequests(),
-    answers: new AnswerRoom(),
+    responseBudget: new AnswerRoom(),
     logins: new LoginDelays(0, () => 0),
     passwords: {
       check: (_hash: string, _password: string, done: (outcome: unknown) => void) =>

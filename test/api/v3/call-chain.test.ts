@@ -26,7 +26,7 @@ async function pass(
     /** The client leaves at once. */
     isLeft?: boolean
   } = {},
-  answers = new AnswerRoom(),
+  responseBudget = new AnswerRoom(),
 ): Promise<string[]> {
   const story: string[] = []
   let isInStep = false
@@ -53,7 +53,7 @@ async function pass(
     },
   }
   const clientRequests = new ClientRequests()
-  const context = { member, access, clientRequests, answers } as unknown as ServiceContext
+  const context = { member, access, clientRequests, responseBudget } as unknown as ServiceContext
   const handled = (): void => {
     story.push('handled')
   }
@@ -106,14 +106,14 @@ test.each(OF_ONE_REQUEST)('%s: authenticated, authorised, handled, measured', as
 })
 
 test('beside a flood of lists the turns learn who else asks', async () => {
-  const answers = new AnswerRoom()
+  const responseBudget = new AnswerRoom()
   const asking: string[] = []
-  answers.turns.onRequest = (client) => asking.push(client)
-  await pass('Unary', {}, answers)
+  responseBudget.scheduler.onRequest = (client) => asking.push(client)
+  await pass('Unary', {}, responseBudget)
   expect(asking).toEqual([])
-  answers.turns.flooder = 'bob'
-  await pass('Unary', {}, answers)
-  await pass('Unary', { authorisation: 'PERMISSION_DENIED' }, answers)
+  responseBudget.scheduler.heavyClient = 'bob'
+  await pass('Unary', {}, responseBudget)
+  await pass('Unary', { authorisation: 'PERMISSION_DENIED' }, responseBudget)
   expect(asking).toEqual(['ann'])
 })
 

@@ -18,7 +18,7 @@ test('a put that wants a leader is counted, and refused when there is none', () 
   const methods = kvMethods({
     member,
     clientRequests,
-    answers: new AnswerRoom(),
+    responseBudget: new AnswerRoom(),
   } as unknown as ServiceContext)
   const put = methods.find(({ path }) => path.endsWith('/Put')) as unknown as UnaryMethod<
     PutRequest,

@@ -123,7 +123,7 @@ export async function worksUntil(what: string, isSo: () => boolean): Promise<voi
 
 export async function startLocalMember(
   more: Partial<MemberSettings> = {},
-  answers = new AnswerRoom(),
+  responseBudget = new AnswerRoom(),
 ): Promise<LocalMember> {
   const log = new MemoryLog()
   const disk = new MemoryDisk()
@@ -189,7 +189,7 @@ export async function startLocalMember(
     logins: new LoginDelays(50, () => performance.now()),
     clientRequests: new ClientRequests(),
     requestBytesMax: settings.requestBytesMax,
-    answers,
+    responseBudget,
     txnOpsMax: 128,
   }
   const errors: unknown[] = []

@@ -23,7 +23,7 @@ test('requests without the right wait up to a limit, and get their refusal in th
   }
   const request = PutRequest.create({ key: new Uint8Array([1]), value: new Uint8Array(MEGABYTE) })
   const change = {
-    asked: { operation: 'put', request },
+    requested: { operation: 'put', request },
     encoded: PutRequest.encode(request),
     caller: NOBODY,
   }
@@ -51,8 +51,8 @@ test('a request that is cancelled before the second check frees its bytes and is
   }
   const context = { member, access: { authenticate: () => NOBODY } }
   const request = PutRequest.create({ key: new Uint8Array([1]), value: new Uint8Array(MEGABYTE) })
-  const asked = { operation: 'put', request }
-  const change = { asked, encoded: PutRequest.encode(request), caller: NOBODY }
+  const requested = { operation: 'put', request }
+  const change = { requested, encoded: PutRequest.encode(request), caller: NOBODY }
   for (let count = 0; count < 100; count++) {
     const call = new PlayedCall(PutResponse)
     proposeAllowed(context as never, call, change as never, () => undefined)

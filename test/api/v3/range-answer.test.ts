@@ -88,10 +88,10 @@ test('another order than that of the keys is refused with what to do', async () 
 })
 
 test('the lists of a client begin one behind the other while others wait', async () => {
-  const begin = vi.spyOn(room.turns, 'begin')
+  const begin = vi.spyOn(room.scheduler, 'begin')
   onTestFinished(() => begin.mockRestore())
   let isBusy = true
-  const other = (): void => void (isBusy && room.turns.add(other, 'other'))
+  const other = (): void => void (isBusy && room.scheduler.add(other, 'other'))
   other()
   const answers = await Promise.all(
     [101, 100, 200].map((limit) => range({ limit, serializable: true })),

@@ -64,7 +64,7 @@ async function begin(
     access: OPEN_ACCESS,
     clientRequests,
     requestBytesMax,
-    answers: new AnswerRoom(1e6),
+    responseBudget: new AnswerRoom(1e6),
   } as unknown as ServiceContext
   const call = new SlowCall()
   const range = { key: bytesFromLatin1('key'), rangeEnd: bytesFromLatin1('kez') }

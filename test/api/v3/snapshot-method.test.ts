@@ -31,7 +31,7 @@ function begin() {
     member,
     access: OPEN_ACCESS,
     clientRequests: new ClientRequests(),
-    answers: new AnswerRoom(),
+    responseBudget: new AnswerRoom(),
   }
   const method = snapshotMethod(context as unknown as ServiceContext)
   if (method.kind !== 'server-stream') throw new Error('answers with a stream')

@@ -1,13 +1,13 @@
-/** What a request is about, for the audit log. Values and passwords are never looked at. */
+/** Extracts the keys and names of a request for the audit log, never values or passwords. */
 import { textFromBytes } from '../../../base/byte-text.js'
 import { idToHex } from '../../../base/ids.js'
 import type { AuditedRange } from '../../../ports/audit.js'
 import type * as rpc from '../../../wire/rpc.js'
 
-/** Keys and ends of ranges that one line names, and bytes of each; the rest is counted or cut. */
+/** Ranges per audit line, and bytes per key. Anything beyond is truncated. */
 export const KEYS_MAX = 32
 const KEY_BYTES_MAX = 1024
-/** Of a name or URL, characters. */
+/** Longest name or URL, characters. */
 const NAME_LENGTH_MAX = 128
 
 interface KeyRequest {
@@ -35,14 +35,14 @@ function* rangesOfTxn({ compare, success, failure }: rpc.TxnRequest): Generator<
   }
 }
 
-/** Locks and elections name a queue of keys or a place in it, permissions a range. */
+/** Lock and election requests name a queue or a queue key; permission requests name a range. */
 function rangeWithin(request: object): KeyRequest {
   const { name, leader, perm }: Readonly<Record<string, unknown>> = { ...request }
   if (name instanceof Uint8Array) return { key: name }
   return leader ?? perm ?? request
 }
 
-/** Names of users and roles, URLs, and ids of leases and members in hex, as far as it has them. */
+/** The user names, role names, URLs, and lease and member ids (in hex) of a request. */
 export function auditedNames(request: unknown): readonly string[] {
   if (typeof request !== 'object' || request === null) return []
   const fields: Readonly<Record<string, unknown>> = { ...request }
@@ -55,7 +55,7 @@ export function auditedNames(request: unknown): readonly string[] {
   return names
 }
 
-/** The keys of any request of the v3 API, at most KEYS_MAX; none where it is not about keys. */
+/** The key ranges of any v3 request, at most KEYS_MAX. */
 export function auditedRanges(request: unknown): readonly AuditedRange[] {
   if (typeof request !== 'object' || request === null) return []
   if (!('compare' in request && 'success' in request)) return rangeOf(rangeWithin(request))

@@ -1,6 +1,6 @@
 /**
- * Methods that report their calls to an audit log: who asked for what, and the outcome. They
- * wrap the whole call chain, so refused calls are reported too.
+ * Wraps the v3 methods to write the caller, the operation and the outcome to the audit log. The
+ * wrapper is outside the authorization checks, so rejected calls are logged too.
  */
 import { GRPC_CODES } from '../../../base/grpc-codes.js'
 import type { AuditedRange, AuditSink } from '../../../ports/audit.js'
@@ -22,14 +22,14 @@ export interface AuditOptions extends AuditSink {
 }
 
 const PACKAGE = /^\/(?:etcdserverpb|v3lockpb|v3electionpb|capturepb)\./
-/** What changes nothing that outlives the call. */
+/** Methods that change no persistent state. */
 const READS: ReadonlySet<string> = new Set([
   ...['KV/Range', 'KV/RangeStream', 'Watch/Watch', 'Lease/LeaseKeepAlive', 'Lease/LeaseLeases'],
   ...['Lease/LeaseTimeToLive', 'Cluster/MemberList', 'Maintenance/Status', 'Maintenance/Hash'],
   ...['Maintenance/HashKV', 'Auth/AuthStatus', 'Auth/UserGet', 'Auth/UserList', 'Auth/RoleGet'],
   ...['Auth/RoleList', 'Election/Leader', 'Election/Observe'],
 ])
-/** How calls fail whose caller may not make them. */
+/** The error messages of authentication and authorization failures. */
 const DENIALS =
   /: (?:permission denied|invalid auth token|user name is empty|authentication failed)/
 const BLOCKED: RpcFailure = { status: 14, message: 'etcdserver: audit log cannot be written' }
@@ -38,8 +38,8 @@ type RefusalDone = (refusal: RpcFailure | undefined) => void
 
 const isDenied = ({ message }: RpcFailure): boolean => DENIALS.test(message)
 
-/** One call that is under way. */
-class Audited {
+/** One call in flight. */
+class AuditedCall {
   readonly #options: AuditOptions
   readonly #method: string
   readonly #call: CallContext
@@ -55,10 +55,10 @@ class Audited {
     this.#method = method
     this.#call = call
     this.#startedMs = options.nowMs()
-    // The bytes of a request are gone when its answer comes.
+    // Extract these now: the request's bytes are invalid by the time of the response.
     this.#keys = auditedRanges(request)
     const names = auditedNames(request)
-    // Who logs in has no other name yet.
+    // A login has no identity yet other than the name that it claims.
     const isLogin = method === 'Auth/Authenticate'
     this.#claimed = isLogin ? (names[0] ?? '') : ''
     this.#about = isLogin ? [] : names
@@ -93,24 +93,24 @@ class Audited {
   }
 }
 
-/** The same call, which also reports its end to the audit log. */
+/** Wraps a call so that its end is audited. */
 const observed = <Call extends UnaryCall<unknown> | StreamCall<unknown>>(
   call: Call,
-  audited: Audited,
+  audited: AuditedCall,
 ): Call => observedCall(call, (failure, response) => audited.end(failure, response))
 
-/** Watches are asked for within their stream: each has a line of its own. */
-function hearWatches(
+/** Audits each create request of a Watch stream as its own line. */
+function auditWatches(
   listener: RequestListener<unknown>,
-  begin: (request: unknown) => Audited,
-  askRefusal: (request: WatchCreateRequest, done: RefusalDone) => void,
+  begin: (request: unknown) => AuditedCall,
+  checkWatch: (request: WatchCreateRequest, done: RefusalDone) => void,
 ): RequestListener<unknown> {
   return {
     onRequest: (request) => {
       const { createRequest } = request as WatchRequest
       if (createRequest !== undefined) {
         const audited = begin(createRequest)
-        askRefusal(createRequest, (refusal) => audited.end(refusal))
+        checkWatch(createRequest, (refusal) => audited.end(refusal))
       }
       listener.onRequest(request)
     },
@@ -118,11 +118,11 @@ function hearWatches(
   }
 }
 
-/** The same methods; those of the v3 API write their calls into the audit log. */
+/** Adds audit logging to the v3 methods in the table. */
 export function auditedMethods(
   methods: readonly RpcMethod[],
   options: AuditOptions & {
-    /** Finds out why a watch is refused, if it is; it fails by itself, and not its call. */
+    /** Checks whether a watch is rejected. A rejected watch does not fail its stream. */
     readonly askWatchRefusal: (
       call: StreamCall<unknown>,
       request: WatchCreateRequest,
@@ -134,8 +134,8 @@ export function auditedMethods(
   return methods.map((method): RpcMethod => {
     if (!PACKAGE.test(method.path)) return method
     const name = method.path.replace(PACKAGE, '')
-    const begin = (call: CallContext, request: unknown): Audited =>
-      new Audited(options, name, call, request)
+    const begin = (call: CallContext, request: unknown): AuditedCall =>
+      new AuditedCall(options, name, call, request)
     switch (method.kind) {
       case 'unary':
         return {
@@ -162,7 +162,7 @@ export function auditedMethods(
               return { onRequest: () => undefined, onRequestsEnd: () => undefined }
             }
             if (name !== 'Watch/Watch') return method.handle(observed(call, begin(call, undefined)))
-            return hearWatches(
+            return auditWatches(
               method.handle(call),
               (request) => begin(call, request),
               (request, done) => options.askWatchRefusal(call, request, done),

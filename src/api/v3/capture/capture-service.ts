@@ -6,13 +6,13 @@ import { serverStream } from '../method.js'
 import type { ServiceContext } from '../service-context.js'
 import type { CaptureTap } from './capture-tap.js'
 
-/** Captures at a time; each one sees all calls. */
+/** Concurrent captures. Each one receives all calls. */
 const CAPTURES_MAX = 4
-const SENT_EVERY_MS = 50
-/** Calls that wait to be sent. Those after them are lost, and counted. */
+const SEND_INTERVAL_MS = 50
+/** Buffered calls. Further ones are dropped and counted. */
 const WAITING_MAX = 20_000
 
-/** Shows root what clients ask this member. */
+/** Streams the calls that this member receives. Needs the root role. */
 export const captureMethod = (context: ServiceContext, tap: CaptureTap): RpcMethod =>
   serverStream(
     context,
@@ -28,21 +28,21 @@ export const captureMethod = (context: ServiceContext, tap: CaptureTap): RpcMeth
 function capture(tap: CaptureTap, call: StreamCall<Encodable<typeof CallsResponse>>): void {
   let waiting: CapturedCall[] = []
   let lost = 0
-  let hasRoom = true
+  let canSendMore = true
   const send = (): void => {
-    if (!hasRoom || (waiting.length === 0 && lost === 0)) return
+    if (!canSendMore || (waiting.length === 0 && lost === 0)) return
     const response = { calls: waiting, lost }
     waiting = []
     lost = 0
-    hasRoom = call.send(response)
+    canSendMore = call.send(response)
   }
   const stop = tap.listen((one) => {
     if (waiting.length < WAITING_MAX) waiting.push(one)
     else lost += 1
   })
-  const timer = setInterval(send, SENT_EVERY_MS).unref()
+  const timer = setInterval(send, SEND_INTERVAL_MS).unref()
   call.onDrain(() => {
-    hasRoom = true
+    canSendMore = true
   })
   call.onCancel(() => {
     clearInterval(timer)

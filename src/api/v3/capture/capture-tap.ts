@@ -14,7 +14,7 @@ import { shownRequest } from './shown-request.js'
 type Listener = (call: CapturedCall) => void
 type Settable<Method> = { -readonly [Name in keyof Method]: Method[Name] }
 
-/** Connections that get a number of their own; those after them share one. */
+/** Connections that get their own number. Further ones share the last number. */
 const CLIENTS_MAX = 100_000
 
 export interface CaptureTapOptions {
@@ -23,8 +23,8 @@ export interface CaptureTapOptions {
 }
 
 /**
- * Lets others see the calls of an API. While no one looks, the methods that it gives have the very
- * handlers of the API, and a call costs nothing more.
+ * Lets listeners observe the calls of a method table. Without listeners the table holds the
+ * original handlers, so the tap costs nothing.
  */
 export class CaptureTap {
   readonly #options: CaptureTapOptions
@@ -39,7 +39,7 @@ export class CaptureTap {
     this.#options = options
   }
 
-  /** The same methods, to be served in their place. */
+  /** Returns the method table to serve instead of `methods`. */
   over(methods: readonly RpcMethod[]): readonly RpcMethod[] {
     invariant(this.#originals.length === 0, 'a tap is over one table of methods')
     this.#originals = methods
@@ -51,7 +51,7 @@ export class CaptureTap {
     return this.#listeners.size
   }
 
-  /** Calls that begin from now on are reported; returns how to end that. */
+  /** Reports the calls that start from now on. Returns a function that unsubscribes. */
   listen(listener: Listener): () => void {
     if (this.#listeners.size === 0) {
       this.#beganMs = this.#options.nowMs()
@@ -78,8 +78,8 @@ export class CaptureTap {
     for (const listener of this.#listeners) listener(call)
   }
 
-  /** What is known when a request comes. */
-  #beginning(method: RpcMethod, call: CallContext, request: unknown): CapturedCallInit {
+  /** The fields that are known when a request arrives. */
+  #startFields(method: RpcMethod, call: CallContext, request: unknown): CapturedCallInit {
     return {
       atMicros: this.#microsSince(this.#beganMs),
       method: method.path,
@@ -103,8 +103,8 @@ export class CaptureTap {
   }
 
   /** Reports a call with one request once it has ended. */
-  #single(method: RpcMethod, call: CallContext, request: unknown): CallEnded {
-    const begun = this.#beginning(method, call, request)
+  #observeSingle(method: RpcMethod, call: CallContext, request: unknown): CallEnded {
+    const begun = this.#startFields(method, call, request)
     const startedMs = this.#options.nowMs()
     let isEnded = false
     return (failure, response) => {
@@ -121,8 +121,8 @@ export class CaptureTap {
     }
   }
 
-  /** Reports each request of a stream when it comes, and the end. */
-  #steps(
+  /** Reports each request of a stream as it arrives, and then the end of the stream. */
+  #observeStream(
     method: RpcMethod,
     call: StreamCall<unknown>,
     open: (call: StreamCall<unknown>) => RequestListener<unknown>,
@@ -142,7 +142,7 @@ export class CaptureTap {
     return {
       onRequest: (request) => {
         if (this.#listeners.size > 0)
-          this.#report({ ...this.#beginning(method, call, request), stream })
+          this.#report({ ...this.#startFields(method, call, request), stream })
         listener.onRequest(request)
       },
       onRequestsEnd: () => listener.onRequestsEnd(),
@@ -154,17 +154,21 @@ export class CaptureTap {
       case 'unary':
         return {
           handle: (request: unknown, call: UnaryCall<unknown>, bytes: Uint8Array) =>
-            method.handle(request, observedCall(call, this.#single(method, call, request)), bytes),
+            method.handle(
+              request,
+              observedCall(call, this.#observeSingle(method, call, request)),
+              bytes,
+            ),
         }
       case 'server-stream':
         return {
           handle: (request: unknown, call: StreamCall<unknown>) =>
-            method.handle(request, observedCall(call, this.#single(method, call, request))),
+            method.handle(request, observedCall(call, this.#observeSingle(method, call, request))),
         }
       default:
         return {
           handle: (call: StreamCall<unknown>) =>
-            this.#steps(method, call, (observed) => method.handle(observed)),
+            this.#observeStream(method, call, (observed) => method.handle(observed)),
         } as Pick<RpcMethod, 'handle'>
     }
   }

@@ -1,34 +1,34 @@
 import { invariant } from '../../../base/invariant.js'
 import type { HistoryResponse } from '../../../wire/overviewpb.js'
 
-/** From one sample to the next, ms. */
+/** Time between two samples, ms. */
 export const SAMPLE_INTERVAL_MS = 10_000
-/** An hour. */
+/** One hour of samples. */
 const SAMPLES_MAX = 360
 const UNKNOWN = -1
 const INT32_MAX = 2 ** 31 - 1
 
-/** What is kept of each moment, as HistoryResponse names and measures it. */
+/** The sampled series, with the names and units of HistoryResponse. */
 export const SERIES = [
   ...['requests', 'writeMicros', 'rangeMicros', 'fsyncMicros', 'roundTripMicros'],
   ...['storeKibibytes', 'watchers', 'leases', 'memoryKibibytes'],
 ] as const satisfies readonly (keyof HistoryResponse)[]
 type SeriesName = (typeof SERIES)[number]
 
-/** One moment; undefined = not known. */
+/** One value per series; `undefined` if it is unknown. */
 export type Sample = Readonly<Record<SeriesName, number | undefined>>
 export type Samples = Omit<HistoryResponse, 'outcome'>
 
-/** The last hour of a member in 13 KB, whatever it does. */
+/** The last hour of a member's metrics, in ring buffers of a fixed 13 KB. */
 export class MemberHistory {
   readonly #rings = SERIES.map((name) => [name, new Int32Array(SAMPLES_MAX)] as const)
-  /** Where the next sample goes, and how many there are. */
+  /** The position of the next sample, and the number of samples. */
   #at = 0
   #count = 0
-  /** When the newest one was taken, monotonic ms. */
+  /** The time of the newest sample, monotonic ms. */
   #newestMs = 0
 
-  /** Takes a sample. Those that are missing since the last, as the process slept, stay unknown. */
+  /** Adds a sample. Samples missed while the process was suspended are recorded as unknown. */
   add(sample: Sample, nowMs: number): void {
     invariant(nowMs >= this.#newestMs, 'time does not go back')
     const steps = Math.max(1, Math.round((nowMs - this.#newestMs) / SAMPLE_INTERVAL_MS))

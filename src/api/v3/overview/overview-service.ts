@@ -21,21 +21,24 @@ const REASONS = {
   'not-shared': 'NOT_SHARED',
 } as const
 
-/** What another member answered for itself, encoded, or why it did not. */
+/** A peer's encoded response, or the reason why there is none. */
 export type PeerOverview = Uint8Array | keyof typeof REASONS | 'not-a-member'
-/** What members show each other. */
+/** The data that members can fetch from each other. */
 export type OverviewPart = 'history' | 'revisions' | 'slow-requests'
 
-/** What this member knows of itself, and the way to the others. */
+/** This member's own data, and access to that of its peers. */
 export interface OverviewSource {
   history(): Samples
   revisions(): readonly RevisionMark[]
   slowRequests(): readonly SlowRequest[]
-  /** `done` always comes, after seconds at most. */
-  ask(member: MemberId, part: OverviewPart, done: (answer: PeerOverview) => void): void
+  /** Always calls `done`, within seconds. */
+  ask(member: MemberId, part: OverviewPart, done: (response: PeerOverview) => void): void
 }
 
-/** Shows operators how the members are. Each answers for itself; the one that is asked relays. */
+/**
+ * The Overview service, for operators. Each member reports on itself; requests about another member
+ * are relayed to it.
+ */
 export function overviewMethods(
   context: ServiceContext,
   source: OverviewSource,
@@ -77,18 +80,18 @@ export function overviewMethods(
   ]
 }
 
-/** Answers with what another member did. */
+/** Responds with a peer's response. */
 const relay =
   <Response>(
     call: UnaryCall<Response | { readonly outcome: (typeof REASONS)[keyof typeof REASONS] }>,
     codec: { decode(bytes: Uint8Array): Response },
   ) =>
-  (answer: PeerOverview): void => {
-    if (answer === 'not-a-member') call.fail(failureOf('MEMBER_NOT_FOUND'))
-    else if (typeof answer === 'string') call.reply({ outcome: REASONS[answer] })
+  (response: PeerOverview): void => {
+    if (response === 'not-a-member') call.fail(failureOf('MEMBER_NOT_FOUND'))
+    else if (typeof response === 'string') call.reply({ outcome: REASONS[response] })
     else {
       try {
-        call.reply(codec.decode(answer))
+        call.reply(codec.decode(response))
       } catch (error) {
         call.fail(failureOfThrown(error))
       }

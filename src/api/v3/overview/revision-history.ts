@@ -3,18 +3,18 @@ import type { RevisionMark } from '../../../wire/overviewpb.js'
 
 const SECOND_MS = 1000
 const MINUTE_MS = 60_000
-/** A day, and the minutes in which it begins and ends. */
+/** One day, plus the partial minutes at both ends. */
 const MINUTES_MAX = 24 * 60 + 2
-/** A quarter of an hour, with a sample every 10 s. */
+/** 15 minutes, with a sample every 10 s. */
 const RECENT_MAX = 90
-/** Rounding and the network may make a mark this close to the end of a minute seem behind it. */
+/** Rounding and network delay can make a mark this close to a minute's end appear after it. */
 const MINUTE_MARGIN_MS = 2000
-/** If the wall clock gains more on the monotonic one, the machine may have slept. */
+/** If the wall clock gains more than this on the monotonic clock, the machine may have slept. */
 const CLOCK_GAIN_MS_MAX = 5000
 const GAP_SECONDS_MAX = 0xffff
 const GROWTH_MAX = 0xffff_ffff
 
-/** What a member's two clocks show, and the revision that it has applied. */
+/** A member's two clocks and its current revision. */
 export interface RevisionSample {
   readonly monotonicMs: number
   readonly wallMs: number
@@ -27,7 +27,7 @@ interface Mark {
   readonly revision: number
 }
 
-/** The last marks, in six bytes each: their distances to the one before. */
+/** A ring of the latest marks, delta-encoded in six bytes each. */
 class MarkRing {
   readonly #gapsSeconds: Uint16Array
   readonly #growths: Uint32Array
@@ -40,7 +40,7 @@ class MarkRing {
     this.#growths = new Uint32Array(marksMax)
   }
 
-  /** The oldest mark gives way. All do if the distance to this one does not fit. */
+  /** Overwrites the oldest mark. Clears the ring if the delta to the previous mark does not fit. */
   add(mark: Mark): void {
     const gapSeconds = mark.second - this.#newest.second
     const growth = mark.revision - this.#newest.revision
@@ -72,9 +72,9 @@ class MarkRing {
 }
 
 /**
- * Which revision a member had when, for the last day, in 9 KB.
- * It keeps every sample of the last quarter of an hour, and the last one of each minute: people ask
- * for whole minutes. Ages are monotonic, so a clock that is wrong or set back changes none.
+ * A member's revisions over the last day, in 9 KB. It keeps every sample of the last 15 minutes,
+ * and before that the last sample of each minute, because users ask for whole minutes. Ages use the
+ * monotonic clock, so a wrong or adjusted wall clock does not affect them.
  */
 export class RevisionHistory {
   readonly #recent = new MarkRing(RECENT_MAX)
@@ -86,7 +86,7 @@ export class RevisionHistory {
     this.#last = sample
     if (last !== undefined) {
       invariant(sample.monotonicMs >= last.monotonicMs, 'time does not go back')
-      if (isBreak(last, sample)) {
+      if (isDiscontinuity(last, sample)) {
         this.#recent.clear()
         this.#minutes.clear()
       } else if (minuteOf(sample) !== minuteOf(last)) this.#minutes.add(markOf(last))
@@ -96,7 +96,7 @@ export class RevisionHistory {
 
   /** The oldest first. An age is up to a second too small, and never too large. */
   marks(now: RevisionSample): RevisionMark[] {
-    if (this.#last === undefined || isBreak(this.#last, now)) return []
+    if (this.#last === undefined || isDiscontinuity(this.#last, now)) return []
     const recent = this.#recent.marks()
     const firstSecond = recent[0]?.second ?? 0
     const older = this.#minutes.marks().filter(({ second }) => second < firstSecond)
@@ -115,8 +115,8 @@ const markOf = ({ monotonicMs, revision }: RevisionSample): Mark => ({
   revision,
 })
 
-/** Whether older marks say nothing true any more: monotonic time stands still during sleep. */
-function isBreak(before: RevisionSample, after: RevisionSample): boolean {
+/** Whether older marks are now invalid. The monotonic clock stops while the machine sleeps. */
+function isDiscontinuity(before: RevisionSample, after: RevisionSample): boolean {
   const gainMs = after.wallMs - before.wallMs - (after.monotonicMs - before.monotonicMs)
   return gainMs > CLOCK_GAIN_MS_MAX || after.revision < before.revision
 }

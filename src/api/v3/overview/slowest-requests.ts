@@ -2,43 +2,43 @@ import type { SlowRequest } from '../../../wire/overviewpb.js'
 import type { OperationRequest } from '../../../wire/raft-envelope.js'
 import type { RequestOp, TxnRequest } from '../../../wire/rpc.js'
 
-/** How long requests are shown, ms. */
-const SHOWN_MS = 3_600_000
-const SHOWN_MAX = 50
-/** Of each such time the slowest are kept, so that those that expire leave no hole. */
+/** How long a request stays in the list, ms. */
+const RETENTION_MS = 3_600_000
+const LISTED_MAX = 50
+/** The slowest requests are kept per window, so that the list stays full when old ones expire. */
 const WINDOW_MS = 600_000
-const WINDOWS_MAX = SHOWN_MS / WINDOW_MS + 1
+const WINDOWS_MAX = RETENTION_MS / WINDOW_MS + 1
 const KEY_BYTES_MAX = 200
 
 interface Keys {
   readonly key: Uint8Array
   readonly rangeEnd?: Uint8Array
 }
-/** What a request asked for. A member's observer gives it. */
+/** A request as the member's observer reports it. */
 export type AskedRequest =
   | OperationRequest
   | Readonly<{ operation: 'range'; request: Keys }>
   | Readonly<{ operation: 'readonlyTxn'; request: TxnRequest }>
 
-type Kept = Omit<SlowRequest, 'ageMs'> & { readonly endedMs: number }
+type Entry = Omit<SlowRequest, 'ageMs'> & { readonly endedMs: number }
 interface Window {
   readonly sinceMs: number
-  readonly requests: Kept[]
+  readonly requests: Entry[]
 }
 
-/** The slowest requests for keys of the last hour, in 200 KB at most. */
+/** The slowest key-value requests of the last hour, in at most 200 KB. */
 export class SlowestRequests {
   readonly #nowMs: () => number
-  /** The newest is the last. */
+  /** Oldest first. */
   #windows: readonly Window[] = []
-  /** What is quicker is none of them, ms. */
+  /** A faster request than this does not enter the list, ms. */
   aboveMs = 0
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
   }
 
-  /** Begins a new window when it is time; to be called now and then. */
+  /** Starts a new window if the current one is over. Call it periodically. */
   look(): void {
     const nowMs = this.#nowMs()
     if (nowMs - (this.#windows.at(-1)?.sinceMs ?? -Infinity) < WINDOW_MS) return
@@ -65,8 +65,8 @@ export class SlowestRequests {
       endedMs: this.#nowMs(),
       failed: !isSuccess,
     })
-    if (requests.length > SHOWN_MAX) requests.pop()
-    if (requests.length === SHOWN_MAX) this.aboveMs = (requests.at(-1)?.tookMicros ?? 0) / 1000
+    if (requests.length > LISTED_MAX) requests.pop()
+    if (requests.length === LISTED_MAX) this.aboveMs = (requests.at(-1)?.tookMicros ?? 0) / 1000
   }
 
   /** The slowest first. */
@@ -74,16 +74,16 @@ export class SlowestRequests {
     const nowMs = this.#nowMs()
     return this.#windows
       .flatMap(({ requests }) => requests)
-      .filter(({ endedMs }) => nowMs - endedMs < SHOWN_MS)
+      .filter(({ endedMs }) => nowMs - endedMs < RETENTION_MS)
       .sort((one, other) => other.tookMicros - one.tookMicros)
-      .slice(0, SHOWN_MAX)
+      .slice(0, LISTED_MAX)
       .map(({ endedMs, ...request }) => ({ ...request, ageMs: Math.round(nowMs - endedMs) }))
   }
 }
 
 type ShownKeys = Pick<SlowRequest, 'key' | 'rangeEnd' | 'cut' | 'operations'>
 
-/** A copy of the keys, and nothing else: other requests may hold secrets. */
+/** Copies only the keys of key-value requests; other requests may hold secrets. */
 function keysOf(asked: AskedRequest): ShownKeys | undefined {
   switch (asked.operation) {
     case 'range':

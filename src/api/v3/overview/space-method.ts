@@ -9,13 +9,16 @@ import { clientOf, refusalNow } from '../permission.js'
 import type { ServiceContext } from '../service-context.js'
 import { SpaceParts } from './space-parts.js'
 
-/** Keys that one piece of the work looks at: a part of a millisecond. */
-const PIECE_KEYS = 500
-/** What one answer covers. The caller goes on from there, or does not. */
-const ANSWER_KEYS_MAX = 200_000
-const ANSWER_PARTS_MAX = 1000
+/** Keys visited per task, which takes a fraction of a millisecond. */
+const KEYS_PER_TASK = 500
+/** Limits of one response. The caller may continue with another request. */
+const RESPONSE_KEYS_MAX = 200_000
+const RESPONSE_PARTS_MAX = 1000
 
-/** Says what keys take, from the index: no value is read. Others are served between its pieces. */
+/**
+ * Reports the space that keys use, from the index without reading values. Other requests are served
+ * between its tasks.
+ */
 export const spaceMethod = (context: ServiceContext): RpcMethod =>
   unary(
     context,
@@ -30,34 +33,34 @@ function survey(
   { prefix, from }: Readonly<{ prefix: Uint8Array; from: Uint8Array }>,
   call: UnaryCall<Encodable<typeof SpaceResponse>>,
 ): void {
-  const { member, answers } = context
+  const { member, responseBudget } = context
   const key = prefix.length === 0 ? new Uint8Array(1) : prefix.slice()
   const rangeEnd = prefix.length === 0 ? key : prefixEnd(prefix)
-  const asked = { operation: 'range', request: RangeRequest.create({ key, rangeEnd }) } as const
+  const requested = { operation: 'range', request: RangeRequest.create({ key, rangeEnd }) } as const
   const begin = latin1FromBytes(prefix)
   const end = latin1FromBytes(rangeEnd)
   const parts = new SpaceParts(begin)
-  const turns = answers.turns.of(clientOf(context, call))
+  const scheduler = responseBudget.scheduler.of(clientOf(context, call))
   const given = latin1FromBytes(from)
   let next: string | undefined = given > begin ? given : begin
-  let keysLeft = ANSWER_KEYS_MAX
+  let keysLeft = RESPONSE_KEYS_MAX
   const work = (): void => {
     if (call.isCancelled) return
-    // Rights may have been taken away since the last piece, and the store may be another one.
-    const refusal = member.isServing ? refusalNow(context, call, asked) : 'STOPPED'
+    // Since the last task, permissions may have been revoked or the MVCC store replaced.
+    const refusal = member.isServing ? refusalNow(context, call, requested) : 'STOPPED'
     if (refusal !== undefined) {
       call.fail(failureOf(refusal))
       return
     }
-    next = member.store.liveBytes.visit(next ?? begin, end, PIECE_KEYS, (name, bytes) =>
+    next = member.store.liveBytes.visit(next ?? begin, end, KEYS_PER_TASK, (name, bytes) =>
       parts.add(name, bytes),
     )
-    keysLeft -= PIECE_KEYS
-    if (next !== undefined && keysLeft > 0 && parts.size < ANSWER_PARTS_MAX) turns.add(work)
-    else call.reply({ parts: shown(parts), next: bytesFromLatin1(next ?? '') })
+    keysLeft -= KEYS_PER_TASK
+    if (next !== undefined && keysLeft > 0 && parts.size < RESPONSE_PARTS_MAX) scheduler.add(work)
+    else call.reply({ parts: toRpcParts(parts), next: bytesFromLatin1(next ?? '') })
   }
-  turns.add(work)
+  scheduler.add(work)
 }
 
-const shown = (parts: SpaceParts): readonly SpacePart[] =>
+const toRpcParts = (parts: SpaceParts): readonly SpacePart[] =>
   parts.entries().map(([prefix, use]) => ({ ...use, prefix: bytesFromLatin1(prefix) }))

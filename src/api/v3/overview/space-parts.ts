@@ -1,6 +1,6 @@
 /** Where Kubernetes keeps its objects, unless `--etcd-prefix` says otherwise. */
 const KUBERNETES = '/registry/'
-/** Below these are other resources, as below the name of an API group, which has a dot. */
+/** Segments that contain further resources: `services`, and API groups, whose names have a dot. */
 const HOLDS_RESOURCES = /^(?:services|[^/]*\.[^/]*)$/
 
 export interface SpaceUse {
@@ -8,12 +8,12 @@ export interface SpaceUse {
   bytes: number
 }
 
-/** The end of the next part of a key's name, with its slash; 0 = there is none. */
+/** The position after the next slash in a key; 0 if there is none. */
 const nextSlash = (key: string, from: number): number =>
-  // One in front of everything is no folder.
+  // A leading slash does not end a segment.
   key.indexOf('/', from || 1) + 1
 
-/** The part that a key counts with, which begins with `prefix`: see SpacePart in overview.proto. */
+/** The group that a key below `prefix` is counted in: see SpacePart in overview.proto. */
 export function partOf(key: string, prefix: string): string {
   if (key.startsWith(KUBERNETES) && KUBERNETES.startsWith(prefix)) {
     const end = nextSlash(key, KUBERNETES.length)
@@ -25,15 +25,15 @@ export function partOf(key: string, prefix: string): string {
 }
 
 interface Part extends SpaceUse {
-  /** Whether all keys that begin with its name count with it: others stand between folders. */
+  /** Whether every key with this prefix belongs to the group. If not, it has subgroups. */
   readonly isWhole: boolean
 }
 
-/** Adds keys up, which come in order. */
+/** Sums keys by group. Keys must arrive in order. */
 export class SpaceParts {
   readonly #prefix: string
   readonly #parts = new Map<string, Part>()
-  /** The last key's part, where the next one is likely to be. */
+  /** The group of the last key, which probably also holds the next one. */
   #name = ''
   #part: Part = { keys: 0, bytes: 0, isWhole: false }
 

@@ -1,4 +1,7 @@
-/** The ways to sign a JSON Web Token (RFC 7518, RFC 8037), by node:crypto. */
+/**
+ * JWT signing methods (RFC 7518, RFC 8037) on node:crypto. Like etcd, they accept RSA-PSS
+ * signatures with any salt length, which fast-jwt, jose and jsonwebtoken reject.
+ */
 import {
   constants,
   createHmac,
@@ -10,16 +13,16 @@ import {
   verify,
 } from 'node:crypto'
 
-/** What kind of key a method wants. */
+/** The kind of key that a method needs. */
 type JwtKeyKind = 'secret' | 'rsa' | 'ec' | 'ed25519'
 
 export interface JwtMethod {
-  /** As the header of a token names it. */
+  /** The `alg` header of a token. */
   readonly name: string
   readonly keyKind: JwtKeyKind
-  /** undefined = the method has its own. */
+  /** `undefined` if the algorithm fixes the digest. */
   readonly digest: string | undefined
-  /** Of elliptic curves: the only one that fits. */
+  /** The elliptic curve that the key must use. */
   readonly curve?: string
   readonly isPss?: boolean
 }
@@ -45,7 +48,7 @@ const METHODS: ReadonlyMap<string, JwtMethod> = new Map(
   ].map((method) => [method.name, method]),
 )
 
-/** `undefined` = there is no such method. */
+/** `undefined` for an unknown method. */
 export const findJwtMethod = (name: string): JwtMethod | undefined => METHODS.get(name)
 
 function withKey(method: JwtMethod, key: KeyObject): SignKeyObjectInput & VerifyKeyObjectInput {
@@ -53,7 +56,7 @@ function withKey(method: JwtMethod, key: KeyObject): SignKeyObjectInput & Verify
     const saltLength = constants.RSA_PSS_SALTLEN_DIGEST
     return { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength }
   }
-  // The two numbers of fixed length side by side, not DER.
+  // JWT encodes an ECDSA signature as fixed-length r and s, not as DER.
   return method.keyKind === 'ec' ? { key, dsaEncoding: 'ieee-p1363' } : { key }
 }
 

@@ -4,29 +4,29 @@ import type { Caller } from '../access.js'
 import { isJwtSignature, type JwtMethod, signJwt } from './jwt-method.js'
 import type { TokenGiven, TokenProvider, TokenReading } from './token-provider.js'
 
-/** Tokens whose signature was found good: looking again costs more than the rest of a call. */
+/** Size of the cache of verified tokens. Verifying costs more than the rest of a call. */
 export const READ_TOKENS_MAX = 4096
-/** A longer one is not looked at, bytes. */
+/** A longer token is rejected without parsing, bytes. */
 const TOKEN_LENGTH_MAX = 16_384
 
 const INVALID: TokenReading = { kind: 'invalid' }
 
 export interface JwtTokensOptions {
   readonly method: JwtMethod
-  /** Verifies; a public key, or the secret. */
+  /** The public key, or the HMAC secret. */
   readonly verifyingKey: KeyObject
-  /** undefined = tokens are made elsewhere. */
+  /** `undefined` if this member only verifies tokens. */
   readonly signingKey: KeyObject | undefined
-  /** From when it is given, ms; using a token does not prolong it. */
+  /** Lifetime from issue, ms. Using a token does not extend it. */
   readonly ttlMs: number
   readonly clock: Pick<Clock, 'wallMs'>
   /** Default READ_TOKENS_MAX. */
-  readonly readTokensMax?: number
+  readonly verifiedTokensMax?: number
 }
 
-interface Read {
+interface VerifiedToken {
   readonly reading: TokenReading
-  /** From when to when it counts, wall clock ms; both exclusive of what lies outside. */
+  /** The validity period, wall-clock ms: `fromMs` inclusive, `untilMs` exclusive. */
   readonly fromMs: number
   readonly untilMs: number
 }
@@ -34,7 +34,7 @@ interface Read {
 const encodePart = (value: object): string =>
   Buffer.from(JSON.stringify(value)).toString('base64url')
 
-/** What a part of a token says; `undefined` = it is not JSON of an object. */
+/** Decodes a token's header or payload; `undefined` if it is not a JSON object. */
 function decodePart(part: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const decoded: unknown = JSON.parse(Buffer.from(part, 'base64url').toString('utf8'))
@@ -46,20 +46,20 @@ function decodePart(part: string): Readonly<Record<string, unknown>> | undefined
   }
 }
 
-/** A time among the claims, ms; `absent` when the token names none, NaN when it is no number. */
+/** A time claim in ms; `absent` if it is missing or 0, NaN if it is not a number. */
 function claimedMs(seconds: unknown, absent: number): number {
   if (seconds === undefined || seconds === 0) return absent
   return typeof seconds === 'number' ? seconds * 1000 : Number.NaN
 }
 
 /**
- * Signed tokens that say who the caller is and at which auth revision that was found out. Members
- * keep nothing of them: a change of users or roles makes all of them old at once.
+ * Signed tokens that carry the user name and the auth revision at login. They need no replicated
+ * state: any change of users or roles makes all of them outdated at once.
  */
 export class JwtTokens implements TokenProvider {
   readonly #options: JwtTokensOptions
-  /** By token, oldest first. */
-  readonly #read = new Map<string, Read>()
+  /** Verified tokens, oldest first. */
+  readonly #verified = new Map<string, VerifiedToken>()
 
   constructor(options: JwtTokensOptions) {
     this.#options = options
@@ -83,41 +83,42 @@ export class JwtTokens implements TokenProvider {
   }
 
   read(token: string): TokenReading {
-    const read = this.#read.get(token) ?? this.#verify(token)
+    const read = this.#verified.get(token) ?? this.#parse(token)
     if (read === undefined) return INVALID
     const nowMs = this.#options.clock.wallMs()
     return read.fromMs <= nowMs && nowMs < read.untilMs ? read.reading : INVALID
   }
 
-  #verify(token: string): Read | undefined {
+  #parse(token: string): VerifiedToken | undefined {
     if (token.length > TOKEN_LENGTH_MAX || !/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token)) return undefined
     const { method, verifyingKey } = this.#options
     const end = token.lastIndexOf('.')
     const signed = token.slice(0, end)
     const [header = '', payload = ''] = signed.split('.')
-    // The key is for one method only: a token must not choose another.
+    // The token must not choose the algorithm: the key is for one method only.
     if (decodePart(header)?.alg !== method.name) return undefined
     const signature = Buffer.from(token.slice(end + 1), 'base64url')
     if (!isJwtSignature(method, verifyingKey, { signed, signature })) return undefined
     const read = readClaims(decodePart(payload) ?? {})
-    if (read !== undefined) this.#keep(token, read)
+    if (read !== undefined) this.#cache(token, read)
     return read
   }
 
-  #keep(token: string, read: Read): void {
-    const [oldest] = this.#read.keys()
-    const readTokensMax = this.#options.readTokensMax ?? READ_TOKENS_MAX
-    if (oldest !== undefined && this.#read.size >= readTokensMax) this.#read.delete(oldest)
-    this.#read.set(token, read)
+  #cache(token: string, read: VerifiedToken): void {
+    const [oldest] = this.#verified.keys()
+    const verifiedTokensMax = this.#options.verifiedTokensMax ?? READ_TOKENS_MAX
+    if (oldest !== undefined && this.#verified.size >= verifiedTokensMax)
+      this.#verified.delete(oldest)
+    this.#verified.set(token, read)
   }
 
-  // Nothing is kept of users: the auth revision in a token shows that it is old.
+  // No per-user state: the auth revision in a token shows whether it is outdated.
   authenticated(): void {}
   userChanged(): void {}
   disabled(): void {}
 }
 
-function readClaims(claims: Readonly<Record<string, unknown>>): Read | undefined {
+function readClaims(claims: Readonly<Record<string, unknown>>): VerifiedToken | undefined {
   const { username, revision } = claims
   if (typeof username !== 'string' || typeof revision !== 'number' || revision < 0) return undefined
   const fromMs = Math.max(claimedMs(claims.iat, 0), claimedMs(claims.nbf, 0))

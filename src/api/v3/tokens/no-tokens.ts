@@ -1,7 +1,7 @@
 import { errors } from '../../../base/errors.js'
 import type { TokenProvider } from './token-provider.js'
 
-/** `--auth-token ''`: no one gets a token, and only certificates name a user. */
+/** `--auth-token ''`: no tokens are issued, and only certificates identify users. */
 export const NO_TOKENS: TokenProvider = {
   newSimpleToken: () => '',
   give: () => ({ kind: 'refused', failure: { status: 3, message: errors.AUTH_FAILED.message } }),

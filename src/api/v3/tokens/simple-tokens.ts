@@ -4,14 +4,14 @@ import type { TokenGiven, TokenProvider, TokenReading } from './token-provider.j
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
 const RANDOM_LENGTH = 16
-/** Beyond this the token that was unused for longest ends early; its client asks for another. */
+/** Beyond this, the least recently used token is evicted; its client logs in again. */
 export const SIMPLE_TOKENS_MAX = 100_000
 
 const INVALID: TokenReading = { kind: 'invalid' }
 
-interface Known {
+interface Session {
   readonly user: string
-  endsAtMs: number
+  expiresAtMs: number
 }
 
 export interface SimpleTokensOptions {
@@ -19,30 +19,30 @@ export interface SimpleTokensOptions {
   readonly entropy: Entropy
   /** How long a token stays valid without being used, ms. */
   readonly ttlMs: number
-  /** Up to which entry of the log this member knows who was authenticated. */
+  /** The applied index: this member knows all tokens issued up to it. */
   readonly appliedIndex: () => number
   /** Default SIMPLE_TOKENS_MAX. */
   readonly tokensMax?: number
 }
 
 /**
- * Random words that all members know, since the log gives them: sixteen letters, a full stop, and
- * the index of the entry. They are in memory only. Each member counts their time for itself.
+ * Random tokens that are replicated through the Raft log: sixteen letters, a dot and a log index.
+ * They exist only in memory, and each member tracks their expiry independently.
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions
   readonly #tokensMax: number
-  /** By token; the one that was used last is at the end. */
-  readonly #known = new Map<string, Known>()
+  /** By token, least recently used first. */
+  readonly #sessions = new Map<string, Session>()
 
   constructor(options: SimpleTokensOptions) {
     this.#options = options
     this.#tokensMax = options.tokensMax ?? SIMPLE_TOKENS_MAX
   }
 
-  /** How many tokens are kept, those included that ended and were not asked for since. */
+  /** Number of stored tokens, including expired ones that were not yet removed. */
   get count(): number {
-    return this.#known.size
+    return this.#sessions.size
   }
 
   newSimpleToken(): string {
@@ -57,19 +57,19 @@ export class SimpleTokens implements TokenProvider {
   }
 
   read(token: string, authRevision: number): TokenReading {
-    const known = this.#known.get(token)
-    if (known === undefined) return this.#unknown(token)
+    const session = this.#sessions.get(token)
+    if (session === undefined) return this.#unknown(token)
     const nowMs = this.#options.clock.monotonicMs()
-    this.#known.delete(token)
-    if (known.endsAtMs <= nowMs) return INVALID
-    known.endsAtMs = nowMs + this.#options.ttlMs
-    this.#known.set(token, known)
-    return { kind: 'caller', caller: { username: known.user, authRevision } }
+    this.#sessions.delete(token)
+    if (session.expiresAtMs <= nowMs) return INVALID
+    session.expiresAtMs = nowMs + this.#options.ttlMs
+    this.#sessions.set(token, session)
+    return { kind: 'caller', caller: { username: session.user, authRevision } }
   }
 
   /**
-   * A client may have got the token from a member that is ahead of this one. As on etcd 3.5 a token
-   * names the entry before its own.
+   * The token may come from a member that is ahead of this one. As in etcd 3.5, its index is that
+   * of the entry before the one that issued it.
    */
   #unknown(token: string): TokenReading {
     const index = /^[^.]*\.(\d{1,15})$/.exec(token)?.[1]
@@ -79,18 +79,19 @@ export class SimpleTokens implements TokenProvider {
 
   authenticated(user: string, simpleToken: string): void {
     const nowMs = this.#options.clock.monotonicMs()
-    for (const [token, { endsAtMs }] of this.#known) {
-      if (endsAtMs > nowMs && this.#known.size < this.#tokensMax) break
-      this.#known.delete(token)
+    for (const [token, { expiresAtMs }] of this.#sessions) {
+      if (expiresAtMs > nowMs && this.#sessions.size < this.#tokensMax) break
+      this.#sessions.delete(token)
     }
-    this.#known.set(simpleToken, { user, endsAtMs: nowMs + this.#options.ttlMs })
+    this.#sessions.set(simpleToken, { user, expiresAtMs: nowMs + this.#options.ttlMs })
   }
 
   userChanged(user: string): void {
-    for (const [token, known] of this.#known) if (known.user === user) this.#known.delete(token)
+    for (const [token, session] of this.#sessions)
+      if (session.user === user) this.#sessions.delete(token)
   }
 
   disabled(): void {
-    this.#known.clear()
+    this.#sessions.clear()
   }
 }

@@ -1,31 +1,28 @@
-/** What authentication needs of a kind of token. Types only. */
+/** The interface between authentication and a token type. */
 import type { AuthObserver } from '../../../core/auth/v3-auth-state.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import type { Caller } from '../access.js'
 
-/** Who a token stands for. */
+/** The result of verifying a token. */
 export type TokenReading =
   | { readonly kind: 'caller'; readonly caller: Caller }
-  /** Given by an entry of the log that this member may not have applied yet. */
+  /** Issued by a Raft entry that this member may not have applied yet. */
   | { readonly kind: 'ahead'; readonly index: number }
   | { readonly kind: 'invalid' }
 
-/** A token, or why none can be given. */
+/** A new token, or the reason why none can be issued. */
 export type TokenGiven =
   | { readonly kind: 'token'; readonly token: string }
   | { readonly kind: 'refused'; readonly failure: RpcFailure }
 
-/**
- * One kind of token, as `--auth-token` names it. The member reports entries that end tokens to it.
- */
+/** A token type of `--auth-token`. The member notifies it of entries that invalidate tokens. */
 export interface TokenProvider extends AuthObserver {
-  /**
-   * What the entry that authenticates a user carries to all members: the first part of a simple
-   * token, or ''.
-   */
+  /** The random part of a simple token, for the Authenticate entry; '' for other token types. */
   newSimpleToken(): string
-  /** The token for a user whom the log has authenticated; `simpleToken` is what that gave. */
+  /**
+   * Issues a token once the Authenticate entry is applied; `simpleToken` is that entry's result.
+   */
   give(caller: Caller, simpleToken: string): TokenGiven
-  /** Asked for each call. `authRevision` is the current one. */
+  /** Verifies a token; called for every request. `authRevision` is the current revision. */
   read(token: string, authRevision: number): TokenReading
 }

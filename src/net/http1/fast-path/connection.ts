@@ -1,17 +1,16 @@
 /**
- * HTTP/1.1 for the requests that come most: reads, writes and waits for keys, one after the other
- * on a connection that stays open. It reads the socket itself; the answers of one turn of the event
- * loop leave together. The first request that is anything else (another path, an unusual head, one
- * that comes in pieces) takes the connection to Node's HTTP server, for good. Measured with
- * bench/v2-http.sh: Node's HTTP server costs several times the work that a read is, and twice the
- * memory that a waiting client is.
+ * The HTTP/1.1 fast path: serves the most frequent requests on keep-alive connections directly from
+ * the socket, and writes the responses of one event-loop iteration together. The first request that
+ * it cannot serve (another path, unusual headers, headers split across reads) hands the connection
+ * to Node's HTTP server for good.
+ *
+ * Measured on v2 keys, Node's HTTP server costs several times the CPU of the read itself, and
+ * doubles the memory of a waiting client.
  */
 import type { Socket } from 'node:net'
 import { type Duplex, Readable } from 'node:stream'
 import type { HttpAccess } from '../../../base/http-access.js'
 import type { HeaderList } from '../answer.js'
-import { AnswerHeads, headerText } from './header-cache.js'
-import type { PostRoutes, PrefixRoute } from './routes.js'
 import {
   type Body,
   KEEP_ALIVE_MS,
@@ -21,39 +20,41 @@ import {
   pageHeaders,
   type Reply,
 } from '../reply.js'
+import { AnswerHeads, headerText } from './header-cache.js'
 import { PartialRequest } from './partial-request.js'
 import { HEAD_END, PlainRequestParser, withEscapedTarget } from './request-parser.js'
+import type { PostRoutes, PrefixRoute } from './routes.js'
 
 export interface FastLaneOptions {
-  /** undefined = requests about keys are for Node's HTTP server, too. */
+  /** The v2 keys API; `undefined` leaves its requests to Node's HTTP server. */
   readonly keys: PrefixRoute | undefined
-  /** Requests of another API that are answered here too. */
+  /** Calls of the JSON gateway. */
   readonly calls?: PostRoutes | undefined
   readonly access: HttpAccess
-  /** Gives the connection to Node's HTTP server; what was read is in the socket again. */
+  /** Hands a connection to Node's HTTP server. Unprocessed bytes are back in the socket. */
   readonly fallback: (socket: Duplex) => void
   /** Creates an in-memory connection that reports the client address of `origin`. */
   readonly createSocketPair: (origin: Socket) => Readonly<{ client: Duplex; server: Duplex }>
 }
 
-/** Characters of answers that one connection keeps back; with more they leave at once. */
+/** A connection flushes at once when it has buffered more characters than this. */
 const OUTGOING_LENGTH_MAX = 64 * 1024
 
-const usualPush = Readable.prototype.push
+const standardPush = Readable.prototype.push
 
-/** What all connections share. */
-class Lane {
+/** State shared by all connections. */
+class FastPath {
   readonly keys: PrefixRoute | undefined
   readonly calls: PostRoutes | undefined
   readonly fallback: (socket: Duplex) => void
   readonly createSocketPair: FastLaneOptions['createSocketPair']
   readonly parser: PlainRequestParser
-  readonly heads = new AnswerHeads()
-  #answered: LaneConnection[] = []
+  readonly headerCache = new AnswerHeads()
+  #unflushed: FastPathConnection[] = []
   readonly #flush = (): void => {
-    const answered = this.#answered
-    this.#answered = []
-    for (const connection of answered) connection.flushAnswers()
+    const unflushed = this.#unflushed
+    this.#unflushed = []
+    for (const connection of unflushed) connection.flushOutput()
   }
 
   constructor({ keys, calls, access, fallback, createSocketPair }: FastLaneOptions) {
@@ -65,38 +66,38 @@ class Lane {
   }
 
   /**
-   * Lets the answers of `connection` leave at the end of this turn of the event loop, right behind
-   * those of the others: a client that serves many connections is then woken once, and not by each.
+   * Flushes `connection` at the end of this event-loop iteration, together with the others. A
+   * client with many connections is then woken once instead of once per response.
    */
-  flushSoon(connection: LaneConnection): void {
-    if (this.#answered.push(connection) === 1) setImmediate(this.#flush)
+  flushSoon(connection: FastPathConnection): void {
+    if (this.#unflushed.push(connection) === 1) setImmediate(this.#flush)
   }
 }
 
 /**
- * One connection. States: `reading` → `answering` → `reading`, and from each → `gone` to Node's
- * server or with the socket. Requests are answered one by one, as Go does: at most one waits for
- * the log or for a change, and what comes meanwhile pauses the socket.
+ * One connection. It alternates between `reading` and `responding`, and is `gone` once it closes or
+ * moves to Node's server. As in Go, requests are served one at a time: while one waits for Raft or
+ * for a watch event, further input pauses the socket.
  */
-class LaneConnection implements Reply, Pieces {
-  readonly #lane: Lane
+class FastPathConnection implements Reply, Pieces {
+  readonly #fastPath: FastPath
   readonly #socket: Socket
-  #state: 'reading' | 'answering' | 'gone' = 'reading'
-  /** What was read beyond the request that is being answered. */
+  #state: 'reading' | 'responding' | 'gone' = 'reading'
+  /** Bytes read beyond the current request. */
   #rest: Buffer | undefined
-  /** Instead of that, a request whose body has yet to come. */
+  /** A request whose body is incomplete. Never set together with `#rest`. */
   #partial: PartialRequest | undefined
-  #isInTurn = false
-  /** The client sends nothing more. */
+  #isAdvancing = false
+  /** The client has half-closed the connection. */
   #isEnded = false
   #authorization = ''
-  /** While an answer comes in pieces. */
+  /** Set during a chunked response. */
   #listener: PieceListener | undefined
-  /** Whether those pieces have an end, which a client that closed its side still wants. */
-  #isPage = false
-  /** Answers that leave at the end of this turn, and the head of one in pieces. */
+  /** Whether the chunked response is finite, and so continues after a half-close. */
+  #isFinite = false
+  /** Output buffered until the end of this event-loop iteration, or until the first chunk. */
   #outgoing = ''
-  /** Whether that is ASCII, which is written as it is; all else needs UTF-8. */
+  /** Whether `#outgoing` is ASCII, which needs no UTF-8 encoding. */
   #isAscii = true
   readonly #onData = (chunk: Buffer): void => this.#read(chunk)
   readonly #onPush = (chunk: unknown, encoding?: BufferEncoding): boolean =>
@@ -105,10 +106,10 @@ class LaneConnection implements Reply, Pieces {
   readonly #onEnd = (): void => this.#ended()
   readonly #onClose = (): void => this.#closed()
 
-  constructor(lane: Lane, socket: Socket) {
-    this.#lane = lane
+  constructor(fastPath: FastPath, socket: Socket) {
+    this.#fastPath = fastPath
     this.#socket = socket
-    // A client may end its side once it has asked, and still wants the answer.
+    // A client may half-close after its request and still expect the response.
     socket.allowHalfOpen = true
     socket.push = this.#onPush
     socket.on('data', this.#onData)
@@ -134,14 +135,14 @@ class LaneConnection implements Reply, Pieces {
   }
 
   /**
-   * Takes what the socket reads as it comes, instead of an event behind a look at the stream's
-   * queue and a later turn for more: that is a tenth of what a read of a key costs. While the
-   * stream is paused, or has a queue, it has its usual way, with its bounds.
+   * Replaces `socket.push` to receive chunks without the stream's buffer check, `data` event and
+   * deferred next read, which are a tenth of the cost of a key read. While the stream is paused or
+   * has buffered data, the standard path applies, with its backpressure.
    */
   #push(chunk: unknown, encoding: BufferEncoding | undefined): boolean {
     const socket = this.#socket
     const isDirect = socket.readableFlowing === true && socket.readableLength === 0
-    if (!isDirect || !Buffer.isBuffer(chunk)) return usualPush.call(socket, chunk, encoding)
+    if (!isDirect || !Buffer.isBuffer(chunk)) return standardPush.call(socket, chunk, encoding)
     this.#read(chunk)
     return true
   }
@@ -163,14 +164,14 @@ class LaneConnection implements Reply, Pieces {
   #ended(): void {
     this.#isEnded = true
     if (this.#partial !== undefined) {
-      this.#leave()
+      this.#handOver()
       return
     }
-    if (this.#listener === undefined || this.#isPage) {
+    if (this.#listener === undefined || this.#isFinite) {
       this.#advance()
       return
     }
-    // Who waits for a change and hangs up no longer waits: from now on, not from the close on.
+    // A half-close cancels a watch immediately, without waiting for the `close` event.
     this.#closed()
     this.#socket.destroy()
   }
@@ -184,33 +185,33 @@ class LaneConnection implements Reply, Pieces {
     this.#listener = undefined
   }
 
-  /** Takes requests from what was read until one has to wait, or there is none. */
+  /** Serves buffered requests until one blocks or none is left. */
   #advance(): void {
-    if (this.#isInTurn) return
-    this.#isInTurn = true
+    if (this.#isAdvancing) return
+    this.#isAdvancing = true
     while (this.#state === 'reading' && this.#rest !== undefined) {
       if (this.#socket.writableNeedDrain) break
       this.#next(this.#rest)
     }
-    this.#isInTurn = false
+    this.#isAdvancing = false
     if (this.#state === 'gone') return
-    const isWaiting = this.#state === 'answering' || this.#socket.writableNeedDrain
+    const isWaiting = this.#state === 'responding' || this.#socket.writableNeedDrain
     if (this.#rest !== undefined) this.#socket.pause()
     else if (this.#isEnded && !isWaiting) this.#finish()
     else if (this.#socket.isPaused()) this.#socket.resume()
   }
 
-  /** The client has all its answers and sends nothing more. */
+  /** Closes the connection after a half-close, once all responses are written. */
   #finish(): void {
-    this.flushAnswers()
+    this.flushOutput()
     this.#socket.end()
   }
 
   #next(bytes: Buffer): void {
-    const { calls, keys, parser } = this.#lane
+    const { calls, keys, parser } = this.#fastPath
     const request = parser.parse(bytes)
     if (request === undefined) {
-      this.#leave()
+      this.#handOver()
       return
     }
     if (request.length > bytes.length) {
@@ -218,17 +219,17 @@ class LaneConnection implements Reply, Pieces {
       return
     }
     this.#rest = request.length < bytes.length ? bytes.subarray(request.length) : undefined
-    this.#state = 'answering'
+    this.#state = 'responding'
     this.#authorization = request.authorization
     const { method, target, baseHeaders, form, call } = request
     if (call === undefined) keys?.respond({ method, target, reply: this, baseHeaders, form })
     else calls?.respond(call.path, call.body, this, baseHeaders)
   }
 
-  /** Many clients send head and body apart. */
+  /** Many clients send the headers and the body in separate writes. */
   #awaitBody(start: Buffer, length: number): void {
     if (this.#isEnded) {
-      this.#leave()
+      this.#handOver()
       return
     }
     this.#rest = undefined
@@ -236,35 +237,35 @@ class LaneConnection implements Reply, Pieces {
   }
 
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
-    const { heads } = this.#lane
-    const head = `${heads.start(status, baseHeaders)}${heads.lines(more)}${heads.dateAndLength}`
-    this.#answer(head, body, false)
+    const { headerCache } = this.#fastPath
+    const head = `${headerCache.start(status, baseHeaders)}${headerCache.lines(more)}${headerCache.dateAndLength}`
+    this.#respond(head, body, false)
   }
 
-  sendAt(status: number, baseHeaders: HeaderList, place: Place, { body, isAscii }: Body): void {
-    const { heads } = this.#lane
-    const { etcdIndex, raftIndex, term } = place
-    const start = heads.placedStart(status, baseHeaders)
-    const end = heads.placedEnd(term)
-    this.#answer(`${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}${end}`, body, isAscii)
+  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, { body, isAscii }: Body): void {
+    const { headerCache } = this.#fastPath
+    const { etcdIndex, raftIndex, term } = indexes
+    const start = headerCache.placedStart(status, baseHeaders)
+    const end = headerCache.placedEnd(term)
+    this.#respond(`${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}${end}`, body, isAscii)
   }
 
-  /** `head` ends where the number of bytes in the body comes. */
-  #answer(head: string, body: string, isAscii: boolean): void {
+  /** `head` ends with `Content-Length: `. */
+  #respond(head: string, body: string, isAscii: boolean): void {
     if (this.#state === 'gone' || !this.#socket.writable) return
     const bytes = isAscii ? body.length : Buffer.byteLength(body)
     if (this.#outgoing === '') {
-      this.#lane.flushSoon(this)
+      this.#fastPath.flushSoon(this)
       this.#outgoing = `${head}${bytes}${HEAD_END}${body}`
     } else this.#outgoing += `${head}${bytes}${HEAD_END}${body}`
     if (bytes !== body.length) this.#isAscii = false
-    if (this.#outgoing.length > OUTGOING_LENGTH_MAX) this.flushAnswers()
+    if (this.#outgoing.length > OUTGOING_LENGTH_MAX) this.flushOutput()
     this.#state = 'reading'
     this.#advance()
   }
 
-  /** Writes what is kept back, for the lane. Headers are ASCII: etcd's own, and origins. */
-  flushAnswers(): void {
+  /** Writes the buffered output. Headers are always ASCII: etcd's own, and CORS origins. */
+  flushOutput(): void {
     const text = this.#outgoing
     if (text === '' || this.#state === 'gone' || !this.#socket.writable) return
     this.#outgoing = ''
@@ -272,11 +273,11 @@ class LaneConnection implements Reply, Pieces {
     this.#isAscii = true
   }
 
-  begin(baseHeaders: HeaderList, place: Place, listener: PieceListener): Pieces {
-    const { heads } = this.#lane
-    const { etcdIndex, raftIndex, term } = place
-    const start = `${heads.placedStart(200, baseHeaders)}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}`
-    const end = `X-Raft-Term: ${term}\r\n${heads.date}Transfer-Encoding: chunked${HEAD_END}`
+  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces {
+    const { headerCache } = this.#fastPath
+    const { etcdIndex, raftIndex, term } = indexes
+    const start = `${headerCache.placedStart(200, baseHeaders)}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}`
+    const end = `X-Raft-Term: ${term}\r\n${headerCache.date}Transfer-Encoding: chunked${HEAD_END}`
     this.#outgoing += `${start}\r\n${end}`
     this.#listener = listener
     this.#socket.setKeepAlive(true, KEEP_ALIVE_MS)
@@ -284,11 +285,11 @@ class LaneConnection implements Reply, Pieces {
   }
 
   beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
-    const { heads } = this.#lane
-    const start = `${heads.start(200, baseHeaders)}${headerText(pageHeaders(head))}`
-    this.#outgoing += `${start}${heads.date}Transfer-Encoding: chunked${HEAD_END}`
+    const { headerCache } = this.#fastPath
+    const start = `${headerCache.start(200, baseHeaders)}${headerText(pageHeaders(head))}`
+    this.#outgoing += `${start}${headerCache.date}Transfer-Encoding: chunked${HEAD_END}`
     this.#listener = listener
-    this.#isPage = true
+    this.#isFinite = true
     return this
   }
 
@@ -297,20 +298,20 @@ class LaneConnection implements Reply, Pieces {
   }
 
   flush(): void {
-    this.flushAnswers()
+    this.flushOutput()
   }
 
   write(text: string): void {
     this.#writeChunk(text)
-    this.flushAnswers()
+    this.flushOutput()
   }
 
   end(text: string): void {
     this.#listener = undefined
-    this.#isPage = false
+    this.#isFinite = false
     if (text !== '') this.#writeChunk(text)
     this.#outgoing += '0\r\n\r\n'
-    this.flushAnswers()
+    this.flushOutput()
     if (this.#state === 'gone') return
     this.#state = 'reading'
     this.#advance()
@@ -323,11 +324,11 @@ class LaneConnection implements Reply, Pieces {
     if (bytes !== text.length) this.#isAscii = false
   }
 
-  #leave(): void {
+  #handOver(): void {
     const socket = this.#socket
-    this.flushAnswers()
+    this.flushOutput()
     this.#state = 'gone'
-    socket.push = usualPush
+    socket.push = standardPush
     socket.off('data', this.#onData)
     socket.off('drain', this.#onDrain)
     socket.off('end', this.#onEnd)
@@ -336,25 +337,25 @@ class LaneConnection implements Reply, Pieces {
     const rest = read && withEscapedTarget(read)
     this.#rest = undefined
     if (this.#isEnded) {
-      // Nothing can be given back to a socket that has ended: another one brings what it sent.
-      const { client, server } = this.#lane.createSocketPair(socket)
+      // An ended socket cannot take bytes back, so replay them through an in-memory one.
+      const { client, server } = this.#fastPath.createSocketPair(socket)
       client.pipe(socket)
       socket.once('close', () => client.destroy())
       client.end(rest)
-      this.#lane.fallback(server)
+      this.#fastPath.fallback(server)
       return
     }
     socket.pause()
     if (rest !== undefined) socket.unshift(rest)
-    this.#lane.fallback(socket)
+    this.#fastPath.fallback(socket)
     socket.resume()
   }
 }
 
-/** Makes the function that takes connections. Nothing may have been read from them. */
+/** Returns the connection handler. It needs the connection's input from the first byte. */
 export function createFastLane(options: FastLaneOptions): (socket: Socket) => void {
-  const lane = new Lane(options)
+  const fastPath = new FastPath(options)
   return (socket) => {
-    new LaneConnection(lane, socket)
+    new FastPathConnection(fastPath, socket)
   }
 }

@@ -1,4 +1,4 @@
-/** Writes the headers of the fast lane's answers, and keeps the text of what stays the same. */
+/** Formats the response headers of the fast path, and caches the parts that rarely change. */
 import { STATUS_CODES } from 'node:http'
 import { type HeaderList, JSON_TYPE } from '../answer.js'
 
@@ -9,7 +9,7 @@ const STATUS_LINES = new Map(
   ]),
 )
 
-/** The lines of headers, each with its end. */
+/** Formats headers as lines that end in CRLF. */
 export function headerText(headers: HeaderList): string {
   let text = ''
   for (let at = 0; at + 1 < headers.length; at += 2)
@@ -17,60 +17,60 @@ export function headerText(headers: HeaderList): string {
   return text
 }
 
-/** Texts that all connections of a lane share. */
+/** Cached header text, shared by all connections of a fast path. */
 export class AnswerHeads {
   #dateSecond = -1
-  /** Whether the clock was asked in this turn of the event loop: once is enough. */
-  #isTimeKept = false
-  readonly #onTurn = (): void => {
-    this.#isTimeKept = false
+  /** Whether the clock was already read in this event-loop iteration. */
+  #isDateFresh = false
+  readonly #onNextIteration = (): void => {
+    this.#isDateFresh = false
   }
   #dateLine = ''
   #dateAndLength = ''
-  #placedTerm = -1
-  #placedEnd = ''
+  #indexedTerm = -1
+  #indexedEnd = ''
   #more: HeaderList = []
   #moreLines = ''
   #baseHeaders: HeaderList = []
-  /** For `#before`, by status: the text up to the headers that an answer has of its own. */
+  /** By status: the status line and `#baseHeaders`. */
   readonly #starts = new Map<number, string>()
-  readonly #placedStarts = new Map<number, string>()
+  readonly #indexedStarts = new Map<number, string>()
 
-  /** The Date header's line; made once a second. */
+  /** The Date header line; formatted once per second. */
   get date(): string {
-    this.#keepTime()
+    this.#refreshDate()
     return this.#dateLine
   }
 
-  /** That line and the Content-Length header's, up to its number. */
+  /** The Date header line, followed by `Content-Length: `. */
   get dateAndLength(): string {
-    this.#keepTime()
+    this.#refreshDate()
     return this.#dateAndLength
   }
 
-  /** What comes behind the log's index in the head of an answer about keys, up to its length. */
+  /** The headers of a v2 key response from after the Raft index up to the content length. */
   placedEnd(term: number): string {
-    this.#keepTime()
-    if (term !== this.#placedTerm) {
-      this.#placedTerm = term
-      this.#placedEnd = `\r\nX-Raft-Term: ${term}\r\n${this.#dateAndLength}`
+    this.#refreshDate()
+    if (term !== this.#indexedTerm) {
+      this.#indexedTerm = term
+      this.#indexedEnd = `\r\nX-Raft-Term: ${term}\r\n${this.#dateAndLength}`
     }
-    return this.#placedEnd
+    return this.#indexedEnd
   }
 
-  #keepTime(): void {
-    if (this.#isTimeKept) return
-    this.#isTimeKept = true
-    setImmediate(this.#onTurn)
+  #refreshDate(): void {
+    if (this.#isDateFresh) return
+    this.#isDateFresh = true
+    setImmediate(this.#onNextIteration)
     const second = Math.floor(Date.now() / 1000)
     if (second === this.#dateSecond) return
     this.#dateSecond = second
     this.#dateLine = `Date: ${new Date(second * 1000).toUTCString()}\r\n`
     this.#dateAndLength = `${this.#dateLine}Content-Length: `
-    this.#placedTerm = -1
+    this.#indexedTerm = -1
   }
 
-  /** The lines of the headers that an answer has of its own: the same array for most of them. */
+  /** Formats the response's own headers. Most responses pass the same array. */
   lines(more: HeaderList): string {
     if (more !== this.#more) {
       this.#more = more
@@ -81,21 +81,28 @@ export class AnswerHeads {
 
   /** The status line and the headers that the access rules add. */
   start(status: number, baseHeaders: HeaderList): string {
-    return this.#kept(this.#starts, status, baseHeaders, '')
+    return this.#cached(this.#starts, status, baseHeaders, '')
   }
 
-  /** The same up to where the store's index goes. */
+  /** Like `start`, continued up to the value of `X-Etcd-Index`. */
   placedStart(status: number, baseHeaders: HeaderList): string {
     const more = `Content-Type: ${JSON_TYPE}\r\nX-Etcd-Index: `
-    return this.#kept(this.#placedStarts, status, baseHeaders, more)
+    return this.#cached(this.#indexedStarts, status, baseHeaders, more)
   }
 
-  /** Lists are the same array for all requests under the same rules: only the last one is known. */
-  #kept(starts: Map<number, string>, status: number, baseHeaders: HeaderList, more: string): string {
+  /**
+   * Requests under the same access rules share one header array, so only the last one is cached.
+   */
+  #cached(
+    starts: Map<number, string>,
+    status: number,
+    baseHeaders: HeaderList,
+    more: string,
+  ): string {
     if (baseHeaders !== this.#baseHeaders) {
       this.#baseHeaders = baseHeaders
       this.#starts.clear()
-      this.#placedStarts.clear()
+      this.#indexedStarts.clear()
     }
     const known = starts.get(status)
     if (known !== undefined) return known

@@ -1,41 +1,44 @@
 /**
- * Reads the head of the plainest HTTP/1.1 requests. What is in any way unusual is left to Node's
- * own parser, which has the last word on what is HTTP.
+ * Parses the headers of simple HTTP/1.1 requests. Anything unusual is left to Node's parser, which
+ * decides whether it is valid HTTP.
  */
 
 import { type FormKind, formKind } from '../form-body.js'
 import { OWN_CREDENTIALS } from '../own-credentials.js'
 
-/** Header fields that matter to the fast lane. */
+/** The headers that the fast path uses. */
 export interface PlainFields {
   readonly host: string
   readonly origin: string | undefined
-  /** What the type of the body says of a form in it. */
+  /** Whether the Content-Type announces a form. */
   readonly formKind: FormKind
-  /** Empty = there is none. */
+  /** Empty if absent. */
   readonly authorization: string
-  /** Whether some say how a gRPC call is to be made. */
+  /** Whether there is a `Grpc-*` header. */
   readonly hasGrpc: boolean
   /** Bytes of the body; 0 when there is none. */
   readonly contentLength: number
 }
 
-/** Fields whose presence needs Node: other framing, protocols, an interim answer or credentials. */
+/**
+ * Headers left to Node: other framing, upgrades, interim responses and the console's credentials.
+ */
 const UNUSUAL = new Set([
   ...['transfer-encoding', 'upgrade', 'expect', 'connection', 'trailer', 'te'],
   OWN_CREDENTIALS,
 ])
-/** A field that may come once only, and matters here. */
+/** Headers that the fast path uses. Each may occur only once. */
 const KNOWN = new Set(['host', 'origin', 'content-type', 'content-length', 'authorization'])
 
 const NAME = /[!#$%&'*+\-.^_`|~0-9A-Za-z]+/.source
 const VALUE = /[\x21-\x7e\x80-\xff](?:[\x20-\x7e\x80-\xff\t]*[\x21-\x7e\x80-\xff])?/.source
-/** Hosts beyond this Node has to look at. */
+/** Any other host is left to Node. */
 const HOST = /^[\w.:[\]-]+$/
 const FIELD = new RegExp(`^(${NAME}):[ \\t]*(${VALUE})?[ \\t]*$`)
 
 /**
- * Parses the lines after the request line (latin1, without the empty line); `undefined` = unusual.
+ * Parses the header lines (latin1, without the final empty line). Returns `undefined` if the
+ * request must go to Node's parser.
  */
 export function parsePlainFields(block: string): PlainFields | undefined {
   const found = new Map<string, string>()
@@ -51,7 +54,7 @@ export function parsePlainFields(block: string): PlainFields | undefined {
     hasGrpc ||= name.startsWith('grpc-')
     if (!KNOWN.has(name)) continue
     if (found.has(name)) return undefined
-    // Credentials that are empty are refused, which is not the same as none.
+    // Empty credentials are rejected, unlike absent ones.
     if (name === 'authorization' && value === '') return undefined
     found.set(name, value)
   }

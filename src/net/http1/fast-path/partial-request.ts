@@ -1,29 +1,29 @@
-/** How long a body may take, ms: as long as Node's server lets a request take. */
+/** Timeout for receiving a body, ms. Equals the request timeout of Node's server. */
 export const BODY_MS_MAX = 5 * 60 * 1000
-/** Room that a request gets at first, bytes: a client may announce much and send little. */
-const FIRST_ROOM_BYTES = 4 * 1024
+/** Initial buffer size, bytes. A client may announce a large body and send little. */
+const INITIAL_CAPACITY_BYTES = 4 * 1024
 
-/** The start of a request whose body is still on its way, in however many pieces it comes. */
+/** Accumulates a request whose body has not fully arrived. */
 export class PartialRequest {
   readonly #wholeLength: number
   readonly #timer: NodeJS.Timeout
   #bytes: Buffer
   #length: number
 
-  /** `length`: bytes that the whole request has; `start` is shorter. */
-  constructor(start: Buffer, length: number, onSlow: () => void) {
+  /** `length` is the size of the whole request in bytes; `start` is shorter. */
+  constructor(start: Buffer, length: number, onTimeout: () => void) {
     this.#wholeLength = length
-    this.#bytes = Buffer.allocUnsafe(this.#roomFor(start.length))
+    this.#bytes = Buffer.allocUnsafe(this.#capacityFor(start.length))
     this.#length = start.copy(this.#bytes)
-    this.#timer = setTimeout(onSlow, BODY_MS_MAX)
+    this.#timer = setTimeout(onTimeout, BODY_MS_MAX)
   }
 
-  /** Adds what was read. Gives the whole request, and what came behind it; undefined = not yet. */
+  /** Appends a chunk. Once the request is complete, returns it with any bytes that follow it. */
   add(chunk: Buffer): Buffer | undefined {
     const taken = Math.min(chunk.length, this.#wholeLength - this.#length)
     const length = this.#length + taken
     if (length > this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(this.#roomFor(length))
+      const larger = Buffer.allocUnsafe(this.#capacityFor(length))
       this.#bytes.copy(larger, 0, 0, this.#length)
       this.#bytes = larger
     }
@@ -34,14 +34,14 @@ export class PartialRequest {
     return taken === chunk.length ? all : Buffer.concat([all, chunk.subarray(taken)])
   }
 
-  /** Waits for no more of it. Gives what has come. */
+  /** Cancels the timeout and returns the bytes received so far. */
   stop(): Buffer {
     clearTimeout(this.#timer)
     return this.#bytes.subarray(0, this.#length)
   }
 
-  /** Twice of what has come, so that each byte is copied twice at most, on average. */
-  #roomFor(length: number): number {
-    return Math.min(this.#wholeLength, Math.max(FIRST_ROOM_BYTES, 2 * length))
+  /** Doubles the buffer, so that each byte is copied at most twice on average. */
+  #capacityFor(length: number): number {
+    return Math.min(this.#wholeLength, Math.max(INITIAL_CAPACITY_BYTES, 2 * length))
   }
 }

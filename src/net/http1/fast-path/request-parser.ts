@@ -1,4 +1,4 @@
-/** Requests about keys that the fast lane answers itself, read from the bytes of a connection. */
+/** Parses the requests that the fast path serves from the raw bytes of a connection. */
 import type { HttpAccess } from '../../../base/http-access.js'
 import type { HeaderList } from '../answer.js'
 import { bufferText } from '../buffer-text.js'
@@ -7,16 +7,16 @@ import { Form } from '../go-form.js'
 import { cleanMuxPath, parseTarget, type Target } from '../go-path.js'
 import { type PlainFields, parsePlainFields } from './header-parser.js'
 
-/** A request whose header is longer goes to Node.js, which has its own limit. */
+/** A request with longer headers goes to Node's parser, which has its own limit. */
 export const PLAIN_HEAD_BYTES_MAX = 8 * 1024
-/** Bodies that are longer go to Node. */
+/** A request with a longer body goes to Node's parser. */
 export const PLAIN_BODY_BYTES_MAX = 64 * 1024
 
 export const HEAD_END = '\r\n\r\n'
 const VERSION = ' HTTP/1.1'
 const METHODS = ['GET', 'PUT', 'POST', 'DELETE']
 
-/** What begins a request for a path of another API. */
+/** The request line of a POST route. */
 const callLine = (path: string): string => `POST ${path}${VERSION}`
 
 const NO_TARGET: Target = { path: '', query: '', hasQuery: false }
@@ -29,15 +29,13 @@ export interface PlainCall {
 export interface PlainRequest {
   readonly method: string
   readonly target: Target
-  /** Headers that the access rules add to the answer. */
+  /** Headers that the access rules add to the response. */
   readonly baseHeaders: HeaderList
   readonly form: FormBody | undefined
   readonly authorization: string
-  /** Of another API than that of keys: then `method`, `target` and `form` say nothing. */
+  /** Set for a POST route; `method`, `target` and `form` are then unused. */
   readonly call: PlainCall | undefined
-  /**
-   * Bytes of head and body. With more than there are, `form` and `call` have a part of the body.
-   */
+  /** Bytes of headers and body. If fewer were read, `form` and `call` hold a partial body. */
   readonly length: number
 }
 
@@ -49,15 +47,21 @@ export class PlainRequestParser {
   #block = ''
   #fields: PlainFields | undefined
 
-  /** `callPaths`: what is posted there may be read too. */
+  /** `prefix` is that of the prefix route, if any; `callPaths` are the POST routes. */
   constructor(access: HttpAccess, prefix: string | undefined, callPaths: readonly string[] = []) {
     this.#access = access
     this.#prefixLength = prefix?.length ?? 0
-    this.#lineStarts = prefix === undefined ? [] : METHODS.map((method) => ({ method, start: `${method} ${prefix}` }))
+    this.#lineStarts =
+      prefix === undefined
+        ? []
+        : METHODS.map((method) => ({ method, start: `${method} ${prefix}` }))
     this.#calls = new Map(callPaths.map((path) => [callLine(path), path]))
   }
 
-  /** The request at the start of `bytes`; `undefined` = not a plain one, or not all of its head. */
+  /**
+   * Parses the request at the start of `bytes`. Returns `undefined` if the request must go to
+   * Node's parser, which includes incomplete headers.
+   */
   parse(bytes: Buffer): PlainRequest | undefined {
     const text = bytes.toString('latin1', 0, Math.min(bytes.length, PLAIN_HEAD_BYTES_MAX))
     const method = this.#methodOf(text)
@@ -65,7 +69,10 @@ export class PlainRequestParser {
     const lineEnd = text.indexOf('\r\n')
     const headEnd = text.indexOf(HEAD_END, lineEnd)
     if (headEnd <= lineEnd || !text.startsWith(VERSION, lineEnd - VERSION.length)) return undefined
-    const target = plainTarget(text.slice(method.length + 1, lineEnd - VERSION.length), this.#prefixLength)
+    const target = plainTarget(
+      text.slice(method.length + 1, lineEnd - VERSION.length),
+      this.#prefixLength,
+    )
     const fields = this.#fieldsOf(text.slice(lineEnd + 2, headEnd))
     if (target === undefined || fields === undefined) return undefined
     const baseHeaders = this.#access(fields.host, fields.origin)
@@ -108,7 +115,7 @@ export class PlainRequestParser {
     }
   }
 
-  /** Clients send the same fields again and again: those of the last request are kept. */
+  /** Clients repeat the same headers, so the last result is cached. */
   #fieldsOf(block: string): PlainFields | undefined {
     if (block !== this.#block) {
       this.#block = block
@@ -123,19 +130,19 @@ export class PlainRequestParser {
   }
 }
 
-/** The path of a key as nearly all are: nothing to decode, clean, and no query. */
+/** The common case: a path that needs no decoding or cleaning and has no query. */
 const PLAIN_PATH = /^(?:\/[\w~!$&'()*+,:;=@-][\w~!$&'()*+,:;=@.-]*)*\/?$/
 
-/** The target, if it is that of a key in its clean form. */
-function plainTarget(typed: string, prefixLength: number): Target | undefined {
-  const target = PLAIN_PATH.test(typed) ? { path: typed, query: '', hasQuery: false } : cleanTarget(typed)
+/** The target, if its path is clean and its prefix ends at a segment boundary. */
+function plainTarget(raw: string, prefixLength: number): Target | undefined {
+  const target = PLAIN_PATH.test(raw) ? { path: raw, query: '', hasQuery: false } : cleanTarget(raw)
   const next = target?.path.charAt(prefixLength)
   return next === '' || next === '/' ? target : undefined
 }
 
 /** Decodes a target; `undefined` if it is malformed or needs a redirect to its clean form. */
-function cleanTarget(typed: string): Target | undefined {
-  const url = escapeBytes(typed)
+function cleanTarget(raw: string): Target | undefined {
+  const url = escapeBytes(raw)
   if (!/^[\x21-\x7e]+$/.test(url)) return undefined
   const target = parseTarget(url)
   return target !== undefined && cleanMuxPath(target.path) === target.path ? target : undefined
@@ -149,15 +156,15 @@ function plainForm(fields: PlainFields, bytes: Buffer, start: number): FormBody 
 }
 
 /**
- * Bytes that should have been escaped, as latin1 → escaped. curl sends a path as it was typed and
- * Go takes it; Node's parser does not.
+ * Percent-escapes the non-ASCII bytes of a latin1 string. curl sends a path as typed; Go accepts
+ * that, but Node's parser does not.
  */
 const escapeBytes = (text: string): string =>
   /[\x80-\xff]/.test(text)
     ? text.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`)
     : text
 
-/** The same for the first line of what was read, before Node reads it. */
+/** Applies `escapeBytes` to the request line before Node's parser reads it. */
 export function withEscapedTarget(bytes: Buffer): Buffer {
   const lineEnd = bytes.indexOf('\r\n')
   if (lineEnd === -1 || lineEnd > PLAIN_HEAD_BYTES_MAX) return bytes
