@@ -47,7 +47,7 @@ describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
     const response = await fetch(`${url}/goroutine`)
     expect([response.status, await response.text()]).toEqual([
       404,
-      'goroutine: there are none; see nodejs_active_resources in /metrics\n',
+      'goroutine: Node.js has no goroutines; see nodejs_active_resources in /metrics\n',
     ])
     expect(await (await fetch(`${url}/`)).text()).toContain('<a href="heap">')
     expect((await fetch(`${url}/cmdline`)).status).toBe(200)

@@ -64,7 +64,9 @@ test.each([
   }
   // The list waits between two chunks, as it does while other lists are served.
   const chunks: (() => void)[] = []
-  const busy = vi.spyOn(answers.turns, 'run').mockImplementation((chunk) => void chunks.push(chunk))
+  const busy = vi
+    .spyOn(answers.scheduler, 'run')
+    .mockImplementation((chunk) => void chunks.push(chunk))
   const interrupted = await list()
   busy.mockRestore()
   const endInstallation = await beginInstallation()

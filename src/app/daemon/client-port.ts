@@ -350,7 +350,7 @@ export class ClientPort {
       passwords: this.#passwords.withCost(V2_PASSWORD_COST),
       log,
       certificateNames: config.clientTls.certAuth ? verifiedNames : undefined,
-      figures: keyFigures(metrics),
+      metrics: keyFigures(metrics),
       audit: audit && {
         level: config.audit.level,
         certificateNames: verifiedNames,

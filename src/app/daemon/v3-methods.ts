@@ -66,7 +66,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     passwords: parts.passwords,
     access: accessByIdentity({ member, tokens, hasCertificateNames, log }),
     clientRequests: parts.clientRequests,
-    answers: parts.answers,
+    responseBudget: parts.answers,
     requestBytesMax: config.requestBytesMax,
     txnOpsMax: config.transactionOperationsMax,
     onError: parts.onError,

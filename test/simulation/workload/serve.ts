@@ -76,7 +76,7 @@ function proposeAs(
   else if (typeof caller === 'string') done({ kind: 'failed', code: caller })
   else {
     const asked = openOperation(operation, encoded)
-    proposeAllowed(context, call, { asked, encoded, caller }, done)
+    proposeAllowed(context, call, { requested: asked, encoded, caller }, done)
   }
 }
 
