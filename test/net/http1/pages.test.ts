@@ -79,7 +79,7 @@ test('/ shows a browser what this is, and is unknown to others, as on etcd', asy
     status: 200,
     headers: { 'content-type': 'text/html; charset=utf-8' },
   })
-  expect(page.body).toContain('answers as etcd 3.7.4')
+  expect(page.body).toContain('reports itself as etcd 3.7.4')
   expect([...page.body.matchAll(/href="([^"]+)"/g)].map(([, path]) => path)).toEqual([
     ...['console/', 'health', 'readyz?verbose', 'version', 'metrics', 'v3/openapi.json'],
   ])

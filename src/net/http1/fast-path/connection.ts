@@ -40,6 +40,9 @@ export interface FastLaneOptions {
 /** A connection flushes at once when it has buffered more characters than this. */
 const OUTGOING_LENGTH_MAX = 64 * 1024
 
+/** The last header of a chunked response. */
+const CHUNKED = `Transfer-Encoding: chunked${HEAD_END}`
+
 const standardPush = Readable.prototype.push
 
 /** State shared by all connections. */
@@ -238,7 +241,8 @@ class FastPathConnection implements Reply, Pieces {
 
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
     const { headerCache } = this.#fastPath
-    const head = `${headerCache.start(status, baseHeaders)}${headerCache.lines(more)}${headerCache.dateAndLength}`
+    const start = headerCache.start(status, baseHeaders)
+    const head = `${start}${headerCache.lines(more)}${headerCache.dateAndLength}`
     this.#respond(head, body, false)
   }
 
@@ -276,9 +280,9 @@ class FastPathConnection implements Reply, Pieces {
   begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces {
     const { headerCache } = this.#fastPath
     const { etcdIndex, raftIndex, term } = indexes
-    const start = `${headerCache.placedStart(200, baseHeaders)}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}`
-    const end = `X-Raft-Term: ${term}\r\n${headerCache.date}Transfer-Encoding: chunked${HEAD_END}`
-    this.#outgoing += `${start}\r\n${end}`
+    const start = headerCache.placedStart(200, baseHeaders)
+    const end = `X-Raft-Term: ${term}\r\n${headerCache.date}${CHUNKED}`
+    this.#outgoing += `${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}\r\n${end}`
     this.#listener = listener
     this.#socket.setKeepAlive(true, KEEP_ALIVE_MS)
     return this
@@ -287,7 +291,7 @@ class FastPathConnection implements Reply, Pieces {
   beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
     const { headerCache } = this.#fastPath
     const start = `${headerCache.start(200, baseHeaders)}${headerText(pageHeaders(head))}`
-    this.#outgoing += `${start}${headerCache.date}Transfer-Encoding: chunked${HEAD_END}`
+    this.#outgoing += `${start}${headerCache.date}${CHUNKED}`
     this.#listener = listener
     this.#isFinite = true
     return this
