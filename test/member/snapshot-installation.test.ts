@@ -50,7 +50,7 @@ test.each([
   const context = {
     member: follower.member,
     access: OPEN_ACCESS,
-    answers,
+    responseBudget: answers,
     requestBytesMax: 10_000,
     clientRequests: new ClientRequests(),
   } as unknown as ServiceContext
