@@ -142,7 +142,7 @@ export class Gateway {
       const borrowed = lendRequest(method.request, body)
       checkSize(borrowed, this.#options.receiveBytesMax)
       const slots = this.#slots
-      const answered: Answered = {
+      const callbacks: Answered = {
         resolve: (response) => {
           slots.giveBack()
           let text: string
@@ -157,9 +157,9 @@ export class Gateway {
           }
           reply.send(200, baseHeaders, ANSWERED, text)
         },
-        resolvePieces: (pieces) => {
+        resolvePieces: (chunks) => {
           slots.giveBack()
-          answerInPieces(reply, baseHeaders, method.response, pieces)
+          answerInPieces(reply, baseHeaders, method.response, chunks)
         },
         reject: (error) => {
           slots.giveBack()
@@ -168,11 +168,11 @@ export class Gateway {
       }
       const { channel } = this.#options
       const options = quickOptionsOf(reply)
-      if (slots.maybeTake()) channel.ask(called.path, borrowed, options, answered)
+      if (slots.maybeTake()) channel.ask(called.path, borrowed, options, callbacks)
       else {
         const encoded = borrowed.slice()
-        const ask = (): void => channel.ask(called.path, encoded, options, answered)
-        slots.take(reply.socket, options).then(ask, fail)
+        const start = (): void => channel.ask(called.path, encoded, options, callbacks)
+        slots.take(reply.socket, options).then(start, fail)
       }
     } catch (error) {
       fail(error)
@@ -206,13 +206,13 @@ export class Gateway {
         const signal = this.#openCalls.begin(response)
         if (BLOCKING_METHODS.has(method.path)) endWithClient(request, response)
         const options = await this.#slots.take(request.socket, given)
-        const answered = await this.#call(called.path, encoded, { ...options, signal }).finally(
-          () => this.#slots.giveBack(),
+        const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
+          this.#slots.giveBack(),
         )
-        if (answered instanceof Uint8Array) {
-          const text = called.response.decode(answered)
+        if (result instanceof Uint8Array) {
+          const text = called.response.decode(result)
           answer(response, 200, [...headers, ...ANSWERED], text)
-        } else answerInPieces(new ResponseReply(response), headers, method.response, answered)
+        } else answerInPieces(new ResponseReply(response), headers, method.response, result)
       }
       call().catch((error: unknown) => {
         answerFailure(response, headers, this.#failureOf(error))
