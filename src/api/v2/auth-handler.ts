@@ -150,7 +150,7 @@ export class AuthHandler {
       }
     }
     serve().catch((error: unknown) => {
-      this.#log.error('failed to answer a request', { error: failureText(error) })
+      this.#log.error('failed to respond to a request', { error: failureText(error) })
       response.destroy()
     })
   }

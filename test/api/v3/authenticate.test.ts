@@ -7,6 +7,7 @@ import { authenticateMethod } from '../../../src/api/v3/authenticate.js'
 import { ClientRequests } from '../../../src/api/v3/client-requests.js'
 import { LoginDelays } from '../../../src/api/v3/login-delays.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
+import type { TokenProvider } from '../../../src/api/v3/tokens/token-provider.js'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import type { MemoryCallOptions } from '../../../src/net/grpc/memory-call.js'
 import type { UnaryMethod } from '../../../src/ports/rpc.js'
@@ -200,7 +201,10 @@ test('a login that was lost with its leader is made again', async () => {
       check: (_hash: string, _password: string, done: (outcome: unknown) => void) =>
         done({ kind: 'checked', isRight: true }),
     },
-    tokens: { newSimpleToken: () => 'x', give: () => ({ kind: 'token', token: 'x.1' }) },
+    tokens: {
+      newSimpleToken: () => 'x',
+      give: () => ({ kind: 'token', token: 'x.1' }),
+    } satisfies Partial<TokenProvider>,
   } as unknown as ServiceContext
   const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
   const login = new PlayedCall(rpc.AuthenticateResponse)
