@@ -43,6 +43,12 @@ export const LAYERS: readonly Layer[] = [
     pure: 'ports only',
   },
   {
+    level: 4,
+    folder: 'runtime',
+    what: 'every V8 flag, forced garbage collection and undocumented Node.js API',
+    pure: '',
+  },
+  {
     level: 5,
     folder: 'platform',
     what: 'the real ports: clock, disk, log, TLS; `leveldb`: the engine, and readers and writers of its files',

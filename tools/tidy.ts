@@ -9,7 +9,7 @@ const TOP_LEVEL = 9
 /** `ports/` holds types only, so every layer above `wire/` may name them. */
 const TYPES_FOR_ALL = 'ports'
 /** The layers that do the real work of the ports: code that knows only ports does not import them. */
-const WORLD = ['platform', 'net']
+const WORLD = ['runtime', 'platform', 'net']
 const LINE_COLUMNS_MAX = 100
 /** What the formatter cannot break: addresses, imports, and a text that stands alone on its line. */
 const MAY_BE_LONG = /https?:\/\/|^\s*(import|export) |^\s*(return )?[`'].*[`'],?$/
