@@ -120,6 +120,15 @@ export const memberFlags = [
       'CPU cores, otherwise up to one per two cores, started above eight connections.',
   },
   {
+    name: 'runtime-tuning',
+    kind: 'boolean',
+    own: '0.8.2',
+    default: 'true',
+    help:
+      'Use V8 flags, forced garbage collection and undocumented Node.js APIs to save CPU time\n' +
+      'and memory. False also disables client threads.',
+  },
+  {
     name: 'quota-backend-bytes',
     kind: 'integer',
     default: '0',

@@ -231,6 +231,7 @@ function service(settings: Settings) {
     warningUnaryRequestDurationMs: orDefault(settings.get('warning-unary-request-duration'), 300),
     /** Negative: chosen from the number of CPU cores. */
     clientThreads: settings.get('client-threads'),
+    runtimeTuning: settings.get('runtime-tuning'),
     memoryLimitBytes: Math.max(0, settings.get('memory-limit')),
     /** Debug logging also enables pprof, as in etcd. */
     enablePprof: settings.get('enable-pprof') || logLevel(settings) === 'debug',
