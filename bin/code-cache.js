@@ -1,9 +1,11 @@
 /**
- * V8's compiled form of the bundle, kept beside it: compiling takes longer than all else that a start does.
+ * The V8 code cache of the bundle, stored next to it. Compiling takes longer than the rest of a
+ * start.
  *
- * A form fits only the Node.js that made it. V8 checks less than that: it takes the form of another patch release and then
- * crashes. So there is a folder for each version and architecture, and the name of each form has the hash of its source.
- * A start leaves a mark while it reads forms; where the mark of a process that has died is found, they are not read again.
+ * A cache is valid only for the Node.js that made it. V8 accepts the cache of another patch release
+ * and then crashes, so each version and architecture has a directory, and each file name contains
+ * the hash of its source. A start leaves a marker file while it reads the cache. The marker of a
+ * dead process discards the cache.
  */
 const {
   accessSync,
@@ -21,7 +23,7 @@ const { basename, join } = require('node:path')
 const MARK = 'reading-'
 
 function isRunning(pid) {
-  // In a container every start has the same number: the mark is then of one that ended.
+  // In a container every start has the same pid, so the marker is from an earlier process.
   if (pid === process.pid) return false
   try {
     process.kill(pid, 0)
@@ -34,11 +36,11 @@ function isRunning(pid) {
 class CodeCache {
   #folder
   #mark
-  /** Whether an earlier start died while it read the forms that are here. */
+  /** Whether an earlier start died while it read this cache. */
   #isDistrusted = false
   #isMarked = false
 
-  /** `bundle`: the folder of the bundle's files. Each program has forms and marks of its own. */
+  /** `bundle` is the directory of the bundle. Each program has its own cache and markers. */
   constructor(bundle, program) {
     this.#folder = join(
       bundle,
@@ -48,7 +50,7 @@ class CodeCache {
     this.#mark = join(this.#folder, `${MARK}${process.pid}`)
   }
 
-  /** Before the first form is read. */
+  /** Call before the first read. */
   begin() {
     try {
       const marks = readdirSync(this.#folder).filter((name) => name.startsWith(MARK))
@@ -60,22 +62,22 @@ class CodeCache {
       writeFileSync(this.#mark, '')
       this.#isMarked = true
     } catch {
-      // There are none yet, or this user may only read here.
+      // There is no cache yet, or the directory is read-only.
     }
   }
 
-  /** The start went well, or ended in an orderly way. */
+  /** Call when the start has succeeded or the process exits normally. */
   end() {
     if (!this.#isMarked) return
     this.#isMarked = false
     try {
       unlinkSync(this.#mark)
     } catch {
-      // Someone removed the folder.
+      // The directory was removed.
     }
   }
 
-  /** The compiled form of a file whose source has this hash; undefined if there is none that fits. */
+  /** The cached code of a file whose source has this hash, or undefined. */
   read(file, hash) {
     if (this.#isDistrusted) return undefined
     try {
@@ -86,8 +88,8 @@ class CodeCache {
   }
 
   /**
-   * Keeps what `compile` gives as the compiled form of a file. That takes up to a tenth of a second, so it throws first
-   * when the folder cannot be written.
+   * Stores the result of `compile`. That takes up to 100 ms, so this throws first if the directory
+   * is not writable.
    */
   write(file, hash, compile) {
     mkdirSync(this.#folder, { recursive: true })

@@ -1,28 +1,30 @@
 const { closeSync, existsSync, fstatSync, openSync, readSync } = require('node:fs')
+const { createRequire } = require('node:module')
 const { dirname, resolve, sep } = require('node:path')
 const { cachedDataVersionTag } = require('node:v8')
 const { Script } = require('node:vm')
 const { CodeCache } = require('./code-cache.js')
-const { withUsualFlags } = require('./compile-early.js')
+const { isRuntimeTuningDisabled } = require('./runtime-tuning.js')
 
-/** The same as `require('node:module')`, which loads more than a start needs. */
-const Module = module.constructor
 const ROOT = resolve(__dirname, '..')
 const FOLDER = resolve(ROOT, 'dist', 'bundle') + sep
-/** What Node puts around a CommonJS module: in one line with the source, so that line numbers hold. */
-const [HEAD, TAIL] = Module.wrap('\0').split('\0')
-/** The hash of the file, which the build leaves at its end (tools/sealed-source.mjs), and where to look for it. */
+/** The CommonJS module wrapper. It adds no line before the source, so line numbers stay valid. */
+const HEAD = '(function (exports, require, module, __filename, __dirname) { '
+const TAIL = '\n});'
+/** The build appends the hash of each file; it is within the last `SEAL_BYTES` bytes. */
 const SEAL = /\n\/\/# sealed=([0-9a-f]{16}) /
 const SEAL_BYTES = 300
 
-/** The bundle's files that were loaded: script and hash of the source; and those that came from their compiled form. */
+/** The script and source hash of each loaded file, and the files that came from the code cache. */
 const scripts = new Map()
 const cached = new Set()
 let cache
-/** Stands for V8's version and settings. */
+/** The daemon's bundle replaces this, because it changes V8 flags after startup. */
+let withDefaultV8Flags = (work) => work()
+/** Identifies V8's version and flags. */
 const tagAtStart = cachedDataVersionTag()
 
-/** The source of a file within its function, and its hash. */
+/** The wrapped source of a file, and its hash. */
 function sourceOf(file) {
   const descriptor = openSync(file, 'r')
   try {
@@ -33,7 +35,7 @@ function sourceOf(file) {
     readSync(descriptor, bytes, HEAD.length, size, 0)
     bytes.write(TAIL, end, 'latin1')
     const [, hash] = SEAL.exec(bytes.toString('latin1', Math.max(0, end - SEAL_BYTES))) ?? []
-    // What is sealed is ASCII.
+    // A sealed file is ASCII.
     if (hash !== undefined) return { source: bytes.toString('latin1'), hash }
     const { createHash } = require('node:crypto')
     const made = createHash('sha1').update(bytes).digest('hex').slice(0, 16)
@@ -43,25 +45,20 @@ function sourceOf(file) {
   }
 }
 
-/** Compiles one file of the bundle as Node does a CommonJS module, from its compiled form if that fits. */
+/**
+ * Compiles and runs one file of the bundle as a CommonJS module, from the code cache if possible.
+ */
 function compile(bundled, file) {
   const { source, hash } = sourceOf(file)
   const cachedData = cache.read(file, hash)
-  const script = withUsualFlags(() => new Script(source, { filename: file, cachedData }))
+  const script = withDefaultV8Flags(() => new Script(source, { filename: file, cachedData }))
   scripts.set(file, { script, hash })
   if (cachedData !== undefined && script.cachedDataRejected === false) cached.add(file)
   const run = script.runInThisContext()
-  run.call(
-    bundled.exports,
-    bundled.exports,
-    Module.createRequire(file),
-    bundled,
-    file,
-    dirname(file),
-  )
+  run.call(bundled.exports, bundled.exports, createRequire(file), bundled, file, dirname(file))
 }
 
-/** What to do where there is no bundle: an installed package has no sources to build it from. */
+/** The hint for a missing bundle. An installed package has no sources to build it from. */
 function waysToBuild(root) {
   if (existsSync(resolve(root, 'src')))
     return `Run this first: cd ${root} && npm ci --ignore-scripts && npm run build`
@@ -72,8 +69,8 @@ function waysToBuild(root) {
 }
 
 /**
- * Runs the bundle of a program, from V8's compiled form where there is one for this Node.js.
- * Gives what the bundle exports, the scripts by file, and the files whose compiled form was taken.
+ * Runs the bundle of a program, with the code cache if there is one for this Node.js. Returns its
+ * exports, the scripts by file, and the files that came from the cache.
  */
 function loadBundle(program = 'etcd') {
   const bundle = `${FOLDER}${program}.cjs`
@@ -81,27 +78,32 @@ function loadBundle(program = 'etcd') {
     process.stderr.write(`${program} is not built. ${waysToBuild(ROOT)}\n`)
     process.exit(1)
   }
-  const usual = Module._extensions['.js']
-  Module._extensions['.cjs'] = (loading, file) =>
-    file.startsWith(FOLDER) ? compile(loading, file) : usual(loading, file)
+  // Node.js applies source maps only to files that it compiles itself.
+  if (process.sourceMapsEnabled || isRuntimeTuningDisabled())
+    return { exports: require(bundle), scripts, cached }
+  const standardLoader = require.extensions['.js']
+  require.extensions['.cjs'] = (loading, file) =>
+    file.startsWith(FOLDER) ? compile(loading, file) : standardLoader(loading, file)
   cache = new CodeCache(FOLDER, program)
   cache.begin()
   process.on('exit', endReading)
-  return { exports: require(bundle), scripts, cached }
+  const loaded = require(bundle)
+  withDefaultV8Flags = loaded.withDefaultV8Flags ?? withDefaultV8Flags
+  return { exports: loaded, scripts, cached }
 }
 
-/** The compiled forms did no harm: the next start may read them too. */
+/** Records that the code cache did not crash the process, so the next start may use it. */
 function endReading() {
-  cache.end()
+  cache?.end()
 }
 
-/** Writes the compiled form of each file that was loaded without one, for the next start. */
+/** Writes the code cache of each file that was loaded without one. */
 function keepCompiled() {
-  // Under load the daemon changes a setting of V8, and the next start would refuse these forms.
-  if (withUsualFlags(cachedDataVersionTag) !== tagAtStart) return
+  // Under load the daemon changes a V8 flag, and the next start would reject such a cache.
+  if (withDefaultV8Flags(cachedDataVersionTag) !== tagAtStart) return
   for (const [file, { script, hash }] of scripts) {
     if (cached.has(file)) continue
-    cache.write(file, hash, () => withUsualFlags(() => script.createCachedData()))
+    cache.write(file, hash, () => withDefaultV8Flags(() => script.createCachedData()))
   }
 }
 

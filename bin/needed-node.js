@@ -1,9 +1,9 @@
-/** The oldest version that this runs on, as in package.json. */
+/** The oldest supported version, as in package.json. */
 const NEEDED = '20.19'
 
 const partsOf = (version) => version.split('.').map(Number)
 
-/** Ends the process on an older Node.js, such as those of distributions, with its reason. */
+/** Exits with an explanation on an older Node.js, such as that of a Linux distribution. */
 function refuseOldNode() {
   const [neededMajor, neededMinor] = partsOf(NEEDED)
   const [major, minor] = partsOf(process.versions.node)

@@ -1,27 +1,26 @@
 /**
- * npx puts a shell between itself and the program, and the shell keeps a SIGTERM to itself: it ends, and the member would
- * go on without anyone who knows of it.
+ * npx runs the program through a shell, which exits on SIGTERM without forwarding it. The member
+ * would keep running as an orphan.
  */
 
-/** How often the member looks for its parent, ms. */
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 
 /**
- * Whether npx runs this very program. Whatever another program under npx starts has the variables too, and may have to
- * outlive it.
+ * Whether npx runs this program directly. Children of other programs under npx inherit the
+ * variables too, and may have to outlive their parent.
  */
 const isStartedByNpx = ({ npm_lifecycle_event: event, npm_lifecycle_script: script = '' }) =>
   event === 'npx' && /^\W*(?:\S*\/)?etcd\b/.test(script)
 
-/** Ends this process in order once its parent has ended. */
-function endWithParent() {
+/** Starts a graceful shutdown when the parent process has exited. */
+function exitWithParent() {
   const parent = process.ppid
-  const looking = setInterval(() => {
+  const timer = setInterval(() => {
     if (process.ppid === parent) return
-    clearInterval(looking)
+    clearInterval(timer)
     process.kill(process.pid, 'SIGTERM')
-  }, LOOK_MS)
-  looking.unref()
+  }, POLL_INTERVAL_MS)
+  timer.unref()
 }
 
-module.exports = { endWithParent, isStartedByNpx }
+module.exports = { exitWithParent, isStartedByNpx }

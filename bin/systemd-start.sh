@@ -1,19 +1,18 @@
-# Read by bin/etcd (a shell) where a service manager waits for READY=1. systemd takes that from the process that it started
-# and from no other, unless the unit says NotifyAccess=all, and Node.js cannot send it. So this shell, which is that
-# process, has the member started beside it, waits until it serves, and turns into systemd-notify, which names the member as
-# the service's main process from then on.
+# Sourced by bin/etcd when a service manager waits for READY=1. systemd accepts that only from the process that it started,
+# unless the unit has NotifyAccess=all, and Node.js cannot send it. So this shell starts the member in the background, waits
+# until it is ready, and then executes systemd-notify, which makes the member the service's main process.
 #
-# Between the two is the keeper, another shell: when it leaves, the member becomes systemd's own child. systemd waits for the
-# end of no other process when a service is stopped.
+# The member's parent is an intermediate shell (`keep`). When that exits, the member becomes a child of systemd, which waits
+# only for its own children when it stops a service.
 
-# Whether this process may end before the member does. A container ends with its first process, and a script that runs etcd
-# goes on when etcd ends: there the member runs in this process and reports as well as it can.
+# Whether this process may exit before the member. A container stops with its first process, and a script that runs etcd
+# continues when etcd exits. In those cases the member runs in this process and notifies systemd itself.
 may_hand_over() {
   [ "$$" -ne 1 ] && [ -z "${container:-}" ] && [ "${SYSTEMD_EXEC_PID:-$$}" = "$$" ] &&
     [ -r "/proc/$$/task/$$/children" ] && command -v systemd-notify >/dev/null
 }
 
-# The member, as the only child of the keeper.
+# The member, as the only child of the intermediate shell.
 the_member() { cat "/proc/$!/task/$!/children" 2>/dev/null; }
 
 hand_over() {
@@ -24,7 +23,7 @@ hand_over() {
   exec systemd-notify --ready MAINPID=$member
 }
 
-# keep COMMAND...: ends as the command does, or at SIGUSR1, and leaves other signals to the command.
+# keep COMMAND...: exits with the command, or on SIGUSR1, and leaves other signals to the command.
 keep() {
   trap 'exit 0' USR1
   trap : HUP INT QUIT TERM USR2
@@ -33,7 +32,7 @@ keep() {
   exit "$code"
 }
 
-# await PROCESS: sets `code`. A signal to this shell ends the waiting too, but not the process.
+# await PROCESS: sets `code`. A signal to this shell interrupts `wait` while the process still runs.
 await() {
   while :; do
     code=0
@@ -45,18 +44,18 @@ await() {
 # start_member COMMAND...: returns only where this process is to run the command itself.
 start_member() {
   may_hand_over || return 0
-  # The member's word.
+  # The member signals that it is ready.
   trap hand_over USR1
   for signal in HUP INT QUIT TERM USR2; do
-    # shellcheck disable=SC2064 # The signal is the one of this turn.
+    # shellcheck disable=SC2064 # Expand the signal's name now.
     trap "kill -s $signal \$(the_member) 2>/dev/null" "$signal"
   done
   export NOTIFY_LAUNCHER=$$
-  # What a shell starts beside itself reads /dev/null, unless it gets another descriptor.
+  # A background command reads /dev/null, unless it gets another descriptor.
   exec 9<&0
   keep "$@" &
   await $!
-  # The member ended before it served: so does this process, in the same way.
+  # The member exited before it was ready: exit in the same way.
   if [ "$code" -gt 128 ]; then
     signal=$((code - 128))
     trap - "$signal"

@@ -1,14 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Server } from 'node:net'
+import { isRuntimeTuningEnabled } from '../runtime/tuning.js'
 
-/** The same as at the first `listen`: each call sets it anew. */
+/** The same as in the first `listen`, because each call sets the backlog again. */
 const BACKLOG = 4096
-/** The descriptor of the socket in the process that keeps it. */
+/** The descriptor of the listening socket in the child process. */
 const KEPT_FD = 4
-/**
- * What that process does. A `Socket` is the one public way to a handle of a descriptor; it neither
- * reads nor writes here.
- */
+/** The child's program. Its `Socket` only provides a handle, and neither reads nor writes. */
 const PROGRAM = `
 const { Socket } = require('node:net')
 const kept = new Socket({ fd: ${KEPT_FD}, readable: false, writable: false, manualStart: true })
@@ -16,7 +14,7 @@ process.on('SIGINT', () => undefined)
 process.once('message', () => process.send('kept', kept._handle, () => process.disconnect()))
 `
 
-/** The handle below a listening server; undefined when it does not listen. */
+/** The descriptor of a listening server, or undefined if it does not listen. */
 function descriptorOf(server: Server): number | undefined {
   const handle: unknown = Reflect.get(server, '_handle')
   const fd: unknown = typeof handle === 'object' && handle !== null && Reflect.get(handle, 'fd')
@@ -24,10 +22,10 @@ function descriptorOf(server: Server): number | undefined {
 }
 
 /**
- * Stops a server from accepting, while its clients go on to queue up in the kernel. Node.js has no
- * way to leave them there: it accepts whatever comes, for as long as the socket is open. So a small
- * process of its own holds the socket meanwhile. It ends when it has given the socket back, or with
- * this process.
+ * Stops a server from accepting while new clients queue in the kernel's backlog, as they do with
+ * etcd. Node.js accepts every connection for as long as the socket is open, so a child process
+ * holds the socket meanwhile. The child exits when it has returned the socket, or with this
+ * process.
  */
 export class BacklogKeeper {
   readonly #server: Server
@@ -38,9 +36,9 @@ export class BacklogKeeper {
     this.#child = child
   }
 
-  /** From here on nothing is accepted. Undefined = it cannot be done, and all is as before. */
+  /** Stops accepting. Returns undefined, and changes nothing, if that is not possible. */
   static hold(server: Server): BacklogKeeper | undefined {
-    const fd = descriptorOf(server)
+    const fd = isRuntimeTuningEnabled() ? descriptorOf(server) : undefined
     if (fd === undefined) return undefined
     try {
       const child = spawn(process.execPath, ['-e', PROGRAM], {
@@ -56,7 +54,7 @@ export class BacklogKeeper {
     }
   }
 
-  /** Accepts again, first those who waited. False = the socket is lost: it has to be bound anew. */
+  /** Resumes accepting. False means that the socket was lost and must be bound again. */
   release(): Promise<boolean> {
     const child = this.#child
     return new Promise((resolve) => {
@@ -64,14 +62,14 @@ export class BacklogKeeper {
         if (handle === undefined) resolve(false)
         else this.#server.listen({ _handle: handle }, BACKLOG, () => resolve(true))
       })
-      // Behind the result this changes nothing.
+      // Has no effect once the promise is resolved.
       child.once('exit', () => setImmediate(resolve, false))
       if (child.exitCode !== null || child.signalCode !== null || !child.connected) resolve(false)
       else child.send('release', (error) => error !== null && resolve(false))
     })
   }
 
-  /** Gives the socket up, with those who wait. */
+  /** Closes the socket, which drops the waiting clients. */
   drop(): void {
     this.#child.kill('SIGKILL')
   }

@@ -1,21 +1,23 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { isRuntimeTuningEnabled } from '../runtime/tuning.js'
 
-/** With options, whatever they say, the V8 of Node.js 20 takes only what was made lately. */
+/** On Node.js 20, any options select a minor collection. */
 type Collect = (options?: { type: 'minor' | 'major'; flavor?: 'last-resort' }) => void
 
-/** From Node.js 22 on V8 keeps emptied pages for later, except in a collection of last resort. */
+/** From Node.js 22 on, V8 retains empty pages except in a last-resort collection. */
 const KEEPS_PAGES = Number.parseInt(process.versions.v8, 10) >= 12
 
 let collect: Collect | undefined
 
 /**
- * Frees what nothing refers to: `minor` what was made lately, in a few milliseconds; `major` all,
- * in about a millisecond a megabyte. `compact` also moves what is left together, which returns
- * twice as much to the system and takes twice as long, from Node.js 22 on four times. V8 by itself
- * lets 64 MB of buffers become garbage.
+ * Forces a garbage collection, unless runtime tuning is disabled. `minor` collects the young
+ * generation in a few milliseconds, `major` the whole heap in about 1 ms per megabyte. `compact`
+ * also compacts the heap, which releases twice as much memory and takes twice as long (four times
+ * from Node.js 22 on). By itself V8 lets 64 MB of unreachable buffers accumulate.
  */
 export function collectGarbage(type: 'minor' | 'major' | 'compact'): void {
+  if (!isRuntimeTuningEnabled()) return
   if (collect === undefined) {
     setFlagsFromString('--expose-gc')
     collect = runInNewContext('gc') as Collect

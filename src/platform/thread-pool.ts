@@ -1,10 +1,10 @@
 /**
- * Threads for files, the store and DNS. libuv gives slow look-ups half of them at most, so there is
- * always one for the log, the store, a snapshot and a listing of files, whatever DNS does.
+ * libuv threads for file I/O, the backend and DNS. Slow lookups get at most half of them, so the
+ * WAL, the backend, a snapshot and a directory listing always have one each.
  */
 const THREADS = 8
 
-/** Sizes the pool, unless the operator did. It must come before anything uses the pool. */
+/** Sizes the pool, unless the operator did. Call before anything uses the pool. */
 export function sizeThreadPool(environment: NodeJS.ProcessEnv): void {
   environment.UV_THREADPOOL_SIZE ??= String(THREADS)
 }

@@ -1,14 +1,15 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 
-/** Full collections that follow each other sooner are frequent, ms. */
+/** Full collections less than this far apart count as frequent. */
 const FREQUENT_MS = 1000
-/** What may be allocated between two of them then. V8 allows buffers 64 MiB in any case. */
-const ROOM_BYTES = 72 * 1024 ** 2
-/** The percentage holds for the next collection, which may find a much larger heap. */
+/** What may be allocated between two frequent collections. V8 always allows 64 MiB of buffers. */
+const HEADROOM_BYTES = 72 * 1024 ** 2
+/** The percentage applies to the next collection, which may find a much larger heap. */
 const GROWTH_PERCENT_MAX = 500
-/** V8 decides by itself. */
-const USUAL = 0
+/** Leaves the choice to V8. */
+const V8_DEFAULT = 0
 
 export interface HeapRoomOptions {
   readonly heapBytes: () => number
@@ -17,36 +18,36 @@ export interface HeapRoomOptions {
 }
 
 /**
- * Makes full collections rare while large values pass. V8 begins one when heap and buffers have
- * grown by about the size of the heap. With a heap of 15 MB that is after 40 values of 128 KiB,
- * and each collection takes 30 ms of processor time.
+ * Makes full collections rarer under a load of large values. V8 starts one when heap and buffers
+ * have grown by about the size of the heap. With a heap of 15 MB that is every 40 values of 128
+ * KiB, and each collection takes 30 ms of CPU time.
  */
 export class HeapRoom {
   readonly #options: HeapRoomOptions
   #lastMs = Number.NEGATIVE_INFINITY
-  #percent = USUAL
+  #percent = V8_DEFAULT
   #isWorking = false
 
   constructor(options: HeapRoomOptions) {
     this.#options = options
   }
 
-  /** A full collection took place. */
+  /** Call after each full collection. */
   onCollected(atMs: number): void {
     // V8 collects an idle heap several times in a row.
     if (!this.#isWorking) return
     const isFrequent = atMs - this.#lastMs < FREQUENT_MS
     this.#lastMs = atMs
-    if (!isFrequent && this.#percent === USUAL) return
-    const percent = Math.round((100 * ROOM_BYTES) / this.#options.heapBytes())
-    // A large heap gets as much room from V8.
-    this.#set(percent < 100 ? USUAL : Math.min(percent, GROWTH_PERCENT_MAX))
+    if (!isFrequent && this.#percent === V8_DEFAULT) return
+    const percent = Math.round((100 * HEADROOM_BYTES) / this.#options.heapBytes())
+    // V8 already gives a large heap this much headroom.
+    this.#set(percent < 100 ? V8_DEFAULT : Math.min(percent, GROWTH_PERCENT_MAX))
   }
 
-  /** Whether the member has a load; without one the heap gets no room. */
+  /** Whether the member is under load. An idle heap gets no extra headroom. */
   setWorking(isWorking: boolean): void {
     this.#isWorking = isWorking
-    if (!isWorking) this.#set(USUAL)
+    if (!isWorking) this.#set(V8_DEFAULT)
   }
 
   #set(percent: number): void {
@@ -56,9 +57,10 @@ export class HeapRoom {
   }
 }
 
-/** Looks after the heap of this process from now on. */
-export function watchHeap(): HeapRoom {
-  const room = new HeapRoom({
+/** Tunes the heap growth of this process from now on, unless runtime tuning is disabled. */
+export function watchHeap(): HeapRoom | undefined {
+  if (!isRuntimeTuningEnabled()) return undefined
+  const tuner = new HeapRoom({
     heapBytes: () => getHeapStatistics().used_heap_size,
     setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
   })
@@ -67,8 +69,8 @@ export function watchHeap(): HeapRoom {
       const { kind, flags } = Reflect.get(entry, 'detail') as { kind: number; flags: number }
       const isForced = (flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0
       if (kind === constants.NODE_PERFORMANCE_GC_MAJOR && !isForced)
-        room.onCollected(entry.startTime)
+        tuner.onCollected(entry.startTime)
     }
   }).observe({ entryTypes: ['gc'] })
-  return room
+  return tuner
 }

@@ -1,53 +1,50 @@
-/** Less than this share of a processor is what an idle member takes, with room. */
-const REST_SHARE = 0.15
+/** An idle member uses well below this share of one CPU core. */
+const IDLE_CPU_SHARE = 0.15
 /**
- * More entries a second are work too. A follower applies thousands with less than that share, and
- * takes tens of megabytes for them.
+ * More applied entries per second also count as load. A follower applies thousands with less CPU
+ * than that, and allocates tens of megabytes for them.
  */
-const REST_ENTRIES_MAX = 100
+const IDLE_ENTRIES_MAX = 100
 /**
- * So many looks in a row have to see a rest: a client that only draws breath comes back, and V8
- * lets go of room for new objects only when few were made within five seconds.
+ * Consecutive idle samples required, so that a short gap in traffic does not trigger a collection.
+ * V8 shrinks the young generation only after five seconds with few allocations.
  */
-const REST_LOOKS = 8
+const IDLE_SAMPLES = 8
 
-/** So many looks see a pause, which is no rest yet. */
-const PAUSE_LOOKS = 2
+/** Consecutive idle samples that count as a pause. */
+const PAUSE_SAMPLES = 2
 
-/** What a member did since the last look, `sinceMs` ago. */
+/** What a member did since the last sample, `sinceMs` ago. */
 export interface Activity {
-  /** Processor time. */
+  /** CPU time. */
   readonly usedMs: number
   /** Entries that were applied. */
   readonly entryCount: number
   readonly sinceMs: number
 }
 
-/**
- * Says when a member has got to rest after work: once for each time it worked, its start included.
- * What it kept to be quick can then go.
- */
+/** Reports once after each period of load, including startup, that a member has become idle. */
 export class RestAfterWork {
   #hasWorked = true
-  #restLooks = 0
-  /** Whether the last look saw work. Written here alone. */
+  #idleSamples = 0
+  /** Whether the last sample saw load. Only this class writes it. */
   isWorking = false
 
-  /** Whether a pause or a rest has just begun. */
+  /** Takes a sample. Returns `pause` or `rest` (idle) if that state has just begun. */
   look({ usedMs, entryCount, sinceMs }: Activity): 'pause' | 'rest' | undefined {
     this.isWorking =
-      usedMs > sinceMs * REST_SHARE || entryCount > (sinceMs / 1000) * REST_ENTRIES_MAX
+      usedMs > sinceMs * IDLE_CPU_SHARE || entryCount > (sinceMs / 1000) * IDLE_ENTRIES_MAX
     if (this.isWorking) {
       this.#hasWorked = true
-      this.#restLooks = 0
+      this.#idleSamples = 0
       return undefined
     }
     if (!this.#hasWorked) return undefined
-    this.#restLooks++
-    if (this.#restLooks === PAUSE_LOOKS) return 'pause'
-    if (this.#restLooks < REST_LOOKS) return undefined
+    this.#idleSamples++
+    if (this.#idleSamples === PAUSE_SAMPLES) return 'pause'
+    if (this.#idleSamples < IDLE_SAMPLES) return undefined
     this.#hasWorked = false
-    this.#restLooks = 0
+    this.#idleSamples = 0
     return 'rest'
   }
 }

@@ -1,44 +1,44 @@
+import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { asPlainSocket } from './socket-writer.js'
+import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 
-/** What one read takes at most, as with Node's own reads. */
+/** The size of one read, the same as in Node.js. */
 const READ_BYTES_MAX = 65_536
-/** Where all connections of a thread read into, one after the other. */
+/** Shared by all connections of a thread. */
 const readBuffer = Buffer.allocUnsafeSlow(READ_BYTES_MAX)
 
-/** Reads from this size on are lent: most of their bytes are parts of large messages. */
+/** Reads of at least this size are lent, not copied: they are mostly parts of large messages. */
 const LENT_BYTES_MIN = 32 * 1024
 
 /**
- * The read that is lent while it is handed on: the next one takes its place. Parts of a message are
- * copied to the others anyway, so only what keeps bytes of it asks for a copy, by `keepRead`.
+ * The read that is currently lent, which the next read overwrites. Message fragments are copied
+ * during reassembly anyway; code that retains other bytes of it calls `keepRead`.
  */
 export const lentRead: { bytes: Uint8Array | undefined; copy: Uint8Array | undefined } = {
   bytes: undefined,
   copy: undefined,
 }
 
-/** One copy of the lent read, however many messages are in it. Places in it are the same. */
+/** A copy of the lent read with the same offsets, shared by all messages in it. */
 export function keepRead(bytes: Uint8Array): Uint8Array {
   lentRead.copy ??= Uint8Array.prototype.slice.call(bytes)
   return lentRead.copy
 }
 
-/** libuv's side of a socket, as far as it is used here. */
+/** The part of a libuv stream handle that is used here. */
 interface Handle {
   useUserBuffer?(buffer: Buffer): void
 }
 
 /**
- * Hands on what a socket reads; it belongs to who gets it, unless it is `lentRead`. Node.js gives
- * each read 64 KiB of memory of its own and passes it through its streams, which costs more than
- * most requests. So sockets without TLS read into one buffer, as `connect` offers with `onread` and
- * a server does not.
+ * Passes each chunk that a socket reads to `onBytes`, which owns it unless it is `lentRead`.
+ * Node.js allocates 64 KiB for each read and passes it through its streams. Sockets without TLS use
+ * one shared buffer instead, which Node.js offers to clients (`onread`) but not to servers.
  */
 export function readSocket(socket: Duplex, onBytes: (bytes: Buffer) => void): void {
-  // What was read before, and every other kind of stream.
+  // For data that was already read, and as the fallback.
   socket.on('data', onBytes)
-  if (asPlainSocket(socket) === undefined) return
+  if (!isRuntimeTuningEnabled() || !(socket instanceof Socket) || 'encrypted' in socket) return
   const handle = Reflect.get(socket, '_handle') as Handle | null
   const symbols = Object.getOwnPropertySymbols(socket)
   const bufferOf = symbols.find(({ description }) => description === 'kBuffer')

@@ -1,0 +1,27 @@
+/** Undocumented parts of `node:tls`. They serve compatibility with Go's TLS, not speed. */
+import { Socket } from 'node:net'
+import type { SecureContext, Server, TLSSocket } from 'node:tls'
+import { invariant } from '../base/invariant.js'
+import { isRuntimeTuningEnabled } from './tuning.js'
+
+/** The socket that carries a TLS connection, or undefined if it is not accessible. */
+export function underlyingSocket(socket: TLSSocket): Socket | undefined {
+  const parent: unknown = isRuntimeTuningEnabled() && Reflect.get(socket, '_parent')
+  return parent instanceof Socket ? parent : undefined
+}
+
+/** OpenSSL's message about the peer's certificate. `authorizationError` has only the code. */
+export function verifyError(socket: TLSSocket): Error | undefined {
+  if (!isRuntimeTuningEnabled()) return undefined
+  const handle = Reflect.get(socket, '_handle') as { verifyError?: () => Error | null } | null
+  return handle?.verifyError?.() ?? undefined
+}
+
+/**
+ * Makes a server use `context` for its next connections. There is no fallback: a server accepts no
+ * ready-made context, and ignores `allowPartialTrustChain` when it builds its own.
+ */
+export function setServerContext(server: Server, context: SecureContext): void {
+  invariant('_sharedCreds' in server, 'a TLS server keeps its context')
+  Reflect.set(server, '_sharedCreds', context)
+}

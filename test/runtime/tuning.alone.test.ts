@@ -1,0 +1,117 @@
+// Goal: each fast path is active on this Node.js, and its fallback gives the same results.
+// Method: the same checks on a fresh copy of the modules, with tuning enabled and disabled.
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import { cachedDataVersionTag, GCProfiler, setFlagsFromString } from 'node:v8'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+
+async function listening() {
+  const server = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  return server
+}
+
+async function socketPair() {
+  const server = await listening()
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
+  const [served] = (await once(server, 'connection')) as [Socket]
+  onTestFinished(() => {
+    client.destroy()
+    served.destroy()
+  })
+  return { client, served }
+}
+
+/** Sends bytes to a socket that `read` reads. Returns whether they caused `data` events. */
+async function usesDataEvents(read: (socket: Socket, onData: (chunk: Buffer) => void) => void) {
+  const { client, served } = await socketPair()
+  const chunks: Buffer[] = []
+  const emit = vi.spyOn(served, 'emit')
+  read(served, (chunk) => chunks.push(Buffer.from(chunk)))
+  const sent = Buffer.from(Array.from({ length: 200_000 }, (_, at) => at % 251))
+  client.end(sent)
+  await once(served, 'end')
+  expect(Buffer.concat(chunks).equals(sent)).toBe(true)
+  return emit.mock.calls.some(([event]) => String(event) === 'data')
+}
+
+// Disabled comes first, because V8 flags outlive the modules that set them.
+describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
+  beforeEach(() => {
+    vi.resetModules()
+    vi.stubEnv('ETCD_RUNTIME_TUNING', String(isEnabled))
+  })
+  afterEach(() => {
+    vi.unstubAllEnvs()
+    vi.restoreAllMocks()
+  })
+
+  test('HTTP/2 sockets are read', async () => {
+    const { readSocket } = await import('../../src/net/http2/socket-reader.js')
+    expect(await usesDataEvents(readSocket)).toBe(!isEnabled)
+  })
+
+  test('HTTP/1 sockets are read', async () => {
+    const { bypassReadBuffer } = await import('../../src/runtime/socket-push.js')
+    const read = (socket: Socket, onData: (chunk: Buffer) => void): void =>
+      bypassReadBuffer(socket.on('data', onData), onData)
+    expect(await usesDataEvents(read)).toBe(!isEnabled)
+  })
+
+  test('base64 works on a range of a view', async () => {
+    const { decodeBase64Into, encodeBase64 } = await import('../../src/runtime/base64.js')
+    const bytes = new Uint8Array(8).subarray(1)
+    const from = vi.spyOn(Buffer, 'from')
+    const results = [decodeBase64Into('/wAB/g==', bytes, 2, 3), encodeBase64(bytes, 2, 6)]
+    const viewCount = from.mock.calls.length
+    expect(results).toEqual([3, '/wABAA=='])
+    expect([...bytes]).toEqual([0, 0, 255, 0, 1, 0, 0])
+    expect(viewCount).toBe(isEnabled ? 0 : 2)
+  })
+
+  test('a collection is forced only with tuning', async () => {
+    const { collectGarbage } = await import('../../src/platform/garbage.js')
+    const profiler = new GCProfiler()
+    profiler.start()
+    collectGarbage('major')
+    const types = profiler.stop().statistics.map(({ gcType }) => gcType)
+    expect(types.includes('MarkSweepCompact')).toBe(isEnabled)
+  })
+
+  test('V8 optimizes early only with tuning, on Node.js 20', async () => {
+    const early = await import('../../src/runtime/early-optimization.js')
+    const isNode20 = process.versions.node.startsWith('20.')
+    // The test runner starts Node.js 20 with another budget.
+    if (isNode20) setFlagsFromString('--interrupt-budget=67584')
+    const defaultTag = cachedDataVersionTag()
+    early.optimizeEarly()
+    const tag = cachedDataVersionTag()
+    expect(tag !== defaultTag).toBe(isEnabled && isNode20)
+    expect(early.withDefaultV8Flags(cachedDataVersionTag)).toBe(defaultTag)
+    expect(cachedDataVersionTag()).toBe(tag)
+  })
+
+  test('the heap is tuned only with tuning', async () => {
+    const { watchHeap } = await import('../../src/app/daemon/heap-room.js')
+    expect(watchHeap() !== undefined).toBe(isEnabled)
+  })
+
+  test('a child process holds a listening socket only with tuning', async () => {
+    const { BacklogKeeper } = await import('../../src/platform/backlog-keeper.js')
+    const server = await listening()
+    const keeper = BacklogKeeper.hold(server)
+    expect(server.listening).toBe(!isEnabled)
+    expect(await keeper?.release()).toBe(isEnabled ? true : undefined)
+    expect(server.listening).toBe(true)
+  })
+
+  test('the socket under TLS is used only with tuning', async () => {
+    const { underlyingSocket } = await import('../../src/runtime/tls-internals.js')
+    const { served } = await socketPair()
+    const secure = new TLSSocket(served, { isServer: true })
+    onTestFinished(() => void secure.destroy())
+    expect(underlyingSocket(secure) === served).toBe(isEnabled)
+  })
+})
