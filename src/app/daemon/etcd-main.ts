@@ -1,11 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { installNativeLatin1 } from '../../platform/native-latin1.js'
 import { sizeThreadPool } from '../../platform/thread-pool.js'
+import { disableRuntimeTuning } from '../../runtime/tuning.js'
 import { findCommand } from '../commands/sub-commands.js'
 import { detectDefaultHost } from '../config/default-host.js'
 import { parseServerConfig } from '../config/parse-config.js'
 import { logNotices, openLog } from './open-process-log.js'
 import { printOutcome } from './process-life.js'
+
+// For the launcher, which knows when startup is over and when it uses the code cache.
+export { optimizeEarly, withDefaultV8Flags } from '../../runtime/early-optimization.js'
 
 const FAILED_EXIT_CODE = 1
 
@@ -40,6 +44,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     process.exitCode = outcome.exitCode
     return
   }
+  if (!outcome.config.runtimeTuning) disableRuntimeTuning()
   // Loaded lazily, so that `--version`, flag errors and subcommands do not pay for the server.
   const { beginChecks } = await import('./early-checks.js')
   const checks = beginChecks(outcome.config)

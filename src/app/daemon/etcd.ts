@@ -7,6 +7,7 @@ import { nodeDisk } from '../../platform/disk.js'
 import { installNativeLatin1 } from '../../platform/native-latin1.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
+import { disableRuntimeTuning } from '../../runtime/tuning.js'
 import { detectDefaultHost } from '../config/default-host.js'
 import type { EtcdSettings } from '../config/etcd-settings.js'
 import type { Notice } from '../config/notice.js'
@@ -113,6 +114,7 @@ export class Etcd {
     const { log = SILENT, registry, clock, entropy, onEnd, ...settings } = options
     installNativeLatin1()
     const config = configOf(settings, log)
+    if (!config.runtimeTuning) disableRuntimeTuning()
     if (identifyDataDirectory(nodeDisk, config.dataDir, log) === 'proxy')
       throw new Error(`the data directory ${config.dataDir} belongs to a proxy`)
     const server = await EtcdServer.start({

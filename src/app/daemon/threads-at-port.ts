@@ -9,6 +9,7 @@ import { openFilesMax } from '../../platform/open-files.js'
 import { processorCount } from '../../platform/processor-count.js'
 import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
+import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 import type { ServerConfig } from '../config/server-config.js'
 import type { ThreadService } from '../threads/client-thread-handle.js'
 import type { ClientThreads } from '../threads/client-threads.js'
@@ -53,6 +54,11 @@ export async function createClientThreads(
   log: Log,
   limit: ConnectionLimit | undefined,
 ): Promise<ClientThreads | undefined> {
+  // Passing a socket to a thread needs undocumented Node.js APIs.
+  if (!isRuntimeTuningEnabled()) {
+    if (config.clientThreads > 0) log.warn('--client-threads is ignored: --runtime-tuning is false')
+    return undefined
+  }
   const isOnDemand = config.clientThreads < 0
   const wanted = isOnDemand ? threadsThatFit(config) : config.clientThreads
   const count = limit === undefined ? wanted : Math.min(wanted, threadCountWithin(limit.max))
