@@ -1,5 +1,6 @@
 import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
+import { verifyError } from '../runtime/tls-internals.js'
 import { type AllowedNames, nameProblem, namesOf } from './certificate-names.js'
 import { pathProblem, USAGE } from './certificate-path.js'
 import { ALERT, type Alert } from './handshake-alert.js'
@@ -43,12 +44,6 @@ function timeProblem(certificate: X509Certificate, nowMs: number): string {
     if (nowMs < from) return `${now} is before ${goTime(from)}`
   }
   return OUT_OF_DATE
-}
-
-/** OpenSSL's own sentence on the other side's certificate, where Node.js shows it. */
-export function verifyError(socket: TLSSocket): Error | undefined {
-  const handle = Reflect.get(socket, '_handle') as { verifyError?: () => Error | null } | null
-  return handle?.verifyError?.() ?? undefined
 }
 
 export interface ClientRules extends AllowedNames {

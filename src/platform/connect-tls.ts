@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { type ConnectionOptions, checkServerIdentity, connect, type TLSSocket } from 'node:tls'
+import { verifyError } from '../runtime/tls-internals.js'
 import { pathProblem, USAGE } from './certificate-path.js'
-import { verifyError } from './client-verdict.js'
 
 /** What is wrong with the chain of a server, by Go's idea of usages, or `undefined`. */
 function chainProblem(socket: TLSSocket, anchors: readonly X509Certificate[]): Error | undefined {

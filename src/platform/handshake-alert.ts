@@ -1,6 +1,6 @@
 import { createCipheriv, createHmac } from 'node:crypto'
-import { Socket } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
+import { underlyingSocket } from '../runtime/tls-internals.js'
 import { setTimeout } from './timers.js'
 
 /** Alerts that end a handshake (RFC 8446 6). */
@@ -31,12 +31,6 @@ const SUITES: Readonly<Record<string, Suite>> = {
   TLS_AES_128_GCM_SHA256: { hash: 'sha256', cipher: 'aes-128-gcm', keyBytes: 16 },
   TLS_AES_256_GCM_SHA384: { hash: 'sha384', cipher: 'aes-256-gcm', keyBytes: 32 },
   TLS_CHACHA20_POLY1305_SHA256: { hash: 'sha256', cipher: 'chacha20-poly1305', keyBytes: 32 },
-}
-
-/** The socket that carries a TLS connection. Node.js does not promise to show it. */
-export function socketBelow(socket: TLSSocket): Socket | undefined {
-  const below: unknown = Reflect.get(socket, '_parent')
-  return below instanceof Socket ? below : undefined
 }
 
 /** HKDF-Expand-Label of RFC 8446 7.1, for results that one block of the hash has room for. */
@@ -88,7 +82,7 @@ export class HandshakeAlerts {
    * Node.js does not show the socket below, the connection is closed without a word.
    */
   refuse(socket: TLSSocket, alert: Alert): void {
-    const below = socketBelow(socket)
+    const below = underlyingSocket(socket)
     const record = this.#record(socket, alert)
     this.#secrets.delete(socket)
     socket.on('error', () => undefined)

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { failureText } from '../base/failure-text.js'
-import { invariant } from '../base/invariant.js'
-import { HandshakeAlerts, socketBelow } from './handshake-alert.js'
+import { setServerContext, underlyingSocket } from '../runtime/tls-internals.js'
+import { HandshakeAlerts } from './handshake-alert.js'
 import { handshakeErrorText } from './handshake-error.js'
 import { LastingConnections } from './lasting-connections.js'
 import type { TlsIdentity } from './tls.js'
@@ -32,7 +32,7 @@ export interface SecureServerOptions {
 function rejectionOf(socket: TLSSocket, reason: string): Rejection {
   // A connection that was reset has its address from when it came.
   const { remoteAddress, remotePort } =
-    socket.remoteAddress === undefined ? (socketBelow(socket) ?? socket) : socket
+    socket.remoteAddress === undefined ? (underlyingSocket(socket) ?? socket) : socket
   return { socket, reason, address: remoteAddress ?? '', port: remotePort ?? 0 }
 }
 
@@ -63,13 +63,10 @@ export function createSecureServer(options: SecureServerOptions): Server {
     handshakeTimeout: options.handshakeTimeoutMs,
     noDelay: true,
   })
-  // Node.js passes over `allowPartialTrustChain` where a server makes its context, and takes no
-  // ready one. Were this place another one day, no handshake would succeed.
-  invariant('_sharedCreds' in server, 'a TLS server keeps its context')
   server.prependListener('connection', (socket: Socket) => {
     // Asked once, the address is remembered.
     void socket.remoteAddress
-    Reflect.set(server, '_sharedCreds', identity.serverContext())
+    setServerContext(server, identity.serverContext())
   })
   const alerts = identity.asksForClientCertificate ? new HandshakeAlerts(server) : undefined
   const lasting = lastingConnections(options)
