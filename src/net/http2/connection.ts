@@ -1,4 +1,3 @@
-import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { joinHostPort } from '../../base/host-port.js'
 import { InvariantViolation } from '../../base/invariant.js'
@@ -66,16 +65,6 @@ const DRAIN_PING_TIMEOUT_MS = 5_000
 const LINGER_MS = 1_000
 
 const NO_BYTES = new Uint8Array(0)
-
-/**
- * After each chunk, a Node.js stream schedules a callback to check whether it should read more,
- * which costs 60 function calls. An OS socket delivers data as it arrives and needs no such check.
- */
-function asksForNoMore(socket: Duplex): void {
-  if (!(socket instanceof Socket)) return
-  const state = (socket as { _readableState?: { readingMore?: boolean } })._readableState
-  if (state !== undefined) state.readingMore = true
-}
 
 /**
  * One HTTP/2 connection, server side (RFC 9113), driven by its socket and by `onTick`. A stream
@@ -160,7 +149,6 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     if (more > 0) this.#sender.number(FRAME.WINDOW_UPDATE, 0, more)
     const socket = this.#socket
     readSocket(socket, (chunk) => this.#onChunk(chunk))
-    asksForNoMore(socket)
     socket.on('drain', () => this.#onDrain())
     socket.on('error', () => socket.destroy())
     socket.on('end', () => this.#onClosed())

@@ -1,3 +1,4 @@
+import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { returnParts } from '../../base/lent-parts.js'
 import { Writer } from '../../wire/writer.js'
@@ -10,7 +11,6 @@ import {
   INITIAL_TABLE_BYTES,
   INITIAL_WINDOW_BYTES,
 } from './protocol.js'
-import { asPlainSocket, type PlainSocket, writeSocket } from './socket-writer.js'
 import type { Traffic } from './traffic.js'
 import { WriteTurns } from './write-turns.js'
 
@@ -94,11 +94,11 @@ export class Sender implements Flushable {
   /** Parts whose last bytes are in the buffered output. */
   #endedParts: Uint8Array[] | undefined
   /**
-   * The socket, if it is a plain net.Socket. Only such a socket reliably reports whether it still
+   * Whether the socket is a plain net.Socket. Only such a socket reliably reports whether it still
    * references written bytes: TLS keeps them for a while, and other streams may pass them on and
    * still count them as written. Those sockets get exact-size copies.
    */
-  readonly #direct: PlainSocket | undefined
+  readonly #isPlainSocket: boolean
   #isDirty = false
   #isOverBacklog = false
   readonly #writeQuantum = new WriteTurns(() => {
@@ -109,7 +109,7 @@ export class Sender implements Flushable {
   constructor(options: SenderOptions) {
     this.#options = options
     this.traffic = options.traffic
-    this.#direct = asPlainSocket(options.socket)
+    this.#isPlainSocket = options.socket instanceof Socket && !('encrypted' in options.socket)
     this.writer.buffer = NOTHING
   }
 
@@ -192,7 +192,7 @@ export class Sender implements Flushable {
    * it.
    */
   returnWhenSent(part: Uint8Array): void {
-    if (this.#direct === undefined) return
+    if (!this.#isPlainSocket) return
     this.#endedParts ??= []
     this.#endedParts.push(part)
   }
@@ -273,12 +273,10 @@ export class Sender implements Flushable {
       this.#release(true)
       return
     }
-    const direct = this.#direct
     const hadParts = this.#parts !== undefined
     if (hadParts) this.#writeParts(socket)
-    else if (direct === undefined) socket.write(Buffer.from(writer.view()))
-    else writeSocket(direct, writer.buffer, writer.position)
-    this.#release(direct === undefined ? !hadParts : socket.writableLength === 0)
+    else socket.write(this.#isPlainSocket ? writer.view() : Buffer.from(writer.view()))
+    this.#release(this.#isPlainSocket ? socket.writableLength === 0 : !hadParts)
     if (this.#endedParts !== undefined) this.#returnEnded(socket, this.#endedParts)
     this.traffic.bytesSent += pendingBytes
     this.#writeQuantum.onWritten(pendingBytes)

@@ -3,7 +3,6 @@ import type { Socket } from 'node:net'
 import { invariant } from '../../base/invariant.js'
 import type { Message } from '../../wire/raftpb.js'
 import { Writer } from '../../wire/writer.js'
-import { asPlainSocket, type PlainSocket, writeSocket } from '../http2/socket-writer.js'
 import { networkErrorText } from './dial.js'
 import type { FrameEncoder } from './frame-encoder.js'
 import type { PeerContext } from './peer-context.js'
@@ -46,7 +45,6 @@ export interface OutgoingStreamEvents {
 export class OutgoingStream {
   readonly #context: PeerContext
   readonly #socket: Socket
-  readonly #plain: PlainSocket | undefined
   readonly #encoder: FrameEncoder
   readonly #events: OutgoingStreamEvents
   readonly #endHeartbeats: () => void
@@ -77,7 +75,6 @@ export class OutgoingStream {
     invariant(socket !== null && response.headersSent, 'a stream is attached to an open response')
     this.#context = context
     this.#socket = socket
-    this.#plain = asPlainSocket(socket)
     this.#encoder = encoder
     this.#events = events
     this.#lastProgressMs = context.clock.monotonicMs()
@@ -145,8 +142,7 @@ export class OutgoingStream {
       this.#socket.write(out.view(), () => {
         if (given > this.#takenMessages) this.#takenMessages = given
       })
-    } else if (this.#plain === undefined) this.#socket.write(out.view())
-    else writeSocket(this.#plain, out.buffer, out.position)
+    } else this.#socket.write(out.view())
     const waitingBytes = this.#socket.writableLength
     if (waitingBytes === 0) this.#takenMessages = given
     else if (!this.#isBehind) this.#noteProgress(waitingBytes)

@@ -350,8 +350,6 @@ describe('messages', () => {
     await client.sync()
     const [socket] = server.sockets
     if (socket === undefined) throw new Error('no socket')
-    // Without a descriptor, as on Windows, all writes go through the stream.
-    Object.defineProperty(Reflect.get(socket, '_handle'), 'fd', { value: -1 })
     const writes = vi.spyOn(socket, 'write').mock.calls
     const ids = [1, 3, 5, 7, 9]
     client.send(
