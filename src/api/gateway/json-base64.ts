@@ -1,10 +1,10 @@
+import { decodeBase64Into } from '../../runtime/base64.js'
 import type { Writer } from '../../wire/writer.js'
 import { JsonError } from './json-text.js'
 
 const NON_BASE64 = /[^A-Za-z0-9+/]/
 const UNPADDED = [/^[A-Za-z0-9+/]*$/, /^[A-Za-z0-9_-]*$/]
 const PADDED = [/^[A-Za-z0-9+/]*={0,2}$/, /^[A-Za-z0-9_-]*={0,2}$/]
-const { base64Write } = Buffer.prototype
 
 /**
  * Decodes base64 and appends it with a length prefix. Like protojson, accepts the standard and the
@@ -16,7 +16,7 @@ export function writeBase64(text: string, writer: Writer): boolean {
     const bytes = decodedLength(text)
     writer.uint32(bytes)
     writer.reserve(bytes)
-    if (base64Write.call(writer.buffer, text, writer.position, bytes) === bytes) {
+    if (decodeBase64Into(text, writer.buffer, writer.position, bytes) === bytes) {
       writer.position += bytes
       return true
     }

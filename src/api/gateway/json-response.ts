@@ -3,13 +3,12 @@
  * encoded bytes field by field, which is faster than decoding a message object first.
  */
 import { invariant } from '../../base/invariant.js'
+import { encodeBase64 } from '../../runtime/base64.js'
 import type { Field } from '../../wire/codec.js'
 import { Reader } from '../../wire/reader.js'
 import { quoteJson } from './answers.js'
 import { jsonFieldsOf } from './json-names.js'
 import type { MessageTable } from './json-request.js'
-
-const { base64Slice } = Buffer.prototype
 
 /** A field with its precomputed JSON fragments. */
 interface ResponseField {
@@ -149,7 +148,7 @@ function valueText(known: ResponseField, reader: Reader, end: number): string {
       const length = reader.length(end)
       const start = reader.position
       reader.position += length
-      return `"${base64Slice.call(reader.bytesIn, start, reader.position)}"`
+      return `"${encodeBase64(reader.bytesIn, start, reader.position)}"`
     }
     case 'string':
     case 'text':

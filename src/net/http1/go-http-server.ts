@@ -12,7 +12,7 @@ import {
   ServerResponse,
 } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { invariant } from '../../base/invariant.js'
+import { allowHalfOpenHttp } from '../../runtime/http-internals.js'
 import { keepQuietAboutConnection } from './answer.js'
 import { canonicalName } from './canonical-name.js'
 
@@ -106,9 +106,7 @@ export type RequestHandler = (request: IncomingMessage, response: ServerResponse
  * handler that may block indefinitely must listen for the socket's `end` itself.
  */
 export function answerHalfClosed(server: Server): void {
-  // Missing from Node's types, but present since 2011.
-  invariant('httpAllowHalfOpen' in server, 'an HTTP server can leave a connection half open')
-  server.httpAllowHalfOpen = true
+  allowHalfOpenHttp(server)
 }
 
 /** Creates a server that does not listen: the caller passes connections to it. */
