@@ -8,7 +8,7 @@
  * doubles the memory of a waiting client.
  */
 import type { Socket } from 'node:net'
-import { type Duplex, Readable } from 'node:stream'
+import type { Duplex } from 'node:stream'
 import type { HttpAccess } from '../../../base/http-access.js'
 import type { HeaderList } from '../answer.js'
 import {
@@ -42,8 +42,6 @@ const OUTGOING_LENGTH_MAX = 64 * 1024
 
 /** The last header of a chunked response. */
 const CHUNKED = `Transfer-Encoding: chunked${HEAD_END}`
-
-const standardPush = Readable.prototype.push
 
 /** State shared by all connections. */
 class FastPath {
@@ -103,8 +101,6 @@ class FastPathConnection implements Reply, Pieces {
   /** Whether `#outgoing` is ASCII, which needs no UTF-8 encoding. */
   #isAscii = true
   readonly #onData = (chunk: Buffer): void => this.#read(chunk)
-  readonly #onPush = (chunk: unknown, encoding?: BufferEncoding): boolean =>
-    this.#push(chunk, encoding)
   readonly #onDrain = (): void => this.#drained()
   readonly #onEnd = (): void => this.#ended()
   readonly #onClose = (): void => this.#closed()
@@ -114,7 +110,6 @@ class FastPathConnection implements Reply, Pieces {
     this.#socket = socket
     // A client may half-close after its request and still expect the response.
     socket.allowHalfOpen = true
-    socket.push = this.#onPush
     socket.on('data', this.#onData)
     socket.on('drain', this.#onDrain)
     socket.on('end', this.#onEnd)
@@ -135,19 +130,6 @@ class FastPathConnection implements Reply, Pieces {
 
   drop(): void {
     this.#socket.destroy()
-  }
-
-  /**
-   * Replaces `socket.push` to receive chunks without the stream's buffer check, `data` event and
-   * deferred next read, which are a tenth of the cost of a key read. While the stream is paused or
-   * has buffered data, the standard path applies, with its backpressure.
-   */
-  #push(chunk: unknown, encoding: BufferEncoding | undefined): boolean {
-    const socket = this.#socket
-    const isDirect = socket.readableFlowing === true && socket.readableLength === 0
-    if (!isDirect || !Buffer.isBuffer(chunk)) return standardPush.call(socket, chunk, encoding)
-    this.#read(chunk)
-    return true
   }
 
   #read(chunk: Buffer): void {
@@ -332,7 +314,6 @@ class FastPathConnection implements Reply, Pieces {
     const socket = this.#socket
     this.flushOutput()
     this.#state = 'gone'
-    socket.push = standardPush
     socket.off('data', this.#onData)
     socket.off('drain', this.#onDrain)
     socket.off('end', this.#onEnd)
