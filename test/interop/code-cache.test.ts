@@ -28,7 +28,7 @@ function loaded(root: string, before = ''): string {
 /** Keeps the compiled form of what a start loads. */
 function keepCompiled(root: string, between = ''): void {
   const script = `const { keepCompiled, loadBundle } = require('${root}/bin/load-bundle.js')
-    loadBundle()
+    const program = loadBundle().exports
     ${between}
     keepCompiled()`
   spawnSync(process.execPath, ['-e', script])
@@ -53,7 +53,7 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
 
   test('is taken, whatever the number of its files', () => {
     // A member that another test killed at its start has left none.
-    keepCompiled(ROOT)
+    keepCompiled(ROOT, 'program.optimizeEarly()')
     const [taken, all] = loaded(ROOT).split(' of ')
     expect(Number(all)).toBeGreaterThan(0)
     expect(taken).toBe(all)
@@ -78,7 +78,7 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     rmSync(compiled, { recursive: true })
     keepCompiled(folder, "require('node:v8').setFlagsFromString('--heap-growing-percent=400')")
     expect(existsSync(compiled)).toBe(false)
-    keepCompiled(folder, `require('${folder}/bin/compile-early.js').compileEarly()`)
+    keepCompiled(folder)
     expect(loaded(folder)).toBe('1 of 1')
   })
 

@@ -31,12 +31,7 @@ describeWith(
         const small = new MemoryGroup('small-memory-v2', 128 * 1024 ** 2)
         group = small
         // As the command `etcd` sets them.
-        const within = [
-          ...small.within,
-          'env',
-          'MALLOC_MMAP_THRESHOLD_=131072',
-          'GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.mxfast=0',
-        ]
+        const within = [...small.within, 'env', 'MALLOC_MMAP_THRESHOLD_=131072']
         const adapt = async (plan: MemberOptions) => ({ ...plan, within })
         const flags = ['--enable-v2=true', `--snapshot-count=${SNAPSHOT_COUNT}`]
         cluster = new Cluster({ name: 'small-memory-v2', flags, adapt })
