@@ -16,6 +16,7 @@ import { withLateBuiltins } from './late-builtins.mjs'
 import { latePackages } from './late-packages.mjs'
 import { nativeStore } from './native-store.mjs'
 import { sealFile } from './sealed-source.mjs'
+import { compilerMaps } from './source-maps.mjs'
 
 const dist = resolve(import.meta.dirname, '..', 'dist')
 const folder = join(dist, 'bundle')
@@ -55,8 +56,16 @@ function isExternal(id, importer) {
 
 /** Bundles one program and gives the files that went into it. */
 async function bundleProgram(input, output) {
-  const bundle = await rolldown(input)
-  const { output: written } = await bundle.write({ dir: folder, comments: false, ...output })
+  const plugins = [compilerMaps(dist), ...(input.plugins ?? [])]
+  const bundle = await rolldown({ ...input, plugins })
+  const { output: written } = await bundle.write({
+    dir: folder,
+    comments: false,
+    sourcemap: true,
+    // Stack traces need only file names and lines. The source text would triple the maps' size.
+    sourcemapExcludeSources: true,
+    ...output,
+  })
   await bundle.close()
   return written.flatMap((chunk) => chunk.moduleIds ?? [])
 }
@@ -80,7 +89,6 @@ const daemon = bundleProgram(
     // What is imported only when it is needed: sub-commands.
     chunkFileNames: '[name].cjs',
     format: 'cjs',
-    sourcemap: true,
   },
 )
 /** The command lines beside the daemon, and where each begins. */

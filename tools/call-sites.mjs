@@ -40,7 +40,7 @@ export function callSites(dist) {
       }
       // In front of the first line, without a line of its own: the lines of the map hold.
       const changed = addCallSites(code, placeOf)
-      return { code: `import { callSite } from ${JSON.stringify(own)};${changed}`, map }
+      return { code: `import { callSite } from ${JSON.stringify(own)};${changed}`, map: null }
     },
   }
 }
