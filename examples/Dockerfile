@@ -10,7 +10,7 @@ ARG PACKAGES=
 RUN npm run build && tools/name-node.sh . /usr/local/bin/node \
   && bin/etcdctl version && bin/etcdutl version && chmod -R a+rX dist \
   && node tools/program-packages.mjs image/node_modules ${PACKAGES} \
-  && mkdir image/dist && rm dist/bundle/*.map && mv dist/bundle dist/console image/dist/ \
+  && mkdir image/dist && mv dist/bundle dist/console image/dist/ \
   && mv bin node package.json proto examples/image/* image/
 
 FROM node:22-slim
