@@ -23,7 +23,10 @@ const documents = [
 
 /** Flags of programs that the documents call beside the daemon. */
 const OF_OTHER_PROGRAMS = new Set([
+  'enable-source-maps',
   'env-file',
+  'heap-growing-percent',
+  'interrupt-budget',
   'foreground-scripts',
   ...[
     'ignore-scripts',
@@ -31,7 +34,10 @@ const OF_OTHER_PROGRAMS = new Set([
     'foreground-scripts',
     'network',
     'rm',
+    'enable-source-maps',
     'env-file',
+    'heap-growing-percent',
+    'interrupt-budget',
     'omit',
     'project',
     'quick',
