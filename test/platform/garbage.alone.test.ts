@@ -1,29 +1,23 @@
 // Goal: a collection frees what it says, on each version of V8: some take every collection with options for a small one.
-// Method: an object that is old when it is let go of, and a weak reference to it;
+// Method: V8's own report of each collection;
 // old objects of which few are left on each page.
 import { setImmediate as turn } from 'node:timers/promises'
-import { getHeapStatistics } from 'node:v8'
+import { GCProfiler, getHeapStatistics } from 'node:v8'
 import { expect, test } from 'vitest'
 import { collectGarbage } from '../../src/platform/garbage.js'
 
-test('only a major collection frees what is old', async () => {
-  let held: { text: string } | undefined = { text: 'old' }
-  const seen = new WeakRef(held)
-  // A weak reference holds its object until the turn ends in which it was read.
-  const isThere = async (): Promise<boolean> => {
-    await turn()
-    return seen.deref() !== undefined
-  }
-  for (let times = 0; times < 3; times++) {
-    collectGarbage('minor')
-    await turn()
-  }
-  held = undefined
-  collectGarbage('minor')
-  expect(await isThere()).toBe(true)
-  await turn()
+test.each([
+  ['minor', 'Scavenge'],
+  ['major', 'MarkSweepCompact'],
+  ['compact', 'MarkSweepCompact'],
+] as const)('a %s collection runs %s', (type, gcType) => {
+  // Finishes any marking that V8 has started by itself.
   collectGarbage('major')
-  expect(await isThere()).toBe(false)
+  const profiler = new GCProfiler()
+  profiler.start()
+  collectGarbage(type)
+  const types = profiler.stop().statistics.map((collection) => collection.gcType)
+  expect(new Set(types)).toEqual(new Set([gcType]))
 })
 
 test('a compacting collection returns the pages that have little left on them', async () => {
