@@ -81,7 +81,7 @@ const daemon = bundleProgram(
     },
     platform: 'node',
     external: isExternal,
-    plugins: [callSites(dist), inlinedCalls(dist), keptShapes(dist), latePackages(), nativeStore()],
+    plugins: [callSites(dist), inlinedCalls(), keptShapes(dist), latePackages(), nativeStore()],
   },
   {
     // `etcd` is the command, the others are what a program imports.

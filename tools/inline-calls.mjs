@@ -3,10 +3,8 @@
  * 50 to 100 ns until V8 has compiled its caller, which takes thousands of requests: a member that has few would pay for each
  * assertion and each step of an index. In the sources they stay functions.
  */
-import { readdirSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 import { parseAst } from 'rolldown/parseAst'
-import { extendedIn, plainMembers } from './plain-members.mjs'
 
 /** What a call becomes: text in front of, between and behind its arguments. */
 const same = ['(', ')']
@@ -116,14 +114,12 @@ export function inlineCalls(code) {
 }
 
 /** A plugin of the bundler for the compiler's output, which is in the folder `dist`. */
-export function inlinedCalls(dist) {
-  const modules = readdirSync(dist, { recursive: true }).filter((name) => name.endsWith('.js'))
-  const extended = extendedIn(modules.map((name) => readFileSync(join(dist, name), 'utf8')))
+export function inlinedCalls() {
   return {
     name: 'inlined-calls',
     transform(code, id) {
       if (id.includes('node_modules')) return null
-      return { code: plainMembers(inlineCalls(code), extended), map: null }
+      return { code: inlineCalls(code), map: null }
     },
   }
 }
