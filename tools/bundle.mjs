@@ -10,7 +10,6 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 import { callSites } from './call-sites.mjs'
 import { describeServices } from './descriptors.mjs'
-import { inlinedCalls, withPlainExports } from './inline-calls.mjs'
 import { keptShapes } from './kept-shapes.mjs'
 import { withLateBuiltins } from './late-builtins.mjs'
 import { latePackages } from './late-packages.mjs'
@@ -81,7 +80,7 @@ const daemon = bundleProgram(
     },
     platform: 'node',
     external: isExternal,
-    plugins: [callSites(dist), inlinedCalls(), keptShapes(dist), latePackages(), nativeStore()],
+    plugins: [callSites(dist), keptShapes(dist), latePackages(), nativeStore()],
   },
   {
     // `etcd` is the command, the others are what a program imports.
@@ -148,10 +147,7 @@ function isAmong(files) {
   return (id) => files.has(id)
 }
 for (const name of readdirSync(folder)) {
-  if (!name.endsWith('.cjs')) continue
-  const file = join(folder, name)
-  writeFileSync(file, withPlainExports(readFileSync(file, 'utf8')))
-  sealFile(file)
+  if (name.endsWith('.cjs')) sealFile(join(folder, name))
 }
 const descriptors = describeServices(resolve(dist, '..', 'proto'))
 writeFileSync(join(folder, 'descriptors.json'), JSON.stringify(descriptors))
