@@ -10,7 +10,6 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 import { callSites } from './call-sites.mjs'
 import { describeServices } from './descriptors.mjs'
-import { keptShapes } from './kept-shapes.mjs'
 import { withLateBuiltins } from './late-builtins.mjs'
 import { latePackages } from './late-packages.mjs'
 import { nativeStore } from './native-store.mjs'
@@ -80,7 +79,7 @@ const daemon = bundleProgram(
     },
     platform: 'node',
     external: isExternal,
-    plugins: [callSites(dist), keptShapes(dist), latePackages(), nativeStore()],
+    plugins: [callSites(dist), latePackages(), nativeStore()],
   },
   {
     // `etcd` is the command, the others are what a program imports.

@@ -1,1 +1,0 @@
-export function withKeptShapes(code: string, names: readonly string[]): string
