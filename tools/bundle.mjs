@@ -11,7 +11,6 @@ import { rolldown } from 'rolldown'
 import { callSites } from './call-sites.mjs'
 import { describeServices } from './descriptors.mjs'
 import { withLateBuiltins } from './late-builtins.mjs'
-import { latePackages } from './late-packages.mjs'
 import { nativeStore } from './native-store.mjs'
 import { sealFile } from './sealed-source.mjs'
 import { compilerMaps } from './source-maps.mjs'
@@ -79,7 +78,7 @@ const daemon = bundleProgram(
     },
     platform: 'node',
     external: isExternal,
-    plugins: [callSites(dist), latePackages(), nativeStore()],
+    plugins: [callSites(dist), nativeStore()],
   },
   {
     // `etcd` is the command, the others are what a program imports.

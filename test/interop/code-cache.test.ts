@@ -132,29 +132,6 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
   })
 })
 
-describeWith(
-  ['daemon'],
-  'what the packages in the bundle ask for and a member does not use',
-  () => {
-    test('is not loaded by a member that serves its pages', () => {
-      const folder = temporaryFolder('late-packages')
-      onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-      const script = `const urls = ['http://127.0.0.1:0']
-      require('${ROOT}/dist/bundle/index.cjs').Etcd.start({
-        dataDir: '${folder}/data', listenClientUrls: urls, listenPeerUrls: urls,
-      }).then((etcd) => require('node:http').get(etcd.clientUrl + '/metrics', async (answer) => {
-        await answer.toArray()
-        const files = Object.keys(require.cache).filter((file) => /semver|proxy-addr|prom-client|thread-stream/.test(file))
-        const own = process.moduleLoadList.filter((name) => /^NativeModule http(2|s)$/.test(name))
-        process.stdout.write(JSON.stringify([answer.statusCode, ...files, ...own]))
-        await etcd.stop()
-      }))`
-      const { stdout, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' })
-      expect(stdout, stderr).toBe('[200]')
-    })
-  },
-)
-
 describeWith(['daemon'], 'the store in the bundle', () => {
   /** What a member loads of the installed package of the store, when that says it has this version. */
   function loadedOfStore(version: string): string {
