@@ -10,7 +10,6 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 import { callSites } from './call-sites.mjs'
 import { describeServices } from './descriptors.mjs'
-import { withLateBuiltins } from './late-builtins.mjs'
 import { nativeStore } from './native-store.mjs'
 import { sealFile } from './sealed-source.mjs'
 import { compilerMaps } from './source-maps.mjs'
@@ -115,10 +114,7 @@ const workers = WORKERS.map((worker) =>
 )
 const modules = (await Promise.all([daemon, ...tools, ...workers])).flat()
 for (const name of Object.keys(TOOLS)) finishTool(name)
-/**
- * Lets the files of a tool load Node's own modules late. Its first file only names what another one exports: that takes its
- * place.
- */
+/** A tool's entry file only re-exports its start chunk, so the chunk replaces it. */
 function finishTool(name) {
   const first = `${name}.cjs`
   const start = `${name}-start.cjs`
@@ -126,7 +122,7 @@ function finishTool(name) {
   for (const file of readdirSync(folder)) {
     if (file !== first && !(file.startsWith(`${name}-`) && file.endsWith('.cjs'))) continue
     const code = readFileSync(join(folder, file), 'utf8').replaceAll(`./${start}`, `./${first}`)
-    writeFileSync(join(folder, file), withLateBuiltins(code))
+    writeFileSync(join(folder, file), code)
   }
 }
 /**
