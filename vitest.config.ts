@@ -2,8 +2,8 @@ import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { defineConfig } from 'vitest/config'
-import { withBuiltModules } from './tools/built-modules.mjs'
-import { testSeed } from './tools/test-seed.mjs'
+import { withBuiltModules } from './test/support/built-modules.mjs'
+import { testSeed } from './test/support/test-seed.mjs'
 
 // Workers inherit the variable, so a commit made during a run does not change the seed.
 process.env.TEST_SEED = String(testSeed())
@@ -44,10 +44,15 @@ const node = {
   env: withoutExtraRoots,
   // The default of one second is too short on a busy machine.
   expect: { poll: { timeout: 20_000 } },
-  alias: [{ find: /^fast-check$/, replacement: resolve(import.meta.dirname, 'tools/examples.ts') }],
+  alias: [
+    {
+      find: /^fast-check$/,
+      replacement: resolve(import.meta.dirname, 'test/support/fast-check.ts'),
+    },
+  ],
 }
 /** The crash suite has no retries: a member that does not recover in time is one of the faults that it looks for. */
-const retryOnTimeout = { runner: resolve(import.meta.dirname, 'tools/retry-on-timeout.ts') }
+const retryOnTimeout = { runner: resolve(import.meta.dirname, 'test/support/retry-on-timeout.ts') }
 const apart = [
   'test/interop/**',
   'test/simulation/**',

@@ -1,11 +1,11 @@
 /**
- * Ours beside the newest etcd of tools/etcd.sh, in one run, with one load generator: the rows of docs/performance.md.
+ * Ours beside the newest etcd of test/external/etcd.sh, in one run, with one load generator: the rows of docs/performance.md.
  * `node bench/run.mjs [--quick] [--only text] [--keys N]` — needs h2load and wrk, and for the v2 API /usr/bin/etcd.
  */
 import { existsSync } from 'node:fs'
 import { cpus } from 'node:os'
-import { restoreLoad, savesInTurns } from './backup-load.mjs'
-import { putRequest, rangeRequest } from './grpc-frames.mjs'
+import { restoreLoad, savesInTurns } from './lib/backup-load.mjs'
+import { putRequest, rangeRequest } from './lib/grpc-frames.mjs'
 import {
   fill,
   grpcLoad,
@@ -17,10 +17,10 @@ import {
   watchLoad,
   withWaiters,
   withWatches,
-} from './load.mjs'
-import { medians } from './medians.mjs'
-import { mixedLoad } from './mixed-load.mjs'
-import { OURS, PEER, residentBytes, sleep, startCluster, V2_PEER } from './servers.mjs'
+} from './lib/load.mjs'
+import { medians } from './lib/medians.mjs'
+import { mixedLoad } from './lib/mixed-load.mjs'
+import { OURS, PEER, residentBytes, sleep, startCluster, V2_PEER } from './lib/servers.mjs'
 
 const option = (name) => {
   const at = process.argv.indexOf(name)
@@ -471,7 +471,7 @@ async function measure({ run, both, peer = PEER }) {
 }
 
 if (!existsSync(PEER.command[0])) {
-  process.stdout.write('bench: no etcd to compare with: run tools/etcd.sh .tmp/gobin 3.7\n')
+  process.stdout.write('bench: no etcd to compare with: run test/external/etcd.sh .tmp/gobin 3.7\n')
   process.exit(1)
 }
 const rows = ROWS.filter(({ name }) => only === undefined || name.toLowerCase().includes(only))

@@ -7,9 +7,9 @@ COPY . .
 # Further packages of package.json: @aws-sdk/client-s3 for backups in S3.
 ARG PACKAGES=
 # Each program runs once, so that its compiled form is there.
-RUN npm run build && tools/name-node.sh . /usr/local/bin/node \
+RUN npm run build && tools/package/name-node.sh . /usr/local/bin/node \
   && bin/etcdctl version && bin/etcdutl version && chmod -R a+rX dist \
-  && node tools/program-packages.mjs image/node_modules ${PACKAGES} \
+  && node tools/package/program-packages.mjs image/node_modules ${PACKAGES} \
   && mkdir image/dist && mv dist/bundle dist/console image/dist/ \
   && mv bin node package.json proto examples/image/* image/
 

@@ -14,7 +14,7 @@ test.runIf(process.platform === 'linux')('the launcher calls Node.js as etcd', (
   cpSync(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true })
   const node = join(folder, 'other-node')
   writeFileSync(node, '#!/bin/sh\necho "$0"\n', { mode: 0o755 })
-  execFileSync(join(ROOT, 'tools/name-node.sh'), [folder, node])
+  execFileSync(join(ROOT, 'tools/package/name-node.sh'), [folder, node])
   const launcher = join(folder, 'bin/etcd')
   const named = join(folder, 'node/etcd')
   const env = { ...process.env, NOTIFY_SOCKET: '' }

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { join, resolve } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
-import { testSeed } from '../tools/test-seed.mjs'
+import { testSeed } from './support/test-seed.mjs'
 
 const root = resolve(import.meta.dirname, '..')
 mkdirSync(join(root, '.tmp'), { recursive: true })

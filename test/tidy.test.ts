@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { LAYERS, layersTable } from '../tools/layers.js'
-import { importCycles, tidySource } from '../tools/tidy.js'
+import { LAYERS, layersTable } from '../tools/check/layers.js'
+import { importCycles, tidySource } from '../tools/check/tidy.js'
 
 const src = resolve(import.meta.dirname, '../src')
 const scratch = resolve(import.meta.dirname, '../.tmp/tidy/src')

@@ -19,7 +19,7 @@ package="$work/package"
 place="$package/usr/lib/etcd-server"
 mkdir -p "$package"/{DEBIAN,usr/bin,usr/lib,usr/lib/systemd/system,usr/share/doc/etcd-server-node}
 mv "$work/npm/node_modules/etcd-server" "$place"
-# Without the packages that are in the bundle whole: tools/bundle.mjs.
+# Without the packages that are in the bundle whole: tools/build/bundle.mjs.
 mkdir "$place/node_modules"
 node -e '
   const { existsSync, readFileSync } = require("node:fs")
@@ -67,10 +67,11 @@ rm -rf "$place/dist/bundle/compiled"
   echo 'Apache-2.0, see /usr/share/common-licenses/Apache-2.0. The packages within have notices of their own:'
   cat "$place/dist/bundle/NOTICES.txt"
 } >"$documents/copyright"
-"$root/tools/name-node.sh" "$place" /usr/bin/node /usr/lib/etcd-server
-install -D -m 644 -t "$place/debian" "$root"/tools/debian/*.sh "$root/tools/code-cache.mjs"
+"$root/tools/package/name-node.sh" "$place" /usr/bin/node /usr/lib/etcd-server
+install -D -m 644 -t "$place/debian" "$root"/tools/package/debian/*.sh
+install -D -m 644 -t "$place/tools/build" "$root/tools/build/code-cache.mjs"
 # Debian's names: its settings and data are found where they are. Each start keeps a copy of the settings, which go when
-# etcd-server is purged: tools/debian/postinst brings them back.
+# etcd-server is purged: tools/package/debian/postinst brings them back.
 sed -e '1d' \
   -e 's|^Documentation=.*|Documentation=file:///usr/share/doc/etcd-server-node/docs/deployment.md|' \
   -e 's|^Environment=ETCD_DATA_DIR=.*|Environment=DAEMON_ARGS=\nEnvironment=ETCD_NAME=%H\nEnvironment=ETCD_DATA_DIR=/var/lib/etcd-server-node/etcd/default|' \
@@ -96,7 +97,7 @@ ${recommended:+$recommended
  A member of an etcd cluster on Node.js: gRPC and HTTP for clients, Raft
  between members. It takes the place of etcd-server and keeps its data.
 EOF
-scripts="$root/tools/debian"
+scripts="$root/tools/package/debian"
 install -m 755 "$scripts"/{postinst,prerm,postrm} "$package/DEBIAN/"
 install -m 644 "$scripts/triggers" "$package/DEBIAN/"
 file="$folder/etcd-server-node_${version}_$architecture.deb"

@@ -8,7 +8,7 @@
  * SECTION and LINE are regular expressions for a whole section title and a whole line.
  */
 import { readFileSync } from 'node:fs'
-import { RELEASES } from './releases.mjs'
+import { RELEASES } from './check/releases.mjs'
 
 /** The lines of a surface by section title. */
 function sections(file) {

@@ -1,4 +1,4 @@
-/** Written by tools/kubernetes-types.mjs; kubernetes-object.ts says how it is read. */
+/** Written by tools/generate/kubernetes-types.mjs; kubernetes-object.ts says how it is read. */
 
 /** The kinds that are described, by `apiVersion`. */
 export const KINDS = `

@@ -9,7 +9,7 @@ import {
   mark,
   setSimulationSeam,
 } from '../../src/base/buggify.js'
-import { sourceFiles } from '../../tools/tidy.js'
+import { sourceFiles } from '../../tools/check/tidy.js'
 
 afterEach(() => setSimulationSeam(undefined))
 

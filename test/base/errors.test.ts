@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { DaemonError, type ErrorCode, type ErrorDefinition, errors } from '../../src/base/errors.js'
 import { GRPC_CODES } from '../../src/base/grpc-codes.js'
-import { errorsPage } from '../../tools/errors-docs.js'
+import { errorsPage } from '../../tools/generate/errors-docs.js'
 import { golden } from '../app/config/golden.js'
 
 const catalogue = Object.entries(errors) as readonly [ErrorCode, ErrorDefinition][]

@@ -64,7 +64,7 @@ test.each([
 
 test('the CI summary names the retried tests', async () => {
   writeFileSync(join(reports, 'steps.tsv'), 'fixture\tfailed: exit code 1\n')
-  const summary = await node('tools/ci-summary.mjs', reports)
+  const summary = await node('tools/ci/summary.mjs', reports)
   expect(summary).toMatch(/^retried: .* > process timeout\n {4}not within 20 ms: it serves$/m)
   expect(summary).toContain('\n3 retried after a timeout\n')
   expect(summary).toMatch(/\n2 passed, 11 failed, 0 skipped\n$/)

@@ -29,7 +29,7 @@ function summarize(...steps: readonly Step[]): readonly [string | undefined, num
   writeFileSync(join(directory, 'steps.tsv'), lines.join(''))
   for (const [name, , json] of steps)
     if (json !== undefined) writeFileSync(join(directory, `${name}.json`), json)
-  const tool = join(root, 'tools/ci-summary.mjs')
+  const tool = join(root, 'tools/ci/summary.mjs')
   const { stdout, status } = spawnSync(process.execPath, [tool, directory], { encoding: 'utf8' })
   return [stdout.trimEnd().split('\n').at(-1), status]
 }

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { RELEASES } from '../../tools/releases.mjs'
+import { RELEASES } from '../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
 const newest = readFileSync(RELEASES.at(-1)?.surface ?? '', 'utf8')

@@ -3,9 +3,9 @@
 // the member at a random moment of that, or of the changes. A second member gets the same changes and is never killed:
 // after each start both list the same keys with the same revisions, which come from the index, and have the same HashKV.
 import { describe, expect, test } from 'vitest'
-import { testSeed } from '../../tools/test-seed.mjs'
 import { freePlace, loneMembers, type Place, serves } from '../interop/support/lone-members.js'
 import { pause } from '../interop/support/until.js'
+import { testSeed } from '../support/test-seed.mjs'
 import { createRandom } from './random.js'
 
 const ROUNDS = Number(process.env.KEPT_INDEX_ROUNDS ?? 6)

@@ -11,12 +11,12 @@ import { runUtl } from '../../src/app/utl/etcdutl-main.js'
 import { openDatabase, openOwnStore } from '../../src/app/utl/open-store.js'
 import { counterOf, type StoredRows } from '../../src/app/utl/stored-rows.js'
 import { nodeDisk } from '../../src/platform/disk.js'
-import { testSeed } from '../../tools/test-seed.mjs'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { Cluster } from '../interop/support/cluster.js'
 import { endingOf, type MemberProcess, ROOT } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
+import { testSeed } from '../support/test-seed.mjs'
 import { createRandom } from './random.js'
 
 const ROUNDS = Number(process.env.RESTORE_DRILLS ?? 2)

@@ -10,8 +10,8 @@ import { statusOf } from '../../src/app/utl/status.js'
 import { revisionBytes } from '../../src/app/utl/stored-rows.js'
 import { writeDatabase } from '../../src/app/utl/write-files.js'
 import { encodeKeyValue } from '../../src/core/mvcc/stored-key-value.js'
-import { testSeed } from '../../tools/test-seed.mjs'
 import { Prng } from '../simulation/world/prng.js'
+import { testSeed } from '../support/test-seed.mjs'
 import { describeWith, placeOf } from './support/requirements.js'
 
 const STORES = Number(process.env.BOLT_STORES ?? 20)

@@ -1,4 +1,4 @@
-// Goal: jetcd, the Java client, finds an etcd. Method: tools/jetcd, which uses every part of it: options of reads and writes,
+// Goal: jetcd, the Java client, finds an etcd. Method: test/external/jetcd, which uses every part of it: options of reads and writes,
 // transactions, watches, leases, locks, elections, maintenance and users.
 import { execFile } from 'node:child_process'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -1,5 +1,5 @@
 /**
- * Goal: etcd's own integration tests of clientv3 pass here as on etcd. Method: tools/clientv3-tests.sh builds those of
+ * Goal: etcd's own integration tests of clientv3 pass here as on etcd. Method: test/external/clientv3-tests.sh builds those of
  * 3.6 so that they start their members with any program; support/clientv3-tests.txt lists the ones that pass on etcd
  * 3.5.33 and on ours. INTEROP_LONG=true runs them all, else only those marked as quick.
  * CLIENTV3_PROGRAM=etcd-3.5 puts another program in the place of ours, to check the list.

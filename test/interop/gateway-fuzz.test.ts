@@ -3,8 +3,8 @@
 // compared, ids and terms aside. GATEWAY_REQUESTS=20000 explores other requests, from the test seed.
 import { Agent, request as send } from 'node:http'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { testSeed } from '../../tools/test-seed.mjs'
 import { Prng } from '../simulation/world/prng.js'
+import { testSeed } from '../support/test-seed.mjs'
 import { Cluster } from './support/cluster.js'
 import { type GatewayRequest, GatewayRequests, type OpenApi } from './support/gateway-requests.js'
 import { plainJson } from './support/plain-json.js'

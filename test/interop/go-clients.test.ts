@@ -1,5 +1,5 @@
 /**
- * Goal: ordinary clients under load keep their connection, and every watch on it. Method: tools/go-client, which is Go's
+ * Goal: ordinary clients under load keep their connection, and every watch on it. Method: test/external/go-client, which is Go's
  * clientv3 with default options, and Python's grpcio, straight and through proxies, each beside a watch that must see
  * every revision. INTEROP_LONG=true plays the long forms (`npm run clients`).
  */

@@ -1,5 +1,5 @@
 // Goal: configuration files and URLs mean to us what they mean to etcd. Method: hundreds of documents and URLs, each read
-// by Go's own packages (tools/go-reads) and by ours.
+// by Go's own packages (test/external/go-reads) and by ours.
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { parseGoYaml, type YamlNode, YamlScalar } from '../../src/app/config/go-yaml.js'

@@ -14,7 +14,7 @@ const run = (cwd: string, command: string, ...words: string[]) =>
 describeWith(['daemon'], 'the packed package', () => {
   // Outside the checkout: Node.js would find its packages there.
   const folder = mkdtempSync(join(tmpdir(), 'etcd-package-'))
-  const useInstalled = join(ROOT, 'tools/use-installed.mjs')
+  const useInstalled = join(ROOT, 'tools/package/use-installed.mjs')
 
   beforeAll(() => {
     run(ROOT, 'npm', 'pack', '--ignore-scripts', '--pack-destination', folder)

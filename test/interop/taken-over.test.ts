@@ -1,5 +1,5 @@
 // Goal: what etcd 3.5 to 3.7 leaves behind is taken over, and its tools cannot tell us from it. Method: a real etcd (built
-// by tools/etcd.sh) writes a data directory with snapshots, leases, deletions and a compaction, and a backup that its
+// by test/external/etcd.sh) writes a data directory with snapshots, leases, deletions and a compaction, and a backup that its
 // etcdutl restores; ours starts on both. Then its etcdctl runs the same commands on either.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -3,7 +3,7 @@
 // restarted with the other version on the same data directory, the leader last.
 import { afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../src/base/version.js'
-import { RELEASES } from '../../tools/releases.mjs'
+import { RELEASES } from '../../tools/check/releases.mjs'
 import { Cluster } from '../interop/support/cluster.js'
 import { LightWriter } from '../interop/support/light-writer.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { testSeed } from '../../tools/test-seed.mjs'
+import { testSeed } from '../support/test-seed.mjs'
 import { reportFailure } from './failure-report.js'
 import { completed, type SimulationOptions, swarm } from './options.js'
 import { runSimulation } from './simulation.js'

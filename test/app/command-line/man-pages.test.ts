@@ -1,9 +1,9 @@
-// Goal: the manual pages have every command and flag. Method: they are what tools/man-pages.ts writes; UPDATE_GOLDEN=1
+// Goal: the manual pages have every command and flag. Method: they are what tools/generate/man-pages.ts writes; UPDATE_GOLDEN=1
 // rewrites them.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { manPages } from '../../../tools/man-pages.js'
+import { manPages } from '../../../tools/generate/man-pages.js'
 
 const folder = join(resolve(import.meta.dirname, '../../..'), 'docs/man')
 

@@ -1,6 +1,6 @@
 // Goal: the table is one truth. Method: every flag is given a second value on the command line, in the
 // environment and in a YAML file, and must mean the same; flags of missing features warn or are refused by name;
-// docs/configuration.md is what tools/config-docs.ts writes.
+// docs/configuration.md is what tools/generate/config-docs.ts writes.
 import { describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
 import { shortfallOf } from '../../../src/app/config/availability.js'
@@ -10,7 +10,7 @@ import { applyEnvironment } from '../../../src/app/config/environment.js'
 import { environmentName, yamlPath } from '../../../src/app/config/flag-definition.js'
 import { flagTable, type NamedFlag } from '../../../src/app/config/flag-table.js'
 import { Settings } from '../../../src/app/config/settings.js'
-import { configurationDocument } from '../../../tools/config-docs.js'
+import { configurationDocument } from '../../../tools/generate/config-docs.js'
 import { errorOf, given } from './given.js'
 import { golden } from './golden.js'
 

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { shortfallOf } from '../../../src/app/config/availability.js'
 import { gateEntries } from '../../../src/app/config/feature-gates.js'
 import { flagTable } from '../../../src/app/config/flag-table.js'
-import { sourceFiles } from '../../../tools/tidy.js'
+import { sourceFiles } from '../../../tools/check/tidy.js'
 import { configOf, given } from './given.js'
 
 const src = new URL('../../../src', import.meta.url).pathname

@@ -2,7 +2,7 @@
 // of each kind give the words that a command line has.
 import { expect, test } from 'vitest'
 import { settingsArgv } from '../../../src/app/config/settings-argv.js'
-import { settingsTypes } from '../../../tools/settings-types.js'
+import { settingsTypes } from '../../../tools/generate/settings-types.js'
 import { golden } from './golden.js'
 
 test('the types of the settings are those of the flags', () => {

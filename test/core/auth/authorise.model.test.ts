@@ -7,8 +7,8 @@ import { authorise, type GuardedRequest } from '../../../src/core/auth/authorise
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { Permission } from '../../../src/wire/mvccpb.js'
 import * as rpc from '../../../src/wire/rpc.js'
-import { testSeed } from '../../../tools/test-seed.mjs'
 import { Prng } from '../../simulation/world/prng.js'
+import { testSeed } from '../../support/test-seed.mjs'
 
 const PAIRS = Number(process.env.AUTH_PAIRS ?? 5000)
 const REQUESTS_PER_STATE = 50

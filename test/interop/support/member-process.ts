@@ -37,7 +37,7 @@ export function onPath(name: string): string {
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path)) ?? ''
 }
 
-/** What tools/etcd.sh builds; '' where it was not run. */
+/** What test/external/etcd.sh builds; '' where it was not run. */
 export const ETCD_35 = onPath('etcd-3.5')
 export const ETCDCTL_35 = onPath('etcdctl-3.5')
 export const ETCDUTL_35 = onPath('etcdutl-3.5')
@@ -47,14 +47,14 @@ export const ETCDUTL_36 = onPath('etcdutl-3.6')
 export const ETCD_37 = onPath('etcd-3.7')
 export const ETCDCTL_37 = onPath('etcdctl-3.7')
 export const ETCDUTL_37 = onPath('etcdutl-3.7')
-/** What tools/go-reads is built into. */
+/** What test/external/go-reads is built into. */
 export const GO_READS = onPath('go-reads')
 
-/** What tools/etcd-2.3.sh builds; '' where it was not run. */
+/** What test/external/etcd-2.3.sh builds; '' where it was not run. */
 export const ETCD_23 = onPath('etcd-2.3')
 export const ETCDCTL_23 = onPath('etcdctl-2.3')
 
-/** An earlier release of this project, such as `released-0.8.1`. tools/released.sh builds them. */
+/** An earlier release of this project, such as `released-0.8.1`. test/external/released.sh builds them. */
 export type ReleasedKind = `released-${string}`
 
 /** The program that a member runs: the machine's etcd, another version of etcd, ours, or an earlier release of ours. */

@@ -1,4 +1,4 @@
-/** The only error after which a test is retried; see tools/retry-on-timeout.ts. */
+/** The only error after which a test is retried; see test/support/retry-on-timeout.ts. */
 class ProcessTimeoutError extends Error {
   override readonly name = 'ProcessTimeoutError'
 }

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { request } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { testSeed } from '../../../tools/test-seed.mjs'
 import { createRandom } from '../../crash/random.js'
+import { testSeed } from '../../support/test-seed.mjs'
 
 const random = createRandom(testSeed())
 const seededBytes = (length: number): Buffer =>

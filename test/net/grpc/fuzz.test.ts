@@ -1,7 +1,7 @@
 /** Mutated input of a printed seed: the server neither throws nor grows, and still answers what is right. */
 import { expect, test } from 'vitest'
-import { fuzzHttp2 } from '../../../bench/fuzz-http2.js'
-import { testSeed } from '../../../tools/test-seed.mjs'
+import { fuzzHttp2 } from '../../support/fuzz-http2.js'
+import { testSeed } from '../../support/test-seed.mjs'
 import { EchoState, echoMethods } from './echo-service.js'
 
 const cases = Number(process.env.FUZZ_CASES ?? 4000)

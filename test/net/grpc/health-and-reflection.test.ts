@@ -8,7 +8,7 @@ import { HealthService } from '../../../src/net/grpc/health.js'
 import { reflectionMethods } from '../../../src/net/grpc/reflection.js'
 import { type RunningServer, startEchoServer } from './echo-service.js'
 
-const tool = new URL('../../../tools/descriptors.mjs', import.meta.url).href
+const tool = new URL('../../../tools/build/descriptors.mjs', import.meta.url).href
 const { describeServices } = (await import(tool)) as { describeServices(folder: string): object }
 const read = (): string => JSON.stringify(describeServices('proto'))
 

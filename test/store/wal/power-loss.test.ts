@@ -5,9 +5,9 @@
 import { expect, test } from 'vitest'
 import { validSnapshots } from '../../../src/store/wal/valid-snapshots.js'
 import { Wal } from '../../../src/store/wal/wal.js'
-import { testSeed } from '../../../tools/test-seed.mjs'
 import { SimulatedDisk } from '../../simulation/world/disk.js'
 import { Prng } from '../../simulation/world/prng.js'
+import { testSeed } from '../../support/test-seed.mjs'
 import { BEGINNING, DIRECTORY, entryAt, METADATA, stateOf } from './wal-under-test.js'
 
 const LIVES = 8

@@ -1,0 +1,156 @@
+/** Starts and stops the daemons under test: ours and an etcd, alike. */
+import { spawn, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { join, resolve } from 'node:path'
+
+const root = resolve(import.meta.dirname, '../..')
+const scratch = join(root, '.tmp', 'bench')
+
+/** Debian's, the last but one with a v2 API. */
+const V2_PROGRAM = '/usr/bin/etcd'
+
+/** The newest etcd that test/external/etcd.sh built. BENCH_PEER names another program, such as an earlier version of ours. */
+const newest = ['3.7', '3.6', '3.5']
+  .map((version) => join(root, '.tmp', 'gobin', `etcd-${version}`))
+  .find(existsSync)
+
+function peer(program) {
+  const said = (word) => {
+    const { stdout, stderr } = spawnSync(program, [word], { encoding: 'utf8' })
+    return `${stdout}${stderr}`
+  }
+  return {
+    name: 'etcd',
+    version: /Version: (\S+)/.exec(said('--version'))?.[1] ?? '',
+    command: [program],
+    extra: [
+      ...(said('--help').includes('--enable-v2') ? ['--enable-v2=true'] : []),
+      '--logger=zap',
+      // Lower levels have its own stop as an error.
+      '--log-level=fatal',
+    ],
+  }
+}
+export const PEER = peer(process.env.BENCH_PEER ?? newest ?? V2_PROGRAM)
+export const V2_PEER = peer(V2_PROGRAM)
+export const OURS = {
+  name: 'ours',
+  command: [join(root, 'bin', 'etcd')],
+  extra: ['--log-level=error'],
+}
+
+async function freePort() {
+  const server = createServer()
+  await new Promise((done) => server.listen(0, '127.0.0.1', done))
+  const { port } = server.address()
+  await new Promise((done) => server.close(done))
+  return port
+}
+
+export const sleep = (ms) => new Promise((done) => setTimeout(done, ms))
+
+/** A busy machine may give a start a tenth of its time. */
+const HEALTHY_MS_MAX = 60_000
+
+async function untilHealthy(port, child) {
+  const untilMs = performance.now() + HEALTHY_MS_MAX
+  while (performance.now() < untilMs) {
+    if (child.exitCode !== null) throw new Error(`the daemon ended with ${child.exitCode}`)
+    const ok = await fetch(`http://127.0.0.1:${port}/health`)
+      .then(async (answer) => answer.ok && (await answer.text()).includes('true'))
+      .catch(() => false)
+    if (ok) return
+    await sleep(10)
+  }
+  throw new Error(`the daemon did not become healthy within ${HEALTHY_MS_MAX / 1000} s`)
+}
+
+/** Members that run: their ports, processes and data directories. With `tls` the port of clients speaks both. */
+export async function startCluster(
+  kind,
+  count,
+  { keepData = false, data, flags = [], tls = false, peerTls = false } = {},
+) {
+  const names = Array.from({ length: count }, (_, at) => `m${at}`)
+  const ports = await Promise.all(
+    names.map(async () => ({ client: await freePort(), peer: await freePort() })),
+  )
+  const peerUrl = (at) => `${peerTls ? 'https' : 'http'}://127.0.0.1:${ports[at].peer}`
+  const cluster = names.map((name, at) => `${name}=${peerUrl(at)}`).join(',')
+  const startedMs = performance.now()
+  const members = names.map((name, at) => {
+    const directory = data ?? join(scratch, `${kind.name}-${process.pid}-${ports[at].client}`)
+    if (!keepData) rmSync(directory, { recursive: true, force: true })
+    mkdirSync(scratch, { recursive: true })
+    const client = `http://127.0.0.1:${ports[at].client}`
+    const peer = peerUrl(at)
+    const child = spawn(
+      kind.command[0],
+      [
+        ...kind.command.slice(1),
+        '--name',
+        name,
+        '--data-dir',
+        directory,
+        '--listen-client-urls',
+        tls ? `${client},${client.replace('http:', 'https:')}` : client,
+        ...(tls ? ['--auto-tls'] : []),
+        ...(peerTls ? ['--peer-auto-tls'] : []),
+        '--advertise-client-urls',
+        client,
+        '--listen-peer-urls',
+        peer,
+        '--initial-advertise-peer-urls',
+        peer,
+        '--initial-cluster',
+        cluster,
+        ...kind.extra,
+        ...flags,
+      ],
+      { stdio: ['ignore', 'ignore', 'inherit'] },
+    )
+    return { name, child, directory, port: ports[at].client }
+  })
+  try {
+    for (const member of members) await untilHealthy(member.port, member.child)
+  } catch (error) {
+    for (const { child } of members) child.kill('SIGKILL')
+    throw error
+  }
+  return {
+    members,
+    port: members[0].port,
+    readyMs: performance.now() - startedMs,
+    async stop({ remove = true, signal = 'SIGTERM' } = {}) {
+      for (const { child } of members) child.kill(signal)
+      for (const { child } of members) {
+        const stopped = new Promise((done) => child.once('exit', done))
+        if (child.exitCode === null && child.signalCode === null) {
+          const timer = setTimeout(() => child.kill('SIGKILL'), 10_000)
+          await stopped
+          clearTimeout(timer)
+        }
+      }
+      if (remove)
+        for (const { directory } of members) rmSync(directory, { recursive: true, force: true })
+    },
+  }
+}
+
+/** Resident bytes of a process. */
+export function residentBytes(pid) {
+  const line = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
+  return Number(line[1]) * 1024
+}
+
+/** Seconds of CPU a process has used. */
+export function cpuSeconds(pid) {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ')
+  return (Number(fields[11]) + Number(fields[12])) / 100
+}
+
+export const scratchFile = (name) => {
+  mkdirSync(scratch, { recursive: true })
+  return join(scratch, name)
+}

@@ -1,0 +1,132 @@
+/**
+ * How long others wait while one request makes the member work: all keys deleted at once, or sorted by value. And how late
+ * leases that end together are gone.
+ * Run after a build: `node bench/scenarios/expensive-requests.mjs [--keys 1000000] [--leases 20000] [--only delete] [--ours]`. BENCH_PEER names
+ * the program to compare with; with `--ours` there is none.
+ */
+import { parseArgs } from 'node:util'
+import { number, putRequest, rangeRequest, readFields } from '../lib/grpc-frames.mjs'
+import { fill, grpcLoad, openSession, unary } from '../lib/load.mjs'
+import { OURS, PEER, sleep, startCluster } from '../lib/servers.mjs'
+
+const { values } = parseArgs({
+  options: {
+    keys: { type: 'string', default: '1000000' },
+    leases: { type: 'string', default: '20000' },
+    only: { type: 'string', default: '' },
+    ours: { type: 'boolean', default: false },
+  },
+})
+const LEASE_SECONDS = 20
+/** Of the sort orders and targets of etcd. */
+const DESCENDING = 2
+const BY_VALUE = 4
+const all = rangeRequest('bench/', { end: 'bench0' })
+
+/** How long puts and reads, each one after the other, wait while `work` goes on. */
+async function waitsBeside(port, work) {
+  const session = openSession(port)
+  const waits = { put: [], read: [] }
+  let isOver = false
+  const keepOn = async (name, path, message) => {
+    while (!isOver) {
+      const startedMs = performance.now()
+      await unary(session, path, message)
+      waits[name].push(performance.now() - startedMs)
+      await sleep(1)
+    }
+  }
+  const others = [
+    keepOn('put', '/etcdserverpb.KV/Put', putRequest('other', 'x')),
+    keepOn('read', '/etcdserverpb.KV/Range', rangeRequest('other')),
+  ]
+  await sleep(500)
+  const startedMs = performance.now()
+  await work()
+  const tookMs = performance.now() - startedMs
+  // What it left behind goes on for a while.
+  await sleep(3000)
+  isOver = true
+  await Promise.all(others)
+  session.destroy()
+  const p99 = waits.put.sort((a, b) => a - b)[Math.floor(waits.put.length * 0.99)]
+  return {
+    'ms in all': tookMs,
+    'ms a put waits at most': Math.max(...waits.put),
+    'ms p99 of puts': p99,
+    'ms a read waits at most': Math.max(...waits.read),
+  }
+}
+
+const beside =
+  (work, keysMax = Number.POSITIVE_INFINITY) =>
+  async (port) => {
+    await fill({ port, keys: Math.min(Number(values.keys), keysMax) })
+    await sleep(3000)
+    return waitsBeside(port, () => work(port))
+  }
+
+const askFor = (path, message) =>
+  beside(async (port) => {
+    const session = openSession(port)
+    try {
+      await unary(session, path, message)
+    } finally {
+      session.destroy()
+    }
+  })
+
+/** Clients in a process of their own read everything again and again. */
+const readAll = beside((port) => {
+  const clients = { connections: 10, streams: 1, requests: 100 }
+  return grpcLoad({ port, pids: [], path: '/etcdserverpb.KV/Range', message: all, ...clients })
+}, 100_000)
+
+/** Seconds from the grant of the last lease until the keys of all are gone. */
+async function leases(port) {
+  const session = openSession(port)
+  const ids = Array.from({ length: Number(values.leases) }, (_, at) => at + 1)
+  const grant = async () => {
+    for (let id = ids.pop(); id !== undefined; id = ids.pop()) {
+      const lease = Buffer.concat([number(1, LEASE_SECONDS), number(2, id)])
+      await unary(session, '/etcdserverpb.Lease/LeaseGrant', lease)
+      const put = Buffer.concat([putRequest(`bench/${id}`, 'x'), number(3, id)])
+      await unary(session, '/etcdserverpb.KV/Put', put)
+    }
+  }
+  await Promise.all(Array.from({ length: 64 }, grant))
+  const grantedMs = performance.now()
+  const count = Buffer.concat([rangeRequest('bench/', { end: 'bench0' }), number(9, 1)])
+  while (readFields(await unary(session, '/etcdserverpb.KV/Range', count)).has(4)) await sleep(20)
+  session.destroy()
+  return { 's until all are gone': (performance.now() - grantedMs) / 1000 }
+}
+
+const LOADS = [
+  { name: 'delete of all keys', run: askFor('/etcdserverpb.KV/DeleteRange', all) },
+  {
+    name: 'sort of all keys by value',
+    run: askFor(
+      '/etcdserverpb.KV/Range',
+      Buffer.concat([all, number(3, 10), number(5, DESCENDING), number(6, BY_VALUE)]),
+    ),
+  },
+  { name: 'all keys read by 10 clients', run: readAll },
+  { name: `leases of ${LEASE_SECONDS} s`, run: leases },
+]
+
+for (const { name, run } of LOADS) {
+  if (!name.includes(values.only)) continue
+  for (const kind of values.ours ? [OURS] : [PEER, OURS]) {
+    const cluster = await startCluster(kind, 1)
+    try {
+      for (const [figure, amount] of Object.entries(await run(cluster.port))) {
+        process.stdout.write(
+          `${name}, ${kind.name} ${kind.version ?? ''}: ${amount.toFixed(1)} ${figure}\n`,
+        )
+      }
+    } finally {
+      await cluster.stop()
+    }
+  }
+}

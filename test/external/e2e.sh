@@ -1,0 +1,154 @@
+#!/usr/bin/env bash
+# etcd's own end-to-end suites, 3.4.23, 3.5.33, 3.6.17 and 3.7.4, with this project's programs in place of etcd, etcdctl and etcdutl. Prints
+# each test with its result, and why it failed; all output stays in .tmp/e2e. Each test has a network of its own, since the
+# suites want fixed ports. Needs root, Go and curl; 3.4 also Debian's golang-etcd-server-dev, which has its suite. From
+# 3.5 on, clusters of two versions and downgrades take --last-release FOLDER for the release before: a folder with etcd and etcdctl.
+# Usage: test/external/e2e.sh [3.4|3.5|3.6|3.7] [--server PROGRAM] [--ctl PROGRAM] [--utl PROGRAM] [--last-release FOLDER] [--run PATTERN] [--jobs COUNT]
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+. test/external/etcd-suites.sh
+version=3.7
+case ${1:-} in 3.*) version=$1 && shift ;; esac
+server=$PWD/bin/etcd ctl=$PWD/bin/etcdctl utl=$PWD/bin/etcdutl last=/usr/bin pattern=. jobs=2
+# Debian has 3.4, which is no release before 3.6.
+case $version in 3.6 | 3.7) last='' ;; esac
+while [ $# -gt 0 ]; do
+  case $1 in
+    --server) server=$(realpath "$2") ;;
+    --ctl) ctl=$(realpath "$2") ;;
+    --utl) utl=$(realpath "$2") ;;
+    --last-release) last=$(realpath "$2") ;;
+    --run) pattern=$2 ;;
+    --jobs) jobs=$2 ;;
+    *) sed -n 's/^# Usage: /usage: /p' "$0" >&2 && exit 2 ;;
+  esac
+  shift 2
+done
+
+readonly HOME_OF_SUITE=$PWD/.tmp/e2e/$version
+readonly SUITE=$HOME_OF_SUITE/tests
+
+# The suites' limits are those of a fast machine with nothing else to do: here they are twelve times as long.
+with_longer_limits() {
+  sed -E 's/(time\.After\(|WithTimeout\(.*, |DialTimeout: +|Timeout := |^\t+}, )([0-9]+) ?\* ?time\.(Second|Minute)/\112*\2*time.\3/
+    s/(time\.After\(|CloseWithTimeout\(.*, )time\.Second/\112*time.Second/
+    /flake-fix: the watch/{n;s/100/12*100/}
+    s/timeout := (ret|cx)\.getTestTimeout\(\)/timeout := 12 * \1.getTestTimeout()/' "$1"
+}
+
+# Debian's package has the source of 3.4 for Go without modules, where only an overlay can change a file.
+build_3.4() {
+  local source=/usr/share/gocode/src/go.etcd.io/etcd overlay='' file name
+  if [ ! -d "$source/tests/e2e" ]; then
+    echo 'the suite is missing: apt-get install --no-install-recommends golang-etcd-server-dev' >&2
+    exit 2
+  fi
+  mkdir -p "$SUITE/source" "$HOME_OF_SUITE/integration"
+  for file in "$source"/tests/e2e/*_test.go; do
+    name=$(basename "$file")
+    with_longer_limits "$file" >"$SUITE/source/$name"
+    overlay+="${overlay:+,}\"$file\":\"$SUITE/source/$name\""
+  done
+  echo "{\"Replace\":{$overlay}}" >"$SUITE/source/overlay.json"
+  cp -rL "$source/integration/fixtures" "$HOME_OF_SUITE/integration/"
+  GO111MODULE=off GOFLAGS='' GOPATH=/usr/share/gocode \
+    go test -c -overlay "$SUITE/source/overlay.json" -o "$SUITE/run" go.etcd.io/etcd/tests/e2e
+}
+
+build_3.5() {
+  local source file
+  mkdir -p "$SUITE/source"
+  cd "$SUITE/source"
+  source=$(copy_suite v3.5.33 e2e fixtures framework integration testutils)
+  for file in "$source"/e2e/*_test.go; do
+    with_longer_limits "$file" >"e2e/$(basename "$file")"
+  done
+  cp -r fixtures "$SUITE/"
+  GOFLAGS=-mod=mod go test -c -o "$SUITE/run" ./e2e
+}
+
+build_3.6() { build_in_two v3.6.17; }
+build_3.7() { build_in_two v3.7.4; }
+
+# Since 3.6 a suite is in two packages. Some of its tests name addresses beyond the machine.
+build_in_two() {
+  local source file
+  mkdir -p "$SUITE/source"
+  cd "$SUITE/source"
+  source=$(copy_suite "$1" common e2e fixtures framework robustness)
+  for file in "$source"/{common,e2e}/*_test.go; do
+    with_longer_limits "$file" >"${file#"$source/"}"
+  done
+  sed -i 's/8\.8\.8\.8\|10\.0\.0\.12/127.0.0.1/' e2e/*.go
+  sed -i "s/TickDuration + time.Second/TickDuration + 12*time.Second/; s/(tb.Context(), 30/(tb.Context(), 12*30/" framework/e2e/cluster.go
+  sed -i 's/DialTimeout: 5 /DialTimeout: 12 * 5 /' {framework/e2e/etcdctl,e2e/utils}.go
+  cp -r fixtures "$SUITE/"
+  GOFLAGS=-mod=mod go test -tags e2e -c -o "$SUITE/run-common" ./common
+  GOFLAGS=-mod=mod go test -tags e2e -c -o "$SUITE/run" ./e2e
+}
+
+if [ ! -x "$SUITE/run" ]; then
+  [ "$(type -t "build_$version")" = function ] || { echo "no suite of etcd $version: 3.4 to 3.7" >&2 && exit 2; }
+  ("build_$version")
+fi
+run=$(mktemp -d "$HOME_OF_SUITE/run-XXXXXX")
+mkdir "$run/bin" "$run/tmp"
+touch "$run/table.txt"
+if [ "$version" != 3.6 ]; then
+  ln -s "$server" "$run/bin/etcd"
+else
+  say_3.6 "$server" "$run/bin/etcd"
+fi
+case $version in
+  3.4 | 3.5) ln -s "$ctl" "$run/bin/etcdctl" ;;
+  *)
+    # What the tests do not limit themselves has etcdctl's own limits of 2 and 5 seconds. Those of the environment exclude flags.
+    cat >"$run/bin/etcdctl" <<END
+#!/bin/sh
+case "\${ETCDCTL_COMMAND_TIMEOUT:+--command-timeout} \$*" in *--command-timeout*) ;; *) set -- --command-timeout=12s "\$@" ;; esac
+case "\${ETCDCTL_DIAL_TIMEOUT:+--dial-timeout} \$*" in *--dial-timeout*) ;; *) set -- --dial-timeout=6s "\$@" ;; esac
+exec '$ctl' "\$@"
+END
+    chmod +x "$run/bin/etcdctl"
+    ;;
+esac
+ln -s "$utl" "$run/bin/etcdutl"
+if [ -x "$last/etcd" ]; then
+  # Debian's 3.4.23 lacks a flag that 3.4.39 has.
+  cat >"$run/bin/etcd-last-release" <<END
+#!/usr/bin/env bash
+for argument; do
+  shift
+  [ "\$argument" = --next-cluster-version-compatible ] || set -- "\$@" "\$argument"
+done
+exec '$last/etcd' "\$@"
+END
+  chmod +x "$run/bin/etcd-last-release"
+  ln -s "$last/etcdctl" "$run/bin/etcdctl-last-release"
+  ln -s "$last/etcdctl" "$run/bin/etcdctl-v3439-release"
+fi
+
+one() {
+  local program=$1 test=$2 started=$SECONDS result why=''
+  # Tests write into the folder that they run in, and look for certificates beside it or two above it.
+  local folder="$SUITE/$test"
+  mkdir -p "$folder"
+  (cd "$folder" && TMPDIR="$RUN/tmp" run_alone 1220 "$program" -bin-dir "$RUN/bin" -test.v -test.timeout 1200s \
+    -test.run "^$test\$") >"$RUN/$test.log" 2>&1 || true
+  rm -rf "$folder"
+  result=$(sed -n "s/^--- \([A-Z]*\): $test .*/\1/p" "$RUN/$test.log" | tail -1)
+  if [ "$result" != PASS ]; then
+    why=$(grep -aE '^ +[a-z0-9_]+\.go:[0-9]+: |^ +Error: |^panic: ' "$RUN/$test.log" | grep -av 'logger.go' | tail -1 |
+      tr -d '\r' | cut -c1-300 || true)
+  fi
+  printf '%s\t%s\t%s s\t%s\n' "${result:-DIED}" "$test" "$((SECONDS - started))" "$why" | tee -a "$RUN/table.txt"
+}
+export -f one run_alone
+export SUITE RUN="$run"
+for program in "$SUITE"/run*; do
+  "$program" -test.list "$pattern" | sed -n "s|^Test|$program &|p"
+done | xargs -r -P "$jobs" -L 1 bash -c 'one "$@"' one
+
+count() { grep -c "^$1" "$run/table.txt" || true; }
+echo "$(count PASS) passed, $(count 'FAIL\|^DIED') failed, $(count SKIP) skipped; output in $run"
+[ "$(count 'FAIL\|^DIED')" -eq 0 ]

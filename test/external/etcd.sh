@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# Builds etcd with its two tools, as Go modules, into a folder: what test/interop holds this project against beside
+# Debian's etcd 3.4. Needs Go. Usage: test/external/etcd.sh FOLDER 3.5|3.6|3.7|RELEASE... A release such as v3.8.0-alpha.0 becomes
+# etcd-3.8, so that a new etcd can be tried before it is in the list.
+set -euo pipefail
+readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
+shift
+declare -A RELEASES=([3.5]=v3.5.33 [3.6]=v3.6.17 [3.7]=v3.7.4)
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+for version in "$@"; do
+  if [[ $version =~ ^v([0-9]+\.[0-9]+)\. ]]; then
+    release=$version
+    version=${BASH_REMATCH[1]}
+  else
+    release=${RELEASES[$version]:?unknown version $version}
+  fi
+  if [ -x "$FOLDER/etcd-$version" ] && [ -x "$FOLDER/etcdctl-$version" ] &&
+    [ -x "$FOLDER/etcdutl-$version" ]; then continue; fi
+  # Each version is a module of its own, since one module takes one release of a dependency.
+  mkdir "$work/$version"
+  cd "$work/$version"
+  go mod init interop
+  go get -tool "go.etcd.io/etcd/server/v3@$release" "go.etcd.io/etcd/etcdctl/v3@$release" \
+    "go.etcd.io/etcd/etcdutl/v3@$release"
+  # The programs take their version from it, and a pre-release asks for an older one.
+  go get "go.etcd.io/etcd/api/v3@$release"
+  # One call for the three programs, which share most of their packages; each is named after its module's folder.
+  mkdir out
+  go build -ldflags='-s -w' -o out/ go.etcd.io/etcd/server/v3 go.etcd.io/etcd/etcdctl/v3 \
+    go.etcd.io/etcd/etcdutl/v3
+  mv out/server "$FOLDER/etcd-$version"
+  mv out/etcdctl "$FOLDER/etcdctl-$version"
+  mv out/etcdutl "$FOLDER/etcdutl-$version"
+done

@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Builds test/external/jetcd, a program that uses every part of jetcd, the Java client, into a folder: what
+# test/interop/clients-java.test.ts runs. Needs Java 17 and Maven. Usage: test/external/jetcd.sh FOLDER, then jetcd-client URL
+set -euo pipefail
+readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
+cd "$(dirname "$0")/jetcd"
+[ ! -x "$FOLDER/jetcd-client" ] || [ "$FOLDER/jetcd-client" -ot JetcdClient.java ] || exit 0
+mvn --batch-mode --quiet dependency:copy-dependencies "-DoutputDirectory=$FOLDER/jetcd"
+javac -cp "$FOLDER/jetcd/*" -d "$FOLDER/jetcd/classes" JetcdClient.java
+cat >"$FOLDER/jetcd-client" <<'END'
+#!/bin/sh
+folder=$(dirname "$0")/jetcd
+exec java -cp "$folder/classes:$folder/*" JetcdClient "$@"
+END
+chmod +x "$FOLDER/jetcd-client"

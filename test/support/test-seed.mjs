@@ -1,0 +1,35 @@
+/**
+ * The seed of all randomized tests. It is derived from the commit, so a second run tries the same inputs and a new commit
+ * explores new ones.
+ */
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+
+/** Seven hex digits give 28 bits: a test can add an offset and stay within a 32-bit integer. */
+const HEX_DIGITS = 7
+const SEED_MAX = 2 ** 31 - 1
+
+/** The commit that is checked out in `root`; undefined without a repository or without git. */
+function commitOf(root) {
+  // A tarball that is unpacked inside another repository must not use that repository's commit.
+  if (!existsSync(join(root, '.git'))) return undefined
+  const git = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' })
+  return git.status === 0 ? git.stdout : undefined
+}
+
+const hashOfPackage = (root) =>
+  createHash('sha1')
+    .update(readFileSync(join(root, 'package.json')))
+    .digest('hex')
+
+export function testSeed(env = process.env, root = resolve(import.meta.dirname, '../..')) {
+  const given = env.TEST_SEED ?? ''
+  if (given === '')
+    return Number.parseInt((commitOf(root) ?? hashOfPackage(root)).slice(0, HEX_DIGITS), 16)
+  if (/^\d+$/.test(given) && Number(given) <= SEED_MAX) return Number(given)
+  throw new Error(
+    `TEST_SEED is "${given}": set it to an integer from 0 to ${SEED_MAX}, or unset it to use the commit's seed`,
+  )
+}

@@ -1,0 +1,29 @@
+/** `npm run build`, unless the bundle is newer than everything it is made of: `npm start` runs this first. */
+import './needed-node.mjs'
+import { spawnSync } from 'node:child_process'
+import { readdirSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+
+const root = resolve(import.meta.dirname, '../..')
+const SOURCES = [
+  'src',
+  'console',
+  'tools/build',
+  'package-lock.json',
+  'tsconfig.json',
+  'tsconfig.build.json',
+]
+
+/** When a file was changed last; of a folder, the last of all below it. */
+function changedMs(path) {
+  const stat = statSync(path, { throwIfNoEntry: false })
+  if (stat === undefined) return 0
+  if (!stat.isDirectory()) return stat.mtimeMs
+  return Math.max(stat.mtimeMs, ...readdirSync(path).map((name) => changedMs(join(path, name))))
+}
+
+const builtMs = changedMs(join(root, 'dist', 'bundle', 'etcd.cjs'))
+if (SOURCES.some((source) => changedMs(join(root, source)) > builtMs)) {
+  const { status } = spawnSync('npm', ['run', 'build'], { cwd: root, stdio: 'inherit' })
+  process.exitCode = status ?? 1
+}

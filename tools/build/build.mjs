@@ -1,0 +1,25 @@
+/**
+ * `npm run build`: compiles src/ into dist/, and bundles the programs and the console. Types are not checked here: that takes
+ * longer than all the rest, and `npm run typecheck` does it.
+ */
+import './needed-node.mjs'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { resolve } from 'node:path'
+import { hashSources, removeStamp, writeStamp } from './build-stamp.mjs'
+
+const root = resolve(import.meta.dirname, '../..')
+removeStamp()
+const sources = hashSources()
+const compiler = spawn(
+  resolve(root, 'node_modules', '.bin', 'tsc'),
+  ['-p', 'tsconfig.build.json', '--noCheck'],
+  { cwd: root, stdio: 'inherit' },
+)
+const compiled = once(compiler, 'exit')
+// The page in the browser needs nothing of dist/.
+await import('./bundle-console.mjs')
+const [code] = await compiled
+if (code !== 0) process.exit(code ?? 1)
+await import('./bundle.mjs')
+writeStamp(sources)

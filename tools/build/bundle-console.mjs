@@ -1,0 +1,31 @@
+/**
+ * Makes the page at /console/, as few files as a browser can have. `npm run build` does it too; after a change of `console/`
+ * alone, `node tools/build/bundle-console.mjs` is enough.
+ */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { rolldown } from 'rolldown'
+
+const source = resolve(import.meta.dirname, '../..', 'console')
+const target = resolve(import.meta.dirname, '../..', 'dist', 'console')
+const HASHES_LICENCE = resolve(import.meta.dirname, '../../node_modules/@noble/hashes/LICENSE')
+const STYLE_LINK = '<link rel="stylesheet" href="style.css">'
+
+const bundle = await rolldown({ input: join(source, 'main.ts'), platform: 'browser' })
+await bundle.write({
+  dir: target,
+  entryFileNames: 'console.js',
+  format: 'esm',
+  minify: true,
+  // The licence asks that its text goes with the code.
+  postBanner: `/*! @noble/hashes\n${readFileSync(HASHES_LICENCE, 'utf8')}*/`,
+  cleanDir: true,
+})
+await bundle.close()
+// The style is part of the page: on a slow line its frame is seen with the first answer.
+const style = readFileSync(join(source, 'style.css'), 'utf8')
+const page = readFileSync(join(source, 'index.html'), 'utf8')
+writeFileSync(
+  join(target, 'index.html'),
+  page.replace(STYLE_LINK, () => `<style>${style}</style>`),
+)

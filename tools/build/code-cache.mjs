@@ -1,0 +1,74 @@
+/**
+ * Starts members and uses them, so that V8 has compiled what a start and the first calls run, and keeps the compiled form
+ * beside the bundle's files (bin/code-cache.js). The members listen on free ports and store below a temporary folder.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join, resolve } from 'node:path'
+
+const root = resolve(import.meta.dirname, '../..')
+const require = createRequire(import.meta.url)
+const { keepCompiled, loadBundle } = require('../../bin/load-bundle.js')
+
+/** V8 compiles a function when it is first called; some are called only when others are under way. */
+const CALLS = 20
+
+const parent = join(root, '.tmp')
+mkdirSync(parent, { recursive: true })
+const folder = mkdtempSync(join(parent, 'code-cache-'))
+process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
+
+const urls = ['http://127.0.0.1:0']
+await loadBundle().exports.main([
+  ...['--data-dir', join(folder, 'data'), '--log-outputs', '/dev/null'],
+  ...['--listen-client-urls', urls[0], '--advertise-client-urls', urls[0]],
+  ...['--listen-peer-urls', urls[0], '--initial-advertise-peer-urls', urls[0]],
+  ...['--initial-cluster', `default=${urls[0]}`],
+])
+await useCluster()
+// The members hide what they write. This is for every user who starts one.
+process.umask(0o022)
+keepCompiled()
+process.exit(0)
+
+/** Two members: what a leader does, and what a follower does. They share the compiled files of the one above. */
+async function useCluster() {
+  const { Etcd } = require(join(root, 'dist', 'bundle', 'index.cjs'))
+  const { connect } = require(join(root, 'dist', 'bundle', 'client.cjs'))
+  const start = (name, more) =>
+    Etcd.start({
+      name,
+      dataDir: join(folder, name),
+      listenClientUrls: urls,
+      listenPeerUrls: urls,
+      ...more,
+    })
+  const first = await start('first', { initialCluster: [`first=${urls[0]}`] })
+  const second = await start('second', { join: first.clientUrls })
+  for (const { clientUrl } of [first, second]) {
+    const client = connect({ endpoints: [clientUrl] })
+    await useKeys(client)
+    await client.close()
+    await (await fetch(`${clientUrl}/health`)).text()
+  }
+}
+
+/** What most clients do. */
+async function useKeys(client) {
+  const lease = await client.lease(60)
+  const changes = client.watch({ prefix: 'key' })
+  await changes.ready()
+  const seen = (async () => {
+    let count = 0
+    for await (const _ of changes) if (++count === CALLS) return
+  })()
+  for (let at = 0; at < CALLS; at++) {
+    await client.put(`key${at}`, 'value', { lease })
+    await client.get(`key${at}`)
+  }
+  await seen
+  await client.list({ prefix: 'key' })
+  await client.txn({ do: [{ put: 'key0', value: 'other' }, { get: 'key0' }] })
+  await client.delete({ prefix: 'key' })
+  await lease.revoke()
+}

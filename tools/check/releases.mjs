@@ -1,0 +1,14 @@
+/** Reads test/release/releases.txt. */
+import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+
+const root = resolve(import.meta.dirname, '../..')
+const golden = (name) => resolve(root, 'test/golden', name)
+
+export const RELEASES = readFileSync(resolve(root, 'test/release/releases.txt'), 'utf8')
+  .split('\n')
+  .filter((line) => /^\d/.test(line))
+  .map((line) => {
+    const [version, commit, surface, changes] = line.split(/\s+/)
+    return { version, commit, surface: golden(surface), changes: golden(changes) }
+  })

@@ -1,0 +1,116 @@
+/**
+ * Runs the commands of the manual as written, in a clean clone, and compares what they print with the page. Usage:
+ * node tools/check/run-docs.mjs [PAGE...]. Blocks marked `sh` run; those marked `sh example` have addresses that are not here. A
+ * `text` block behind one is the end of what it prints. Needs git, npm's registry, /usr/bin/etcd, etcdctl, curl, openssl
+ * and the default ports. Ends with 1 when a command fails or prints something else.
+ */
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+
+const root = resolve(import.meta.dirname, '../..')
+const LIMIT_MS = 240_000
+/** Of each log that a failed session leaves: members say there why a command waits for them in vain. */
+const LOG_LINES = 15
+
+/** Pages that go on where the one before stopped run in one shell. */
+const SESSIONS = [
+  { pages: ['README.md'], server: 'npm start' },
+  { pages: ['docs/users.md'], server: 'bin/etcd --data-dir users.etcd' },
+  { pages: ['docs/uses.md'], server: 'bin/etcd --data-dir uses.etcd' },
+  { pages: ['docs/deployment.md', 'docs/recovery.md'] },
+  { pages: ['docs/upgrade-from-etcd.md'] },
+]
+/** In the README this is what starts the server, and the tests. */
+const SET_UP = /^npm ci /
+/** Said once, in docs/deployment.md. */
+const SURROUNDINGS = 'export PATH=$PWD/bin:$PATH ETCDCTL_API=3'
+const UNTIL_SERVED = 'until curl -sf http://localhost:2379/health > health.log; do sleep 0.5; done'
+
+/** The blocks of a page that run, each with what it must print at its end. */
+function blocksOf(page) {
+  const fences = [...readFileSync(join(root, page), 'utf8').matchAll(/^```(.*)\n([\s\S]*?)^```$/gm)]
+  return fences.flatMap(([, kind, code], at) => {
+    if (kind !== 'sh' || SET_UP.test(code)) return []
+    const [, nextKind, expected] = fences[at + 1] ?? []
+    return [{ page, code, expected: nextKind === 'text' ? expected : undefined }]
+  })
+}
+
+/** The end of each log in a folder. */
+function logsOf(folder) {
+  const logs = readdirSync(folder).filter((name) => name.endsWith('.log'))
+  const endOf = (name) =>
+    readFileSync(join(folder, name), 'utf8').trimEnd().split('\n').slice(-LOG_LINES).join('\n')
+  return logs.map((name) => `--- ${name}\n${endOf(name)}\n`).join('')
+}
+
+/** Runs one session; gives what went wrong. */
+async function run({ pages, server }, folder) {
+  const blocks = pages.flatMap(blocksOf)
+  const script = [
+    'set -e',
+    SURROUNDINGS,
+    ...(server === undefined ? [] : [`${server} > server.log 2>&1 &`, UNTIL_SERVED]),
+    ...blocks.map(({ code }, at) => `echo ${at} > block\n{\n${code}} > printed.${at}`),
+  ].join('\n')
+  writeFileSync(join(folder, 'session.sh'), script)
+  const shell = spawn('bash', ['session.sh'], {
+    cwd: folder,
+    detached: true,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    // Each start of Node.js would read the roots that it names, and the pages start hundreds.
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: '' },
+  })
+  const timer = setTimeout(() => process.kill(-shell.pid, 'SIGKILL'), LIMIT_MS)
+  const [code, signal] = await once(shell, 'exit')
+  clearTimeout(timer)
+  // The members that the page started.
+  try {
+    process.kill(-shell.pid, 'SIGKILL')
+  } catch {
+    // None is left.
+  }
+  const read = (name) => readFileSync(join(folder, name), 'utf8')
+  if (code !== 0) {
+    const { page, code: commands } = blocks[Number(read('block'))]
+    return [`${page}: ended with ${code ?? signal} in\n${commands}${logsOf(folder)}`]
+  }
+  return blocks.flatMap(({ page, expected }, at) =>
+    expected === undefined || read(`printed.${at}`).endsWith(expected)
+      ? []
+      : [`${page}: printed\n${read(`printed.${at}`)}instead of\n${expected}`],
+  )
+}
+
+const wanted = process.argv.slice(2)
+const folder = mkdtempSync(join(tmpdir(), 'etcd-docs-'))
+const failures = []
+try {
+  spawnSync('git', ['clone', '-q', root, folder], { stdio: 'inherit' })
+  const setUp = 'npm ci --ignore-scripts --silent && npm run --silent build'
+  if (spawnSync('bash', ['-c', setUp], { cwd: folder, stdio: 'inherit' }).status !== 0) {
+    throw new Error('the clean clone could not be built')
+  }
+  const built = new Set(readdirSync(folder))
+  const runInCleanClone = (session) => {
+    for (const name of readdirSync(folder)) {
+      if (!built.has(name)) rmSync(join(folder, name), { recursive: true, force: true })
+    }
+    return run(session, folder)
+  }
+  for (const session of SESSIONS) {
+    if (wanted.length > 0 && !session.pages.some((page) => wanted.includes(page))) continue
+    const found = await runInCleanClone(session)
+    process.stdout.write(
+      `${session.pages.join(', ')}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`,
+    )
+    failures.push(...found)
+  }
+} finally {
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 500 })
+}
+for (const failure of failures) process.stdout.write(`${failure}\n`)
+process.exitCode = failures.length === 0 ? 0 : 1

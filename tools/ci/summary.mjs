@@ -1,0 +1,78 @@
+/**
+ * Prints the summary of .ci/run, whose last line is `N passed, N failed, N skipped`. Exits with 1 unless N failed is 0.
+ * Usage: node tools/ci/summary.mjs DIRECTORY
+ *
+ * DIRECTORY holds `steps.tsv`, with one line `NAME<tab>OUTCOME` per step, and the JSON report `NAME.json` of each vitest step.
+ * OUTCOME is `passed`, `skipped: REASON` or `failed: REASON`.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
+
+/** CI installs everything that these suites need, so a skipped test in them is a failure. */
+const SUITES_WITHOUT_SKIPS = ['interop', 'client-threads', 'crash', 'places']
+const LISTED_MAX = 30
+const SLOWEST_FILES = 40
+const MESSAGE_LINES = 12
+
+const results = { passed: [], skipped: [], retried: [], failed: [] }
+const durations = []
+
+const withMessage = (title, message) =>
+  [title, ...message.split('\n').slice(0, MESSAGE_LINES)].join('\n    ')
+
+function countFile(suite, { name, status, message, assertionResults, startTime, endTime }) {
+  const file = `[${suite}] ${relative('.', name)}`
+  durations.push({ file, seconds: Math.round((endTime - startTime) / 1000) })
+  for (const test of assertionResults) {
+    const title = `${file} > ${test.fullName}`
+    const retriedAfter = test.meta?.retriedAfter
+    if (retriedAfter !== undefined) results.retried.push(withMessage(title, retriedAfter))
+    if (test.status === 'passed') results.passed.push(title)
+    else if (test.status === 'failed')
+      results.failed.push(withMessage(title, test.failureMessages.join('\n')))
+    else if (status !== 'failed' && SUITES_WITHOUT_SKIPS.includes(suite))
+      results.failed.push(withMessage(title, 'skipped, but CI must run this test'))
+    else results.skipped.push(title)
+  }
+  if (status === 'failed' && assertionResults.every((test) => test.status !== 'failed'))
+    results.failed.push(withMessage(file, message || 'a beforeAll or afterAll hook failed'))
+}
+
+function countReport(suite, path) {
+  try {
+    for (const file of JSON.parse(readFileSync(path, 'utf8')).testResults) countFile(suite, file)
+  } catch (error) {
+    results.failed.push(withMessage(`report of step ${suite}`, error.message))
+  }
+}
+
+/** A step counts as one failure if it failed and its report, if any, shows none: lint, an unhandled error, a killed run. */
+function countStep(directory, line) {
+  const [name, outcome] = line.split('\t')
+  const failedBefore = results.failed.length
+  const report = join(directory, `${name}.json`)
+  if (existsSync(report)) countReport(name, report)
+  if (outcome.startsWith('skipped')) results.skipped.push(`step ${name} ${outcome}`)
+  else if (outcome !== 'passed' && results.failed.length === failedBefore)
+    results.failed.push(`step ${name} ${outcome}`)
+}
+
+const [directory] = process.argv.slice(2)
+for (const line of readFileSync(join(directory, 'steps.tsv'), 'utf8').split('\n'))
+  if (line !== '') countStep(directory, line)
+if (results.passed.length === 0 && results.failed.length === 0) results.failed.push('no test ran')
+
+console.log('=== slowest files, in seconds')
+durations.sort((one, other) => other.seconds - one.seconds)
+for (const { seconds, file } of durations.slice(0, SLOWEST_FILES)) console.log(seconds, file)
+// Failures come last, because often only the end of a log is kept.
+for (const kind of ['skipped', 'retried', 'failed']) {
+  for (const line of results[kind].slice(0, LISTED_MAX)) console.log(`${kind}: ${line}`)
+  if (results[kind].length > LISTED_MAX)
+    console.log(`and ${results[kind].length - LISTED_MAX} more ${kind}`)
+}
+const { passed, failed, skipped, retried } = results
+console.log(`${retried.length} retried after a timeout`)
+console.log(`To reproduce the random inputs: TEST_SEED=${process.env.TEST_SEED} EXAMPLES=all`)
+console.log(`${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)
+process.exitCode = failed.length === 0 ? 0 : 1

@@ -1,0 +1,36 @@
+/**
+ * Copies the packages that the programs load beside their bundle, and what those need, into a folder: what only a program
+ * that imports this project needs stays behind. Usage: node tools/package/program-packages.mjs FOLDER [PACKAGE...], with the names of
+ * further packages that are installed here.
+ */
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { basename, extname, join, resolve } from 'node:path'
+
+/** The backend, configuration files, self-signed certificates and WebSockets. */
+const LOADED = ['classic-level', 'yaml', '@peculiar/x509', 'reflect-metadata', 'ws']
+/** Sources of the native store, and what only developers read. */
+const LEFT_OUT = new Set(['deps', 'binding.cc', 'binding.gyp', 'test', 'tests', 'docs'])
+const LEFT_OUT_TYPES = new Set(['.map', '.md', '.ts', '.mts', '.cts'])
+
+const installed = resolve(import.meta.dirname, '../..', 'node_modules')
+const [folder, ...more] = process.argv.slice(2)
+
+const needed = new Set([...LOADED, ...more])
+for (const name of needed) {
+  const path = join(installed, name)
+  // It may lie within the one that needs it.
+  if (!existsSync(path)) continue
+  const { dependencies = {} } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'))
+  for (const other of Object.keys(dependencies)) {
+    if (!other.startsWith('@types/')) needed.add(other)
+  }
+  const isWanted = (file) =>
+    file === path || !(LEFT_OUT.has(basename(file)) || LEFT_OUT_TYPES.has(extname(file)))
+  cpSync(path, join(folder, name), { recursive: true, filter: isWanted })
+}
+
+const builds = join(folder, 'classic-level', 'prebuilds')
+for (const system of readdirSync(builds)) {
+  if (system !== `${process.platform}-${process.arch}`)
+    rmSync(join(builds, system), { recursive: true })
+}

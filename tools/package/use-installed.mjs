@@ -1,0 +1,107 @@
+/**
+ * Uses an installed etcd as a newcomer does: starts it, puts and gets a key through both APIs and with the etcdctl beside
+ * it, ends it by SIGTERM. Usage: node tools/package/use-installed.mjs FOLDER COMMAND [WORD...], where FOLDER is the one that has
+ * the package in its node_modules. Prints one line and ends with 1 when something was not as it should be.
+ */
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+
+const START_MS_MAX = 60_000
+const END_MS_MAX = 20_000
+
+async function freePort() {
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address()
+  server.close()
+  await once(server, 'close')
+  return port
+}
+
+async function until(limitMs, what, look) {
+  for (const end = Date.now() + limitMs; Date.now() < end; await sleep(100)) {
+    if (await look().catch(() => false)) return
+  }
+  throw new Error(`${what} within ${limitMs / 1000} s`)
+}
+
+/** A put and a get with the package's own client. */
+async function v3(folder, address) {
+  const load = createRequire(join(resolve(folder), 'package.json'))
+  const { connect } = load('etcd-server/client')
+  const client = connect({ endpoints: [address] })
+  await client.put('greeting', 'hello')
+  const entry = await client.get('greeting')
+  await client.close()
+  if (entry?.value !== 'hello') throw new Error('a v3 get gave another value')
+}
+
+/** The same with the command line that was installed beside the member: `npx etcdctl` for `npx etcd`. */
+async function etcdctl(folder, address, words) {
+  const [program, ...rest] = words.with(-1, `${words.at(-1)}ctl`)
+  const run = async (...args) => {
+    const all = [...rest, '--endpoints', address, ...args]
+    const { stdout } = await promisify(execFile)(program, all, { cwd: folder })
+    return stdout
+  }
+  const put = await run('put', 'farewell', 'goodbye')
+  const got = await run('get', 'farewell')
+  if (put !== 'OK\n' || got !== 'farewell\ngoodbye\n') throw new Error(`etcdctl: ${put}${got}`)
+}
+
+async function v2(address) {
+  const url = `http://${address}/v2/keys/greeting`
+  await fetch(url, { method: 'PUT', body: new URLSearchParams({ value: 'hello' }) })
+  const { node } = await (await fetch(url)).json()
+  if (node?.value !== 'hello') throw new Error('a v2 get gave another value')
+}
+
+const [folder, command, ...words] = process.argv.slice(2)
+const data = mkdtempSync(join(tmpdir(), 'etcd-installed-'))
+const [client, peer] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`]
+let told = ''
+let warning
+const child = spawn(
+  command,
+  [
+    ...words,
+    ...['--data-dir', join(data, 'd'), '--initial-cluster', `default=http://${peer}`],
+    ...['--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`],
+    ...['--listen-peer-urls', `http://${peer}`, '--initial-advertise-peer-urls', `http://${peer}`],
+  ],
+  { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] },
+)
+for (const stream of [child.stdout, child.stderr]) {
+  stream.on('data', (text) => {
+    told = (told + text).slice(-2000)
+    warning ??= /^\(node:\d+\).*$/m.exec(text)?.[0]
+  })
+}
+const isServing = async () => (await fetch(`http://${client}/health`)).ok
+try {
+  await until(START_MS_MAX, 'it did not serve', isServing)
+  await v3(folder, client)
+  await etcdctl(folder, client, [command, ...words])
+  await v2(client)
+  child.kill('SIGTERM')
+  await until(
+    END_MS_MAX,
+    'it served on after SIGTERM',
+    async () => !(await isServing().catch(() => false)),
+  )
+  if (warning !== undefined) throw new Error(`Node.js warned: ${warning}`)
+  process.stdout.write('put, get, etcdctl, v2 and SIGTERM are right\n')
+} catch (error) {
+  process.stdout.write(`FAILED: ${error.message}\n${told}\n`)
+  process.exitCode = 1
+} finally {
+  child.kill('SIGKILL')
+  rmSync(data, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 })
+}
