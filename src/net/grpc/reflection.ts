@@ -14,7 +14,7 @@ import { bidiStreamMethod } from './typed-methods.js'
 /** An encoded FileDescriptorProto, with the names of the files that it imports. */
 type DescriptorFile = Readonly<{ base64: string; dependencies: readonly string[] }>
 
-/** The schemas of the services, made by the build from `proto/` (tools/descriptors.mjs). */
+/** The schemas of the services, made by the build from `proto/` (tools/build/descriptors.mjs). */
 interface DescriptorIndex {
   /** By name. */
   readonly files: ReadonlyMap<string, DescriptorFile>
