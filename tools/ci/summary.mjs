@@ -4,6 +4,7 @@
  *
  * DIRECTORY holds `steps.tsv`, with one line `NAME<tab>OUTCOME` per step, and the JSON report `NAME.json` of each vitest step.
  * OUTCOME is `passed`, `skipped: REASON` or `failed: REASON`.
+ * It uses no packages, because it must also work when `npm ci` has failed.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
