@@ -9,18 +9,18 @@ import { testSeed } from './test/support/test-seed.mjs'
 process.env.TEST_SEED = String(testSeed())
 process.stderr.write(`Randomized tests use TEST_SEED=${process.env.TEST_SEED}\n`)
 
-/** Some tests wait for a clock or a disk; meanwhile another one computes. */
-const maxWorkers = availableParallelism() + 1
+/** More workers than cores, because unit tests spend about half of their time waiting for timers and the disk. */
+const maxWorkers = availableParallelism() + 2
 
 /**
- * Where this names a file, each start of Node.js reads the roots in it, for 0.15 s. The suites start thousands of processes,
- * and none of them asks a host that needs those roots, but where packages are installed.
+ * If this variable names a file, each start of Node.js spends 0.15 s reading its CA certificates. The suites start thousands
+ * of processes, and only those that install packages need the certificates.
  */
 const withoutExtraRoots = { NODE_EXTRA_CA_CERTS: '' }
 
 /**
- * Most code of a unit test runs a few times. Node.js 20 would optimise it all the same, for a fifth of the processor time of
- * `npm test`. Node.js 24 waits longer by itself, and has no such option.
+ * Most code in a unit test runs only a few times. Node.js 20 would still optimize it, which costs a fifth of the CPU time of
+ * `npm test`. Node.js 24 waits longer by default, and does not have these options.
  */
 const optimiseLater = process.versions.node.startsWith('20.')
   ? ['--interrupt-budget=1000000', '--always-sparkplug']
@@ -28,7 +28,7 @@ const optimiseLater = process.versions.node.startsWith('20.')
 // This process transforms the test files.
 for (const option of optimiseLater) setFlagsFromString(option)
 
-/** A simulated cluster computes for minutes in one thread, and leaves much behind: with these it takes a sixth less. */
+/** A simulated cluster runs for minutes in one thread and allocates heavily. These V8 options save a sixth of its time. */
 const longComputations = [
   '--max-semi-space-size=32',
   '--min-semi-space-size=16',
@@ -53,7 +53,7 @@ const node = {
 }
 /** The crash suite has no retries: a member that does not recover in time is one of the faults that it looks for. */
 const retryOnTimeout = { runner: resolve(import.meta.dirname, 'test/support/retry-on-timeout.ts') }
-const apart = [
+const otherSuites = [
   'test/interop/**',
   'test/simulation/**',
   'test/crash/**',
@@ -67,8 +67,8 @@ const ALONE = 'test/**/*.alone.test.ts'
 
 /**
  * `unit` and `alone` need only Node and npm; `interop`, `simulation` and `crash` are what .ci/run adds.
- * The files of `unit` share a few processes, since loading everything anew costs more than most tests. A file
- * that replaces modules or looks at its whole process is named `*.alone.test.ts` and has a process of its own.
+ * The files of `unit` share a few processes, since loading all modules again costs more than most tests. A file
+ * that mocks modules or inspects its whole process is named `*.alone.test.ts` and has a process of its own.
  */
 export default defineConfig({
   test: {
@@ -79,7 +79,7 @@ export default defineConfig({
           name: 'unit',
           execArgv: optimiseLater,
           include: ['test/**/*.test.ts'],
-          exclude: [...apart, ALONE],
+          exclude: [...otherSuites, ALONE],
           isolate: false,
           maxWorkers,
         },
@@ -91,7 +91,6 @@ export default defineConfig({
           execArgv: optimiseLater,
           include: [ALONE],
           maxWorkers,
-          sequence: { groupOrder: 1 },
         },
       }),
       {
@@ -101,7 +100,6 @@ export default defineConfig({
           execArgv: optimiseLater,
           include: ['test/tidy.test.ts'],
           maxWorkers,
-          sequence: { groupOrder: 1 },
         },
       },
       {
