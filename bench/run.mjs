@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { cpus } from 'node:os'
+import { parseCommandLine } from '../tools/lib/command-line.mjs'
 import { restoreLoad, savesInTurns } from './lib/backup-load.mjs'
 import { putRequest, rangeRequest } from './lib/grpc-frames.mjs'
 import {
@@ -22,13 +23,22 @@ import { medians } from './lib/medians.mjs'
 import { mixedLoad } from './lib/mixed-load.mjs'
 import { OURS, PEER, residentBytes, sleep, startCluster, V2_PEER } from './lib/servers.mjs'
 
-const option = (name) => {
-  const at = process.argv.indexOf(name)
-  return at < 0 ? undefined : process.argv[at + 1]
-}
-const isQuick = process.argv.includes('--quick')
-const only = option('--only')?.toLowerCase()
-const manyKeys = Number(option('--keys') ?? (isQuick ? 50_000 : 1_000_000))
+const values = parseCommandLine({
+  description:
+    'Benchmarks this server and etcd, and prints a Markdown table. Run `npm run build` first.',
+  options: {
+    quick: { type: 'boolean', default: false, describe: 'run a tenth of the load' },
+    only: { type: 'string', describe: 'run only the rows whose name contains this text' },
+    keys: {
+      type: 'number',
+      defaultDescription: '1000000, or 50000 with --quick',
+      describe: 'keys in the rows with a large store',
+    },
+  },
+})
+const isQuick = values.quick
+const only = values.only?.toLowerCase()
+const manyKeys = values.keys ?? (isQuick ? 50_000 : 1_000_000)
 const scale = isQuick ? 0.1 : 1
 
 const value = Buffer.alloc(256, 120)

@@ -9,6 +9,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { RELEASES } from './check/releases.mjs'
+import { parseCommandLine } from './lib/command-line.mjs'
 
 /** The lines of a surface by section title. */
 function sections(file) {
@@ -53,7 +54,11 @@ function compare({ name, released, now, changes }) {
   if (count > 0) process.exitCode = 1
 }
 
-const args = process.argv.slice(2)
+const { files: args } = parseCommandLine({
+  description: 'Lists what a release offered and the current program does not.',
+  usage: '<files..>',
+  positionals: { files: { type: 'string', describe: 'NOW, or RELEASED NOW CHANGES' } },
+})
 if (args.length === 1) {
   for (const [index, { version, surface }] of RELEASES.entries()) {
     // A change since a later release is also a change since this one.

@@ -7,23 +7,29 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
-import { parseArgs } from 'node:util'
+import { fileURLToPath } from 'node:url'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
+import { DIST_ARGUMENT, moduleLoader } from '../lib/built-modules.mjs'
 
-const { values } = parseArgs({
+const values = parseCommandLine({
+  description: 'Measures the CPU time of an empty unary gRPC call. Run `npm run build` first.',
   options: {
-    dist: { type: 'string', default: 'dist' },
-    calls: { type: 'string', default: '200000' },
-    connections: { type: 'string', default: '100' },
-    streams: { type: 'string', default: '10' },
-    'message-bytes': { type: 'string', default: '300' },
-    port: { type: 'string', default: '0' },
-    serve: { type: 'boolean', default: false },
+    dist: DIST_ARGUMENT,
+    calls: { type: 'number', default: 200_000, describe: 'calls to measure' },
+    connections: { type: 'number', default: 100, describe: 'client connections' },
+    streams: { type: 'number', default: 10, describe: 'concurrent requests per connection' },
+    'message-bytes': {
+      type: 'number',
+      default: 300,
+      describe: 'size of the value in each request',
+    },
+    serve: { type: 'boolean', default: false, describe: 'run only the server, as for --cpu-prof' },
+    port: { type: 'number', default: 0, describe: 'port for --serve; 0 picks a free one' },
   },
 })
 
 async function serve() {
-  const load = (file) => import(pathToFileURL(resolve(values.dist, file)).href)
+  const load = moduleLoader(values.dist)
   const { GrpcServer } = await load('net/grpc/server.js')
   const { bytes, counter, define } = await load('wire/codec.js')
   const Request = define('bench.Request', { key: bytes(1), value: bytes(2) })
@@ -37,7 +43,7 @@ async function serve() {
   }
   const grpc = new GrpcServer({ methods: [empty], onError: (error) => console.error(error) })
   const server = createServer({ noDelay: true }, (socket) => grpc.handleConnection(socket))
-  server.listen(Number(values.port), '127.0.0.1', () => {
+  server.listen(values.port, '127.0.0.1', () => {
     process.send?.({ port: server.address().port })
     if (process.send === undefined) console.log(server.address().port)
   })
@@ -65,7 +71,7 @@ async function measure() {
   const folder = resolve('.tmp', `grpc-empty-${process.pid}`)
   mkdirSync(folder, { recursive: true })
   const data = join(folder, 'request')
-  writeFileSync(data, message(Number(values['message-bytes'])))
+  writeFileSync(data, message(values['message-bytes']))
   const child = spawn(
     process.execPath,
     [fileURLToPath(import.meta.url), '--serve', '--dist', values.dist],
@@ -82,7 +88,7 @@ async function measure() {
       const h2load = spawn(
         'h2load',
         [
-          ...['-n', String(calls), '-c', values.connections, '-m', values.streams],
+          ...['-n', calls, '-c', values.connections, '-m', values.streams].map(String),
           ...[`--data=${data}`, '-H', 'content-type: application/grpc', '-H', 'te: trailers'],
           `http://127.0.0.1:${port}/bench.Bench/Empty`,
         ],
@@ -96,7 +102,7 @@ async function measure() {
     })
   await load(20_000)
   const before = await ask()
-  const calls = Number(values.calls)
+  const calls = values.calls
   const out = await load(calls)
   const after = await ask()
   child.send('end')

@@ -1,12 +1,18 @@
-// What a put, a read and a restart cost in the store and its backend, without network and log.
-// Usage: npm run build && node --expose-gc bench/micro/mvcc-put.mjs [keys] [dist folder]
+/** The cost of puts, reads and restarts in the MVCC store and its backend, without network or WAL. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
+import { DIST_ARGUMENT, moduleLoader } from '../lib/built-modules.mjs'
 
-const KEYS = Number(process.argv[2] ?? 1_000_000)
-const dist = resolve(process.argv[3] ?? 'dist')
-const load = (file) => import(pathToFileURL(join(dist, file)).href)
+const { keys: KEYS, dist } = parseCommandLine({
+  description:
+    'Benchmarks the MVCC store and its backend. Run `npm run build` first, and use `node --expose-gc`.',
+  usage: '[keys] [dist]',
+  positionals: {
+    keys: { type: 'number', default: 1_000_000, describe: 'keys to write' },
+    dist: DIST_ARGUMENT,
+  },
+})
+const load = moduleLoader(dist)
 const { Backend } = await load('store/backend/backend.js')
 const { openEngine } = await load('store/backend/open-engine.js')
 const { MvccStore } = await load('core/mvcc/mvcc-store.js')

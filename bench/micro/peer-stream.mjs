@@ -3,11 +3,18 @@
  * two members in one process. Run: npm run build && node bench/micro/peer-stream.mjs [folder of the build]
  */
 import { createServer } from 'node:http'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
+import { DIST_ARGUMENT, moduleLoader } from '../lib/built-modules.mjs'
 
-const dist = process.argv[2] ?? new URL('../dist', import.meta.url).pathname
-const { SharedEntries } = await import(`${dist}/net/peer/frame-encoder.js`)
-const { PeerTransport } = await import(`${dist}/net/peer/peer-transport.js`)
-const { Entry, Message } = await import(`${dist}/wire/raftpb.js`)
+const { dist } = parseCommandLine({
+  description: 'Benchmarks the peer transport. Run `npm run build` first.',
+  usage: '[dist]',
+  positionals: { dist: DIST_ARGUMENT },
+})
+const load = moduleLoader(dist)
+const { SharedEntries } = await load('net/peer/frame-encoder.js')
+const { PeerTransport } = await load('net/peer/peer-transport.js')
+const { Entry, Message } = await load('wire/raftpb.js')
 
 const quiet = {
   isDebugEnabled: false,

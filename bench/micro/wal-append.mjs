@@ -1,7 +1,4 @@
-/**
- * Durable appends of 400-byte entries to the write-ahead log, beside the bare write that they cost at least:
- * `npm run build && node bench/micro/wal-append.mjs [directory]`. The directory must be on the disk that is meant.
- */
+/** Durable WAL appends of 400-byte entries, compared with bare writes of the same size. BUILT overrides `--dist`. */
 import {
   closeSync,
   constants,
@@ -13,13 +10,22 @@ import {
   writeSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
+import { DIST_ARGUMENT, moduleLoader } from '../lib/built-modules.mjs'
 
-const built = process.env.BUILT ?? '../dist'
-const { crc32c } = await import(`${built}/base/crc32c.js`)
-const { nodeDisk } = await import(`${built}/platform/disk.js`)
-const { Wal } = await import(`${built}/store/wal/wal.js`)
+const { directory: parent, dist } = parseCommandLine({
+  description: 'Benchmarks durable WAL appends. Run `npm run build` first.',
+  usage: '[directory]',
+  positionals: {
+    directory: { type: 'string', default: '.tmp', describe: 'a directory on the disk to measure' },
+  },
+  options: { dist: DIST_ARGUMENT },
+})
+const load = moduleLoader(process.env.BUILT ?? dist)
+const { crc32c } = await load('base/crc32c.js')
+const { nodeDisk } = await load('platform/disk.js')
+const { Wal } = await load('store/wal/wal.js')
 
-const parent = process.argv[2] ?? '.tmp'
 mkdirSync(parent, { recursive: true })
 const directory = mkdtempSync(join(parent, 'wal-append-'))
 const COUNT = 2000

@@ -1,14 +1,16 @@
-/**
- * What the fan-out of watch events costs, without sockets: every sink only counts bytes.
- *   npm run build && node --expose-gc bench/micro/watch-fanout.mjs [folder of the build, default dist]
- */
-import { resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
+/** The cost of delivering watch events to many watchers, without sockets: each sink only counts bytes. */
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
+import { DIST_ARGUMENT, moduleLoader } from '../lib/built-modules.mjs'
 
-const dist = pathToFileURL(`${resolve(process.argv[2] ?? 'dist')}/`)
-const { WatchHub } = await import(new URL('member/watch/watch-hub.js', dist))
-const { WatchRequest, WatchCreateRequest } = await import(new URL('wire/rpc.js', dist))
-const { KeyValue } = await import(new URL('wire/mvccpb.js', dist))
+const { dist } = parseCommandLine({
+  description: 'Benchmarks watch fan-out. Run `npm run build` first, and use `node --expose-gc`.',
+  usage: '[dist]',
+  positionals: { dist: DIST_ARGUMENT },
+})
+const load = moduleLoader(dist)
+const { WatchHub } = await load('member/watch/watch-hub.js')
+const { WatchRequest, WatchCreateRequest } = await load('wire/rpc.js')
+const { KeyValue } = await load('wire/mvccpb.js')
 
 const utf8 = new TextEncoder()
 const KEY = 'registry/pods/default/web-0'
@@ -168,9 +170,6 @@ fanOut('1 stream with 1 watch (one put, one watcher)', { streams: 1, events: 500
   const ns = Number(process.hrtime.bigint() - started)
   show(
     '1,000 watchers catch up 10,000 revisions',
-    `${(ns / 1e6).toFixed(1)} ms in all, ${(ns / 1e10).toFixed(3)} µs… a watcher-event`.replace(
-      '…',
-      '',
-    ),
+    `${(ns / 1e6).toFixed(1)} ms in all, ${(ns / 1e10).toFixed(3)} µs a watcher-event`,
   )
 }

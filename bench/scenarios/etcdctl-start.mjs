@@ -4,10 +4,16 @@
  */
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
+import { median } from '../lib/medians.mjs'
 import { OURS, startCluster } from '../lib/servers.mjs'
 
-const count = Number(process.argv[2] ?? 30)
-const ours = resolve(import.meta.dirname, '../..', 'bin', 'etcdctl')
+const { count } = parseCommandLine({
+  description: 'Times `etcdctl get`, ours and that of etcd. Run `npm run build` first.',
+  usage: '[count]',
+  positionals: { count: { type: 'number', default: 30, describe: 'runs of each program' } },
+})
+const ours = resolve(import.meta.dirname, '../../bin/etcdctl')
 const theirs = process.env.THEIRS ?? '/usr/bin/etcdctl'
 
 const cluster = await startCluster(OURS, 1)
@@ -25,8 +31,6 @@ function run(program, words) {
   return performance.now() - startedMs
 }
 
-const middle = (numbers) => numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)]
-
 try {
   const rows = {
     'etcdctl get, ours': [ours, ['get', 'a']],
@@ -39,10 +43,10 @@ try {
       took[name].push(run(program, words))
     }
   }
-  const [mine, etcd] = Object.values(took).map(middle)
+  const [mine, etcd] = Object.values(took).map(median)
   for (const [name, all] of Object.entries(took)) {
     process.stdout.write(
-      `${name}: ${middle(all).toFixed(0)} ms, at best ${Math.min(...all).toFixed(0)} ms\n`,
+      `${name}: ${median(all).toFixed(0)} ms, at best ${Math.min(...all).toFixed(0)} ms\n`,
     )
   }
   process.stdout.write(`ratio: ${(etcd / mine).toFixed(2)}\n`)

@@ -4,17 +4,24 @@
  * Run after a build: `node bench/scenarios/expensive-requests.mjs [--keys 1000000] [--leases 20000] [--only delete] [--ours]`. BENCH_PEER names
  * the program to compare with; with `--ours` there is none.
  */
-import { parseArgs } from 'node:util'
+
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { number, putRequest, rangeRequest, readFields } from '../lib/grpc-frames.mjs'
 import { fill, grpcLoad, openSession, unary } from '../lib/load.mjs'
 import { OURS, PEER, sleep, startCluster } from '../lib/servers.mjs'
 
-const { values } = parseArgs({
+const values = parseCommandLine({
+  description:
+    'Measures how much one expensive request delays other clients. Run `npm run build` first.',
   options: {
-    keys: { type: 'string', default: '1000000' },
-    leases: { type: 'string', default: '20000' },
-    only: { type: 'string', default: '' },
-    ours: { type: 'boolean', default: false },
+    keys: { type: 'number', default: 1_000_000, describe: 'keys in the store' },
+    leases: { type: 'number', default: 20_000, describe: 'leases that expire together' },
+    only: {
+      type: 'string',
+      default: '',
+      describe: 'run only the workloads whose name contains this text',
+    },
+    ours: { type: 'boolean', default: false, describe: 'do not run etcd for comparison' },
   },
 })
 const LEASE_SECONDS = 20
@@ -61,7 +68,7 @@ async function waitsBeside(port, work) {
 const beside =
   (work, keysMax = Number.POSITIVE_INFINITY) =>
   async (port) => {
-    await fill({ port, keys: Math.min(Number(values.keys), keysMax) })
+    await fill({ port, keys: Math.min(values.keys, keysMax) })
     await sleep(3000)
     return waitsBeside(port, () => work(port))
   }
@@ -85,7 +92,7 @@ const readAll = beside((port) => {
 /** Seconds from the grant of the last lease until the keys of all are gone. */
 async function leases(port) {
   const session = openSession(port)
-  const ids = Array.from({ length: Number(values.leases) }, (_, at) => at + 1)
+  const ids = Array.from({ length: values.leases }, (_, at) => at + 1)
   const grant = async () => {
     for (let id = ids.pop(); id !== undefined; id = ids.pop()) {
       const lease = Buffer.concat([number(1, LEASE_SECONDS), number(2, id)])

@@ -6,17 +6,27 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { parseArgs } from 'node:util'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { frame, putRequest, rangeRequest } from '../lib/grpc-frames.mjs'
 import { fill, openSession, unary } from '../lib/load.mjs'
 import { OURS, PEER, scratchFile, sleep, startCluster } from '../lib/servers.mjs'
 
-const { values } = parseArgs({
+const values = parseCommandLine({
+  description:
+    'Measures how much a client with large requests delays other clients. Run `npm run build` first.',
   options: {
-    seconds: { type: 'string', default: '5' },
-    rounds: { type: 'string', default: '3' },
-    only: { type: 'string', default: '' },
-    ours: { type: 'boolean', default: false },
+    seconds: { type: 'number', default: 5, describe: 'duration of each measurement' },
+    rounds: {
+      type: 'number',
+      default: 3,
+      describe: 'measurements with and without the noisy client',
+    },
+    only: {
+      type: 'string',
+      default: '',
+      describe: 'run only the workloads whose name contains this text',
+    },
+    ours: { type: 'boolean', default: false, describe: 'do not run etcd for comparison' },
   },
 })
 const QUIET_CLIENTS = 10
@@ -44,7 +54,7 @@ const percentile = (sorted, share) => sorted[Math.floor(sorted.length * share)]
 /** Milliseconds that each request of the quiet clients took. */
 async function quietWaits(port) {
   const waits = []
-  const endsMs = performance.now() + Number(values.seconds) * 1000
+  const endsMs = performance.now() + values.seconds * 1000
   const clients = Array.from({ length: QUIET_CLIENTS }, async (_, client) => {
     const session = openSession(port)
     for (let turn = client; performance.now() < endsMs; turn++) {
@@ -65,7 +75,7 @@ async function quietWaits(port) {
 function beNoisy(port, { path, message }) {
   const data = scratchFile(`noise-${process.pid}.bin`)
   writeFileSync(data, frame(message))
-  const seconds = String(Number(values.seconds) + 1)
+  const seconds = String(values.seconds + 1)
   const load = ['-c', '1', '-m', String(NOISY_REQUESTS), '-t', '1', '-D', seconds, '-d', data]
   const headers = ['-H', 'content-type: application/grpc', '-H', 'te: trailers']
   const url = `http://127.0.0.1:${port}${path}`
@@ -83,7 +93,7 @@ async function measure(kind, noise) {
   try {
     await fill({ port: cluster.port, keys: 1000 })
     await quietWaits(cluster.port)
-    for (let round = 0; round < Number(values.rounds); round++) {
+    for (let round = 0; round < values.rounds; round++) {
       waits.alone.push(...(await quietWaits(cluster.port)))
       const noisy = beNoisy(cluster.port, noise)
       await sleep(500)

@@ -9,30 +9,40 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { parseArgs } from 'node:util'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
+import { DIST_ARGUMENT } from '../lib/built-modules.mjs'
 import { putRequest, rangeRequest } from '../lib/grpc-frames.mjs'
 import { fill, grpcLoad, httpLoad, leaderPort, watchLoad } from '../lib/load.mjs'
 import { median } from '../lib/medians.mjs'
 import { OURS, scratchFile, startCluster } from '../lib/servers.mjs'
 
-const { values } = parseArgs({
+const values = parseCommandLine({
+  description: 'Profiles the main thread of a member under load. Run `npm run build` first.',
   options: {
-    dist: { type: 'string', default: 'dist' },
-    requests: { type: 'string', default: '100000' },
-    connections: { type: 'string', default: '100' },
-    streams: { type: 'string', default: '10' },
-    only: { type: 'string', default: '' },
-    by: { type: 'string', default: 'layer' },
-    threads: { type: 'string', default: '0' },
-    short: { type: 'boolean', default: false },
+    dist: DIST_ARGUMENT,
+    requests: { type: 'number', default: 100_000, describe: 'requests per workload' },
+    connections: { type: 'number', default: 100, describe: 'client connections' },
+    streams: { type: 'number', default: 10, describe: 'concurrent requests per connection' },
+    only: {
+      type: 'string',
+      default: '',
+      describe: 'run only the workloads whose name contains this text',
+    },
+    by: { choices: ['layer', 'function'], default: 'layer', describe: 'how to group CPU time' },
+    threads: { type: 'string', default: '0', describe: 'value of --client-threads' },
+    short: {
+      type: 'boolean',
+      default: false,
+      describe: 'print only total CPU time, without profiling',
+    },
   },
 })
-const requests = Number(values.requests)
+const requests = values.requests
 const WARM_UP_PUTS = 10_000
 const SHORT_ROUNDS = 5
 const dist = resolve(values.dist)
 const profiles = scratchFile('profiles')
-const clients = { connections: Number(values.connections), streams: Number(values.streams) }
+const clients = { connections: values.connections, streams: values.streams }
 const key = Buffer.from('bench/key')
 
 const value = Buffer.alloc(256, 120)

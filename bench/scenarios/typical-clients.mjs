@@ -6,11 +6,15 @@
  * program to compare with.
  */
 import { execFile } from 'node:child_process'
-import { parseArgs, promisify } from 'node:util'
+import { promisify } from 'node:util'
+import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { median } from '../lib/medians.mjs'
 import { cpuSeconds, OURS, PEER, sleep, startCluster } from '../lib/servers.mjs'
 
-const { values } = parseArgs({ options: { rounds: { type: 'string', default: '3' } } })
+const values = parseCommandLine({
+  description: 'Benchmarks typical Go clients on this server and etcd. Run `npm run build` first.',
+  options: { rounds: { type: 'number', default: 3, describe: 'new clusters of each server' } },
+})
 /** What a start leaves to do is done, and what it took is given back, ms. */
 const SETTLED_MS = 40_000
 const IDLE_MS = 10_000
@@ -45,7 +49,7 @@ async function figuresOf(kind) {
 }
 
 const sides = [PEER, OURS].map((kind) => ({ kind, rounds: [] }))
-for (let round = 0; round < Number(values.rounds); round++)
+for (let round = 0; round < values.rounds; round++)
   for (const { kind, rounds } of sides) rounds.push(await figuresOf(kind))
 
 const show = (amount) => (amount >= 100 ? String(Math.round(amount)) : amount.toFixed(2))

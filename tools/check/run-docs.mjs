@@ -9,6 +9,7 @@ import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { parseCommandLine } from '../lib/command-line.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
 const LIMIT_MS = 240_000
@@ -85,7 +86,17 @@ async function run({ pages, server }, folder) {
   )
 }
 
-const wanted = process.argv.slice(2)
+const { pages: wanted = [] } = parseCommandLine({
+  description:
+    'Runs the commands of the manual in a clean clone and compares their output with the pages.',
+  usage: '[pages..]',
+  positionals: {
+    pages: {
+      choices: SESSIONS.flatMap(({ pages }) => pages),
+      describe: 'pages to run; all by default',
+    },
+  },
+})
 const folder = mkdtempSync(join(tmpdir(), 'etcd-docs-'))
 const failures = []
 try {

@@ -9,8 +9,15 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 import { parse } from 'yaml'
+import { parseCommandLine } from '../lib/command-line.mjs'
 
-const version = process.argv[2] ?? 'v0.34.2'
+const { release: version } = parseCommandLine({
+  description: 'Generates console/data/kubernetes-types.ts from the Go modules of Kubernetes.',
+  usage: '[release]',
+  positionals: {
+    release: { type: 'string', default: 'v0.34.2', describe: 'version of k8s.io/api' },
+  },
+})
 /** Groups with kinds that are stored, by their folders, and the package of all metadata. */
 const GROUPS = {
   core: 'v1',

@@ -5,6 +5,7 @@
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, extname, join, resolve } from 'node:path'
+import { parseCommandLine } from '../lib/command-line.mjs'
 
 /** The backend, configuration files, self-signed certificates and WebSockets. */
 const LOADED = ['classic-level', 'yaml', '@peculiar/x509', 'reflect-metadata', 'ws']
@@ -13,7 +14,14 @@ const LEFT_OUT = new Set(['deps', 'binding.cc', 'binding.gyp', 'test', 'tests', 
 const LEFT_OUT_TYPES = new Set(['.map', '.md', '.ts', '.mts', '.cts'])
 
 const installed = resolve(import.meta.dirname, '../..', 'node_modules')
-const [folder, ...more] = process.argv.slice(2)
+const { directory: folder, packages: more } = parseCommandLine({
+  description: 'Copies the packages that the bundled programs load at run time into a directory.',
+  usage: '<directory> [packages..]',
+  positionals: {
+    directory: { type: 'string', describe: 'the node_modules directory to fill' },
+    packages: { type: 'string', describe: 'further installed packages to copy' },
+  },
+})
 
 const needed = new Set([...LOADED, ...more])
 for (const name of needed) {

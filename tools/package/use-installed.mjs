@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { parseCommandLine } from '../lib/command-line.mjs'
 
 const START_MS_MAX = 60_000
 const END_MS_MAX = 20_000
@@ -63,7 +64,19 @@ async function v2(address) {
   if (node?.value !== 'hello') throw new Error('a v2 get gave another value')
 }
 
-const [folder, command, ...words] = process.argv.slice(2)
+const {
+  directory: folder,
+  command,
+  words,
+} = parseCommandLine({
+  description: 'Smoke-tests an installed package.',
+  usage: '<directory> <command> [words..]',
+  positionals: {
+    directory: { type: 'string', describe: 'the project that has the package in its node_modules' },
+    command: { type: 'string', describe: 'the command that starts etcd, such as npx' },
+    words: { type: 'string', describe: 'its arguments, such as etcd' },
+  },
+})
 const data = mkdtempSync(join(tmpdir(), 'etcd-installed-'))
 const [client, peer] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`]
 let told = ''
