@@ -1,11 +1,12 @@
 /**
- * Ours beside the newest etcd of test/external/etcd.sh, in one run, with one load generator: the rows of docs/performance.md.
- * `node bench/run.mjs [--quick] [--only text] [--keys N]` — needs h2load and wrk, and for the v2 API /usr/bin/etcd.
+ * Benchmarks this server and the newest etcd built by test/external/etcd.sh with the same load
+ * generators, and prints the rows of docs/performance.md. Needs h2load, wrk and, for the v2 API,
+ * /usr/bin/etcd.
  */
 import { existsSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { parseCommandLine } from '../tools/lib/command-line.mjs'
-import { restoreLoad, savesInTurns } from './lib/backup-load.mjs'
+import { alternatingSaves, restoreLoad } from './lib/backup-load.mjs'
 import { putRequest, rangeRequest } from './lib/grpc-frames.mjs'
 import {
   fill,
@@ -53,12 +54,15 @@ async function withCluster(kind, count, work, options) {
   }
 }
 
-/** Puts after which both sides are as fast as they get: Node compiles what runs often while it runs. */
+/** Puts after which both servers have reached full speed. V8 optimizes hot code at run time. */
 const WARM_UP_PUTS = 24_000
 
 const pidsOf = (cluster) => cluster.members.map(({ child }) => child.pid)
 
-/** The load goes to the leader on both sides: who is elected is chance, and a follower answers later. */
+/**
+ * The load goes to the leader of each cluster, because the election is random and a follower adds
+ * latency.
+ */
 const put =
   (requests, connections, streams, members, isUser, warmUp = WARM_UP_PUTS) =>
   (kind) =>
@@ -76,16 +80,16 @@ const put =
       return grpcLoad({ ...load, requests: requests * scale })
     })
 
-const FIRST_TURNS = isQuick ? 1 : 3
+const COLD_ROUNDS = isQuick ? 1 : 3
 
-/** Clusters that have served no one yet, of both sides in turns: what a user waits for in the first minute. */
+/** Cold clusters of both servers, alternating: the latency that a user sees in the first minute. */
 async function firstPuts() {
   const kinds = [PEER, OURS]
   const first = put(2500 / scale, 1, 1, 3, false, 0)
-  const figures = kinds.map(() => [])
-  for (let turn = 0; turn < FIRST_TURNS; turn++)
-    for (const [at, kind] of kinds.entries()) figures[at].push(await first(kind))
-  return figures.map(medians)
+  const results = kinds.map(() => [])
+  for (let round = 0; round < COLD_ROUNDS; round++)
+    for (const [at, kind] of kinds.entries()) results[at].push(await first(kind))
+  return results.map(medians)
 }
 
 const range = (serializable) => (kind) =>
@@ -105,7 +109,7 @@ const range = (serializable) => (kind) =>
     return grpcLoad({ ...load, requests: 100_000 * scale })
   })
 
-/** As many bytes whatever the size of the values: the store has to rewrite some of its files. */
+/** Bytes written for every value size: enough to make the backend compact some of its files. */
 const LARGE_PUTS_BYTES = 256 * 1024 ** 2
 
 const largePut = (valueBytes) => (kind) =>
@@ -121,7 +125,7 @@ const largePut = (valueBytes) => (kind) =>
     }),
   )
 
-/** Requests over TLS, which ours serves in so many client threads. */
+/** Requests over TLS. `threads` is the number of client threads of our server. */
 const overTls = (method, message, threads) => (kind) => {
   const flags = kind === OURS ? [`--client-threads=${threads}`] : []
   const work = async (cluster) => {
@@ -141,7 +145,7 @@ const overTls = (method, message, threads) => (kind) => {
   return withCluster(kind, 1, work, { tls: true, flags })
 }
 
-/** Pages as programs that list keys ask for them. */
+/** Pages of keys without values, as clients request them when they list keys. */
 const keysPage = (kind) =>
   withCluster(kind, 1, async (cluster) => {
     await fill({ port: cluster.port, keys: 10_000 })
@@ -162,25 +166,25 @@ const watch = (kind) =>
     watchLoad({ port: cluster.port, pids: pidsOf(cluster), puts: 1000 * scale }),
   )
 
-/** Both sides take turns, and medians count. */
-const TURNS = isQuick ? 3 : 7
-const TURN_SECONDS = isQuick ? 1 : 2
+/** Rounds of alternating measurements. The result is the median. */
+const ROUNDS = isQuick ? 3 : 7
+const ROUND_SECONDS = isQuick ? 1 : 2
 
-/** Loads by wrk on both sides in turn: what etcd came to and what ours came to. */
-const inTurns = (peerKind, loadOf) => () =>
+/** Runs a wrk load on both servers alternately. Returns etcd's results and ours. */
+const alternating = (peerKind, loadOf) => () =>
   withCluster(peerKind, 1, (peer) =>
     withCluster(OURS, 1, async (own) => {
       const sides = [await loadOf(peer), await loadOf(own)]
       for (const load of sides) await httpLoad({ ...load, seconds: isQuick ? 1 : 3 })
-      const figures = sides.map(() => [])
-      for (let turn = 0; turn < TURNS; turn++)
+      const results = sides.map(() => [])
+      for (let round = 0; round < ROUNDS; round++)
         for (const [at, load] of sides.entries())
-          figures[at].push(await httpLoad({ ...load, seconds: TURN_SECONDS }))
-      return figures.map(medians)
+          results[at].push(await httpLoad({ ...load, seconds: ROUND_SECONDS }))
+      return results.map(medians)
     }),
   )
 
-const v2 = (script) => inTurns(V2_PEER, (cluster) => v2Load(cluster, script))
+const v2 = (script) => alternating(V2_PEER, (cluster) => v2Load(cluster, script))
 
 async function v2Load(cluster, script) {
   const path = '/v2/keys/bench'
@@ -195,9 +199,9 @@ const v2Put = `wrk.method = "PUT"; wrk.body = "value=${'x'.repeat(256)}"; wrk.he
 
 const base64 = (bytes) => Buffer.from(bytes).toString('base64')
 
-/** One method of the JSON gateway, asked for the same key again and again. */
+/** One method of the JSON gateway, called repeatedly for the same key. */
 const gateway = (method, more = {}) =>
-  inTurns(PEER, async (cluster) => {
+  alternating(PEER, async (cluster) => {
     const key64 = base64(key)
     const put = JSON.stringify({ key: key64, value: base64(value) })
     const made = await fetch(`http://127.0.0.1:${cluster.port}/v3/kv/put`, {
@@ -218,12 +222,12 @@ const v2Waiters = (kind) =>
     }),
   )
 
-/** Kilobytes that each of 10,000 connections with one watch costs. */
+/** Memory per connection, in KB, with 10,000 connections that have one watch each. */
 const idleWatches = (kind) =>
   withCluster(kind, 1, async (cluster) => {
     const [pid] = pidsOf(cluster)
     const count = 10_000
-    // What serving watches needs once is not a connection's.
+    // Excludes the one-time cost of serving watches.
     await withWatches({ port: cluster.port, count: 100 }, () => sleep(1000))
     const before = residentBytes(pid)
     return withWatches({ port: cluster.port, count }, async () => {
@@ -232,18 +236,18 @@ const idleWatches = (kind) =>
     })
   })
 
-/** What was kept to be quick is given back within this time, ms. */
-const REST_MS = 12_000
+/** An idle member releases its caches within this time, ms. */
+const IDLE_MS = 12_000
 
-/** The memory of a member when a mixed load ends, and after a rest. */
+/** The RSS of a member at the end of a mixed load, and after it has been idle. */
 const mixed = (members) => (kind) =>
   withCluster(kind, members, async (cluster) => {
     const megabytes = () =>
       pidsOf(cluster).reduce((sum, pid) => sum + residentBytes(pid) / 1e6, 0) / members
     await mixedLoad(cluster, scale)
     const loaded = megabytes()
-    await sleep(REST_MS)
-    return { megabytes: loaded, restMegabytes: megabytes() }
+    await sleep(IDLE_MS)
+    return { megabytes: loaded, idleMegabytes: megabytes() }
   })
 
 const IDLE_STARTS = 5
@@ -252,7 +256,7 @@ async function idle(kind) {
   const starts = []
   for (let times = 0; times < IDLE_STARTS; times++) {
     const start = await withCluster(kind, 1, async (cluster) => {
-      await sleep(REST_MS)
+      await sleep(IDLE_MS)
       return { megabytes: residentBytes(pidsOf(cluster)[0]) / 1e6, milliseconds: cluster.readyMs }
     })
     starts.push(start)
@@ -272,18 +276,21 @@ async function large(kind) {
   return { megabytes, milliseconds }
 }
 
-/** How long a member runs on before it is ended, ms: it is not the load that ends it. */
-const RUNS_ON_MS = 5000
+/** How long a member runs before it is stopped, ms, so that it is not stopped under load. */
+const SETTLE_MS = 5000
 const RESTARTS = 3
 
-/** From the start of the process to its first answer, with so many keys and after this signal. */
+/**
+ * Time from process start to the first healthy response, after a member with `keys` keys was
+ * stopped by `signal`.
+ */
 const restart = (keys, signal) => async (kind) => {
   let cluster = await startCluster(kind, 1)
   const { directory } = cluster.members[0]
   await fill({ port: cluster.port, keys: keys * scale })
   const starts = []
   for (let times = 0; times < RESTARTS; times++) {
-    await sleep(RUNS_ON_MS)
+    await sleep(SETTLE_MS)
     await cluster.stop({ remove: false, signal })
     cluster = await startCluster(kind, 1, { keepData: true, data: directory })
     starts.push({ milliseconds: cluster.readyMs })
@@ -292,170 +299,173 @@ const restart = (keys, signal) => async (kind) => {
   return medians(starts)
 }
 
-/** The ratio of a figure is above 1 when ours is better. */
+/**
+ * The benchmarks. `goal` is an absolute limit or a ratio; a ratio above 1 means that ours is
+ * better.
+ */
 const ROWS = [
   {
     name: 'Put 256 B, 100 connections x 10 streams',
     goal: 2,
     run: put(100_000, 100, 10, 1),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Put 256 B by a user with 101 ranges, 100 connections x 10 streams',
     goal: 2,
     run: put(100_000, 100, 10, 1, true),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Put 256 B, one client in turn',
     goal: 1.3,
     run: put(8_000, 1, 1, 1),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Put 256 B, 3 members',
     goal: 1.5,
     run: put(60_000, 100, 10, 3),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Put 256 B, 3 members, one client in turn',
     goal: 1,
     run: put(4_000, 1, 1, 3),
-    figures: ['perSecond', 'p99Ms'],
+    metrics: ['perSecond', 'p99Ms'],
   },
   {
     name: 'first 2,500 puts of one client, three members',
     goal: 1,
     both: firstPuts,
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   ...[4, 16, 128].map((kibibytes) => ({
     name: `Put ${kibibytes} KiB, 50 at once`,
     goal: 1,
     run: largePut(kibibytes * 1024),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   })),
   {
     name: 'Put 256 B over TLS, two client threads',
     goal: 2,
     run: overTls('Put', putRequest(key, value), 2),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Range of one key over TLS, two client threads',
     goal: 4,
     run: overTls('Range', rangeRequest(key), 2),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Range of one key, linearizable',
     goal: 4,
     run: range(false),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Range of one key, serializable',
     goal: 4,
     run: range(true),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: '500 keys without their values',
     goal: 2,
     run: keysPage,
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'Watch, 1,000 watchers of one key, events',
     goal: 2,
     run: watch,
-    figures: ['perSecond', 'cpuMicros'],
+    metrics: ['perSecond', 'cpuMicros'],
   },
   {
     name: 'v2 GET, beside etcd 3.4',
     goal: 2,
     both: v2(undefined),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'v2 PUT, beside etcd 3.4',
     goal: 2,
     both: v2(v2Put),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'JSON gateway, range of one key',
     goal: 3,
     both: gateway('range'),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'JSON gateway, put 256 B',
     goal: 3,
     both: gateway('put'),
-    figures: ['perSecond', 'p99Ms', 'cpuMicros'],
+    metrics: ['perSecond', 'p99Ms', 'cpuMicros'],
   },
   {
     name: 'v2: 10,000 clients wait, beside etcd 3.4',
     goal: '≤ 200 MB',
     peer: V2_PEER,
     run: v2Waiters,
-    figures: ['megabytes'],
+    metrics: ['megabytes'],
   },
   {
     name: '10,000 connections with a watch each',
     goal: '≤ 15 KB',
     run: idleWatches,
-    figures: ['kilobytes'],
+    metrics: ['kilobytes'],
   },
   {
     name: 'idle member: RSS, start to healthy',
     goal: '≤ 65 MB, ≤ 350 ms',
     run: idle,
-    figures: ['megabytes', 'milliseconds'],
+    metrics: ['megabytes', 'milliseconds'],
   },
   {
     name: 'a mixed load: RSS behind it, after a rest',
     goal: '≤ 134 MB',
     run: mixed(1),
-    figures: ['megabytes', 'restMegabytes'],
+    metrics: ['megabytes', 'idleMegabytes'],
   },
   {
     name: 'the same, one of three members',
-    goal: '≤ 90 MB at rest',
+    goal: '≤ 90 MB when idle',
     run: mixed(3),
-    figures: ['megabytes', 'restMegabytes'],
+    metrics: ['megabytes', 'idleMegabytes'],
   },
   {
     name: `${manyKeys.toLocaleString('en')} keys: RSS, restart to healthy`,
     goal: 1,
     run: large,
-    figures: ['megabytes', 'milliseconds'],
+    metrics: ['megabytes', 'milliseconds'],
   },
   {
     name: 'restart after kill -9, 300,000 keys',
     goal: 2,
     run: restart(300_000, 'SIGKILL'),
-    figures: ['milliseconds'],
+    metrics: ['milliseconds'],
   },
   {
     name: 'restart after a clean stop, 500,000 keys',
     goal: 2,
     run: restart(500_000, 'SIGTERM'),
-    figures: ['milliseconds'],
+    metrics: ['milliseconds'],
   },
   {
     name: `snapshot save of ${manyKeys.toLocaleString('en')} keys, one client puts`,
     goal: 1,
-    both: () => savesInTurns([PEER, OURS], manyKeys),
-    figures: ['milliseconds', 'p99Ms', 'megabytes'],
+    both: () => alternatingSaves([PEER, OURS], manyKeys),
+    metrics: ['milliseconds', 'p99Ms', 'megabytes'],
   },
   {
     name: `snapshot restore of ${manyKeys.toLocaleString('en')} keys, start on it`,
     goal: 1,
     run: (kind) => restoreLoad(kind, manyKeys),
-    figures: ['milliseconds', 'startMs'],
+    metrics: ['milliseconds', 'startMs'],
   },
 ]
 
@@ -464,7 +474,7 @@ const UNITS = {
   p99Ms: 'ms p99',
   cpuMicros: 'µs CPU',
   megabytes: 'MB',
-  restMegabytes: 'MB at rest',
+  idleMegabytes: 'MB when idle',
   kilobytes: 'KB a connection',
   milliseconds: 'ms',
   startMs: 'ms to healthy',
@@ -474,7 +484,10 @@ const show = (amount) =>
 
 const failed = (error) => ({ failure: String(error.message).split('\n')[0] })
 
-/** What both sides came to in a row: each by itself, one after the other, or both in turns. */
+/**
+ * Returns etcd's results and ours for a row. `run` measures one server at a time, and `both`
+ * alternates between them.
+ */
 async function measure({ run, both, peer = PEER }) {
   if (both !== undefined) return both().catch((error) => [failed(error), failed(error)])
   return [await run(peer).catch(failed), await run(OURS).catch(failed)]
@@ -493,7 +506,7 @@ if (rows.length === 0) {
 }
 process.stdout.write(`Machine: ${cpus().length} x ${cpus()[0].model}, Node ${process.version}\n\n`)
 process.stdout.write(
-  `| work | figure | etcd ${PEER.version} | ours | ratio | to reach |\n|---|---|---|---|---|---|\n`,
+  `| workload | metric | etcd ${PEER.version} | ours | ratio | goal |\n|---|---|---|---|---|---|\n`,
 )
 for (const row of rows) {
   const [theirs, ours] = await measure(row)
@@ -503,11 +516,11 @@ for (const row of rows) {
     )
     continue
   }
-  row.figures.forEach((figure, at) => {
+  row.metrics.forEach((metric, at) => {
     const ratio =
-      figure === 'perSecond' ? ours[figure] / theirs[figure] : theirs[figure] / ours[figure]
+      metric === 'perSecond' ? ours[metric] / theirs[metric] : theirs[metric] / ours[metric]
     process.stdout.write(
-      `| ${row.name} | ${UNITS[figure]} | ${show(theirs[figure])} | ${show(ours[figure])} | ${ratio.toFixed(2)} | ${at === 0 || row.figures[0] === 'megabytes' ? row.goal : 1} |\n`,
+      `| ${row.name} | ${UNITS[metric]} | ${show(theirs[metric])} | ${show(ours[metric])} | ${ratio.toFixed(2)} | ${at === 0 || row.metrics[0] === 'megabytes' ? row.goal : 1} |\n`,
     )
   })
 }

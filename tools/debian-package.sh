@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes a Debian package of this version: `etcd` in /usr/bin, a systemd unit, the user etcd. It takes the place of
-# Debian's etcd-server and goes on with its data in /var/lib/etcd/default and its settings in /etc/default/etcd.
-# Needs npm's registry and dpkg-deb. Usage: tools/debian-package.sh [FOLDER], by default the current one.
+# Builds a Debian package with the programs in /usr/bin, a systemd unit and the user etcd. It replaces Debian's etcd-server, and
+# keeps its data in /var/lib/etcd/default and its settings in /etc/default/etcd.
+# Needs the npm registry and dpkg-deb. Usage: tools/debian-package.sh [DIRECTORY]; the default is the working directory.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 folder=$(mkdir -p "${1:-.}" && cd "${1:-.}" && pwd)
@@ -10,7 +10,7 @@ architecture=$(dpkg --print-architecture)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 readonly root folder version architecture work
-# A file of ours belongs to root and is read by all, whatever the mask of who builds.
+# The package's files must be world-readable, whatever the caller's umask.
 umask 022
 
 (cd "$root" && npm pack --silent --pack-destination "$work" >/dev/null)
@@ -19,7 +19,7 @@ package="$work/package"
 place="$package/usr/lib/etcd-server"
 mkdir -p "$package"/{DEBIAN,usr/bin,usr/lib,usr/lib/systemd/system,usr/share/doc/etcd-server-node}
 mv "$work/npm/node_modules/etcd-server" "$place"
-# Without the packages that are in the bundle whole: tools/build/bundle.mjs.
+# Leave out the packages that tools/build/bundle.mjs has bundled.
 mkdir "$place/node_modules"
 node -e '
   const { existsSync, readFileSync } = require("node:fs")
@@ -28,7 +28,7 @@ node -e '
   const bundled = ["fastify", "level", "light-my-request", "pino", "prom-client"]
   const needed = new Set(["classic-level", ...dependenciesOf(root).filter((name) => !bundled.includes(name))])
   for (const name of needed) {
-    if (!existsSync(`${folder}/${name}`)) continue // It lies within the one that needs it.
+    if (!existsSync(`${folder}/${name}`)) continue // It is nested in its dependent.
     for (const other of dependenciesOf(`${folder}/${name}`)) needed.add(other)
   }
   console.log([...needed].filter((name) => !/types/.test(name)).join("\n"))
@@ -37,7 +37,7 @@ node -e '
   mkdir -p "$(dirname "$place/node_modules/$name")"
   mv "$work/npm/node_modules/$name" "$place/node_modules/$name"
 done
-# The store's sources, and its builds for other systems than this one.
+# Remove LevelDB's sources and its binaries for other platforms.
 store="$place/node_modules/classic-level"
 rm -rf "$store"/{deps,binding.cc,binding.gyp}
 find "$store/prebuilds" -mindepth 1 -maxdepth 1 ! -name "linux-$(node -p process.arch)" -exec rm -rf {} +
@@ -61,7 +61,7 @@ mv "$place/docs" "$place/CHANGELOG.md" "$documents/"
 git -C "$root" log -1 --format="etcd-server-node ($version) unstable; urgency=medium%n%n  * See CHANGELOG.md.%n%n -- %an <%ae>  %aD" |
   gzip -9n >"$documents/changelog.gz"
 "$place/bin/etcdctl" completion bash >"$package/usr/share/bash-completion/completions/etcdctl"
-# What this start has compiled.
+# Remove the code cache that this run of etcdctl has written.
 rm -rf "$place/dist/bundle/compiled"
 {
   echo 'Apache-2.0, see /usr/share/common-licenses/Apache-2.0. The packages within have notices of their own:'
@@ -70,8 +70,8 @@ rm -rf "$place/dist/bundle/compiled"
 "$root/tools/package/name-node.sh" "$place" /usr/bin/node /usr/lib/etcd-server
 install -D -m 644 -t "$place/debian" "$root"/tools/package/debian/*.sh
 install -D -m 644 -t "$place/tools/build" "$root/tools/build/code-cache.mjs"
-# Debian's names: its settings and data are found where they are. Each start keeps a copy of the settings, which go when
-# etcd-server is purged: tools/package/debian/postinst brings them back.
+# The unit uses Debian's names, so that existing settings and data are found. Each start saves a copy of the settings, because
+# purging etcd-server deletes them; postinst then restores them.
 sed -e '1d' \
   -e 's|^Documentation=.*|Documentation=file:///usr/share/doc/etcd-server-node/docs/deployment.md|' \
   -e 's|^Environment=ETCD_DATA_DIR=.*|Environment=DAEMON_ARGS=\nEnvironment=ETCD_NAME=%H\nEnvironment=ETCD_DATA_DIR=/var/lib/etcd-server-node/etcd/default|' \

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# What an `etcd` of this project offers to programs and scripts, as text that can be compared: flags with defaults,
-# variables, file keys, sub-commands, exit codes, routes, gRPC methods and schemas, metric families, log messages, files.
-# Usage: tools/surface.sh BIN > surface.txt. Starts members on free ports of 127.0.0.1 in a new folder, asks them, and ends
-# them. Takes two minutes on a quiet machine. Needs node, curl and grpcurl (GRPCURL=path). Names that --help does not tell
-# are in the lists at the end of this file: add there what a version adds. tools/surface-lost.mjs compares two texts.
+# Prints the public surface of an `etcd` of this project as comparable text: flags with defaults, variables, configuration keys,
+# subcommands, exit codes, routes, gRPC methods and schemas, metric families, log messages and files.
+# Usage: tools/surface.sh BIN > surface.txt. Starts members on free ports of 127.0.0.1 in a new directory, probes them and stops
+# them. Takes two minutes on an idle machine. Needs node, curl and grpcurl (GRPCURL=path). Names that --help does not show are
+# listed at the end of this file; add new ones there. tools/surface-lost.mjs compares two outputs.
 set -u; export LC_ALL=C
 BIN=$(realpath -s "${1:?usage: surface.sh BIN}"); SELF=$(realpath "$0")
 GRPCURL=${GRPCURL:-$(command -v grpcurl || echo "$(dirname "$SELF")/bin/grpcurl")}
@@ -28,7 +28,7 @@ async function main() {
 main()')
 title() { printf '\n## %s\n' "$1"; }
 list() { sed -n "/^#:$1\$/,/^#:end\$/p" "$SELF" | sed '1d;$d;s/^#//'; }
-# The same words on every machine and at every start.
+# Masks ports, paths, ids and versions, which differ between runs.
 plain() { sed -E "s#\b(${P[0]}|${P[1]}|${P[2]}|${P[3]}|${P[4]}|${P[5]}|${P[6]}|${P[7]}|${P[8]}|${P[9]}|${P[10]})\b#PORT#g; s#$W#DIR#g; s/\b[0-9a-f]{12,16}\b/ID/g; s/\b[0-9]{15,20}\b/ID/g; s/v[0-9]+\.[0-9]+\.[0-9]+\b/vX/g; s#linux/[a-z0-9]+#OS/ARCH#; s/term [0-9]+/term N/g; s/[0-9-]{10}T[0-9:.]+Z/TIME/g"; }
 run() { timeout 60 "$BIN" "$@" </dev/null; }
 # Starts BIN with the flags given; LOG line to wait for first.

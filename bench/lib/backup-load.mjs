@@ -1,4 +1,6 @@
-/** Backups of a large store: what they take, and what they cost a member's clients meanwhile. */
+/**
+ * Benchmarks of snapshot save and restore with a large backend, including the effect on clients.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, rmSync } from 'node:fs'
@@ -7,28 +9,28 @@ import { fill, openSession, unary } from './load.mjs'
 import { medians } from './medians.mjs'
 import { residentBytes, scratchFile, sleep, startCluster } from './servers.mjs'
 
-/** The same client on both sides: Debian's, which both versions of the protocol are in. */
+/** Debian's etcdctl is the client for both servers. */
 const ETCDCTL = '/usr/bin/etcdctl'
-/** Between two looks at the memory of a member, ms. */
-const LOOK_MS = 20
+/** Interval between samples of a member's RSS, ms. */
+const SAMPLE_MS = 20
 
-/** Runs a command to its end; resolves to the milliseconds that it took. */
+/** Runs a command and resolves to its duration, ms. */
 async function timed(command, words) {
   const startedMs = performance.now()
   const env = { ...process.env, ETCDCTL_API: '3' }
   const child = spawn(command, words, { env, stdio: ['ignore', 'ignore', 'pipe'] })
-  let said = ''
-  child.stderr.on('data', (text) => (said += text))
+  let stderr = ''
+  child.stderr.on('data', (text) => (stderr += text))
   const [code] = await once(child, 'exit')
   if (code !== 0)
-    throw new Error(`${command} ended with ${code}: ${said.trim().split('\n').at(-1)}`)
+    throw new Error(`${command} exited with ${code}: ${stderr.trim().split('\n').at(-1)}`)
   return performance.now() - startedMs
 }
 
 const savedWith = (port, path) =>
   timed(ETCDCTL, ['--endpoints', `http://127.0.0.1:${port}`, 'snapshot', 'save', path])
 
-/** Puts by one client in turn until `isOver`; resolves to the 99th percentile of their times, ms. */
+/** Sends sequential puts until `isOver()`. Resolves to their p99 latency, ms. */
 async function putsMeanwhile(port, isOver) {
   const session = openSession(port)
   const message = putRequest(Buffer.from('bench/key'), Buffer.alloc(256, 120))
@@ -42,15 +44,15 @@ async function putsMeanwhile(port, isOver) {
   return times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)]
 }
 
-/** How long the client puts before the first save: Node compiles meanwhile what such a client needs. */
+/** How long the client sends puts before the first save, so that V8 has optimized that path. */
 const WARM_UP_MS = 10_000
 const SAVES = 5
 
 /**
- * `snapshot save` on each side in turn: the medians of what a save takes, of the puts of a client
- * meanwhile, and of the memory that it takes beside the store.
+ * Runs `snapshot save` on each server alternately. Returns the medians of its duration, of the p99
+ * latency of concurrent puts, and of the additional memory.
  */
-export async function savesInTurns(kinds, keys) {
+export async function alternatingSaves(kinds, keys) {
   const path = scratchFile(`${process.pid}.db`)
   const sides = []
   try {
@@ -64,7 +66,7 @@ export async function savesInTurns(kinds, keys) {
       await sleep(3000)
       side.bytesBefore = residentBytes(cluster.members[0].child.pid)
     }
-    for (let turn = 0; turn < SAVES; turn++)
+    for (let round = 0; round < SAVES; round++)
       for (const side of sides) side.saves.push(await saveLoad(side, path))
   } finally {
     for (const { cluster } of sides) await cluster.stop()
@@ -75,16 +77,21 @@ export async function savesInTurns(kinds, keys) {
 
 async function saveLoad({ cluster, bytesBefore }, path) {
   const [{ child }] = cluster.members
-  let [most, isOver] = [bytesBefore, false]
-  const looks = setInterval(() => (most = Math.max(most, residentBytes(child.pid))), LOOK_MS)
+  let [peakBytes, isOver] = [bytesBefore, false]
+  const sampler = setInterval(
+    () => (peakBytes = Math.max(peakBytes, residentBytes(child.pid))),
+    SAMPLE_MS,
+  )
   const puts = putsMeanwhile(cluster.port, () => isOver)
   const milliseconds = await savedWith(cluster.port, path).finally(() => (isOver = true))
   const p99Ms = await puts
-  clearInterval(looks)
-  return { milliseconds, p99Ms, megabytes: Math.max(1, (most - bytesBefore) / 1e6) }
+  clearInterval(sampler)
+  return { milliseconds, p99Ms, megabytes: Math.max(1, (peakBytes - bytesBefore) / 1e6) }
 }
 
-/** `snapshot restore` by the side's own tool, and a start on what it made. */
+/**
+ * Times `snapshot restore` with the server's own etcdutl, and a start on the restored directory.
+ */
 export async function restoreLoad(kind, keys) {
   const cluster = await startCluster(kind, 1)
   const path = scratchFile(`${kind.name}-${process.pid}.db`)
@@ -102,7 +109,7 @@ export async function restoreLoad(kind, keys) {
     const peer = 'http://127.0.0.1:2380'
     const member = ['--initial-cluster', `m0=${peer}`, '--initial-advertise-peer-urls', peer]
     const milliseconds = await timed(command, [...words, ...member])
-    // The ports are others than those in the directory: a member alone does not mind.
+    // The ports differ from those in the data directory, which a single member tolerates.
     const again = await startCluster(kind, 1, { keepData: true, data })
     await again.stop()
     return { milliseconds, startMs: again.readyMs }

@@ -1,4 +1,7 @@
-/** Protobuf and gRPC framing by hand, so that the load generator needs nothing of what it measures. */
+/**
+ * Minimal protobuf and gRPC framing, so that the load generator shares no code with the server it
+ * measures.
+ */
 
 /** Unsigned varint. */
 export function varint(value) {

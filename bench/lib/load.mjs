@@ -22,7 +22,7 @@ function run(command, args) {
 
 let loads = 0
 
-/** The value below which a share of the sorted numbers lies. */
+/** The percentile of sorted numbers; `share` is between 0 and 1. */
 const percentile = (sorted, share) =>
   sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
 
@@ -133,15 +133,15 @@ export function unary(session, path, message) {
 export const openSession = (port) =>
   connect(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 1 << 20 } })
 
-/** Rights of the user below, beside the one to what it writes. */
+/** Permissions that the benchmark user has in addition to the one for the keys it writes. */
 const OTHER_RANGES = 100
-/** Of the permission types of etcd. */
+/** A value of etcd's Permission.Type. */
 const READ_AND_WRITE = 2
 
 /** Turns authentication on; resolves to the token of a user who may write keys below `bench/`. */
 export async function signIn(port) {
   const session = openSession(port)
-  // By gRPC, which every version with users has.
+  // Over gRPC, which every version with authentication supports.
   const ask = (name, ...fields) => {
     const message = Buffer.concat(fields.map((value, at) => field(at + 1, value)))
     return unary(session, `/etcdserverpb.Auth/${name}`, message)
@@ -172,12 +172,12 @@ export async function leaderPort(cluster) {
     session.destroy()
     if (readFields(status.get(1)).get(2) === status.get(4)) return port
   }
-  throw new Error('no member says that it leads')
+  throw new Error('no member is the leader')
 }
 
 /**
- * `watchers` watches of one key on ten connections, then `puts` puts: events delivered a second. `onWatching` is called
- * between the two.
+ * Opens `watchers` watches of one key on ten connections, calls `onWatching`, sends `puts` puts,
+ * and measures the events delivered per second.
  */
 export async function watchLoad({ port, pids, watchers = 1000, puts = 300, onWatching }) {
   const key = 'bench/watched'
@@ -190,7 +190,7 @@ export async function watchLoad({ port, pids, watchers = 1000, puts = 300, onWat
         total += own
       }
       if (total >= count) return
-      if (tries > 60_000) throw new Error(`${total} of ${count} watch responses came`)
+      if (tries > 60_000) throw new Error(`${total} of ${count} watch responses arrived`)
       await sleep(1)
     }
   }
@@ -219,7 +219,7 @@ export async function watchLoad({ port, pids, watchers = 1000, puts = 300, onWat
 export async function withWatches({ port, count }, work) {
   const connections = []
   try {
-    // As many at once as a listening socket's queue takes.
+    // Connect in batches that fit the listen backlog.
     for (let at = 0; at < count; at += 100) {
       const fresh = Array.from({ length: 100 }, () => new RawStreams(port))
       connections.push(...fresh)
@@ -253,7 +253,7 @@ export async function withWaiters({ port, count }, work) {
       )
     })
   try {
-    // As many at once as a listening socket's queue takes.
+    // Connect in batches that fit the listen backlog.
     for (let at = 0; at < count; at += 100) await Promise.all(Array.from({ length: 100 }, open))
     return await work()
   } finally {
@@ -261,7 +261,7 @@ export async function withWaiters({ port, count }, work) {
   }
 }
 
-/** Fills the store with keys of 64 and values of 256 bytes, 128 to a transaction. */
+/** Writes `keys` keys of 64 bytes with values of 256 bytes, 128 per transaction. */
 export async function fill({ port, keys }) {
   const session = openSession(port)
   const value = Buffer.alloc(256, 118)

@@ -1,8 +1,10 @@
-/** A machine that others use too is faster in one second than in the next: of several figures the median counts. */
+/**
+ * Benchmarks report medians, because the speed of a shared machine varies from second to second.
+ */
 export const median = (amounts) => amounts.toSorted((a, b) => a - b)[Math.floor(amounts.length / 2)]
 
-/** The same of each figure in a list of such records. */
-export function medians(turns) {
-  const names = Object.keys(turns[0])
-  return Object.fromEntries(names.map((name) => [name, median(turns.map((turn) => turn[name]))]))
+/** The median of each field of a list of results. */
+export function medians(rounds) {
+  const names = Object.keys(rounds[0])
+  return Object.fromEntries(names.map((name) => [name, median(rounds.map((round) => round[name]))]))
 }

@@ -1,4 +1,6 @@
-/** What several programs do to a cluster at once: what memory it takes, and what of it is given back. */
+/**
+ * A mixed workload, to measure how much memory a member uses and how much it releases afterwards.
+ */
 import { putRequest, rangeRequest } from './grpc-frames.mjs'
 import { fill, grpcLoad, leaderPort, watchLoad } from './load.mjs'
 

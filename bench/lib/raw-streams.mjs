@@ -1,12 +1,13 @@
 /**
- * Streaming calls over one HTTP/2 connection, by hand: node:http2 spends some 10 µs on each message that a client
- * receives, more than either server spends on sending it, and a load generator must not be what is measured.
+ * A minimal HTTP/2 client for streaming calls. node:http2 spends about 10 µs on each received
+ * message, more than either server spends on sending it, so it would be the bottleneck of the
+ * benchmark.
  */
 import { connect } from 'node:net'
 import { frame } from './grpc-frames.mjs'
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
-const FRAME_HEAD_BYTES = 9
+const FRAME_HEADER_BYTES = 9
 const DATA = 0
 const HEADERS = 1
 const RST_STREAM = 3
@@ -22,12 +23,12 @@ const WINDOW_MAX = 2 ** 31 - 1
 const DEFAULT_WINDOW = 65_535
 
 function http2Frame(type, flags, stream, payload) {
-  const head = Buffer.alloc(FRAME_HEAD_BYTES)
-  head.writeUIntBE(payload.length, 0, 3)
-  head[3] = type
-  head[4] = flags
-  head.writeUInt32BE(stream, 5)
-  return Buffer.concat([head, payload])
+  const header = Buffer.alloc(FRAME_HEADER_BYTES)
+  header.writeUIntBE(payload.length, 0, 3)
+  header[3] = type
+  header[4] = flags
+  header.writeUInt32BE(stream, 5)
+  return Buffer.concat([header, payload])
 }
 
 const uint32 = (value) => {
@@ -58,13 +59,13 @@ function literal(name, value) {
 export class RawStreams {
   /** Messages received. */
   count = 0
-  /** What went wrong; undefined while all is well. */
+  /** The connection or protocol error, if there was one. */
   failure
   #socket
   #nextStream = 1
-  /** The beginning of a frame whose end has not come. */
+  /** The received part of an incomplete frame. */
   #rest = Buffer.alloc(0)
-  /** Bytes still to come of the message under way, by stream. */
+  /** Outstanding bytes of the current message, by stream. */
   #missing = new Map()
 
   constructor(port) {
@@ -98,8 +99,8 @@ export class RawStreams {
   #onChunk(received) {
     const chunk = this.#rest.length === 0 ? received : Buffer.concat([this.#rest, received])
     let at = 0
-    while (chunk.length - at >= FRAME_HEAD_BYTES) {
-      const end = at + FRAME_HEAD_BYTES + chunk.readUIntBE(at, 3)
+    while (chunk.length - at >= FRAME_HEADER_BYTES) {
+      const end = at + FRAME_HEADER_BYTES + chunk.readUIntBE(at, 3)
       if (end > chunk.length) break
       this.#onFrame(chunk, at, end)
       at = end
@@ -111,7 +112,7 @@ export class RawStreams {
     const type = chunk[start + 3]
     const flags = chunk[start + 4]
     const stream = chunk.readUInt32BE(start + 5)
-    const at = start + FRAME_HEAD_BYTES
+    const at = start + FRAME_HEADER_BYTES
     if (type === DATA) {
       this.#onData(chunk, at, end, stream)
     } else if (type === SETTINGS && (flags & ACK) === 0) {
@@ -124,12 +125,16 @@ export class RawStreams {
     if (isEnd || isLast) this.failure = new Error(`a call was ended by frame ${type}`)
   }
 
-  /** Counts the messages that begin in a DATA frame: each has five bytes with its length in front. */
+  /**
+   * Counts the messages that begin in a DATA frame. Each has a five-byte prefix with its length.
+   */
   #onData(chunk, start, end, stream) {
     let at = start + this.#missing.get(stream)
     while (at < end) {
       if (end - at < 5) {
-        this.failure = new Error('the head of a message is cut in two, which is not counted here')
+        this.failure = new Error(
+          'a message prefix spans two frames, which this client does not support',
+        )
         return
       }
       at += 5 + chunk.readUInt32BE(at + 1)

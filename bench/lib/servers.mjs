@@ -1,4 +1,4 @@
-/** Starts and stops the daemons under test: ours and an etcd, alike. */
+/** Starts and stops the servers under test, ours and etcd, in the same way. */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path'
 const root = resolve(import.meta.dirname, '../..')
 const scratch = join(root, '.tmp', 'bench')
 
-/** Debian's, the last but one with a v2 API. */
+/** Debian's etcd 3.4, which still has the v2 API. */
 const V2_PROGRAM = '/usr/bin/etcd'
 
 /** The newest etcd that test/external/etcd.sh built. BENCH_PEER names another program, such as an earlier version of ours. */
@@ -16,18 +16,18 @@ const newest = ['3.7', '3.6', '3.5']
   .find(existsSync)
 
 function peer(program) {
-  const said = (word) => {
+  const outputOf = (word) => {
     const { stdout, stderr } = spawnSync(program, [word], { encoding: 'utf8' })
     return `${stdout}${stderr}`
   }
   return {
     name: 'etcd',
-    version: /Version: (\S+)/.exec(said('--version'))?.[1] ?? '',
+    version: /Version: (\S+)/.exec(outputOf('--version'))?.[1] ?? '',
     command: [program],
     extra: [
-      ...(said('--help').includes('--enable-v2') ? ['--enable-v2=true'] : []),
+      ...(outputOf('--help').includes('--enable-v2') ? ['--enable-v2=true'] : []),
       '--logger=zap',
-      // Lower levels have its own stop as an error.
+      // At lower levels, etcd logs its own shutdown as an error.
       '--log-level=fatal',
     ],
   }
@@ -50,23 +50,26 @@ async function freePort() {
 
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms))
 
-/** A busy machine may give a start a tenth of its time. */
+/** Generous, because a start can take ten times as long on a busy machine. */
 const HEALTHY_MS_MAX = 60_000
 
 async function untilHealthy(port, child) {
   const untilMs = performance.now() + HEALTHY_MS_MAX
   while (performance.now() < untilMs) {
-    if (child.exitCode !== null) throw new Error(`the daemon ended with ${child.exitCode}`)
+    if (child.exitCode !== null) throw new Error(`the server exited with ${child.exitCode}`)
     const ok = await fetch(`http://127.0.0.1:${port}/health`)
       .then(async (answer) => answer.ok && (await answer.text()).includes('true'))
       .catch(() => false)
     if (ok) return
     await sleep(10)
   }
-  throw new Error(`the daemon did not become healthy within ${HEALTHY_MS_MAX / 1000} s`)
+  throw new Error(`the server did not become healthy within ${HEALTHY_MS_MAX / 1000} s`)
 }
 
-/** Members that run: their ports, processes and data directories. With `tls` the port of clients speaks both. */
+/**
+ * Starts a cluster and returns the ports, processes and data directories of its members. With
+ * `tls`, the client port accepts both TLS and plain connections.
+ */
 export async function startCluster(
   kind,
   count,

@@ -1,8 +1,4 @@
-/**
- * What an empty unary call costs: a server with a handler that does nothing, under h2load, with CPU time of
- * the server process per call. Run after a build: `node bench/micro/grpc-empty.mjs [--dist dist] [--calls 200000]
- * [--connections 100] [--streams 10] [--message-bytes 300]`; `--serve` only serves (for --cpu-prof).
- */
+/** The server CPU time of a unary gRPC call whose handler does nothing, under load from h2load. */
 import { spawn } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'

@@ -26,7 +26,7 @@ const directory = mkdtempSync('.tmp/bench-mvcc-')
 const engines = new LevelEngines(directory)
 const attachments = { leaseOf: () => 0n, attach() {}, detach() {} }
 const megabytes = (bytes) => `${Math.round(bytes / 1e6)} MB`
-/** Milliseconds that the main thread spent on a processor: other processes do not count. Linux only. */
+/** CPU time of the main thread, ms. Falls back to elapsed time on systems other than Linux. */
 const SCHEDSTAT = `/proc/self/task/${process.pid}/schedstat`
 const cpu = existsSync(SCHEDSTAT)
   ? () => Number(readFileSync(SCHEDSTAT, 'utf8').split(' ')[0]) / 1e6
@@ -35,7 +35,7 @@ const anonymous = () => {
   const status = existsSync('/proc/self/status') ? readFileSync('/proc/self/status', 'utf8') : ''
   return `${Math.round(Number(/RssAnon:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1000)} MB of it not file pages`
 }
-const turn = () => new Promise((done) => setImmediate(done))
+const nextIteration = () => new Promise((done) => setImmediate(done))
 
 async function open() {
   const begin = performance.now()
@@ -85,7 +85,7 @@ async function puts(name, { store, backend }, count) {
       flushedAt = now
     }
     longest = Math.max(longest, performance.now() - start)
-    do await turn()
+    do await nextIteration()
     while (backend.isOverloaded)
   }
   await new Promise((done) => backend.flush(true, done))
@@ -149,7 +149,7 @@ for (let state = 'more'; state !== 'done'; ) {
   state = opened.store.compactSome(1000)
   spent = Math.max(spent, performance.now() - start)
   if (opened.backend.isFlushDue) opened.backend.flush(false)
-  await turn()
+  await nextIteration()
 }
 console.log(
   `compaction: ${(performance.now() - begin).toFixed(0)} ms, longest stretch ${spent.toFixed(1)} ms`,
@@ -175,11 +175,11 @@ async function close() {
 }
 
 await close()
-await restart('restart from the kept index')
+await restart('restart from the persisted key index')
 const same = await new Promise((done) => opened.store.hashKv(0, done))
 console.log(`HashKV ${same.hash} after the restart`)
 await close()
-// As after a crash: without its head the kept index is left aside.
+// As after a crash: without its header, the persisted key index is ignored.
 const bare = await new Promise((done, fail) =>
   engines.open('leveldb', (failure, engine) => (engine ? done(engine) : fail(failure))),
 )

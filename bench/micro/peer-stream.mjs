@@ -1,6 +1,6 @@
 /**
- * What the peer transport costs: round trips of one small append, and appends per second in batches, between
- * two members in one process. Run: npm run build && node bench/micro/peer-stream.mjs [folder of the build]
+ * The cost of the peer transport between members in one process: round trips of one small append,
+ * and throughput of batched appends.
  */
 import { createServer } from 'node:http'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'

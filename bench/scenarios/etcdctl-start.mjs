@@ -1,6 +1,6 @@
 /**
- * How long `etcdctl get` takes from its start to its end, ours and etcd's in turns, against one member of ours.
- * `node bench/scenarios/etcdctl-start.mjs [COUNT]` — THEIRS names etcd's program, /usr/bin/etcdctl unless set.
+ * The elapsed time of `etcdctl get`, ours and etcd's alternately, against one member of ours.
+ * THEIRS names etcd's etcdctl; the default is /usr/bin/etcdctl.
  */
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'

@@ -1,8 +1,6 @@
 /**
- * How long others wait while one request makes the member work: all keys deleted at once, or sorted by value. And how late
- * leases that end together are gone.
- * Run after a build: `node bench/scenarios/expensive-requests.mjs [--keys 1000000] [--leases 20000] [--only delete] [--ours]`. BENCH_PEER names
- * the program to compare with; with `--ours` there is none.
+ * The latency of other clients while one request deletes, sorts or reads all keys, and the delay in
+ * revoking leases that expire together. BENCH_PEER names the program to compare with.
  */
 
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
@@ -25,56 +23,56 @@ const values = parseCommandLine({
   },
 })
 const LEASE_SECONDS = 20
-/** Of the sort orders and targets of etcd. */
+/** Values of etcd's SortOrder and SortTarget. */
 const DESCENDING = 2
 const BY_VALUE = 4
 const all = rangeRequest('bench/', { end: 'bench0' })
 
-/** How long puts and reads, each one after the other, wait while `work` goes on. */
-async function waitsBeside(port, work) {
+/** The latency of sequential puts and reads while `work` runs. */
+async function latenciesDuring(port, work) {
   const session = openSession(port)
-  const waits = { put: [], read: [] }
+  const latencies = { put: [], read: [] }
   let isOver = false
-  const keepOn = async (name, path, message) => {
+  const repeat = async (name, path, message) => {
     while (!isOver) {
       const startedMs = performance.now()
       await unary(session, path, message)
-      waits[name].push(performance.now() - startedMs)
+      latencies[name].push(performance.now() - startedMs)
       await sleep(1)
     }
   }
   const others = [
-    keepOn('put', '/etcdserverpb.KV/Put', putRequest('other', 'x')),
-    keepOn('read', '/etcdserverpb.KV/Range', rangeRequest('other')),
+    repeat('put', '/etcdserverpb.KV/Put', putRequest('other', 'x')),
+    repeat('read', '/etcdserverpb.KV/Range', rangeRequest('other')),
   ]
   await sleep(500)
   const startedMs = performance.now()
   await work()
   const tookMs = performance.now() - startedMs
-  // What it left behind goes on for a while.
+  // Background work continues after the request has returned.
   await sleep(3000)
   isOver = true
   await Promise.all(others)
   session.destroy()
-  const p99 = waits.put.sort((a, b) => a - b)[Math.floor(waits.put.length * 0.99)]
+  const p99 = latencies.put.sort((a, b) => a - b)[Math.floor(latencies.put.length * 0.99)]
   return {
     'ms in all': tookMs,
-    'ms a put waits at most': Math.max(...waits.put),
+    'ms a put waits at most': Math.max(...latencies.put),
     'ms p99 of puts': p99,
-    'ms a read waits at most': Math.max(...waits.read),
+    'ms a read waits at most': Math.max(...latencies.read),
   }
 }
 
-const beside =
+const withOtherClients =
   (work, keysMax = Number.POSITIVE_INFINITY) =>
   async (port) => {
     await fill({ port, keys: Math.min(values.keys, keysMax) })
     await sleep(3000)
-    return waitsBeside(port, () => work(port))
+    return latenciesDuring(port, () => work(port))
   }
 
 const askFor = (path, message) =>
-  beside(async (port) => {
+  withOtherClients(async (port) => {
     const session = openSession(port)
     try {
       await unary(session, path, message)
@@ -83,8 +81,8 @@ const askFor = (path, message) =>
     }
   })
 
-/** Clients in a process of their own read everything again and again. */
-const readAll = beside((port) => {
+/** Ten clients in a separate process read all keys repeatedly. */
+const readAll = withOtherClients((port) => {
   const clients = { connections: 10, streams: 1, requests: 100 }
   return grpcLoad({ port, pids: [], path: '/etcdserverpb.KV/Range', message: all, ...clients })
 }, 100_000)
@@ -127,9 +125,9 @@ for (const { name, run } of LOADS) {
   for (const kind of values.ours ? [OURS] : [PEER, OURS]) {
     const cluster = await startCluster(kind, 1)
     try {
-      for (const [figure, amount] of Object.entries(await run(cluster.port))) {
+      for (const [metric, amount] of Object.entries(await run(cluster.port))) {
         process.stdout.write(
-          `${name}, ${kind.name} ${kind.version ?? ''}: ${amount.toFixed(1)} ${figure}\n`,
+          `${name}, ${kind.name} ${kind.version ?? ''}: ${amount.toFixed(1)} ${metric}\n`,
         )
       }
     } finally {

@@ -1,7 +1,6 @@
 /**
- * How long ten quiet clients wait for small puts and reads beside one that sends a thousand large requests at once, and
- * without it. Run after a build: `node bench/scenarios/noisy-neighbour.mjs [--seconds 5] [--rounds 3] [--only put] [--ours]`.
- * BENCH_PEER names the program to compare with; with `--ours` there is none.
+ * The latency of ten quiet clients with small puts and reads, with and without a client that keeps
+ * a thousand large requests in flight. BENCH_PEER names the program to compare with.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -31,9 +30,9 @@ const values = parseCommandLine({
 })
 const QUIET_CLIENTS = 10
 const PAUSE_MS = 10
-/** After this the server has done what the noisy client left behind, ms. */
+/** Time for the server to finish the noisy client's remaining requests, ms. */
 const SETTLE_MS = 3000
-/** Requests of the noisy client that are under way at once. */
+/** Requests that the noisy client keeps in flight. */
 const NOISY_REQUESTS = 1000
 
 const NOISE = [
@@ -51,27 +50,30 @@ const NOISE = [
 
 const percentile = (sorted, share) => sorted[Math.floor(sorted.length * share)]
 
-/** Milliseconds that each request of the quiet clients took. */
-async function quietWaits(port) {
-  const waits = []
+/** The latency of each request of the quiet clients, ms. */
+async function quietLatencies(port) {
+  const latencies = []
   const endsMs = performance.now() + values.seconds * 1000
   const clients = Array.from({ length: QUIET_CLIENTS }, async (_, client) => {
     const session = openSession(port)
-    for (let turn = client; performance.now() < endsMs; turn++) {
+    for (let request = client; performance.now() < endsMs; request++) {
       const startedMs = performance.now()
-      if (turn % 2 === 0)
+      if (request % 2 === 0)
         await unary(session, '/etcdserverpb.KV/Put', putRequest(`q${client}`, 'x'))
       else await unary(session, '/etcdserverpb.KV/Range', rangeRequest(`q${client}`))
-      waits.push(performance.now() - startedMs)
+      latencies.push(performance.now() - startedMs)
       await sleep(PAUSE_MS)
     }
     session.destroy()
   })
   await Promise.all(clients)
-  return waits
+  return latencies
 }
 
-/** A client in a process of its own, until it is stopped; resolves to its requests a second. */
+/**
+ * Runs the noisy client in a separate process for one measurement. Resolves to its requests per
+ * second.
+ */
 function beNoisy(port, { path, message }) {
   const data = scratchFile(`noise-${process.pid}.bin`)
   writeFileSync(data, frame(message))
@@ -86,31 +88,33 @@ function beNoisy(port, { path, message }) {
 }
 
 async function measure(kind, noise) {
-  // At full speed three rounds write more than the usual quota.
+  // At full speed, three rounds write more than the default quota.
   const cluster = await startCluster(kind, 1, { flags: ['--quota-backend-bytes=8000000000'] })
-  const waits = { alone: [], beside: [] }
+  const latencies = { alone: [], contended: [] }
   const rates = []
   try {
     await fill({ port: cluster.port, keys: 1000 })
-    await quietWaits(cluster.port)
+    await quietLatencies(cluster.port)
     for (let round = 0; round < values.rounds; round++) {
-      waits.alone.push(...(await quietWaits(cluster.port)))
+      latencies.alone.push(...(await quietLatencies(cluster.port)))
       const noisy = beNoisy(cluster.port, noise)
       await sleep(500)
-      waits.beside.push(...(await quietWaits(cluster.port)))
+      latencies.contended.push(...(await quietLatencies(cluster.port)))
       rates.push(await noisy)
       await sleep(SETTLE_MS)
     }
   } finally {
     await cluster.stop()
   }
-  const [alone, beside] = [waits.alone, waits.beside].map((all) => all.sort((a, b) => a - b))
-  const figure = (share) =>
-    `${percentile(alone, share).toFixed(1)} -> ${percentile(beside, share).toFixed(1)} ms`
-  const ratio = percentile(beside, 0.99) / percentile(alone, 0.99)
+  const [alone, contended] = [latencies.alone, latencies.contended].map((all) =>
+    all.sort((a, b) => a - b),
+  )
+  const change = (share) =>
+    `${percentile(alone, share).toFixed(1)} -> ${percentile(contended, share).toFixed(1)} ms`
+  const ratio = percentile(contended, 0.99) / percentile(alone, 0.99)
   const rate = rates.reduce((sum, one) => sum + one, 0) / rates.length
   process.stdout.write(
-    `${noise.name}, ${kind.name} ${kind.version ?? ''}: p50 ${figure(0.5)}, p99 ${figure(0.99)} ` +
+    `${noise.name}, ${kind.name} ${kind.version ?? ''}: p50 ${change(0.5)}, p99 ${change(0.99)} ` +
       `(${ratio.toFixed(1)} x), ${rate.toFixed(0)} large requests a second\n`,
   )
 }

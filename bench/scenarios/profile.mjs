@@ -1,9 +1,7 @@
 /**
- * Where each microsecond of the main thread goes, for a put, a range and an event to each of 1,000 watchers, by gRPC, over
- * TLS and as JSON: a member under --cpu-prof and load, its own time by layer, or with `--by function` by function.
- * Run after a build: `node bench/scenarios/profile.mjs [--dist dist] [--requests 100000] [--connections 100] [--streams 10]
- * [--only gateway] [--by function] [--threads 2] [--short]`. `--threads` sets --client-threads. `--short` profiles nothing and
- * prints one line a load: the processor time of the program's main thread by the system's own clock, the median of five
+ * Breaks down the main thread's CPU time per put, range and watch event, by layer or by function,
+ * for gRPC, TLS and the JSON gateway. The member runs under --cpu-prof. With `--short` there is no
+ * profile, and each workload prints the CPU time that the kernel reports, as the median of five
  * rounds. Needs h2load and wrk.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -50,7 +48,7 @@ const value = Buffer.alloc(256, 120)
 const grpc = (path, message) => (work, count) =>
   grpcLoad({ ...work, path, message, requests: count })
 
-/** wrk counts seconds instead of requests: it is started until there are enough. */
+/** wrk runs for a time, not for a number of requests, so it is repeated until there are enough. */
 const gateway = (path, fields) => async (work, count) => {
   const texts = Object.entries(fields).map(([name, bytes]) => [name, bytes.toString('base64')])
   const body = JSON.stringify(Object.fromEntries(texts))
@@ -66,11 +64,11 @@ const gateway = (path, fields) => async (work, count) => {
 }
 
 const WATCHERS = 1000
-/** Requests of the other loads that take as long as a put with its events. */
+/** A put with its events takes about as long as this many requests of the other workloads. */
 const REQUESTS_A_PUT = 50
 /**
- * Each put makes an event for each watcher; an event counts as a request. Making the watches does not count, and `--short`
- * takes off what the same puts cost without watchers.
+ * Each put causes one event per watcher, and each event counts as a request. Creating the watches
+ * is not measured, and `--short` subtracts the cost of the same puts without watchers.
  */
 const events = (watchers) => async (work, count) => {
   const puts = Math.ceil(count / REQUESTS_A_PUT)
@@ -80,7 +78,10 @@ const events = (watchers) => async (work, count) => {
   return { requests, cpuMicros: (cpuSpent * 1e6) / requests }
 }
 
-/** Lists of keys that `fill` makes; a tenth of the requests, with fewer at once, as each is a hundred times as large. */
+/**
+ * Lists the keys written by `fill`. Uses a tenth of the requests and fewer connections, because
+ * each response is a hundred times as large.
+ */
 const list = (options) => async (work, count) => {
   await fill({ port: work.port, keys: 10_000 })
   work.begin?.()
@@ -111,7 +112,7 @@ const LOADS = [
   { name: 'gateway range', run: gateway('/v3/kv/range', { key }) },
 ]
 
-/** The modules one by one instead of the bundle, so that a frame names its file. */
+/** Runs the compiled modules instead of the bundle, so that each stack frame names its file. */
 const daemon = {
   name: 'profiled',
   command: [
@@ -125,37 +126,41 @@ const daemon = {
   extra: OURS.extra,
 }
 
-/** The layer of a frame, which is the first two folders of our own code, or its function; else undefined. */
-function placeOf({ url, functionName }) {
+/**
+ * The label of a frame in our own code: its first two directories, or its function. Undefined for
+ * other frames.
+ */
+function labelOf({ url, functionName }) {
   const [, file] = url.split('/dist/')
   if (values.by === 'function') return file && `${file} ${functionName}`
   return file?.split('/').slice(0, -1).slice(0, 2).join('/')
 }
 
-/** Microseconds that the main thread of a process was on a processor. */
+/** CPU time of a process's main thread, µs. */
 const mainThreadMicros = (pid) =>
   Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1000
 
-/** A time on the clock that a profile is stamped with, in microseconds. */
+/** The current time on the clock of CPU profiles, µs. */
 const profileClock = () => Number(process.hrtime.bigint() / 1000n)
 
 /**
- * Microseconds by place between two times: own code, and what Node and its packages do on its behalf. Background work (the
- * collector, turns of the event loop) has names of its own in brackets; idle time is left out.
+ * CPU time by label within a time window, µs. Time in Node.js and packages is attributed to the
+ * calling code. Garbage collection and the event loop have their own labels in parentheses. Idle
+ * time is omitted.
  */
-function byPlace({ nodes, samples, timeDeltas, startTime }, [from, until]) {
+function timeByLabel({ nodes, samples, timeDeltas, startTime }, [from, until]) {
   const parents = new Map()
   for (const node of nodes) for (const child of node.children ?? []) parents.set(child, node)
   const labels = new Map()
   for (const node of nodes) {
     const { functionName } = node.callFrame
-    let label = placeOf(node.callFrame)
+    let label = labelOf(node.callFrame)
     if (label === undefined) {
       let above = parents.get(node.id)
-      while (above !== undefined && placeOf(above.callFrame) === undefined) {
+      while (above !== undefined && labelOf(above.callFrame) === undefined) {
         above = parents.get(above.id)
       }
-      if (above !== undefined) label = `${placeOf(above.callFrame)}: ${native(node, parents)}`
+      if (above !== undefined) label = `${labelOf(above.callFrame)}: ${native(node, parents)}`
       else label = functionName.startsWith('(') ? functionName : '(event loop)'
     }
     labels.set(node.id, label)
@@ -172,14 +177,14 @@ function byPlace({ nodes, samples, timeDeltas, startTime }, [from, until]) {
   return micros
 }
 
-/** What a frame of Node or a package does: writing to a socket or a file, or something else. */
+/** Classifies a frame of Node.js or a package: socket write, file write or other. */
 function native({ id, callFrame }, parents) {
   if (!/^write|^writev/.test(callFrame.functionName)) return 'Node'
   const caller = parents.get(id)?.callFrame.url ?? ''
   return caller === 'node:fs' ? 'write to a file' : 'write to a socket'
 }
 
-/** Runs `work` on a new member that has had some of the load. */
+/** Runs `work` on a new member after a warm-up. */
 async function withWarmMember(kind, { run, tls = false, members = 1, peerTls = false }, work) {
   const flags = [`--client-threads=${values.threads}`]
   const cluster = await startCluster(kind, members, { tls, peerTls, flags })
@@ -195,11 +200,11 @@ async function withWarmMember(kind, { run, tls = false, members = 1, peerTls = f
   }
 }
 
-/** A load with the time of the main thread for each request, and when it ran. */
+/** Runs a load and adds the main thread's CPU time per request and the time window of the run. */
 async function timed(run, target, count) {
   const [pid] = target.pids
   let [from, before] = [0, 0]
-  // A load that has to prepare something calls it again.
+  // A workload with a setup phase calls this again after the setup.
   const begin = () => {
     from = profileClock()
     before = mainThreadMicros(pid)
@@ -230,9 +235,9 @@ async function printProfile(asked) {
   rmSync(profiles, { recursive: true, force: true })
   mkdirSync(profiles, { recursive: true })
   const load = await withWarmMember(daemon, asked, (target) => timed(run, target, requests))
-  // Each thread leaves one; that of the main thread has number 0.
+  // Each thread writes a profile; the main thread's has number 0.
   const file = readdirSync(profiles).find((one) => one.includes(`.${load.pid}.0.`))
-  const micros = byPlace(JSON.parse(readFileSync(join(profiles, file), 'utf8')), load.window)
+  const micros = timeByLabel(JSON.parse(readFileSync(join(profiles, file), 'utf8')), load.window)
   const rows = [...micros].map(([label, sum]) => [label, sum / load.requests])
   rows.sort(([, a], [, b]) => b - a)
   const total = rows.reduce((sum, [, amount]) => sum + amount, 0)

@@ -1,9 +1,8 @@
 /**
- * What ordinary users see, beside another etcd: one Go client that waits for each answer, some dozens of clients, Kubernetes'
- * objects, events beside readers of everything, and what three idle members cost. Each side has new clusters of three
- * members, in turns; medians count.
- * `node bench/scenarios/typical-clients.mjs [--rounds 3]`, built, with go-client on the PATH (test/external/go-client.sh). BENCH_PEER names the
- * program to compare with.
+ * Typical workloads of Go clients, compared with etcd: one sequential client, dozens of clients,
+ * Kubernetes objects, watch events during large reads, and the CPU use of idle members. Each round
+ * starts a new three-member cluster of each server; the results are medians. Needs go-client on the
+ * PATH (test/external/go-client.sh). BENCH_PEER names the program to compare with.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -15,11 +14,11 @@ const values = parseCommandLine({
   description: 'Benchmarks typical Go clients on this server and etcd. Run `npm run build` first.',
   options: { rounds: { type: 'number', default: 3, describe: 'new clusters of each server' } },
 })
-/** What a start leaves to do is done, and what it took is given back, ms. */
+/** Time for a new member to finish its startup work and release memory, ms. */
 const SETTLED_MS = 40_000
 const IDLE_MS = 10_000
 
-/** Times as good as the peer, or what it may come to at most. */
+/** The goal of each row: a ratio to the other server, or an absolute limit. */
 const GOALS = {
   'one caller, first 2,500 puts': 1,
   'one caller, puts after that': 1.3,
@@ -31,7 +30,7 @@ const GOALS = {
 
 const run = promisify(execFile)
 
-async function figuresOf(kind) {
+async function resultsOf(kind) {
   const cluster = await startCluster(kind, 3)
   try {
     const busy = () => cluster.members.reduce((sum, { child }) => sum + cpuSeconds(child.pid), 0)
@@ -50,10 +49,10 @@ async function figuresOf(kind) {
 
 const sides = [PEER, OURS].map((kind) => ({ kind, rounds: [] }))
 for (let round = 0; round < values.rounds; round++)
-  for (const { kind, rounds } of sides) rounds.push(await figuresOf(kind))
+  for (const { kind, rounds } of sides) rounds.push(await resultsOf(kind))
 
 const show = (amount) => (amount >= 100 ? String(Math.round(amount)) : amount.toFixed(2))
-console.log(`| work | figure | etcd ${PEER.version} | ours | ratio | to reach |`)
+console.log(`| workload | metric | etcd ${PEER.version} | ours | ratio | goal |`)
 console.log('|---|---|---|---|---|---|')
 for (const [at, { name, unit }] of sides[0].rounds[0].entries()) {
   const [theirs, ours] = sides.map(({ rounds }) => median(rounds.map((round) => round[at].value)))

@@ -24,7 +24,7 @@ cp "$SOURCE/$CLIENTV3/"{doc,util,main_test,mirror_test,namespace_test,watch_test
 chmod -R u+w "$work"
 
 cd "$work"
-# The one package of the server that a test names: its own module, so that nothing of the server is built.
+# The one package of the server that the tests import gets a stand-in module, so that the server is not built.
 mkdir -p server/etcdserver/api
 cp -r "$OURS/v3rpc" server/etcdserver/api/v3rpc
 (cd server && go mod init go.etcd.io/etcd/server/v3)
@@ -32,7 +32,7 @@ go mod init go.etcd.io/etcd/tests/v3
 go mod edit -replace go.etcd.io/etcd/server/v3=./server -require "go.etcd.io/etcd/server/v3@$VERSION"
 go get "go.etcd.io/etcd/client/v3@$VERSION" "go.etcd.io/etcd/pkg/v3@$VERSION"
 go mod tidy
-# A test finds its certificates by the folder that it runs in.
+# The tests find their certificates relative to the working directory.
 readonly TARGET="$FOLDER/clientv3-tests"
 rm -rf "$TARGET"
 mkdir -p "$TARGET/integration"

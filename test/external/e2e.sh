@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.."
 version=3.7
 case ${1:-} in 3.*) version=$1 && shift ;; esac
 server=$PWD/bin/etcd ctl=$PWD/bin/etcdctl utl=$PWD/bin/etcdutl last=/usr/bin pattern=. jobs=2
-# Debian has 3.4, which is no release before 3.6.
+# Debian's etcd 3.4 is too old to be the previous release of 3.6 or 3.7.
 case $version in 3.6 | 3.7) last='' ;; esac
 while [ $# -gt 0 ]; do
   case $1 in
@@ -28,7 +28,7 @@ done
 readonly HOME_OF_SUITE=$PWD/.tmp/e2e/$version
 readonly SUITE=$HOME_OF_SUITE/tests
 
-# The suites' limits are those of a fast machine with nothing else to do: here they are twelve times as long.
+# The suites' timeouts assume a fast, idle machine. This multiplies them by twelve.
 with_longer_limits() {
   sed -E 's/(time\.After\(|WithTimeout\(.*, |DialTimeout: +|Timeout := |^\t+}, )([0-9]+) ?\* ?time\.(Second|Minute)/\112*\2*time.\3/
     s/(time\.After\(|CloseWithTimeout\(.*, )time\.Second/\112*time.Second/
@@ -70,7 +70,7 @@ build_3.5() {
 build_3.6() { build_in_two v3.6.17; }
 build_3.7() { build_in_two v3.7.4; }
 
-# Since 3.6 a suite is in two packages. Some of its tests name addresses beyond the machine.
+# Since 3.6 a suite is in two packages. Some of its tests use external addresses, which are replaced with loopback.
 build_in_two() {
   local source file
   mkdir -p "$SUITE/source"
@@ -97,12 +97,12 @@ touch "$run/table.txt"
 if [ "$version" != 3.6 ]; then
   ln -s "$server" "$run/bin/etcd"
 else
-  say_3.6 "$server" "$run/bin/etcd"
+  report_as_3.6 "$server" "$run/bin/etcd"
 fi
 case $version in
   3.4 | 3.5) ln -s "$ctl" "$run/bin/etcdctl" ;;
   *)
-    # What the tests do not limit themselves has etcdctl's own limits of 2 and 5 seconds. Those of the environment exclude flags.
+    # Raise etcdctl's default timeouts of 2 and 5 seconds, unless the test sets one. A flag would conflict with its variable.
     cat >"$run/bin/etcdctl" <<END
 #!/bin/sh
 case "\${ETCDCTL_COMMAND_TIMEOUT:+--command-timeout} \$*" in *--command-timeout*) ;; *) set -- --command-timeout=12s "\$@" ;; esac
@@ -130,10 +130,10 @@ fi
 
 one() {
   local program=$1 test=$2 started=$SECONDS result why=''
-  # Tests write into the folder that they run in, and look for certificates beside it or two above it.
+  # Tests write into their working directory, and look for certificates one or two levels above it.
   local folder="$SUITE/$test"
   mkdir -p "$folder"
-  (cd "$folder" && TMPDIR="$RUN/tmp" run_alone 1220 "$program" -bin-dir "$RUN/bin" -test.v -test.timeout 1200s \
+  (cd "$folder" && TMPDIR="$RUN/tmp" run_isolated 1220 "$program" -bin-dir "$RUN/bin" -test.v -test.timeout 1200s \
     -test.run "^$test\$") >"$RUN/$test.log" 2>&1 || true
   rm -rf "$folder"
   result=$(sed -n "s/^--- \([A-Z]*\): $test .*/\1/p" "$RUN/$test.log" | tail -1)
@@ -143,7 +143,7 @@ one() {
   fi
   printf '%s\t%s\t%s s\t%s\n' "${result:-DIED}" "$test" "$((SECONDS - started))" "$why" | tee -a "$RUN/table.txt"
 }
-export -f one run_alone
+export -f one run_isolated
 export SUITE RUN="$run"
 for program in "$SUITE"/run*; do
   "$program" -test.list "$pattern" | sed -n "s|^Test|$program &|p"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds etcd 2.3 and its etcdctl into a folder: whose data directories and client test/interop holds this project against.
-# Needs Go. About a minute the first time. Usage: test/external/etcd-2.3.sh FOLDER
+# Builds etcd 2.3 and its etcdctl into a directory, for the interop tests of old data directories and the old client.
+# Needs Go, and about a minute the first time. Usage: test/external/etcd-2.3.sh DIRECTORY
 set -euo pipefail
 readonly VERSION=v2.3.8+incompatible
 readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
@@ -15,10 +15,10 @@ cp -r "$(go list -m -f '{{.Dir}}' github.com/coreos/etcd)" source
 chmod -R u+w source
 cd source
 
-# A code generator that no daemon runs has a base64 alphabet with one sign twice, at which today's Go panics.
+# An unused code generator has a base64 alphabet with a duplicate character, on which current Go panics.
 sed -i 's/0123456789__"/0123456789_-"/' Godeps/_workspace/src/github.com/ugorji/go/codec/gen.go
 
-# What it needs is in its own folder Godeps, so as a module of its own it requires nothing.
+# Its dependencies are vendored in Godeps, so the module requires nothing.
 go mod init github.com/coreos/etcd
 go build -o "$FOLDER/etcd-2.3" .
 go build -o "$FOLDER/etcdctl-2.3" ./etcdctl

@@ -1,7 +1,7 @@
-# What runs etcd's own test suites: shared by e2e.sh and robustness.sh.
+# Functions for running external test suites, shared by e2e.sh, robustness.sh and other-projects.sh.
 
-# copy_suite VERSION NAME...: these parts of etcd's module of tests, in the working folder. Prints where the module is. It takes
-# the other modules of etcd from the folders beside it: here from their own modules.
+# copy_suite VERSION NAME...: copies these parts of etcd's tests module into the working directory, and prints the module's path.
+# Removes the replace directives, so that etcd's other modules are downloaded instead of taken from sibling directories.
 copy_suite() {
   local version=$1 source name
   shift
@@ -14,18 +14,18 @@ copy_suite() {
   echo "$source"
 }
 
-# run_alone SECONDS PROGRAM ARGUMENT...: with a network of its own. What it leaves running ends with it.
-run_alone() {
+# run_isolated SECONDS PROGRAM ARGUMENT...: runs a program in its own network and PID namespaces, so that its children exit with it.
+run_isolated() {
   local seconds=$1
   shift
   NO_COLOR=1 timeout --foreground --kill-after=5 "$seconds" \
     unshare --net --pid --fork --kill-child --mount-proc \
-    bash -c 'ip link set lo up && exec "$@"' run_alone "$@"
+    bash -c 'ip link set lo up && exec "$@"' run_isolated "$@"
 }
 
-# say_3.6 PROGRAM FILE: makes FILE, which runs PROGRAM and gives itself out as 3.6.17. The suites of 3.6 give a member the flags of
-# the version that it says it is.
-say_3.6() {
+# report_as_3.6 PROGRAM FILE: writes a wrapper FILE that runs PROGRAM but reports version 3.6.17. The 3.6 suites choose a member's
+# flags by the version it reports.
+report_as_3.6() {
   cat >"$2" <<END
 #!/bin/sh
 [ "\$*" != --version ] || exec echo 'etcd Version: 3.6.17'

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds etcd with its two tools, as Go modules, into a folder: what test/interop holds this project against beside
-# Debian's etcd 3.4. Needs Go. Usage: test/external/etcd.sh FOLDER 3.5|3.6|3.7|RELEASE... A release such as v3.8.0-alpha.0 becomes
-# etcd-3.8, so that a new etcd can be tried before it is in the list.
+# Builds etcd, etcdctl and etcdutl from their Go modules into a directory. The interop tests compare this project with them and
+# with Debian's etcd 3.4. A release such as v3.8.0-alpha.0 is built as etcd-3.8, so a new etcd can be tested before it is listed.
+# Needs Go. Usage: test/external/etcd.sh DIRECTORY 3.5|3.6|3.7|RELEASE...
 set -euo pipefail
 readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
 shift
@@ -24,7 +24,7 @@ for version in "$@"; do
   go mod init interop
   go get -tool "go.etcd.io/etcd/server/v3@$release" "go.etcd.io/etcd/etcdctl/v3@$release" \
     "go.etcd.io/etcd/etcdutl/v3@$release"
-  # The programs take their version from it, and a pre-release asks for an older one.
+  # The programs take their version from this module, and a pre-release requires an older version of it.
   go get "go.etcd.io/etcd/api/v3@$release"
   # One call for the three programs, which share most of their packages; each is named after its module's folder.
   mkdir out

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds test/external/jetcd, a program that uses every part of jetcd, the Java client, into a folder: what
-# test/interop/clients-java.test.ts runs. Needs Java 17 and Maven. Usage: test/external/jetcd.sh FOLDER, then jetcd-client URL
+# Builds jetcd-client, a program that exercises every part of the Java client jetcd, for test/interop/clients-java.test.ts.
+# Needs Java 17 and Maven. Usage: test/external/jetcd.sh DIRECTORY, then jetcd-client URL
 set -euo pipefail
 readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
 cd "$(dirname "$0")/jetcd"

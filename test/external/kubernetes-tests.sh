@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Builds the tests with which Kubernetes checks its storage, so that they run against any program with etcd's flags, which
 # ETCD_PROGRAM names. They come as a Go module; test/external/kubernetes-tests has stand-ins for the packages that start etcd within the
-# tests. Needs Go. Usage: test/external/kubernetes-tests.sh FOLDER, then in FOLDER/kubernetes-tests/etcd3 or the folder factory beside
-# it: ETCD_PROGRAM=/usr/bin/etcd ./run -test.v
+# tests. Needs Go. Usage: test/external/kubernetes-tests.sh FOLDER, then in FOLDER/kubernetes-tests/etcd3 or its sibling
+# factory: ETCD_PROGRAM=/usr/bin/etcd ./run -test.v
 set -euo pipefail
-# Of Kubernetes 1.36.
+# Kubernetes 1.36.
 readonly VERSION=v0.36.8
 readonly TARGET=$(mkdir -p "$1" && cd "$1" && pwd)/kubernetes-tests
 readonly OURS=$(cd "$(dirname "$0")/kubernetes-tests" && pwd)
@@ -16,7 +16,7 @@ cp -r "$SOURCE" "$work/apiserver"
 chmod -R u+w "$work/apiserver"
 cd "$work/apiserver"
 cp "$OURS/testserver/test_server.go" pkg/storage/etcd3/testserver/
-# The one package of etcd's server that the tests name: its own module, so that nothing of the server is built.
+# The one package of etcd's server that the tests import gets a stand-in module, so that the server is not built.
 mkdir -p ../server
 cp -r "$OURS/embed" ../server/
 (cd ../server && go mod init go.etcd.io/etcd/server/v3)
@@ -28,6 +28,6 @@ for package in etcd3 storagebackend/factory; do
   name=$(basename "$package")
   mkdir -p "$TARGET/$name"
   go test -c -o "$TARGET/$name/run" "./pkg/storage/$package"
-  # Tests find their data by the folder that they run in.
+  # The tests find their data relative to the working directory.
   [ ! -d "pkg/storage/$package/testdata" ] || cp -r "pkg/storage/$package/testdata" "$TARGET/$name/"
 done

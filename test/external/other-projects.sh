@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The tests that other projects have of their work with etcd, run with this project's server: Cilium, CoreDNS, go-kit, Terraform, valkeyrie
-# (Traefik's store), Vault, Vitess, and Rust's etcd-client. Each has a network and a member of its own. Prints a line for each; what they say stays in
-# .tmp/projects. Needs root, Go, curl, and for Rust cargo and protoc. The first time each compiles for some minutes.
+# Runs the etcd tests of other projects against this server: Cilium, CoreDNS, go-kit, Terraform, valkeyrie (Traefik's store),
+# Vault, Vitess, and Rust's etcd-client. Each gets its own network namespace and member. Prints one line per project; the logs
+# stay in .tmp/projects. Needs root, Go, curl, and for Rust cargo and protoc. The first run of each compiles for some minutes.
 # Usage: test/external/other-projects.sh [--server PROGRAM] [PROJECT...]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -16,8 +16,8 @@ mkdir -p "$HOME_OF_PROJECTS/bin"
 # Vitess looks for the program on the path.
 ln -sfn "$server" "$HOME_OF_PROJECTS/bin/etcd"
 
-# Project, module, folder of the tests, tag that lets them run, which tests, and what tells them where etcd is. Vitess counts threads of execution
-# that an earlier test may have left, so its tests run one by one.
+# Project, module, test directory, build tag, test pattern, environment variables. Vitess checks for leaked goroutines, which an
+# earlier test may have left, so its tests run one by one.
 readonly PROJECTS=(
   'cilium github.com/cilium/cilium@v1.16.0 pkg/kvstore any ^Test([^C]|Create) INTEGRATION_TESTS=1'
   'coredns github.com/coredns/coredns@v1.15.0 plugin/etcd etcd .'
@@ -33,7 +33,7 @@ readonly PROJECTS=(
   'etcd-client'
 )
 
-# module_of MODULE: a copy of it that can be written to.
+# module_of MODULE: prints the path of a writable copy.
 module_of() {
   local source
   local copy=$HOME_OF_PROJECTS/${1//\//-}
@@ -48,8 +48,8 @@ module_of() {
   echo "$copy"
 }
 
-# beside_member COMMAND...: runs it while a member serves the ports that projects expect, with the user that etcd-client wants.
-beside_member() {
+# with_member COMMAND...: runs it while a member serves the ports that projects expect, with the user that etcd-client wants.
+with_member() {
   local data code urls=http://127.0.0.1:2379,http://127.0.0.1:4001,http://127.0.0.1:4002
   data=$(mktemp -d)
   "$HOME_OF_PROJECTS/bin/etcd" --data-dir "$data" --listen-client-urls "$urls" --advertise-client-urls http://127.0.0.1:2379 \
@@ -64,7 +64,7 @@ beside_member() {
   rm -rf "$data"
   return "$code"
 }
-export -f beside_member
+export -f with_member
 export HOME_OF_PROJECTS CTL
 export PATH=$HOME_OF_PROJECTS/bin:$PATH
 
@@ -75,7 +75,7 @@ test_go() {
   program=$copy/${folder//\//-}.test
   [ -x "$program" ] || (cd "$copy" && GOFLAGS=-mod=mod go test -tags "$tag" -c -o "$program" "./$folder")
   cd "$copy/$folder"
-  run_alone 400 env "$@" bash -c 'beside_member "$@"' test "$program" -test.v -test.run "$tests" -test.skip '.*/consul'
+  run_isolated 400 env "$@" bash -c 'with_member "$@"' test "$program" -test.v -test.run "$tests" -test.skip '.*/consul'
 }
 
 test_etcd-client() {
@@ -88,7 +88,7 @@ test_etcd-client() {
   cd "$folder"
   cargo test --no-run
   # The two that are left out want a cluster of three in containers.
-  run_alone 400 bash -c 'beside_member "$@"' test cargo test --offline -- --include-ignored --test-threads=1 \
+  run_isolated 400 bash -c 'with_member "$@"' test cargo test --offline -- --include-ignored --test-threads=1 \
     --skip test_cluster --skip test_move_leader
 }
 
@@ -99,7 +99,7 @@ for project in "${PROJECTS[@]}"; do
   started=$SECONDS log=$HOME_OF_PROJECTS/$name.log result=PASS
   read -ra run <<<"${rest:+test_go $rest}"
   [ -n "$rest" ] || run=("test_$name")
-  # As a condition it would go on behind a command that fails.
+  # Inside a condition, set -e would be ignored.
   set +e
   (set -e && "${run[@]}") >"$log" 2>&1
   [ $? -eq 0 ] || result=FAIL

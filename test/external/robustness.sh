@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # etcd's own robustness suite, 3.6.17, with this project's server in place of etcd. Each run starts a cluster, sends random traffic,
-# makes one fault, and checks what every client and watcher saw against each other and against the log on disk. Prints a
-# line for each run; what failed stays in .tmp/robustness with its history. Needs root and Go. With --mixed, clusters have
+# injects one fault, and checks what every client and watcher saw against each other and against the WAL. Prints a
+# line for each run; the histories of failed runs stay in .tmp/robustness. Needs root and Go. With --mixed, clusters have
 # members of etcd 3.6.17 too.
 # Usage: test/external/robustness.sh [--server PROGRAM | --mixed] [--run PATTERN] [--fault PATTERN] [--count COUNT]
 set -euo pipefail
@@ -31,7 +31,7 @@ readonly SCENARIOS=(
   Regression/Issue{13766,14370,14685,15220,15271,17529,17780,18089,19179}
 )
 
-# The patch gives a busy machine more time, with more of it before the fault, and lets ROBUSTNESS_FAULT choose among the faults.
+# The patch lengthens the timeouts and the time before the fault for a busy machine, and lets ROBUSTNESS_FAULT choose among the faults.
 build() {
   local patch=$PWD/test/external/robustness.patch
   mkdir -p "$SUITE/source"
@@ -60,7 +60,7 @@ build_etcd() {
 run=$(mktemp -d "$HOME_OF_SUITE/run-XXXXXX")
 mkdir "$run/bin"
 if [ -z "$mixed" ]; then
-  say_3.6 "$server" "$run/bin/etcd"
+  report_as_3.6 "$server" "$run/bin/etcd"
 else
   ln -s "$SUITE/etcd" "$run/bin/etcd"
   ln -s "$server" "$run/bin/etcd-last-release"
@@ -71,7 +71,7 @@ touch "$run/table.txt"
 one() {
   local scenario=$1 folder=$2 started=$SECONDS log=$2/log.txt result name rate why=''
   mkdir -p "$folder/tmp" "$SUITE/work"
-  (cd "$SUITE/work" && TMPDIR=$folder/tmp RESULTS_DIR=$folder ROBUSTNESS_FAULT=$fault run_alone 620 \
+  (cd "$SUITE/work" && TMPDIR=$folder/tmp RESULTS_DIR=$folder ROBUSTNESS_FAULT=$fault run_isolated 620 \
     "$SUITE/run" -bin-dir "$run/bin" -test.v -test.timeout 600s -test.run "^TestRobustness$scenario\$") >"$log" 2>&1 || true
   result=$(sed -n 's/^--- \([A-Z]*\): TestRobustness.*/\1/p' "$log" | tail -1)
   name=$(sed -n 's/.*Triggering failpoint.*"failpoint": "\([^"]*\)".*/\1/p' "$log" | head -1)
@@ -91,7 +91,7 @@ one() {
 for ((round = 1; round <= count; round++)); do
   for scenario in "${SCENARIOS[@]}"; do
     [[ $scenario =~ $pattern ]] || continue
-    # The others have a fault of their own.
+    # Regression scenarios have a fixed fault.
     [[ -z $fault || $scenario = Exploratory/* ]] || continue
     one "$scenario" "$run/$round-${scenario//\//-}"
   done

@@ -15,10 +15,10 @@ const SHARE = 1 / 4
 const SHARED_MIN = 10
 const FEW = 25
 /** How many examples fast-check tries by default. */
-const USUAL = 100
+const DEFAULT_RUNS = 100
 
 function parametersOf<Example>(given: Parameters<Example> = {}): Parameters<Example> {
-  const { numRuns = USUAL } = given
+  const { numRuns = DEFAULT_RUNS } = given
   if (process.env.EXAMPLES === 'all') return given
   if (process.env.EXAMPLES === 'few') return { ...given, numRuns: Math.min(numRuns, FEW) }
   return { ...given, numRuns: Math.max(Math.min(numRuns, SHARED_MIN), Math.ceil(numRuns * SHARE)) }
@@ -26,9 +26,9 @@ function parametersOf<Example>(given: Parameters<Example> = {}): Parameters<Exam
 
 const SURROGATES = 0x800
 const AFTER_SURROGATES = 0xe000
-/** Any character but surrogates, by its place among them. */
+/** Any Unicode character except surrogates. */
 const character = fc.nat(0x10ffff - SURROGATES).map(
-  (place) => String.fromCodePoint(place < 0xd800 ? place : place + SURROGATES),
+  (index) => String.fromCodePoint(index < 0xd800 ? index : index + SURROGATES),
   (text) => {
     const code = typeof text === 'string' ? (text.codePointAt(0) ?? -1) : -1
     if (code === -1 || text !== String.fromCodePoint(code)) throw new Error('no single character')
@@ -36,7 +36,10 @@ const character = fc.nat(0x10ffff - SURROGATES).map(
   },
 )
 
-/** With `unit: 'binary'` as fast-check has it, but for the table of all characters, which takes it 1.6 s in each process. */
+/**
+ * `fc.string`, but with `unit: 'binary'` it avoids fast-check's table of all characters, which
+ * takes 1.6 s to build in each process.
+ */
 const string = (constraints: StringConstraints = {}): ReturnType<typeof fc.string> =>
   fc.string(constraints.unit === 'binary' ? { ...constraints, unit: character } : constraints)
 

@@ -19,12 +19,12 @@ export interface FuzzOptions {
 }
 
 export interface FuzzResult {
-  /** Errors that the engine met and that are no answer to a broken rule. */
+  /** Errors in the engine other than its responses to protocol violations. */
   readonly errors: readonly unknown[]
   readonly connections: number
-  /** Calls that were answered with status 0, so that the run is known to get past the first check. */
+  /** Calls that ended with status 0. They show that the input gets past the first checks. */
   readonly answered: number
-  /** Bytes of heap after the run beyond those after its first tenth. */
+  /** Heap growth between the first tenth of the run and its end, in bytes. */
   readonly heapGrowthBytes: number
 }
 

@@ -1,4 +1,7 @@
-/** `npm run build`, unless the bundle is newer than everything it is made of: `npm start` runs this first. */
+/**
+ * Runs `npm run build` unless the bundle is newer than all of its sources. `npm start` runs this
+ * first.
+ */
 import './needed-node.mjs'
 import { spawnSync } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'
@@ -14,7 +17,7 @@ const SOURCES = [
   'tsconfig.build.json',
 ]
 
-/** When a file was changed last; of a folder, the last of all below it. */
+/** The modification time of a file, or the latest one in a directory tree. */
 function changedMs(path) {
   const stat = statSync(path, { throwIfNoEntry: false })
   if (stat === undefined) return 0

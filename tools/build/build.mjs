@@ -1,6 +1,6 @@
 /**
- * `npm run build`: compiles src/ into dist/, and bundles the programs and the console. Types are not checked here: that takes
- * longer than all the rest, and `npm run typecheck` does it.
+ * `npm run build`: compiles src/ into dist/, and bundles the programs and the console. It does not
+ * check types, which takes longer than the whole build; `npm run typecheck` does.
  */
 import './needed-node.mjs'
 import { spawn } from 'node:child_process'
@@ -17,7 +17,7 @@ const compiler = spawn(
   { cwd: root, stdio: 'inherit' },
 )
 const compiled = once(compiler, 'exit')
-// The page in the browser needs nothing of dist/.
+// The console does not depend on dist/, so it is bundled while the compiler runs.
 await import('./bundle-console.mjs')
 const [code] = await compiled
 if (code !== 0) process.exit(code ?? 1)

@@ -1,13 +1,13 @@
 /**
- * Makes the page at /console/, as few files as a browser can have. `npm run build` does it too; after a change of `console/`
- * alone, `node tools/build/bundle-console.mjs` is enough.
+ * Bundles the web console into one page and one script. It is part of `npm run build`; after a
+ * change in `console/` only, `node tools/build/bundle-console.mjs` is enough.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 
-const source = resolve(import.meta.dirname, '../..', 'console')
-const target = resolve(import.meta.dirname, '../..', 'dist', 'console')
+const source = resolve(import.meta.dirname, '../../console')
+const target = resolve(import.meta.dirname, '../../dist/console')
 const HASHES_LICENCE = resolve(import.meta.dirname, '../../node_modules/@noble/hashes/LICENSE')
 const STYLE_LINK = '<link rel="stylesheet" href="style.css">'
 
@@ -17,12 +17,13 @@ await bundle.write({
   entryFileNames: 'console.js',
   format: 'esm',
   minify: true,
-  // The licence asks that its text goes with the code.
+  // The licence requires that its text is distributed with the code.
   postBanner: `/*! @noble/hashes\n${readFileSync(HASHES_LICENCE, 'utf8')}*/`,
   cleanDir: true,
 })
 await bundle.close()
-// The style is part of the page: on a slow line its frame is seen with the first answer.
+// The style sheet is inlined, so that the layout appears with the first response on a slow
+// connection.
 const style = readFileSync(join(source, 'style.css'), 'utf8')
 const page = readFileSync(join(source, 'index.html'), 'utf8')
 writeFileSync(

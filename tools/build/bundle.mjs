@@ -14,7 +14,7 @@ import { nativeStore } from './native-store.mjs'
 import { sealFile } from './sealed-source.mjs'
 import { compilerMaps } from './source-maps.mjs'
 
-const dist = resolve(import.meta.dirname, '../..', 'dist')
+const dist = resolve(import.meta.dirname, '../../dist')
 const folder = join(dist, 'bundle')
 
 /** What every start needs; all other packages are found where they are installed, when they are needed. */

@@ -1,24 +1,29 @@
 /**
- * Describes the gRPC services for tools that ask a server what it offers, as grpcurl does: the schemas in proto/ as files of
- * google/protobuf/descriptor.proto. The build puts them beside the bundle, so that no server has to read schemas.
+ * Converts the schemas in proto/ to FileDescriptorProto messages for gRPC server reflection, which
+ * tools such as grpcurl use. The build stores them with the bundle, so that the server does not
+ * parse schemas.
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 
-/** The schemas of services; what lies elsewhere is of formats that no client meets. */
+/** The schemas of the public services. The other files describe internal formats. */
 const PUBLIC = /^(?:etcd|grpc)[/\\].*\.proto$/
 
 /** `map_field` has the entry type `MapFieldEntry`. */
 const mapEntryName = (field) =>
   `${field.replace(/(?:^|_)(.)/g, (_, letter) => letter.toUpperCase())}Entry`
 
-/** protobufjs names types as the schema's text does, and entries of maps in its own way: clients want full names. */
+/**
+ * protobufjs keeps relative type names and has its own names for map entries. Clients expect fully
+ * qualified, standard names.
+ */
 function nameTypes(message, type) {
   for (const field of message.field) {
     const { map, resolvedType } = type.fields[field.name]
-    // Without it tools print the names of the schema, as etcd's JSON has them: `cluster_id`.
+    // Without a JSON name, tools print the field name of the schema, as etcd's JSON does:
+    // `cluster_id`.
     delete field.jsonName
     if (map === true) {
       const entry = message.nestedType.find(({ name }) => name === field.typeName)
@@ -33,7 +38,7 @@ function nameTypes(message, type) {
   }
 }
 
-/** The full names of an object and all below it. */
+/** The fully qualified names of an object and of everything nested in it. */
 function* namesIn(object) {
   yield object.fullName.slice(1)
   const { fieldsArray = [], methodsArray = [], nestedArray = [] } = object
@@ -41,7 +46,10 @@ function* namesIn(object) {
   for (const inner of nestedArray) yield* namesIn(inner)
 }
 
-/** Entries of two maps: files by name, in base64 and with the names of those that they need, and files by symbol. */
+/**
+ * Returns the entries of two maps: the descriptor (in base64) and dependencies by file name, and
+ * the file name by symbol.
+ */
 export function describeServices(directory) {
   const root = new protobuf.Root()
   root.resolvePath = (_origin, path) => join(directory, path)

@@ -1,7 +1,7 @@
 /**
- * Puts the JavaScript of `classic-level` into the bundle: a start would load its 25 files one by one. Its native part stays
- * where the package is installed, and fits only the JavaScript of its own version. Where another one is installed, the package
- * is loaded whole.
+ * Bundles the JavaScript of `classic-level`, whose 25 files would otherwise be loaded one by one at
+ * startup. The native addon stays in the installed package and works only with the JavaScript of
+ * its own version, so if another version is installed, the whole installed package is loaded.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -13,7 +13,7 @@ const main = createRequire(import.meta.url).resolve(NAME)
 const folder = dirname(main)
 const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
-/** A plugin of the bundler. */
+/** A rolldown plugin. */
 export function nativeStore() {
   return {
     name: 'native-store',

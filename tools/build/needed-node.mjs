@@ -1,4 +1,7 @@
-/** Import it first: other modules of a build load only on a Node.js that is new enough. */
+/**
+ * Exits if Node.js is too old. Import it first, because the other build modules do not load on such
+ * a version.
+ */
 import neededNode from '../../bin/needed-node.js'
 
 neededNode.refuseOldNode()

@@ -1,8 +1,9 @@
 /**
- * Runs the commands of the manual as written, in a clean clone, and compares what they print with the page. Usage:
- * node tools/check/run-docs.mjs [PAGE...]. Blocks marked `sh` run; those marked `sh example` have addresses that are not here. A
- * `text` block behind one is the end of what it prints. Needs git, npm's registry, /usr/bin/etcd, etcdctl, curl, openssl
- * and the default ports. Ends with 1 when a command fails or prints something else.
+ * Runs the commands of the manual as written, in a clean clone, and compares their output with the
+ * page. Blocks marked `sh` run; blocks marked `sh example` use addresses that do not exist here. A
+ * `text` block after a block is the expected end of its output. Needs git, the npm registry,
+ * /usr/bin/etcd, etcdctl, curl, openssl and the default ports. Exits with 1 if a command fails or
+ * prints something else.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,10 +14,10 @@ import { parseCommandLine } from '../lib/command-line.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
 const LIMIT_MS = 240_000
-/** Of each log that a failed session leaves: members say there why a command waits for them in vain. */
+/** Lines printed from each log of a failed session. They show why a member did not respond. */
 const LOG_LINES = 15
 
-/** Pages that go on where the one before stopped run in one shell. */
+/** Pages that build on each other run in one shell. */
 const SESSIONS = [
   { pages: ['README.md'], server: 'npm start' },
   { pages: ['docs/users.md'], server: 'bin/etcd --data-dir users.etcd' },
@@ -24,13 +25,13 @@ const SESSIONS = [
   { pages: ['docs/deployment.md', 'docs/recovery.md'] },
   { pages: ['docs/upgrade-from-etcd.md'] },
 ]
-/** In the README this is what starts the server, and the tests. */
+/** The README's block that installs, starts the server and runs the tests. It is skipped. */
 const SET_UP = /^npm ci /
-/** Said once, in docs/deployment.md. */
-const SURROUNDINGS = 'export PATH=$PWD/bin:$PATH ETCDCTL_API=3'
+/** The environment that docs/deployment.md sets up once for all pages. */
+const ENVIRONMENT = 'export PATH=$PWD/bin:$PATH ETCDCTL_API=3'
 const UNTIL_SERVED = 'until curl -sf http://localhost:2379/health > health.log; do sleep 0.5; done'
 
-/** The blocks of a page that run, each with what it must print at its end. */
+/** The runnable blocks of a page, each with the expected end of its output. */
 function blocksOf(page) {
   const fences = [...readFileSync(join(root, page), 'utf8').matchAll(/^```(.*)\n([\s\S]*?)^```$/gm)]
   return fences.flatMap(([, kind, code], at) => {
@@ -48,12 +49,12 @@ function logsOf(folder) {
   return logs.map((name) => `--- ${name}\n${endOf(name)}\n`).join('')
 }
 
-/** Runs one session; gives what went wrong. */
+/** Runs one session and returns its failures. */
 async function run({ pages, server }, folder) {
   const blocks = pages.flatMap(blocksOf)
   const script = [
     'set -e',
-    SURROUNDINGS,
+    ENVIRONMENT,
     ...(server === undefined ? [] : [`${server} > server.log 2>&1 &`, UNTIL_SERVED]),
     ...blocks.map(({ code }, at) => `echo ${at} > block\n{\n${code}} > printed.${at}`),
   ].join('\n')
@@ -62,13 +63,14 @@ async function run({ pages, server }, folder) {
     cwd: folder,
     detached: true,
     stdio: ['ignore', 'inherit', 'inherit'],
-    // Each start of Node.js would read the roots that it names, and the pages start hundreds.
+    // Each start of Node.js would read the extra CA certificates, and the pages start hundreds of
+    // processes.
     env: { ...process.env, NODE_EXTRA_CA_CERTS: '' },
   })
   const timer = setTimeout(() => process.kill(-shell.pid, 'SIGKILL'), LIMIT_MS)
   const [code, signal] = await once(shell, 'exit')
   clearTimeout(timer)
-  // The members that the page started.
+  // Kill the members that the page started.
   try {
     process.kill(-shell.pid, 'SIGKILL')
   } catch {
@@ -77,7 +79,7 @@ async function run({ pages, server }, folder) {
   const read = (name) => readFileSync(join(folder, name), 'utf8')
   if (code !== 0) {
     const { page, code: commands } = blocks[Number(read('block'))]
-    return [`${page}: ended with ${code ?? signal} in\n${commands}${logsOf(folder)}`]
+    return [`${page}: exited with ${code ?? signal} in\n${commands}${logsOf(folder)}`]
   }
   return blocks.flatMap(({ page, expected }, at) =>
     expected === undefined || read(`printed.${at}`).endsWith(expected)

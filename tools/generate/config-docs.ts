@@ -11,7 +11,7 @@ const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\
 
 const code = (text: string): string => (text === '' ? '' : `\`${cell(text)}\``)
 
-/** What a setting that cannot be had does in place of it. */
+/** Describes what happens when an unsupported setting is used. */
 function lack(shortfall: Shortfall | undefined): string {
   if (shortfall === undefined) return ''
   const why = shortfall.why.replace(/^./, (first) => first.toUpperCase())
@@ -30,7 +30,7 @@ function versions({ since, until, own }: FlagDefinition): string {
   return since === until ? since : `${since} to ${until}`
 }
 
-/** Flags of which `--help` has a line of its own. */
+/** Descriptions of the flags that have no help text in the flag table. */
 const SPECIAL: Readonly<Record<string, string>> = {
   'config-file': 'YAML file to read all settings from.',
   version: 'Print the version and end.',
@@ -53,7 +53,8 @@ function flagRow(flag: FlagDefinition): string {
     flag.variable === 'unread' ? '' : code(environmentName(name)),
     code(yamlPath(flag)?.join('.') ?? ''),
     versions(flag),
-    // A second spelling of one name is for files that have it, and no news.
+    // Only the first older name is shown. A second spelling exists only for configuration files
+    // that use it.
     sentences(help || SPECIAL[name] || '', differs, effect(flag), olderText(older.slice(0, 1))),
   ]
   return `| ${cells.join(' | ')} |`
@@ -65,7 +66,10 @@ const gateRows: readonly string[] = gateEntries.map(([name, gate]) => {
   return `| \`${name}\` | ${gate.stage} | ${gate.stage === 'beta'} | ${gate.since} on | ${meaning} |`
 })
 
-/** docs/configuration.md, made from the flag table; the test of the table keeps the file equal. */
+/**
+ * Generates docs/configuration.md from the flag table. The table's test checks that the file is up
+ * to date.
+ */
 export function configurationDocument(): string {
   const lines = [
     '# Configuration',

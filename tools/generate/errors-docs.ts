@@ -1,4 +1,4 @@
-/** The page docs/errors.md, made from the catalogues of src/base. */
+/** Generates docs/errors.md from the error catalogues. */
 import { type ErrorDefinition, errors } from '../../src/base/errors.js'
 import { GRPC_CODES } from '../../src/base/grpc-codes.js'
 import { v2AuthErrors } from '../../src/base/v2-auth-errors.js'

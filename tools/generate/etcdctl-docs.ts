@@ -1,4 +1,4 @@
-/** The page docs/etcdctl.md, made from the commands of src/app/ctl. */
+/** Generates docs/etcdctl.md from the command definitions. */
 
 import { type Command, nameOf, type Place } from '../../src/app/command-line/command.js'
 import type { Flag } from '../../src/app/command-line/flag.js'
@@ -63,7 +63,7 @@ function flagTable(flags: readonly Flag[]): string {
   return ['| flag | default | what it does |', '|---|---|---|', ...rows, ''].join('\n')
 }
 
-/** Commands that do something, each with those above it. */
+/** The runnable commands, each with its parent commands. */
 function leaves<Run>(place: Place<Run>): readonly Place<Run>[] {
   const command = place.at(-1) ?? place[0]
   return sortedCommands(command.commands)

@@ -1,7 +1,7 @@
 /**
  * Writes console/data/kubernetes-types.ts: names, numbers and types of the fields of the objects that Kubernetes keeps in
  * etcd, from the struct tags of its own Go modules. Then checks the console's YAML of each against the YAML there.
- * `node tools/generate/kubernetes-types.mjs [VERSION]` needs Go, and the proxy for its modules where the cache has none.
+ * Needs Go, and the module proxy if the modules are not cached.
  */
 import { deepStrictEqual } from 'node:assert'
 import { execFileSync } from 'node:child_process'
@@ -175,7 +175,7 @@ const groupLines = Object.entries(GROUPS).map(([group, apiVersion]) => {
 const typeLines = [...wanted]
   .sort(([a], [b]) => (a < b ? -1 : 1))
   .map(([name, text]) => `${name} ${text}`)
-const target = resolve(import.meta.dirname, '../..', 'console/data/kubernetes-types.ts')
+const target = resolve(import.meta.dirname, '../../console/data/kubernetes-types.ts')
 writeFileSync(
   target,
   `/** Written by tools/generate/kubernetes-types.mjs; kubernetes-object.ts says how it is read. */
@@ -194,7 +194,7 @@ ${typeLines.map((line) => wrapped(line.trimEnd())).join('\n')}
 console.log(`${kinds.length} kinds, ${wanted.size} messages`)
 
 const bundle = await rolldown({ input: resolve(target, '../kubernetes-object.ts') })
-const program = resolve(import.meta.dirname, '../..', '.tmp/kubernetes-object.mjs')
+const program = resolve(import.meta.dirname, '../../.tmp/kubernetes-object.mjs')
 await bundle.write({ file: program })
 await bundle.close()
 const { readKubernetes } = await import(program)

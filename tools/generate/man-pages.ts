@@ -1,4 +1,4 @@
-/** The manual pages docs/man/, made from the tables that the programs read their command lines by. */
+/** Generates the man pages in docs/man/ from the flag and command definitions. */
 
 import { type Command, nameOf, type Place } from '../../src/app/command-line/command.js'
 import type { Flag } from '../../src/app/command-line/flag.js'
@@ -16,7 +16,7 @@ import { etcdctl } from '../../src/app/ctl/program.js'
 import { etcdutl } from '../../src/app/utl/commands.js'
 import { SERVER_VERSION } from '../../src/base/version.js'
 
-/** A text in the language of manual pages: none of its characters is a command. */
+/** Escapes text for roff. */
 const plain = (text: string): string =>
   text
     .replaceAll('\\', '\\e')
@@ -45,7 +45,7 @@ function pageText({ name, short, synopsis, sections, seeAlso }: Page): string {
   ].join('\n')
 }
 
-/** A line that is typed stays one. */
+/** An example command line, which must start on a new line. */
 const EXAMPLE = /^(?=\$ )/gm
 
 const item = (head: string, text: string): string =>
@@ -65,7 +65,7 @@ function flagItems(flags: readonly Flag[]): string {
     .join('\n')
 }
 
-/** Commands that do something, each with those above it. */
+/** The runnable commands, each with its parent commands. */
 function leaves<Run>(place: Place<Run>): readonly Place<Run>[] {
   const command = place.at(-1) ?? place[0]
   if (command.run !== undefined) return [place]
@@ -163,7 +163,7 @@ const etcdPage: Page = {
   seeAlso: ['etcdctl', 'etcdutl'],
 }
 
-/** The pages by the names of their files. */
+/** The man pages by file name. */
 export const manPages: Readonly<Record<string, string>> = {
   'etcd.1': pageText(etcdPage),
   'etcdctl.1': pageText(etcdctlPage),

@@ -43,14 +43,14 @@ function settingLines([name, flag]: readonly [string, FlagDefinition]): readonly
   const field = `  readonly ${name}?: ${typeOf(flag)} | undefined`
   return [
     ...(line.length <= LINE_LENGTH ? [line] : ['  /**', ...lines, '   */']),
-    // As the formatter breaks it.
+    // Break the line as the formatter would.
     field.length <= LINE_LENGTH
       ? field
       : field.replace(': ', ':\n    | ').replace(/' \| /g, "'\n    | "),
   ]
 }
 
-/** src/app/config/etcd-settings.ts, made from the flag table; its test keeps the file equal. */
+/** Generates etcd-settings.ts from the flag table. A test checks that the file is up to date. */
 export function settingsTypes(): string {
   return [
     '/**',

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Lets the daemon of an installation run under the name etcd, which pidof looks for, with the Node.js at a fixed place.
-# Usage: tools/package/name-node.sh FOLDER NODE [FOLDER_LATER], where FOLDER has bin/etcd, and may lie elsewhere later.
+# Makes an installed server run under the process name etcd, which pidof looks for, through a symlink to Node.js.
+# Usage: tools/package/name-node.sh DIRECTORY NODE [INSTALLED_DIRECTORY]
+# DIRECTORY contains bin/etcd. INSTALLED_DIRECTORY is its final location, if that differs.
 set -euo pipefail
 folder=$(cd "$1" && pwd)
 mkdir -p "$folder/node"
 ln -sf "$2" "$folder/node/etcd"
-# The lines that begin like this are the shell's.
+# In bin/etcd, the lines with this prefix are run by the shell.
 sed -i "\\|^':' //;|s| node \"\$0\"| ${3:-$folder}/node/etcd \"\$0\"|" "$folder/bin/etcd"

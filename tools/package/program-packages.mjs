@@ -1,7 +1,6 @@
 /**
- * Copies the packages that the programs load beside their bundle, and what those need, into a folder: what only a program
- * that imports this project needs stays behind. Usage: node tools/package/program-packages.mjs FOLDER [PACKAGE...], with the names of
- * further packages that are installed here.
+ * Copies the packages that the bundled programs load at run time, with their dependencies, into a
+ * directory. Packages that only users of the library need are left out.
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, extname, join, resolve } from 'node:path'
@@ -9,11 +8,11 @@ import { parseCommandLine } from '../lib/command-line.mjs'
 
 /** The backend, configuration files, self-signed certificates and WebSockets. */
 const LOADED = ['classic-level', 'yaml', '@peculiar/x509', 'reflect-metadata', 'ws']
-/** Sources of the native store, and what only developers read. */
+/** Sources of the native addon, tests and documentation. */
 const LEFT_OUT = new Set(['deps', 'binding.cc', 'binding.gyp', 'test', 'tests', 'docs'])
 const LEFT_OUT_TYPES = new Set(['.map', '.md', '.ts', '.mts', '.cts'])
 
-const installed = resolve(import.meta.dirname, '../..', 'node_modules')
+const installed = resolve(import.meta.dirname, '../../node_modules')
 const { directory: folder, packages: more } = parseCommandLine({
   description: 'Copies the packages that the bundled programs load at run time into a directory.',
   usage: '<directory> [packages..]',
@@ -26,7 +25,7 @@ const { directory: folder, packages: more } = parseCommandLine({
 const needed = new Set([...LOADED, ...more])
 for (const name of needed) {
   const path = join(installed, name)
-  // It may lie within the one that needs it.
+  // It may be nested inside the package that depends on it.
   if (!existsSync(path)) continue
   const { dependencies = {} } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'))
   for (const other of Object.keys(dependencies)) {

@@ -1,7 +1,6 @@
 /**
- * Uses an installed etcd as a newcomer does: starts it, puts and gets a key through both APIs and with the etcdctl beside
- * it, ends it by SIGTERM. Usage: node tools/package/use-installed.mjs FOLDER COMMAND [WORD...], where FOLDER is the one that has
- * the package in its node_modules. Prints one line and ends with 1 when something was not as it should be.
+ * Smoke-tests an installed package: starts etcd, puts and gets a key through both APIs and the
+ * installed etcdctl, and stops it with SIGTERM. Prints one line, and exits with 1 on a failure.
  */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -26,9 +25,9 @@ async function freePort() {
   return port
 }
 
-async function until(limitMs, what, look) {
+async function until(limitMs, what, check) {
   for (const end = Date.now() + limitMs; Date.now() < end; await sleep(100)) {
-    if (await look().catch(() => false)) return
+    if (await check().catch(() => false)) return
   }
   throw new Error(`${what} within ${limitMs / 1000} s`)
 }
@@ -44,7 +43,9 @@ async function v3(folder, address) {
   if (entry?.value !== 'hello') throw new Error('a v3 get gave another value')
 }
 
-/** The same with the command line that was installed beside the member: `npx etcdctl` for `npx etcd`. */
+/**
+ * A put and a get with the installed etcdctl: `npx etcdctl` if the server's command is `npx etcd`.
+ */
 async function etcdctl(folder, address, words) {
   const [program, ...rest] = words.with(-1, `${words.at(-1)}ctl`)
   const run = async (...args) => {
@@ -79,7 +80,7 @@ const {
 })
 const data = mkdtempSync(join(tmpdir(), 'etcd-installed-'))
 const [client, peer] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`]
-let told = ''
+let output = ''
 let warning
 const child = spawn(
   command,
@@ -93,26 +94,26 @@ const child = spawn(
 )
 for (const stream of [child.stdout, child.stderr]) {
   stream.on('data', (text) => {
-    told = (told + text).slice(-2000)
+    output = (output + text).slice(-2000)
     warning ??= /^\(node:\d+\).*$/m.exec(text)?.[0]
   })
 }
 const isServing = async () => (await fetch(`http://${client}/health`)).ok
 try {
-  await until(START_MS_MAX, 'it did not serve', isServing)
+  await until(START_MS_MAX, 'etcd did not become healthy', isServing)
   await v3(folder, client)
   await etcdctl(folder, client, [command, ...words])
   await v2(client)
   child.kill('SIGTERM')
   await until(
     END_MS_MAX,
-    'it served on after SIGTERM',
+    'etcd did not stop after SIGTERM',
     async () => !(await isServing().catch(() => false)),
   )
   if (warning !== undefined) throw new Error(`Node.js warned: ${warning}`)
   process.stdout.write('put, get, etcdctl, v2 and SIGTERM are right\n')
 } catch (error) {
-  process.stdout.write(`FAILED: ${error.message}\n${told}\n`)
+  process.stdout.write(`FAILED: ${error.message}\n${output}\n`)
   process.exitCode = 1
 } finally {
   child.kill('SIGKILL')

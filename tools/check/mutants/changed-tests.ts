@@ -1,19 +1,25 @@
 /**
- * Runs each test again for every change that it can notice, in the process that has everything loaded: a run then costs what
- * the test does. `MUTANTS_PLAN` names the file that says what to do, `MUTANTS_JOURNAL` the one where each outcome is noted at once,
- * so that a change that never ends, or ends the process, costs only itself.
+ * A vitest runner that repeats each test once per mutant it covers, in the same process, so that a
+ * mutant costs only the test's run time. `MUTANTS_PLAN` names the file with the mutants to try.
+ * `MUTANTS_JOURNAL` names the file to which each outcome is appended immediately, so that a mutant
+ * that hangs or kills the process loses no other results.
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { type RunnerTestCase, type RunnerTestFile, TestRunner } from 'vitest'
 
-/** How often a change may run through its code, for each time that the test does so without it. */
+/**
+ * A mutant counts as an infinite loop when its code runs this many times more often than without
+ * it.
+ */
 const HITS_MAX = 100
 const FEW_HITS = 1000
 /** A process whose event loop was busy for more than this share of a test was slow, not waiting. */
 const WAITING_BUSY_SHARE_MAX = 0.5
 
 type Hits = Record<string, number>
-/** What the changed sources read and write. */
+/**
+ * The global state through which Stryker's instrumented code selects mutants and reports coverage.
+ */
 interface Switches {
   activeMutant?: string | undefined
   currentTestId?: string | undefined
@@ -22,9 +28,12 @@ interface Switches {
   mutantCoverage?: { readonly static: Hits; readonly perTest: Record<string, Hits> }
 }
 interface Plan {
-  /** Absent at first: then each test runs once, and the changes that it reaches are noted. */
+  /** Absent in the first run, which runs each test once and records the mutants that it covers. */
   readonly tests?: Record<string, readonly Readonly<{ change: string; hits: number }>[]>
-  /** A change whose test failed in a state that an earlier change may have spoilt. It comes first now. */
+  /**
+   * A mutant whose test failed in a state that an earlier mutant may have corrupted. It runs first
+   * this time.
+   */
   readonly again?: string
 }
 
@@ -36,7 +45,9 @@ const journal = process.env.MUTANTS_JOURNAL ?? ''
 const noticed = new Set<string>()
 appendFileSync(journal, `process ${process.pid}\n`)
 
-/** How a test failed. `slow` says nothing about the change: a busy machine does the same. */
+/**
+ * How a test failed. `slow` does not kill the mutant, because a busy machine has the same effect.
+ */
 type Failure = 'failed' | 'endless' | 'waiting' | 'slow'
 
 function note(outcome: string, change: string, test: string, failure: Failure | '' = ''): void {
@@ -44,10 +55,13 @@ function note(outcome: string, change: string, test: string, failure: Failure | 
 }
 
 export default class ChangedTests extends TestRunner {
-  /** What is left for the current test, the next one last. */
+  /** The remaining mutants for the current test; the last one runs next. */
   #left: { readonly change: string; readonly hits: number }[] = []
   #active: string | undefined
-  /** The test failed with it. The next repetition shows whether it still passes without. */
+  /**
+   * The mutant with which the test just failed. The next repetition checks that the test still
+   * passes without it.
+   */
   #suspect: string | undefined
   #failure: Failure = 'failed'
   #started = 0
@@ -61,7 +75,8 @@ export default class ChangedTests extends TestRunner {
       test.mode = 'skip'
       return
     }
-    // Vitest compares this with the number of each repetition: it goes on until nothing is left.
+    // Vitest compares this with the number of each repetition, so it repeats until no mutant is
+    // left.
     const untilDone = {
       valueOf: () => (this.#left.length > 0 || this.#suspect !== undefined ? Infinity : -1),
     }
@@ -117,7 +132,7 @@ export default class ChangedTests extends TestRunner {
     this.#suspect = undefined
     noticed.add(suspect)
     note(hasFailed ? 'spoilt' : 'noticed', suspect, test.id, this.#failure)
-    // Some change has left a state in which the test always fails: on with a new process.
+    // A mutant has left state behind in which the test always fails. Continue in a new process.
     if (hasFailed) process.kill(process.pid, 'SIGKILL')
   }
 

@@ -1,6 +1,7 @@
 /**
- * Mutation testing: changes one thing at a time in a folder of src/ and runs the unit tests that come to it. A change that no
- * test notices is listed, and kept in .tmp/mutants/. Ends with 1 when a folder is below what it has to reach.
+ * Mutation testing: activates one mutant at a time in a directory of src/ and runs the unit tests
+ * that cover it. Surviving mutants are listed in .tmp/mutants/. Exits with 1 if a directory's score
+ * is below its goal.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +9,7 @@ import yargs from 'yargs'
 import { describe, draw, writeChanged } from './sources.mjs'
 import { Trial } from './trial.mjs'
 
-/** Percent of the changes that the tests of a folder have to notice. */
+/** The percentage of mutants that the tests of each directory must kill. */
 const GOALS = {
   base: 90,
   wire: 90,
@@ -28,11 +29,11 @@ const REPORTS = '.tmp/mutants'
 const words = await yargs(process.argv.slice(2))
   .scriptName('npm run mutants --')
   .usage(
-    '$0 [FOLDER...]\n\nChanges a folder of src/ in one place at a time and names what no unit test notices.',
+    '$0 [FOLDER...]\n\nRuns mutation tests on directories of src/ and lists the mutants that no unit test detects.',
   )
   .positional('FOLDER', { type: 'string', describe: `of ${FOLDERS.join(', ')}; all by default` })
-  .option('sample', { type: 'number', describe: 'try so many changes of each folder, not all' })
-  .option('seed', { type: 'number', default: 1, describe: 'another seed draws other changes' })
+  .option('sample', { type: 'number', describe: 'try only this many mutants per directory' })
+  .option('seed', { type: 'number', default: 1, describe: 'seed of the sample' })
   .strictOptions()
   .check(({ _, sample }) => {
     const unknown = _.filter((folder) => !FOLDERS.includes(folder))
@@ -49,7 +50,7 @@ async function measure(folder) {
   const changes = await writeChanged(folder, join(scratch, 'sandbox'))
   const coverage = await trial.coverage()
   const covered = new Set(coverage.tests.flatMap(([, hits]) => Object.keys(hits)))
-  // What a module sets when it is loaded is done before any test.
+  // Skip mutants that run only when a module loads, because that happens before any test.
   const all = changes.filter(({ id }) => covered.has(id) || !coverage.loaded.has(id))
   const drawn = words.sample === undefined ? all : draw(all, words.sample, words.seed)
   const { noticed, slow } = await trial.noticed(drawn, coverage)

@@ -1,10 +1,16 @@
-/** Changes of a folder, all of them in its files at once: a switch at each place chooses one while the tests run. */
+/**
+ * Instruments a directory with all of its mutants at once. A switch activates one of them while the
+ * tests run.
+ */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Instrumenter } from '@stryker-mutator/instrumenter'
 
-/** An invariant always holds, so no test can notice one that is weaker: what stands in its call is left as it is. */
+/**
+ * An invariant always holds, so no test can detect a weakened one. The arguments of these calls are
+ * not mutated.
+ */
 const CHECKS = ['invariant', 'exhaustive']
 const invariants = {
   shouldIgnore(path) {
@@ -15,7 +21,7 @@ const invariants = {
 
 const silent = { debug() {}, info() {}, isDebugEnabled: () => false, warn: console.warn }
 
-/** Writes the files of `src/FOLDER` with all changes below `sandbox`, and returns the changes. */
+/** Writes the instrumented files of `src/FOLDER` below `sandbox`, and returns the mutants. */
 export async function writeChanged(folder, sandbox) {
   const names = readdirSync(`src/${folder}`, { recursive: true })
     .filter((name) => name.endsWith('.ts'))
@@ -34,20 +40,20 @@ export async function writeChanged(folder, sandbox) {
   return mutants.filter(({ status }) => status !== 'Ignored')
 }
 
-/** Draws `count` changes over the whole folder: the same ones each time, as long as the sources are the same. */
+/** Samples `count` mutants. The sample is the same for the same seed and sources. */
 export function draw(changes, count, seed) {
-  const place = (change) =>
+  const rank = (change) =>
     createHash('sha1')
       .update(`${seed} ${describe(change)}`)
       .digest('hex')
   return changes
-    .map((change) => ({ change, place: place(change) }))
-    .sort((a, b) => (a.place < b.place ? -1 : 1))
+    .map((change) => ({ change, rank: rank(change) }))
+    .sort((a, b) => (a.rank < b.rank ? -1 : 1))
     .slice(0, count)
     .map(({ change }) => change)
 }
 
-/** Where a change is, and what it writes there. */
+/** The location of a mutant and its replacement text. */
 export function describe({ fileName, location, mutatorName, replacement }) {
   const change = replacement.replace(/\s+/g, ' ').slice(0, 120)
   return `${fileName}:${location.start.line + 1}:${location.start.column + 1} ${mutatorName}: ${change}`

@@ -1,13 +1,16 @@
-/** Tries changes one after the other: each runs the tests that come to it, until one of them fails. */
+/** Tries mutants one after another. Each runs the tests that cover it until one of them fails. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
-/** A process that computes for so long and notes nothing is in a loop that the change made endless. */
+/** A process that uses this much CPU time without writing to the journal is in an infinite loop. */
 const SILENT_MS_MAX = 20_000
-const LOOK_MS = 2000
-/** What a test may take: on a busy machine far more than it took alone. */
+const POLL_MS = 2000
+/**
+ * The test timeout is this plus TIMES_SLOWER_MAX times the slowest test's duration, to allow for a
+ * busy machine.
+ */
 const TEST_MS_MAX = 10_000
 const TIMES_SLOWER_MAX = 20
 const HOUR_MS = 3_600_000
@@ -16,7 +19,7 @@ const TICK_MS = 10
 const INTERRUPTS = ['SIGINT', 'SIGTERM']
 const VITEST = 'node_modules/vitest/vitest.mjs'
 
-/** One folder's tests with its changes in place. */
+/** Runs the tests of one directory against its mutants. */
 export class Trial {
   #folder
   #paths
@@ -35,7 +38,10 @@ export class Trial {
     }
   }
 
-  /** Which changes each test reaches, the quickest tests first; and those that run when a module is loaded. */
+  /**
+   * The mutants that each test covers, fastest tests first, and the mutants that run when a module
+   * loads.
+   */
   async coverage() {
     rmSync(this.#paths.journal, { force: true })
     const { output, code } = await this.#run({}, HOUR_MS)
@@ -49,7 +55,10 @@ export class Trial {
     return { tests, tookMs, loaded: new Set(Object.keys(loaded)) }
   }
 
-  /** How a test noticed each of `changes`, by id; and the ids with which a test ran out of time while it computed. */
+  /**
+   * Returns how each killed mutant was detected, by id, and the ids for which a test timed out
+   * while it was using the CPU.
+   */
   async noticed(changes, { tests, tookMs }) {
     const wanted = new Set(changes.map(({ id }) => id))
     const noticed = new Map()
@@ -64,7 +73,10 @@ export class Trial {
     return { noticed, slow }
   }
 
-  /** Runs what is left of a batch of tests until nothing is: a process may end, or be ended, before. */
+  /**
+   * Runs a batch of tests until every mutant has an outcome, restarting the process whenever it
+   * exits or is killed.
+   */
   async #tryOn(batch, { wanted, noticed, slow, tried, testMsMax }) {
     let again
     for (;;) {
@@ -89,13 +101,13 @@ export class Trial {
         else if (outcome === 'spoilt' && !noticed.has(change)) again = change
         else if (outcome === 'spoilt') noticed.set(change, 'spoilt')
       }
-      // What ran last and has no outcome has ended the process, or would never have ended itself.
+      // A last mutant without an outcome has crashed or hung the process.
       const [outcome, change] = outcomes.at(-1)
       if (outcome === 'run') noticed.set(change, 'ended')
     }
   }
 
-  /** What the tests noted, behind a first line with the id of their process. */
+  /** The outcomes in the journal. Its first line has the id of the test process. */
   #journal() {
     return this.#lines().slice(1)
   }
@@ -131,12 +143,12 @@ export class Trial {
     let [written, sinceMs] = [0, 0]
     const watch = setInterval(() => {
       const { size = 0 } = statSync(this.#paths.journal, { throwIfNoEntry: false }) ?? {}
-      const nowMs = computedMs(this.#worker())
+      const nowMs = cpuTimeMs(this.#worker())
       if (size !== written) [written, sinceMs] = [size, nowMs]
-      // The whole group: the tests run in a child of its own.
+      // Kill the whole process group, because vitest runs the tests in a child process.
       if (nowMs - sinceMs > SILENT_MS_MAX) process.kill(-child.pid, 'SIGKILL')
-    }, LOOK_MS)
-    // The tests have a group of their own, which a signal to this one does not reach.
+    }, POLL_MS)
+    // The tests are in their own process group, which a signal to this process does not reach.
     const interrupt = (signal) => {
       process.kill(-child.pid, 'SIGKILL')
       process.kill(process.pid, signal)
@@ -149,12 +161,12 @@ export class Trial {
   }
 }
 
-/** How long a process has computed: on a busy machine that is less than the time that passed. */
-function computedMs(pid) {
+/** The CPU time of a process, ms. */
+function cpuTimeMs(pid) {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ')
     return (Number(fields[11]) + Number(fields[12])) * TICK_MS
   } catch {
-    return 0 // It has just ended.
+    return 0 // The process has just exited.
   }
 }

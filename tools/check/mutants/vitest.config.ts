@@ -6,7 +6,7 @@ import { defineConfig } from 'vitest/config'
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const sandbox = process.env.MUTANTS_SANDBOX ?? ''
 
-/** The unit tests of one folder with all its changes in place, as `npm run mutants` runs them. */
+/** Runs the unit tests of one directory against its instrumented sources, for `npm run mutants`. */
 export default defineConfig({
   root,
   plugins: [
@@ -32,7 +32,7 @@ export default defineConfig({
     env: { EXAMPLES: 'few', TEST_SEED: '1' },
     isolate: false,
     maxWorkers: 1,
-    // One trial starts many processes. The sandbox is made anew for each trial, and this with it.
+    // A trial starts many processes. The cache is in the sandbox, which each trial recreates.
     experimental: { fsModuleCache: true, fsModuleCachePath: join(sandbox, 'transformed') },
     runner: fileURLToPath(new URL('changed-tests.ts', import.meta.url)),
     include: [`test/${process.env.MUTANTS_FOLDER}/**/*.test.ts`],

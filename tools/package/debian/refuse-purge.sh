@@ -1,4 +1,4 @@
-# dpkg runs this before its own work, when /var/lib/etcd is a file system of its own and holds the store of
+# A pre-invoke hook of dpkg, installed when /var/lib/etcd is a mount point and holds the data of
 # etcd-server-node. Purging Debian's etcd-server would remove all files in it.
 [ "${DPKG_HOOK_ACTION:-}" = purge ] || exit 0
 # The hook's shell is a child of dpkg, whose arguments name the packages.
@@ -8,7 +8,7 @@ while [ "$dpkg" -gt 1 ] && [ "$(cat "/proc/$dpkg/comm")" != dpkg ]; do
 done
 names=$(tr '\0' '\n' <"/proc/$dpkg/cmdline")
 state=$(dpkg-query -W -f '${db:Status-Want} ${db:Status-Status}' etcd-server 2>/dev/null) || exit 0
-# With --pending the wish stands in dpkg's own list.
+# With --pending, the purge request is in dpkg's database and not in its arguments.
 case "$state" in
   *' not-installed') exit 0 ;;
   'purge '*) ;;

@@ -1,5 +1,5 @@
-# Read by the package's scripts. The store lies in the package's own folder, and /var/lib/etcd leads there: Debian's
-# etcd-server removes /var/lib/etcd when it is purged, which may be long after this package took its place.
+# Sourced by the maintainer scripts. The data is in this package's own directory, and /var/lib/etcd is a symlink to it, because
+# Debian's etcd-server deletes /var/lib/etcd when it is purged, which may be long after this package replaced it.
 own=/var/lib/etcd-server-node
 store=$own/etcd
 usual=/var/lib/etcd
@@ -10,7 +10,7 @@ guard=/etc/dpkg/dpkg.cfg.d/etcd-server-node
 is_mounted() { cut -d ' ' -f 5 /proc/self/mountinfo | grep -Eq "^$1(/|\$)"; }
 is_empty() { [ -z "$(ls -A "$1")" ]; }
 
-# The user, with the numbers that own the store when there is one: the purge removes the user as well.
+# Creates the user etcd, with the UID and GID of existing data. Purging etcd-server removes the user too.
 add_user() {
   if getent passwd etcd >/dev/null; then return; fi
   uid=$(stat -L -c %u "$store/." 2>/dev/null || echo 0)
@@ -27,7 +27,7 @@ take_store() {
   install -d -m 755 "$own"
   rm -f "$guard"
   if [ -L "$usual" ]; then
-    # An administrator's own link leads elsewhere. The package remembers where, as the purge removes the link.
+    # The administrator's own symlink points elsewhere. Record its target, because the purge removes the link.
     [ "$(readlink -f "$usual")" = "$(readlink -f "$store")" ] || ln -sfn "$(readlink -f "$usual")" "$store"
   elif is_mounted "$usual"; then
     ln -sfn "$usual" "$store"
@@ -55,7 +55,7 @@ move_store() {
   chown etcd:etcd "$store"
 }
 
-# A file system of its own at /var/lib/etcd cannot be moved, and the purge would empty it: dpkg asks first.
+# A file system mounted at /var/lib/etcd cannot be moved, and the purge would empty it. A dpkg hook prevents the purge.
 guard_store() {
   cp /usr/lib/etcd-server/debian/refuse-purge.sh "$own/"
   echo "pre-invoke=[ ! -e $own/refuse-purge.sh ] || sh $own/refuse-purge.sh" >"$guard"
