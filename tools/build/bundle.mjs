@@ -1,7 +1,7 @@
 /**
- * Puts the daemon's own modules, and the packages that every start needs, into one folder: Node needs half a second to
- * find and load them one by one, which every start would wait for. Then leaves V8's compiled form beside it. Run by
- * tools/build/build.mjs, after the compiler.
+ * Bundles the programs, with the packages that every start needs, into dist/bundle/, and then
+ * generates the V8 code cache. Loading the modules one by one would add half a second to every
+ * start. build.mjs runs this after the compiler.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -17,20 +17,22 @@ import { compilerMaps } from './source-maps.mjs'
 const dist = resolve(import.meta.dirname, '../../dist')
 const folder = join(dist, 'bundle')
 
-/** What every start needs; all other packages are found where they are installed, when they are needed. */
+/**
+ * The packages that every start needs. All others are loaded from node_modules when they are used.
+ */
 const BUNDLED = new Set(['fastify', 'level', 'pino', 'prom-client'])
 /**
- * fastify asks for these to check and write JSON by schemas. No route has one (src/net/http1/no-schemas.ts), so half a
- * megabyte is neither read nor kept.
+ * fastify uses these for routes with JSON schemas. No route has one, so leaving them out saves half
+ * a megabyte.
  */
 const UNUSED = new Set([
   '@fastify/ajv-compiler',
   '@fastify/fast-json-stringify-compiler',
   'light-my-request',
 ])
-/** A module that another one loads at once, as the compiler writes it. */
+/** A static import of a local module, as the compiler emits it. */
 const IMPORT = /^(?:import|export) (?:.* from )?'(\.[^']+\.js)'/gm
-/** Programs of threads: each becomes a file of its own that needs no other. */
+/** Entry points of worker threads. Each becomes one self-contained file. */
 const WORKERS = [
   'platform/password-worker.js',
   'platform/leveldb/level-check-worker.js',
@@ -43,10 +45,10 @@ const WORKERS = [
 
 function isExternal(id, importer) {
   if (UNUSED.has(id)) return true
-  // The bundler knows Node's own modules, after its plugins have seen them.
+  // rolldown makes built-in modules external by itself.
   if (id.startsWith('node:')) return false
   if (/^[./]/.test(id)) return false
-  // Whatever a bundled package needs goes with it.
+  // The dependencies of a bundled package are bundled too.
   return !BUNDLED.has(id) && importer?.includes('node_modules') !== true
 }
 
@@ -80,14 +82,14 @@ const daemon = bundleProgram(
     plugins: [callSites(dist), nativeStore()],
   },
   {
-    // `etcd` is the command, the others are what a program imports.
+    // `etcd` is the command; the other entries are the package's exports.
     entryFileNames: '[name].cjs',
     // What is imported only when it is needed: sub-commands.
     chunkFileNames: '[name].cjs',
     format: 'cjs',
   },
 )
-/** The command lines beside the daemon, and where each begins. */
+/** The command-line tools and their entry points. */
 const TOOLS = { etcdctl: 'app/ctl/etcdctl-main.js', etcdutl: 'app/utl/etcdutl-main.js' }
 const tools = Object.entries(TOOLS).map(([name, main]) =>
   bundleProgram(
@@ -97,12 +99,12 @@ const tools = Object.entries(TOOLS).map(([name, main]) =>
       external: isExternal,
       plugins: [callSites(dist), nativeStore()],
     },
-    // Programs have chunks of the same source: theirs must not take each other's names.
+    // The programs have chunks of the same modules, so the names need a prefix.
     {
       entryFileNames: '[name].cjs',
       chunkFileNames: `${name}-[name].cjs`,
       format: 'cjs',
-      codeSplitting: { groups: [{ name: 'start', test: isAmong(loadedBy(main)) }] },
+      codeSplitting: { groups: [{ name: 'start', test: isAmong(staticImportsOf(main)) }] },
     },
   ),
 )
@@ -126,10 +128,11 @@ function finishTool(name) {
   }
 }
 /**
- * The modules that a program loads at once, into one file: those that later ones need too would each become a file of
- * their own, and each file costs a start a millisecond.
+ * The modules that a program imports statically. They go into one chunk: otherwise each module that
+ * a lazy chunk shares would become a file of its own, and each file adds a millisecond to the
+ * start.
  */
-function loadedBy(main) {
+function staticImportsOf(main) {
   const found = new Set([join(dist, main)])
   for (const file of found) {
     const imports = readFileSync(file, 'utf8').matchAll(IMPORT)
@@ -147,7 +150,7 @@ const descriptors = describeServices(resolve(dist, '..', 'proto'))
 writeFileSync(join(folder, 'descriptors.json'), JSON.stringify(descriptors))
 writeFileSync(join(folder, 'NOTICES.txt'), notices(modules))
 
-/** The licences of the packages that went into the bundle: each asks that its text goes with its code. */
+/** The licence texts of the bundled packages, which must be distributed with their code. */
 function notices(files) {
   const packages = new Map()
   for (const file of files) {
@@ -175,5 +178,7 @@ const [code, signal] = await once(
   'exit',
 )
 if (code !== 0) {
-  process.stderr.write(`no code cache was made (${signal ?? code}): starts will take longer\n`)
+  process.stderr.write(
+    `could not generate the V8 code cache (${signal ?? code}): startup will be slower\n`,
+  )
 }

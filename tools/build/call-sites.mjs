@@ -1,7 +1,7 @@
 /**
- * Gives each log line its place in the source, as etcd's `caller` field has it, while the bundle is made:
- * `log.info('text')` becomes `log.info(callSite("member/member.ts:120") ?? 'text')`. At run time that costs an
- * assignment.
+ * Adds the source location to each log call, for etcd's `caller` field. This is the only transform
+ * of the build: `log.info('text')` becomes `log.info(callSite("member/member.ts:120") ?? 'text')`.
+ * At run time it costs one assignment.
  */
 import { readFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
@@ -12,7 +12,10 @@ const CALL = /(?:\blog|#log)\??\.(?:debug|info|warn|error|fatal)\(|\blog\[\w+\]\
 /** `../../src/member/member.ts` → `member/member.ts` */
 const belowSrc = (path) => path.replace(/^(\.\.\/)+src\//, '')
 
-/** The code with a call before each message. Lines stay where they are. `placeOf` takes a line and a column from 0. */
+/**
+ * Inserts `callSite(…)` before each log message, without adding lines. `placeOf` takes a zero-based
+ * line and column.
+ */
 export function addCallSites(code, placeOf) {
   const lines = code.split('\n')
   return lines
@@ -25,7 +28,7 @@ export function addCallSites(code, placeOf) {
     .join('\n')
 }
 
-/** A plugin of the bundler for the compiler's output in `dist`. */
+/** A rolldown plugin for the compiler's output in `dist`. */
 export function callSites(dist) {
   const own = join(dist, 'platform/call-site.js')
   return {
@@ -38,7 +41,7 @@ export function callSites(dist) {
         const { originalSource, originalLine } = places.findEntry(line, column)
         return `${belowSrc(originalSource)}:${originalLine + 1}`
       }
-      // In front of the first line, without a line of its own: the lines of the map hold.
+      // The import goes on the first line, so that the line numbers of the source map stay valid.
       const changed = addCallSites(code, placeOf)
       return { code: `import { callSite } from ${JSON.stringify(own)};${changed}`, map: null }
     },

@@ -1,6 +1,7 @@
 /**
- * Starts members and uses them, so that V8 has compiled what a start and the first calls run, and keeps the compiled form
- * beside the bundle's files (bin/code-cache.js). The members listen on free ports and store below a temporary folder.
+ * Generates the V8 code cache of the bundle from a warm-up run: starts members and sends them
+ * requests, so that V8 compiles the code of a start and of the first requests. The members use free
+ * ports and a temporary directory.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -10,7 +11,10 @@ const root = resolve(import.meta.dirname, '../..')
 const require = createRequire(import.meta.url)
 const { keepCompiled, loadBundle } = require('../../bin/load-bundle.js')
 
-/** V8 compiles a function when it is first called; some are called only when others are under way. */
+/**
+ * V8 compiles a function on its first call, and some functions run only when several requests are
+ * in flight.
+ */
 const CALLS = 20
 
 const parent = join(root, '.tmp')
@@ -26,12 +30,15 @@ await loadBundle().exports.main([
   ...['--initial-cluster', `default=${urls[0]}`],
 ])
 await useCluster()
-// The members hide what they write. This is for every user who starts one.
+// The members have set a restrictive umask, but every user must be able to read the cache.
 process.umask(0o022)
 keepCompiled()
 process.exit(0)
 
-/** Two members: what a leader does, and what a follower does. They share the compiled files of the one above. */
+/**
+ * Two members, to cover the code of a leader and of a follower. They use the same scripts as the
+ * member above.
+ */
 async function useCluster() {
   const { Etcd } = require(join(root, 'dist', 'bundle', 'index.cjs'))
   const { connect } = require(join(root, 'dist', 'bundle', 'client.cjs'))
@@ -53,7 +60,7 @@ async function useCluster() {
   }
 }
 
-/** What most clients do. */
+/** The most common requests. */
 async function useKeys(client) {
   const lease = await client.lease(60)
   const changes = client.watch({ prefix: 'key' })

@@ -1,15 +1,19 @@
 /**
- * Ends the source of a bundled file with its hash, so that a start need not read all of it to find its compiled form
- * (bin/load-bundle.js), and writes it with ASCII only: V8 keeps a source with a single other character in twice the memory.
+ * Appends a hash to each bundled file, so that the loader can find the file's code cache without
+ * hashing it at every start. Also escapes non-ASCII characters: a single one makes V8 store the
+ * whole source at two bytes per character.
  */
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 
 const MAP = /\n\/\/# sourceMappingURL=\S+\s*$/
-/** Outside of comments, which the bundle has not, JavaScript reads these as the character itself. */
+/**
+ * JavaScript reads such an escape as the character itself, except in comments, which the bundle
+ * does not have.
+ */
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 
-/** The same program, sealed. */
+/** The same program in ASCII, with its hash. */
 export function sealed(source) {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: ASCII begins with them.
   const ascii = source.replace(/[^\x00-\x7f]/g, escaped)
