@@ -1,5 +1,4 @@
-import { request as httpRequest, type IncomingMessage } from 'node:http'
-import { request as httpsRequest } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../client/client.js'
 import { readPath } from '../../platform/pem-files.js'
@@ -38,7 +37,10 @@ export function memberPage(
   const read = (file = ''): Buffer | undefined => (file === '' ? undefined : readPath(file))
   const files = { ca: read(tls?.caFile), cert: read(tls?.certFile), key: read(tls?.keyFile) }
   const options = { ...files, rejectUnauthorized: tls?.skipVerify !== true, timeout: timeoutMs }
-  const send = url.startsWith('https:') ? httpsRequest : httpRequest
+  // Loaded on first use, to keep the start of etcdctl fast.
+  const { request: send } = url.startsWith('https:')
+    ? process.getBuiltinModule('node:https')
+    : process.getBuiltinModule('node:http')
   return new Promise((resolve, reject) => {
     const request = send(url, options, (response) => {
       let text = ''

@@ -1,4 +1,4 @@
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { humanSize } from '../../../base/human-size.js'
 import { ClientError } from '../../../client/client-error.js'
 import { METHODS } from '../../../client/methods.js'
@@ -33,6 +33,8 @@ export async function saveSnapshot(session: Session): Promise<void> {
       `snapshot must be requested to one selected node, not multiple [${endpoints.join(' ')}]`,
     )
   }
+  // Loaded on first use, to keep the start of etcdctl fast.
+  const { open, rename, rm } = process.getBuiltinModule('node:fs/promises')
   const unfinished = `${path}.part`
   const handle = await open(unfinished, 'w', FILE_MODE).catch((error: unknown) => {
     const why = goFailure('open', unfinished, error).message
