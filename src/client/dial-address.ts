@@ -1,4 +1,4 @@
-import { type LookupAddress, lookup } from 'node:dns'
+import type { LookupAddress } from 'node:dns'
 import { connect, isIP, type Socket } from 'node:net'
 import { setTimeout } from '../platform/timers.js'
 
@@ -20,9 +20,12 @@ export interface Network {
 }
 
 const SYSTEM: Network = {
-  // Keeps the resolver's order.
-  lookup: (host, done) =>
-    lookup(host, { all: true, order: 'verbatim' }, (error, found) => done(error, found ?? [])),
+  lookup: (host, done) => {
+    // Loaded on first use, to keep the start of etcdctl fast.
+    const { lookup } = process.getBuiltinModule('node:dns')
+    // Keeps the resolver's order.
+    lookup(host, { all: true, order: 'verbatim' }, (error, found) => done(error, found ?? []))
+  },
   connect: (address) => connect(address),
 }
 

@@ -1,5 +1,5 @@
 import { connect, isIP, type Socket } from 'node:net'
-import { DIAL_TEXTS } from '../net/peer/dial.js'
+import { DIAL_TEXTS } from '../net/peer/dial-texts.js'
 import { handshakeErrorText } from '../platform/handshake-error.js'
 import { monotonicMs } from '../platform/timers.js'
 import type { TlsDialer } from './client-tls.js'

@@ -1,4 +1,3 @@
-import { request } from 'node:http'
 import { isIPv6, type Socket } from 'node:net'
 import type { HttpProxy, Target } from './proxy-settings.js'
 
@@ -23,6 +22,8 @@ export function tunnelTo(
     new ProxyError(`proxy ${name}, asked for ${path}: ${why}`)
   return new Promise((resolve, reject) => {
     const createConnection = (): Socket => socket
+    // Loaded on first use, to keep the start of etcdctl fast.
+    const { request } = process.getBuiltinModule('node:http')
     const connectRequest = request({ method: 'CONNECT', path, headers, createConnection })
     connectRequest.once('connect', ({ statusCode = 0, statusMessage = '' }, _, first) => {
       if (statusCode === 200) {

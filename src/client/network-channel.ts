@@ -1,4 +1,3 @@
-import { gzip } from 'node:zlib'
 import type {
   CalledMethod,
   ClientCallOptions,
@@ -25,9 +24,11 @@ export interface NetworkChannelOptions {
 }
 
 const compress = (message: Uint8Array): Promise<Uint8Array> =>
-  new Promise((resolve, reject) =>
-    gzip(message, (error, result) => (error === null ? resolve(result) : reject(error))),
-  )
+  new Promise((resolve, reject) => {
+    // Loaded on first use, to keep the start of etcdctl fast.
+    const { gzip } = process.getBuiltinModule('node:zlib')
+    gzip(message, (error, result) => (error === null ? resolve(result) : reject(error)))
+  })
 
 const USER_AGENT = 'etcd-client-node'
 /** Maximum attempts of a call that certainly reached no server. */

@@ -6,6 +6,7 @@ import { connect, isIP, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
+import { DIAL_TEXTS } from './dial-texts.js'
 
 /**
  * What is read without TLS comes here, whatever the connection: it is used before the next read.
@@ -82,16 +83,6 @@ function dialTls(url: URL, target: Target, options: DialOptions): Socket {
     // Last, as they may name the server in place of its host.
     ...options.tlsClientOptions?.(),
   })
-}
-
-/** Why no connection could be made, by the code of Node.js, as Go says it. */
-export const DIAL_TEXTS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connect: connection refused',
-  EHOSTUNREACH: 'connect: no route to host',
-  ENETUNREACH: 'connect: network is unreachable',
-  ETIMEDOUT: 'i/o timeout',
-  ENOENT: 'connect: no such file or directory',
-  EACCES: 'connect: permission denied',
 }
 
 /** A failure as Go prints it, so that logs of both daemons can be searched alike. */

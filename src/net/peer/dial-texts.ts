@@ -1,0 +1,9 @@
+/** Why no connection could be made, by the code of Node.js, as Go says it. */
+export const DIAL_TEXTS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connect: connection refused',
+  EHOSTUNREACH: 'connect: no route to host',
+  ENETUNREACH: 'connect: network is unreachable',
+  ETIMEDOUT: 'i/o timeout',
+  ENOENT: 'connect: no such file or directory',
+  EACCES: 'connect: permission denied',
+}
