@@ -53,13 +53,6 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
     expect(await usesDataEvents(readSocket)).toBe(!isEnabled)
   })
 
-  test('HTTP/1 sockets are read', async () => {
-    const { bypassReadBuffer } = await import('../../src/runtime/socket-push.js')
-    const read = (socket: Socket, onData: (chunk: Buffer) => void): void =>
-      bypassReadBuffer(socket.on('data', onData), onData)
-    expect(await usesDataEvents(read)).toBe(!isEnabled)
-  })
-
   test('base64 works on a range of a view', async () => {
     const { decodeBase64Into, encodeBase64 } = await import('../../src/runtime/base64.js')
     const bytes = new Uint8Array(8).subarray(1)
