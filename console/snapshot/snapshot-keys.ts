@@ -2,7 +2,7 @@
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { BoltFile } from '../../src/store/bolt/bolt-file.js'
-import { beginsDatabase, DATABASE_HEAD_BYTES } from '../../src/store/bolt/bolt-format.js'
+import { beginsDatabase, DATABASE_MAGIC_END } from '../../src/store/bolt/bolt-format.js'
 import { BoltFileError, type BoltPage } from '../../src/store/bolt/bolt-page.js'
 import { WireError } from '../../src/wire/reader.js'
 import { type ByteString, fromBytes } from '../data/byte-string.js'
@@ -30,7 +30,7 @@ export interface SnapshotKeysOptions {
 }
 
 const headOf = async (file: Blob): Promise<Uint8Array> =>
-  new Uint8Array(await file.slice(0, DATABASE_HEAD_BYTES).arrayBuffer())
+  new Uint8Array(await file.slice(0, DATABASE_MAGIC_END).arrayBuffer())
 
 /** Whether a file is for `readSnapshotKeys`, which says what is wrong with one that is no text. */
 export async function isMeantAsSnapshot(file: File): Promise<boolean> {
@@ -115,7 +115,9 @@ async function readRows(file: OpenFile, options: SnapshotKeysOptions): Promise<N
       try {
         rows.add({ revision: page.key(at), keyValue: page.value(at) })
       } catch (error) {
-        throw error instanceof WireError ? page.damage(`element ${at} is no key of etcd`) : error
+        throw error instanceof WireError
+          ? page.corruption(`element ${at} is no key of etcd`)
+          : error
       }
     }
   }
@@ -150,12 +152,12 @@ async function* leavesOf(
     const below: number[] = []
     for (const [done, id] of level.entries()) {
       const page = await slices.withBytes(() => database.page(id))
-      if (!page.isNode) throw page.damage('expected a branch or leaf page')
+      if (!page.isNode) throw page.corruption('expected a branch or leaf page')
       if (page.isLeaf) yield { page, share: done / level.length }
       for (let at = 0; !page.isLeaf && at < page.count; at++) {
         const child = page.child(at)
-        if (child >= database.pages) throw page.damage(`page ${child} is out of bounds`)
-        if (seen.has(child)) throw page.damage('the tree has a loop')
+        if (child >= database.pages) throw page.corruption(`page ${child} is out of bounds`)
+        if (seen.has(child)) throw page.corruption('the tree has a loop')
         seen.add(child)
         below.push(child)
       }

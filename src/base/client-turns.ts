@@ -18,7 +18,7 @@ const DEQUEUED_MAX = 1000
  * A round-robin queue over clients. However many items one client has, each other client waits for
  * only one batch of them. The items of one client stay in order. The owner bounds the size.
  */
-export class ClientTurns<Item> {
+export class FairQueue<Item> {
   /** The non-empty queues, in round-robin order. */
   readonly #queues = new Map<string, ClientQueue<Item>>()
   #count = 0

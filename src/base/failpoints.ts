@@ -157,13 +157,13 @@ export function failpointText(name: FailpointName): string | undefined {
  * A failpoint for callers that can continue later. Returns true if it sleeps, which does not block
  * the thread. `resume` is then called once, when the sleep ends or the failpoint is disarmed.
  */
-export function failpointHolds(name: FailpointName, resume: () => void): boolean {
+export function failpointDefers(name: FailpointName, resume: () => void): boolean {
   return failpoints.areArmed && evaluate(name, resume) === 'deferred'
 }
 
 /** Calls `next`, either now or after the failpoint has slept. */
 export function passFailpoint(name: FailpointName, next: () => void): void {
-  if (!failpointHolds(name, next)) next()
+  if (!failpointDefers(name, next)) next()
 }
 
 type Outcome = 'continue' | 'return' | 'deferred' | { readonly text: string }

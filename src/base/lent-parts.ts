@@ -4,7 +4,7 @@
  */
 
 /** Smaller parts are allocated separately, so that at most about half of a buffer is wasted. */
-export const LENT_PART_BYTES_MIN = 32 * 1024
+export const POOLED_BYTES_MIN = 32 * 1024
 /** Size of each pooled buffer. Larger parts are also allocated separately. */
 const BUFFER_BYTES = 69 * 1024
 /** Maximum number of free buffers. Further ones are left to the garbage collector. */
@@ -33,8 +33,8 @@ function makeBuffer(): Uint8Array {
  * Returns a buffer for a part that is sent once, to one receiver. It may hold bytes of an earlier
  * response, so the caller must overwrite all of it. If never released, it is garbage collected.
  */
-export function lendPart(length: number): Uint8Array {
-  if (length < LENT_PART_BYTES_MIN || length > BUFFER_BYTES) return new Uint8Array(length)
+export function acquireBuffer(length: number): Uint8Array {
+  if (length < POOLED_BYTES_MIN || length > BUFFER_BYTES) return new Uint8Array(length)
   const { buffer, byteOffset } = free.pop() ?? makeBuffer()
   const part = new Uint8Array(buffer, byteOffset, length)
   acquired.add(part)
@@ -42,14 +42,14 @@ export function lendPart(length: number): Uint8Array {
 }
 
 /** Returns buffers that are no longer read to the pool. Ignores those not from `acquireBuffer`. */
-export function returnParts(parts: readonly Uint8Array[]): void {
+export function releaseBuffers(parts: readonly Uint8Array[]): void {
   for (const part of parts) {
     if (acquired.delete(part) && free.length < FREE_MAX) free.push(part)
   }
 }
 
 /** Frees the pooled buffers. */
-export function forgetSpareParts(): void {
+export function clearBufferPool(): void {
   free.length = 0
   allocatedCount = 0
 }

@@ -2,7 +2,7 @@
  * Runs an expensive operation at most once at a time and shares its result. Callers that arrive
  * during a run share the next run, so a result is never older than the request.
  */
-export class SharedRun<T> {
+export class SingleFlight<T> {
   readonly #run: (done: (result: T) => void) => void
   #waiting: ((result: T) => void)[] = []
   #isRunning = false
@@ -11,7 +11,7 @@ export class SharedRun<T> {
     this.#run = run
   }
 
-  ask(done: (result: T) => void): void {
+  request(done: (result: T) => void): void {
     this.#waiting.push(done)
     if (!this.#isRunning) this.#begin()
   }

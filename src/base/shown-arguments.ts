@@ -7,7 +7,7 @@ const SECRET_VALUE = /^(--?(?:[\w-]*password|join-token)=).*$/s
 const URL_PASSWORD = /(:\/\/[^/@:\s]*:)[^/@\s]*@/g
 
 /** Masks passwords and join tokens in a command line, for the server log and debug endpoints. */
-export const shownArguments = (args: readonly string[]): readonly string[] =>
+export const redactArguments = (args: readonly string[]): readonly string[] =>
   args.map((argument, at) =>
     SECRET_FLAG.test(args[at - 1] ?? '')
       ? HIDDEN

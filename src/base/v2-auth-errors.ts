@@ -49,14 +49,14 @@ export const v2AuthErrors = {
 export type V2AuthErrorCode = keyof typeof v2AuthErrors
 
 /** One v2 auth error as a value, with the names filled into its message. */
-export interface V2AuthRefusal {
+export interface V2AuthError {
   readonly code: V2AuthErrorCode
   readonly httpStatus: number
   readonly message: string
 }
 
 /** Creates an error value. `names` replace the placeholders in order. */
-export function refuseV2Auth(code: V2AuthErrorCode, ...names: readonly string[]): V2AuthRefusal {
+export function createV2AuthError(code: V2AuthErrorCode, ...names: readonly string[]): V2AuthError {
   const { httpStatus, message } = v2AuthErrors[code]
   const rest = [...names]
   return { code, httpStatus, message: message.replaceAll('%s', () => rest.shift() ?? '') }

@@ -10,8 +10,8 @@ import { monotonicMs, sleep } from '../platform/timers.js'
 import type { Log } from '../ports/log.js'
 import { ClientError } from './client-error.js'
 import { METHODS } from './methods.js'
-import { anySignal, CLOSED, joined, patienceOf, within } from './patience.js'
-import { ATTEMPTS_MAX, isIdempotent, isSafeToRepeat, pauseBefore } from './retry-rules.js'
+import { anySignal, CLOSED, deadlineOf, joinSignals, withDeadline } from './patience.js'
+import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-rules.js'
 import { Tokens, type User } from './tokens.js'
 
 export interface CallOptions extends ClientCallOptions {
@@ -65,7 +65,7 @@ export class Calls {
     request: Request,
     options: CallOptions = {},
   ): Promise<Response> {
-    const { signal, release } = joined([options.signal, this.closing])
+    const { signal, release } = joinSignals([options.signal, this.closing])
     try {
       return await this.#unary(method, request, { ...options, signal })
     } catch (error) {
@@ -81,15 +81,15 @@ export class Calls {
     options: CallOptions,
   ): Promise<Response> {
     if (this.#tokens !== undefined) await this.#logIn(this.#tokens, options)
-    const deadline = patienceOf(options)
+    const deadline = deadlineOf(options)
     const { untilMs, signal } = deadline
     for (let attempt = 0; ; attempt += 1) {
       const servers = this.#options.endpoints().length
-      const backoffMs = pauseBefore(attempt, servers)
+      const backoffMs = backoffBefore(attempt, servers)
       if (backoffMs > 0) await sleep(Math.min(backoffMs, untilMs - monotonicMs()), signal)
       const sinceMs = monotonicMs()
       try {
-        const token = await within(deadline, this.#tokens?.current())
+        const token = await withDeadline(deadline, this.#tokens?.current())
         return await this.#options.channel.unary(method, request, {
           ...this.#channelOptions(options, token),
           ...(options.timeoutMs === undefined ? {} : { timeoutMs: untilMs - monotonicMs() }),
@@ -98,8 +98,8 @@ export class Calls {
         const error = ClientError.from(thrown)
         this.#report(method.path, attempt, error)
         const isSafe =
-          this.isRefusedToken(error.message, sinceMs, options) ||
-          isSafeToRepeat(options.isIdempotent ?? isIdempotent(method.path, request), error, servers)
+          this.isTokenRejected(error.message, sinceMs, options) ||
+          isSafeToRetry(options.isIdempotent ?? isIdempotent(method.path, request), error, servers)
         if (!isSafe || attempt + 1 >= ATTEMPTS_MAX) throw error
       }
     }
@@ -109,8 +109,8 @@ export class Calls {
   async #logIn(tokens: Tokens, { timeoutMs, signal }: CallOptions): Promise<void> {
     const isBounded = this.#options.loginTimeoutMs !== undefined
     try {
-      const deadline = patienceOf({ timeoutMs: isBounded ? undefined : timeoutMs, signal })
-      await within(deadline, tokens.current())
+      const deadline = deadlineOf({ timeoutMs: isBounded ? undefined : timeoutMs, signal })
+      await withDeadline(deadline, tokens.current())
     } catch (thrown) {
       const error = ClientError.from(thrown)
       this.#report(METHODS.authenticate.path, 0, error)
@@ -126,24 +126,24 @@ export class Calls {
     const ended = new AbortController()
     const bounded = { ...options, signal: anySignal(options.signal, ended.signal, this.closing) }
     const open = async (): Promise<ClientStream<Request, Response>> => {
-      const token = await within(patienceOf(bounded), this.#tokens?.fresh())
+      const token = await withDeadline(deadlineOf(bounded), this.#tokens?.fresh())
       return this.#options.channel.stream(method, this.#channelOptions(bounded, token))
     }
     return streamOf(open(), () => ended.abort())
   }
 
   /** Whether a call that started at `sinceMs` should be retried with a new token. */
-  isRefusedToken(message: string, sinceMs: number, { metadata }: ClientCallOptions): boolean {
+  isTokenRejected(message: string, sinceMs: number, { metadata }: ClientCallOptions): boolean {
     // A token in the caller's metadata is the caller's to renew.
     if (metadata?.token !== undefined) return false
     // A client that authenticates by certificate has no token: users or roles changed meanwhile.
     if (this.#tokens === undefined) return message === errors.AUTH_OLD_REVISION.message
-    return this.#tokens.isRefused(message, sinceMs)
+    return this.#tokens.isRejected(message, sinceMs)
   }
 
   /** Whether the token of a stream that was opened at `openedMs` may have expired. */
   hasOldToken(openedMs: number): boolean {
-    return this.#tokens?.mayHaveEnded(openedMs) === true
+    return this.#tokens?.mayHaveExpired(openedMs) === true
   }
 
   #channelOptions(options: CallOptions, fetched: string | undefined): ClientCallOptions {

@@ -7,21 +7,21 @@ import { observeLeaders } from './leaders.js'
 import { METHODS } from './methods.js'
 import { firstOf, prefixOf } from './queue-place.js'
 import type { Condition } from './transaction.js'
-import { Turn, type TurnOptions } from './turn.js'
+import { type AcquireOptions, LockOwnership } from './turn.js'
 
-export type CampaignOptions = TurnOptions
+export type CampaignOptions = AcquireOptions
 
 /** The leadership of an election, held until it is lost or resigned. */
 export class Leadership {
-  readonly #ownership: Turn
+  readonly #ownership: LockOwnership
 
-  constructor(ownership: Turn) {
+  constructor(ownership: LockOwnership) {
     this.#ownership = ownership
   }
 
   /** The key that holds the leader's value. */
   get key(): Uint8Array {
-    return this.#ownership.place.key
+    return this.#ownership.waiterKey.key
   }
 
   /** A transaction condition that is true while this client leads. It does not depend on clocks. */
@@ -65,7 +65,7 @@ export class Election {
   async campaign(value: Text, options: CampaignOptions = {}): Promise<Leadership> {
     const { timeoutMs: callTimeoutMs } = this.#callOptions
     const wanted = { name: this.#name, value: bytesOf(value), callTimeoutMs }
-    const ownership = await Turn.take(this.#client, wanted, options)
+    const ownership = await LockOwnership.acquire(this.#client, wanted, options)
     invariant(ownership !== undefined, 'a blocking campaign returns or throws')
     return new Leadership(ownership)
   }

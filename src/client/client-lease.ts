@@ -8,7 +8,7 @@ import { LeaseLife } from './lease-life.js'
 import { METHODS } from './methods.js'
 
 /** The timeout of a call. */
-export type Within = Readonly<{ timeoutMs?: number }>
+export type CallTimeout = Readonly<{ timeoutMs?: number }>
 
 /** A lease that is kept alive until it is revoked or lost. Its keys are deleted when it expires. */
 export class Lease {
@@ -16,9 +16,9 @@ export class Lease {
   readonly #client: EtcdClient
   readonly #keepAlive: KeepAlive
   readonly #life: LeaseLife
-  readonly #callOptions: Within
+  readonly #callOptions: CallTimeout
 
-  private constructor(client: EtcdClient, id: bigint, life: LeaseLife, callOptions: Within) {
+  private constructor(client: EtcdClient, id: bigint, life: LeaseLife, callOptions: CallTimeout) {
     this.id = id
     this.#client = client
     this.#callOptions = callOptions
@@ -30,7 +30,7 @@ export class Lease {
   static async grant(
     client: EtcdClient,
     ttlSeconds: number,
-    { signal, ...callOptions }: Within & Readonly<{ signal?: AbortSignal }>,
+    { signal, ...callOptions }: CallTimeout & Readonly<{ signal?: AbortSignal }>,
   ): Promise<Lease> {
     const options = { ...callOptions, ...(signal === undefined ? {} : { signal }) }
     const { id, expiresAtMs } = await grantLease(client, ttlSeconds, options)
@@ -50,7 +50,7 @@ export class Lease {
    * Revokes the lease and deletes its keys. A lease that has already expired is not an error. If no
    * server is reachable, the lease expires after its TTL.
    */
-  async revoke(options: Within = {}): Promise<void> {
+  async revoke(options: CallTimeout = {}): Promise<void> {
     this.#life.leave()
     this.#keepAlive.cancel()
     // The id is random, so a retry cannot revoke another client's lease.

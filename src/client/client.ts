@@ -4,7 +4,7 @@ import type { CalledMethod, ClientChannel, ClientStream } from '../net/grpc/clie
 import type { Log } from '../ports/log.js'
 import type { Encodable } from '../wire/codec.js'
 import type { LeaseKeepAliveResponse, WatchCreateRequest } from '../wire/rpc.js'
-import { ByMetadata } from './by-metadata.js'
+import { SharedByMetadata } from './by-metadata.js'
 import { type CallOptions, Calls } from './calls.js'
 import { type ClientTls, type TlsDialer, tlsDialer } from './client-tls.js'
 import { type Endpoint, endpointsIn, parseEndpoint } from './endpoint.js'
@@ -67,8 +67,8 @@ export interface ClientOptions {
 export class EtcdClient {
   readonly #network: NetworkChannel | undefined
   readonly #calls: Calls
-  readonly #renewals: ByMetadata<Renewals>
-  readonly #watches: ByMetadata<WatchGroup>
+  readonly #renewals: SharedByMetadata<Renewals>
+  readonly #watches: SharedByMetadata<WatchGroup>
   readonly #closing = new AbortController()
   readonly #onAbort = (): void => void this.close()
   readonly #signal: AbortSignal | undefined
@@ -100,8 +100,8 @@ export class EtcdClient {
       // As in etcd's client, a user name without a password is ignored, and vice versa.
       user: user === '' || password === '' ? undefined : { name: user, password },
     })
-    this.#renewals = new ByMetadata((metadata) => new Renewals(this.#calls, metadata))
-    this.#watches = new ByMetadata((metadata) => new WatchGroup(this.#calls, metadata))
+    this.#renewals = new SharedByMetadata((metadata) => new Renewals(this.#calls, metadata))
+    this.#watches = new SharedByMetadata((metadata) => new WatchGroup(this.#calls, metadata))
   }
 
   get endpoints(): readonly string[] {

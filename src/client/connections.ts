@@ -2,7 +2,7 @@ import { STATUS } from '../net/grpc/status.js'
 import { monotonicMs } from '../platform/timers.js'
 import { ClientError } from './client-error.js'
 import type { Connection } from './endpoint-connection.js'
-import { CANCELLED, CLOSED, type Patience, whenOver } from './patience.js'
+import { CANCELLED, CLOSED, type Deadline, onDeadline } from './patience.js'
 
 /** The connections to a cluster. Calls are distributed round-robin over the ready ones. */
 export class Connections {
@@ -16,8 +16,8 @@ export class Connections {
   /** Replaces the connections. A removed one finishes its calls and gets no new ones. */
   set(connections: readonly Connection[]): void {
     const removed = this.#connections.filter((one) => !connections.includes(one))
-    for (const one of removed) one.leave()
-    this.#draining = [...this.#draining, ...removed].filter(({ isOver }) => !isOver)
+    for (const one of removed) one.drain()
+    this.#draining = [...this.#draining, ...removed].filter(({ isDrained: isOver }) => !isOver)
     this.#connections = connections
     this.onChange()
   }
@@ -41,7 +41,7 @@ export class Connections {
    * The next ready connection. Waits for one until the deadline, and then rejects with the last
    * connection error.
    */
-  async next(deadline: Patience): Promise<Connection> {
+  async next(deadline: Deadline): Promise<Connection> {
     for (;;) {
       if (this.#isClosed) throw new ClientError(CLOSED)
       const ready = this.#ready()
@@ -70,7 +70,7 @@ export class Connections {
     return new ClientError({ status: STATUS.DEADLINE_EXCEEDED, message, isUnsent: true }, last)
   }
 
-  #change(deadline: Patience): Promise<void> {
+  #change(deadline: Deadline): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         release()
@@ -78,7 +78,7 @@ export class Connections {
         resolve()
       }
       this.#waiting.add(wake)
-      const release = whenOver(deadline, wake)
+      const release = onDeadline(deadline, wake)
     })
   }
 }

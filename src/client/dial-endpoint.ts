@@ -6,7 +6,7 @@ import type { TlsDialer } from './client-tls.js'
 import { dialAddress } from './dial-address.js'
 import type { Endpoint } from './endpoint.js'
 import { ProxyError, tunnelTo } from './http-tunnel.js'
-import { CANCELLED, whenOver } from './patience.js'
+import { CANCELLED, onDeadline } from './patience.js'
 import { type Environment, proxyTo } from './proxy-settings.js'
 
 const CERTIFICATE_PROBLEMS: Readonly<Record<string, string>> = {
@@ -72,7 +72,7 @@ export async function dial(endpoint: Endpoint, options: DialOptions): Promise<So
   const { tls, timeoutMs, signal, failures = 0, environment = process.env } = options
   const attempt = new AbortController()
   const deadline = { untilMs: monotonicMs() + timeoutMs, signal }
-  const release = whenOver(deadline, (why) => {
+  const release = onDeadline(deadline, (why) => {
     if (why === CANCELLED) attempt.abort(new Error('operation was canceled'))
     else attempt.abort(Object.assign(new Error('i/o timeout'), { code: 'ETIMEDOUT' }))
   })

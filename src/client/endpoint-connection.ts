@@ -97,12 +97,12 @@ export class Connection {
   }
 
   /** Whether the connection was removed and its last call has finished. */
-  get isOver(): boolean {
+  get isDrained(): boolean {
     return this.#state === 'closed' && this.#sessions.size === 0
   }
 
   /** Accepts no more calls. Calls in flight continue. */
-  leave(): void {
+  drain(): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
     clearTimeout(this.#timer)
@@ -113,7 +113,7 @@ export class Connection {
 
   /** Closes the connection immediately, with its calls. */
   close(): void {
-    this.leave()
+    this.drain()
     for (const session of this.#sessions.keys()) session.destroy()
   }
 
@@ -149,7 +149,7 @@ export class Connection {
           release()
           resolve(session)
         },
-        onLeaving: (why) => {
+        onDraining: (why) => {
           // gRPC requires that the next connection is pinged half as often.
           if (why === TOO_MANY_PINGS) this.#pingIntervalMs *= 2
           this.#lose(session)
@@ -186,7 +186,7 @@ export class Connection {
     if (this.#session !== session) return
     this.#session = undefined
     // nginx closes a connection after 1,000 calls, which a busy client makes in under a second.
-    if (!session.hasAnswered && monotonicMs() - this.#readyAtMs < STABLE_MS) {
+    if (!session.hasResponded && monotonicMs() - this.#readyAtMs < STABLE_MS) {
       this.#fail(new DialError('the server hung up'))
       return
     }

@@ -6,7 +6,7 @@ import { ClientError } from './client-error.js'
 import { Feed } from './feed.js'
 import { leaseNowMs } from './lease-clock.js'
 import { LeaseLife } from './lease-life.js'
-import { CANCELLED, whenOver } from './patience.js'
+import { CANCELLED, onDeadline } from './patience.js'
 import type { Holder, Renewals } from './renewals.js'
 
 /** The assumed remaining TTL of a lease before its first renewal, as in etcd's client. */
@@ -51,14 +51,14 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
     const forEver = { untilMs: Number.POSITIVE_INFINITY }
     const { lost } = this.#life
     this.#releases.push(
-      whenOver({ ...forEver, signal: closing }, () => this.cancel()),
-      whenOver({ ...forEver, signal: options.signal }, () =>
+      onDeadline({ ...forEver, signal: closing }, () => this.cancel()),
+      onDeadline({ ...forEver, signal: options.signal }, () =>
         this.#finish(new ClientError(CANCELLED)),
       ),
-      whenOver({ ...forEver, signal: lost }, () => this.cancel()),
+      onDeadline({ ...forEver, signal: lost }, () => this.cancel()),
     )
     if (this.#isFinished) this.#release()
-    else renewals.ask(this)
+    else renewals.renew(this)
   }
 
   get answerMsMax(): number {
@@ -87,7 +87,7 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
     this.#responseTimeoutMs = responseTimeoutOf(response.TTL * 1000)
     this.#responses.push(response)
     const pauseMs = Math.max(0, sentMs + thirdMs - leaseNowMs())
-    this.#next = setTimeout(() => this.#renewals.ask(this), pauseMs)
+    this.#next = setTimeout(() => this.#renewals.renew(this), pauseMs)
   }
 
   onRefused(error: ClientError): void {

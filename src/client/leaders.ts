@@ -4,13 +4,13 @@ import type { KeyValue } from '../wire/mvccpb.js'
 import type { RangeResponse } from '../wire/rpc.js'
 import type { EtcdClient } from './client.js'
 import { METHODS } from './methods.js'
-import { firstOf, prefixOf, type Waiting } from './queue-place.js'
+import { firstOf, prefixOf, type WaitOptions } from './queue-place.js'
 
 /** Yields each leader of an election and each of its values, until `signal` aborts. */
 export async function* observeLeaders(
   client: EtcdClient,
   name: Uint8Array,
-  { signal, ...callOptions }: Waiting,
+  { signal, ...callOptions }: WaitOptions,
 ): AsyncGenerator<RangeResponse, void, void> {
   const prefix = prefixOf(name)
   const watching = signal === undefined ? {} : { signal }
@@ -46,7 +46,7 @@ async function nextPut(
   client: EtcdClient,
   prefix: Uint8Array,
   since: ReturnType<typeof revision>,
-  watching: Waiting,
+  watching: WaitOptions,
 ): Promise<KeyValue | undefined> {
   const keys = { key: prefix, rangeEnd: prefixEnd(prefix), startRevision: nextRevision(since) }
   for await (const { events } of client.watch({ ...keys, filters: ['NODELETE'] }, watching)) {

@@ -2,9 +2,9 @@ import { invariant } from '../base/invariant.js'
 import type { EtcdClient } from './client.js'
 import { bytesOf, type Text } from './keys.js'
 import type { Condition } from './transaction.js'
-import { Turn, type TurnOptions } from './turn.js'
+import { type AcquireOptions, LockOwnership } from './turn.js'
 
-export type LockOptions = TurnOptions
+export type LockOptions = AcquireOptions
 
 type CallTimeout = Readonly<{ callTimeoutMs: number }>
 
@@ -12,9 +12,9 @@ const NO_VALUE = new Uint8Array(0)
 
 /** A distributed lock: at most one holder per name at a time. */
 export class Lock {
-  readonly #ownership: Turn
+  readonly #ownership: LockOwnership
 
-  private constructor(ownership: Turn) {
+  private constructor(ownership: LockOwnership) {
     this.#ownership = ownership
   }
 
@@ -26,7 +26,7 @@ export class Lock {
   ): Promise<Lock> {
     const { callTimeoutMs, ...rest } = options
     const wanted = { name: bytesOf(name), value: NO_VALUE, callTimeoutMs }
-    const ownership = await Turn.take(client, wanted, rest)
+    const ownership = await LockOwnership.acquire(client, wanted, rest)
     invariant(ownership !== undefined, 'a blocking acquisition returns or throws')
     return new Lock(ownership)
   }
@@ -38,14 +38,14 @@ export class Lock {
     options: LockOptions & CallTimeout,
   ): Promise<Lock | undefined> {
     const { callTimeoutMs, ...rest } = options
-    const wanted = { name: bytesOf(name), value: NO_VALUE, isAtOnce: true, callTimeoutMs }
-    const ownership = await Turn.take(client, wanted, rest)
+    const wanted = { name: bytesOf(name), value: NO_VALUE, isNonBlocking: true, callTimeoutMs }
+    const ownership = await LockOwnership.acquire(client, wanted, rest)
     return ownership === undefined ? undefined : new Lock(ownership)
   }
 
   /** The key that exists while the lock is held. */
   get key(): Uint8Array {
-    return this.#ownership.place.key
+    return this.#ownership.waiterKey.key
   }
 
   /** A transaction condition that is true while the lock is held. It does not depend on clocks. */

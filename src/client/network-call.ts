@@ -4,7 +4,7 @@ import { ERROR } from '../net/http2/protocol.js'
 import type { GrpcStatus } from '../ports/rpc.js'
 import { ClientError, type ClientFailure } from './client-error.js'
 import { framed, framedCompressed, MessageReader } from './message-reader.js'
-import { type Patience, whenOver } from './patience.js'
+import { type Deadline, onDeadline } from './patience.js'
 
 /** Unread bytes at which the stream applies backpressure to the server. */
 const UNREAD_BYTES_MAX = 1 << 20
@@ -83,12 +83,12 @@ export class NetworkCall implements ResponseConsumer {
   }
 
   /** Cancels the call at the deadline. */
-  bound(deadline: Patience): void {
-    this.#unbind = whenOver(deadline, (why) => this.cancel(why))
+  setDeadline(deadline: Deadline): void {
+    this.#unbind = onDeadline(deadline, (why) => this.cancel(why))
   }
 
   /** Sends a message. Resolves once flow control has let it through, or the call has finished. */
-  give(message: Uint8Array): Promise<void> {
+  send(message: Uint8Array): Promise<void> {
     this.#stream.send(framed(message))
     if (!this.#stream.isWaiting) return Promise.resolve()
     return new Promise((resolve) => this.#blockedSenders.push(resolve))
@@ -107,7 +107,7 @@ export class NetworkCall implements ResponseConsumer {
       this.#unreadBytes -= message.length
       if (this.#isPaused && this.#unread.length === 0) {
         this.#isPaused = false
-        this.#stream.releaseReading()
+        this.#stream.resumeReading()
       }
       return Promise.resolve(message)
     }
@@ -152,7 +152,7 @@ export class NetworkCall implements ResponseConsumer {
     }
     if (this.#unreadBytes <= UNREAD_BYTES_MAX || this.#isPaused) return
     this.#isPaused = true
-    this.#stream.holdReading()
+    this.#stream.pauseReading()
   }
 
   onWritable(): void {

@@ -12,7 +12,7 @@ import { Connections } from './connections.js'
 import type { Endpoint } from './endpoint.js'
 import { Connection, type ConnectionOptions } from './endpoint-connection.js'
 import { NetworkCall } from './network-call.js'
-import { anySignal, type Patience, patienceOf } from './patience.js'
+import { anySignal, type Deadline, deadlineOf } from './patience.js'
 
 export interface NetworkChannelOptions {
   /** The connection options for an endpoint. */
@@ -71,7 +71,7 @@ export class NetworkChannel implements ClientChannel {
     const { isCompressed = false } = this.#options
     const message = isCompressed ? await compress(encoded) : encoded
     const coding = isCompressed ? { 'grpc-encoding': 'gzip' } : {}
-    const deadline = patienceOf(options)
+    const deadline = deadlineOf(options)
     for (let attempt = 1; ; attempt += 1) {
       try {
         const call = await this.#begin(called.path, { ...options.metadata, ...coding }, deadline)
@@ -92,14 +92,14 @@ export class NetworkChannel implements ClientChannel {
   ): ClientStream<Request, Response> {
     const ended = new AbortController()
     const signal = anySignal(options.signal, ended.signal)
-    const deadline = patienceOf({ ...options, signal })
+    const deadline = deadlineOf({ ...options, signal })
     const opening = this.#begin(called.path, options.metadata, deadline)
     // The reader of the responses receives the error.
     const opened = opening.catch(() => undefined)
     return {
       send: async (request) => {
         const message = this.#encode(called, request)
-        await (await opened)?.give(message)
+        await (await opened)?.send(message)
       },
       end: async () => (await opened)?.finish(),
       responses: responsesOf(opening, called, () => ended.abort()),
@@ -120,7 +120,7 @@ export class NetworkChannel implements ClientChannel {
   async #begin(
     path: string,
     metadata: ClientCallOptions['metadata'],
-    deadline: Patience,
+    deadline: Deadline,
   ): Promise<NetworkCall> {
     let connection = await this.#connections.next(deadline)
     // The connection may have closed before this function resumed.
@@ -143,7 +143,7 @@ export class NetworkChannel implements ClientChannel {
     )
     const { responseBytesMax } = this.#options
     const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
-    call.bound(deadline)
+    call.setDeadline(deadline)
     return call
   }
 }

@@ -3,7 +3,7 @@ import { monotonicMs, setTimeout } from '../platform/timers.js'
 import { ClientError } from './client-error.js'
 
 /** When an operation gives up: at a point in time, or when a signal aborts. */
-export interface Patience {
+export interface Deadline {
   /** On the clock of `monotonicMs`. */
   readonly untilMs: number
   readonly signal: AbortSignal | undefined
@@ -22,9 +22,9 @@ export const CLOSED = {
 } as const
 
 /** The deadline of a call that starts now. */
-export const patienceOf = (
+export const deadlineOf = (
   options: Readonly<{ timeoutMs?: number | undefined; signal?: AbortSignal | undefined }>,
-): Patience => ({
+): Deadline => ({
   untilMs: monotonicMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY),
   signal: options.signal,
 })
@@ -51,7 +51,7 @@ function callbacksOf(signal: AbortSignal): Set<() => void> {
  * A signal that aborts when any of `signals` does, and then detaches from the others. `release`
  * detaches without aborting. AbortSignal.any leaks in Node.js 20: its sources retain the result.
  */
-export function joined(signals: readonly (AbortSignal | undefined)[]): {
+export function joinSignals(signals: readonly (AbortSignal | undefined)[]): {
   readonly signal: AbortSignal
   readonly release: () => void
 } {
@@ -73,11 +73,11 @@ export function joined(signals: readonly (AbortSignal | undefined)[]): {
 
 /** Like `joinSignals`, for cases where one of the signals always aborts when the work is done. */
 export const anySignal = (...signals: readonly (AbortSignal | undefined)[]): AbortSignal =>
-  joined(signals).signal
+  joinSignals(signals).signal
 
 /** Calls `onEnd` once, at the deadline or on abort. Returns a function that cancels this. */
-export function whenOver(
-  { untilMs, signal }: Patience,
+export function onDeadline(
+  { untilMs, signal }: Deadline,
   onEnd: (why: typeof CANCELLED | typeof DEADLINE_PASSED) => void,
 ): () => void {
   const onAbort = (): void => {
@@ -102,13 +102,13 @@ export function whenOver(
 }
 
 /** Waits for shared work until this caller's deadline. The work itself is not cancelled. */
-export function within<Value>(
-  deadline: Patience,
+export function withDeadline<Value>(
+  deadline: Deadline,
   work: Promise<Value> | undefined,
 ): Promise<Value | undefined> {
   if (work === undefined) return Promise.resolve(undefined)
   return new Promise((resolve, reject) => {
-    const release = whenOver(deadline, (why) => reject(new ClientError(why)))
+    const release = onDeadline(deadline, (why) => reject(new ClientError(why)))
     work.then(resolve, reject).finally(release)
   })
 }

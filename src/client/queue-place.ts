@@ -19,10 +19,10 @@ import type { EtcdClient } from './client.js'
 import { METHODS } from './methods.js'
 
 /** The timeout and cancellation of a wait. */
-export type Waiting = Pick<CallOptions, 'signal' | 'timeoutMs'>
+export type WaitOptions = Pick<CallOptions, 'signal' | 'timeoutMs'>
 
 /** The key of one waiter in a queue. */
-export interface Place {
+export interface WaiterKey {
   readonly client: EtcdClient
   /** The prefix of all keys of the queue. */
   readonly prefix: Uint8Array
@@ -52,15 +52,15 @@ export const firstOf = (prefix: Uint8Array): RangeRequest =>
     sortOrder: 'ASCEND',
   })
 
-const isStill = ({ key, createdAt }: Pick<Place, 'key' | 'createdAt'>): Compare =>
+const isStill = ({ key, createdAt }: Pick<WaiterKey, 'key' | 'createdAt'>): Compare =>
   Compare.create({ key, target: 'CREATE', createRevision: revision(createdAt) })
 
 /** Adds a key for the lease to the queue of `name`, or finds its existing key. */
-export async function takePlace(
+export async function joinQueue(
   client: EtcdClient,
   wanted: Readonly<{ name: Uint8Array; lease: bigint; value: Uint8Array }>,
-  options: Waiting = {},
-): Promise<Place> {
+  options: WaitOptions = {},
+): Promise<WaiterKey> {
   const prefix = prefixOf(wanted.name)
   const lease = leaseId(wanted.lease)
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))])
@@ -85,9 +85,9 @@ export async function takePlace(
  * Resolves with the waiter's entry once no older key is left. Resolves with undefined if the key
  * was deleted meanwhile, for example because its lease expired.
  */
-export async function waitForTurn(
-  waiter: Place,
-  options: Waiting = {},
+export async function waitUntilFirst(
+  waiter: WaiterKey,
+  options: WaitOptions = {},
 ): Promise<KeyValue | undefined> {
   const { client, prefix, key, createdAt } = waiter
   for (;;) {
@@ -121,7 +121,7 @@ async function untilDeleted(
 }
 
 /** Deletes the waiter's key, unless it has been recreated since. */
-export async function leavePlace(waiter: Place, options: Waiting = {}): Promise<void> {
+export async function leaveQueue(waiter: WaiterKey, options: WaitOptions = {}): Promise<void> {
   const requestDeleteRange = DeleteRangeRequest.create({ key: waiter.key })
   const success = [RequestOp.create({ requestDeleteRange })]
   const request = TxnRequest.create({ compare: [isStill(waiter)], success })
@@ -130,9 +130,9 @@ export async function leavePlace(waiter: Place, options: Waiting = {}): Promise<
 
 /** Changes the value of the waiter's key. Returns false if the key is gone. */
 export async function changeValue(
-  waiter: Place,
+  waiter: WaiterKey,
   value: Uint8Array,
-  options: Waiting = {},
+  options: WaitOptions = {},
 ): Promise<boolean> {
   const { client, key, lease } = waiter
   const success = [RequestOp.create({ requestPut: PutRequest.create({ key, value, lease }) })]

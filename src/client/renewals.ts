@@ -5,12 +5,12 @@ import { STATUS } from '../net/grpc/status.js'
 import { monotonicMs, setTimeout } from '../platform/timers.js'
 import type { Encodable } from '../wire/codec.js'
 import type { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '../wire/rpc.js'
-import type { Said } from './by-metadata.js'
+import type { StreamMetadata } from './by-metadata.js'
 import type { Calls } from './calls.js'
 import { ClientError } from './client-error.js'
 import { leaseNowMs } from './lease-clock.js'
 import { METHODS } from './methods.js'
-import { CANCELLED, whenOver } from './patience.js'
+import { CANCELLED, onDeadline } from './patience.js'
 
 /** Delay before a broken stream is reopened. */
 const REOPEN_DELAY_MS = 500
@@ -47,7 +47,7 @@ type Stream = ClientStream<Encodable<typeof LeaseKeepAliveRequest>, LeaseKeepAli
  */
 export class Renewals {
   readonly #calls: Calls
-  readonly #metadata: Said
+  readonly #metadata: StreamMetadata
   readonly #holders = new Set<Holder>()
   /** Requests without a response, oldest first. */
   readonly #pending = new Map<LeaseId, PendingRenewal>()
@@ -57,7 +57,7 @@ export class Renewals {
   #reopening: NodeJS.Timeout | undefined
   #responseTimer: NodeJS.Timeout | undefined
 
-  constructor(calls: Calls, metadata: Said) {
+  constructor(calls: Calls, metadata: StreamMetadata) {
     this.#calls = calls
     this.#metadata = metadata
   }
@@ -67,7 +67,7 @@ export class Renewals {
   }
 
   /** Renews a holder's lease once. The holder is notified once, unless it leaves first. */
-  ask(holder: Holder): void {
+  renew(holder: Holder): void {
     this.#holders.add(holder)
     const known = this.#pending.get(holder.lease)
     if (known !== undefined) {
@@ -146,7 +146,7 @@ export class Renewals {
 
   /** Whether a retry may succeed. If not, fails the affected holders. */
   #isTransient(error: ClientError): boolean {
-    if (this.#calls.isRefusedToken(error.message, this.#openedMs, this.#metadata)) return true
+    if (this.#calls.isTokenRejected(error.message, this.#openedMs, this.#metadata)) return true
     if (error.message === errors.NO_LEADER.message && this.#metadata.requireLeader === true) {
       this.#refuse([...this.#holders], error)
       return false
@@ -212,7 +212,7 @@ export function renewOnce(
     }
     const holder = { lease: leaseId(lease), answerMsMax: ONCE_TIMEOUT_MS, onRefused, onRenewed }
     const deadline = { untilMs: Number.POSITIVE_INFINITY, signal }
-    const release = whenOver(deadline, (why) => onRefused(new ClientError(why)))
-    renewals.ask(holder)
+    const release = onDeadline(deadline, (why) => onRefused(new ClientError(why)))
+    renewals.renew(holder)
   })
 }

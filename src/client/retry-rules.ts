@@ -42,7 +42,7 @@ export function isIdempotent(path: string, request: unknown): boolean {
 }
 
 /** Whether a retry may succeed, and cannot repeat the effect of the failed attempt. */
-export function isSafeToRepeat(
+export function isSafeToRetry(
   isRepeatable: boolean,
   { status, message, isUnsent }: ClientError,
   serverCount: number,
@@ -53,7 +53,7 @@ export function isSafeToRepeat(
 }
 
 /** The backoff before an attempt. Attempts count from 0. */
-export function pauseBefore(attempt: number, serverCount: number): number {
+export function backoffBefore(attempt: number, serverCount: number): number {
   const quorum = Math.floor(serverCount / 2) + 1
   if (attempt === 0 || attempt % quorum !== 0) return 0
   return BACKOFF_MS * (1 + JITTER * (2 * Math.random() - 1))

@@ -25,7 +25,7 @@ export interface Watcher {
 export interface WatchStreamOptions {
   readonly stream: ClientStream<Encodable<typeof WatchRequest>, WatchResponse>
   /** Called when the server rejects a watch. True if the owner retries it on another stream. */
-  readonly takesBack: (response: WatchResponse) => boolean
+  readonly retriesElsewhere: (response: WatchResponse) => boolean
   /**
    * Called after the last call to a watcher. `remaining` are the watchers that were on the stream.
    */
@@ -159,7 +159,7 @@ export class WatchStream {
     const [oldest = watchId] = this.#creating.keys()
     const number = isOurs ? watchId : oldest
     if (isOurs || !canceled) this.#acceptsClientIds = isOurs
-    if (canceled && this.#options.takesBack(response)) {
+    if (canceled && this.#options.retriesElsewhere(response)) {
       this.end()
       return
     }

@@ -37,13 +37,13 @@ export class Tokens {
   }
 
   /** Whether the token of a stream that was opened at `openedMs` may have expired. */
-  mayHaveEnded(openedMs: number): boolean {
+  mayHaveExpired(openedMs: number): boolean {
     return monotonicMs() - openedMs > FRESH_MS
   }
 
   /** A recently fetched token. */
   fresh(): Promise<string> {
-    if (this.mayHaveEnded(this.#fetchedMs)) this.#fetching = undefined
+    if (this.mayHaveExpired(this.#fetchedMs)) this.#fetching = undefined
     return this.current()
   }
 
@@ -51,7 +51,7 @@ export class Tokens {
    * Whether a call that started at `sinceMs` failed because of its token. If so, the next call
    * fetches a new one.
    */
-  isRefused(message: string, sinceMs: number): boolean {
+  isRejected(message: string, sinceMs: number): boolean {
     if (!STALE.has(message)) return false
     // Concurrent rejections cause only one login.
     if (this.#fetchedMs <= sinceMs) this.#fetching = undefined

@@ -3,8 +3,14 @@ import { monotonicMs, sleep } from '../platform/timers.js'
 import type { EtcdClient } from './client.js'
 import { ClientError } from './client-error.js'
 import { Lease } from './client-lease.js'
-import { whenOver } from './patience.js'
-import { changeValue, leavePlace, type Place, takePlace, waitForTurn } from './queue-place.js'
+import { onDeadline } from './patience.js'
+import {
+  changeValue,
+  joinQueue,
+  leaveQueue,
+  type WaiterKey,
+  waitUntilFirst,
+} from './queue-place.js'
 import type { Condition } from './transaction.js'
 
 /** The default TTL of the lease: the time until the lock of a crashed holder is free. */
@@ -17,7 +23,7 @@ const TRANSIENT: readonly number[] = [STATUS.DEADLINE_EXCEEDED, STATUS.UNAVAILAB
 
 const EXPIRED = { status: STATUS.FAILED_PRECONDITION, message: 'session is expired' } as const
 
-export interface TurnOptions {
+export interface AcquireOptions {
   /** The TTL of the lease: the time until others can take over after a crash. Default: 15. */
   readonly ttlSeconds?: number
   /** A lease to use. Several locks and elections can share one. Default: a new lease. */
@@ -27,25 +33,25 @@ export interface TurnOptions {
   readonly signal?: AbortSignal
 }
 
-export interface TurnWanted {
+export interface AcquireRequest {
   readonly name: Uint8Array
   /** The value of the key, which other clients can read. */
   readonly value: Uint8Array
   /** Give up instead of waiting if another key is ahead. */
-  readonly isAtOnce?: boolean
+  readonly isNonBlocking?: boolean
   /** Timeout of each call. */
   readonly callTimeoutMs: number
 }
 
 /** The ownership of a lock or a leadership: the oldest key of a queue, while its lease is valid. */
-export class Turn {
-  readonly place: Place
+export class LockOwnership {
+  readonly waiterKey: WaiterKey
   readonly #lease: Lease
   readonly #isOwnLease: boolean
   readonly #callOptions: { readonly timeoutMs: number }
 
-  private constructor(place: Place, lease: Lease, isOwnLease: boolean, timeoutMs: number) {
-    this.place = place
+  private constructor(place: WaiterKey, lease: Lease, isOwnLease: boolean, timeoutMs: number) {
+    this.waiterKey = place
     this.#lease = lease
     this.#isOwnLease = isOwnLease
     this.#callOptions = { timeoutMs }
@@ -55,11 +61,11 @@ export class Turn {
    * Resolves once no key is ahead. Resolves to undefined if one is, and the request is
    * non-blocking.
    */
-  static async take(
+  static async acquire(
     client: EtcdClient,
-    wanted: TurnWanted,
-    options: TurnOptions,
-  ): Promise<Turn | undefined> {
+    wanted: AcquireRequest,
+    options: AcquireOptions,
+  ): Promise<LockOwnership | undefined> {
     const { ttlSeconds = TTL_SECONDS, timeoutMs = Number.POSITIVE_INFINITY, signal } = options
     const { callTimeoutMs } = wanted
     const deadline = { untilMs: monotonicMs() + timeoutMs, signal }
@@ -75,8 +81,8 @@ export class Turn {
       ending.abort()
     }
     const releases = [
-      whenOver(deadline, endWith),
-      whenOver({ untilMs: Number.POSITIVE_INFINITY, signal: lease.lost }, () => endWith(EXPIRED)),
+      onDeadline(deadline, endWith),
+      onDeadline({ untilMs: Number.POSITIVE_INFINITY, signal: lease.lost }, () => endWith(EXPIRED)),
     ]
     const isOwnLease = options.lease === undefined
     const waiter = new Waiter(client, wanted, lease, ending.signal)
@@ -84,13 +90,13 @@ export class Turn {
       const isOurs = await waiter.wait()
       // The response may have arrived after the lease was lost.
       if (lease.lost.aborted) throw new ClientError(EXPIRED)
-      if (isOurs && waiter.place !== undefined)
-        return new Turn(waiter.place, lease, isOwnLease, callTimeoutMs)
-      await leave(waiter.place, lease, isOwnLease, callTimeoutMs)
+      if (isOurs && waiter.waiterKey !== undefined)
+        return new LockOwnership(waiter.waiterKey, lease, isOwnLease, callTimeoutMs)
+      await leave(waiter.waiterKey, lease, isOwnLease, callTimeoutMs)
       return undefined
     } catch (error) {
       // If this fails too, the lease expires after its TTL.
-      await leave(waiter.place, lease, isOwnLease, callTimeoutMs).catch(() => undefined)
+      await leave(waiter.waiterKey, lease, isOwnLease, callTimeoutMs).catch(() => undefined)
       throw cause ?? error
     } finally {
       for (const release of releases) release()
@@ -106,22 +112,22 @@ export class Turn {
    * A transaction condition that is true while the ownership lasts. It does not depend on clocks.
    */
   get held(): Condition {
-    const { key, createdAt: createRevision } = this.place
+    const { key, createdAt: createRevision } = this.waiterKey
     return { key, createRevision }
   }
 
   /** Changes the value of the key. Returns false if the ownership was lost. */
   async change(value: Uint8Array): Promise<boolean> {
-    return !this.lost.aborted && (await changeValue(this.place, value, this.#callOptions))
+    return !this.lost.aborted && (await changeValue(this.waiterKey, value, this.#callOptions))
   }
 
   async release(): Promise<void> {
-    await leave(this.place, this.#lease, this.#isOwnLease, this.#callOptions.timeoutMs)
+    await leave(this.waiterKey, this.#lease, this.#isOwnLease, this.#callOptions.timeoutMs)
   }
 }
 
 async function leave(
-  place: Place | undefined,
+  place: WaiterKey | undefined,
   lease: Lease,
   isOwnLease: boolean,
   timeoutMs: number,
@@ -129,18 +135,18 @@ async function leave(
   if (isOwnLease) await lease.revoke({ timeoutMs })
   // A key that existed before belongs to the caller that created it, so it is not deleted here.
   else if (place?.earlierValue === undefined && place !== undefined)
-    await leavePlace(place, { timeoutMs })
+    await leaveQueue(place, { timeoutMs })
 }
 
 /** Waits in a queue, and retries after transient errors. */
 class Waiter {
-  place: Place | undefined
+  waiterKey: WaiterKey | undefined
   readonly #client: EtcdClient
-  readonly #request: TurnWanted
+  readonly #request: AcquireRequest
   readonly #lease: Lease
   readonly #signal: AbortSignal
 
-  constructor(client: EtcdClient, wanted: TurnWanted, lease: Lease, signal: AbortSignal) {
+  constructor(client: EtcdClient, wanted: AcquireRequest, lease: Lease, signal: AbortSignal) {
     this.#client = client
     this.#request = wanted
     this.#lease = lease
@@ -161,17 +167,17 @@ class Waiter {
   }
 
   async #try(): Promise<boolean> {
-    const { name, value, isAtOnce, callTimeoutMs: timeoutMs } = this.#request
+    const { name, value, isNonBlocking, callTimeoutMs: timeoutMs } = this.#request
     const wanted = { name, value, lease: this.#lease.id }
     // Not cancelled by the signal: a key that was created must be known, so that it can be deleted.
-    this.place ??= await takePlace(this.#client, wanted, { timeoutMs })
-    const { earlierValue, isFirst } = this.place
+    this.waiterKey ??= await joinQueue(this.#client, wanted, { timeoutMs })
+    const { earlierValue, isFirst } = this.waiterKey
     if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0)
-      await changeValue(this.place, value, { timeoutMs })
+      await changeValue(this.waiterKey, value, { timeoutMs })
     this.#signal.throwIfAborted()
     if (isFirst) return true
-    if (isAtOnce === true) return false
-    if (await waitForTurn(this.place, { timeoutMs, signal: this.#signal })) return true
+    if (isNonBlocking === true) return false
+    if (await waitUntilFirst(this.waiterKey, { timeoutMs, signal: this.#signal })) return true
     throw new ClientError(EXPIRED)
   }
 }

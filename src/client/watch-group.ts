@@ -2,7 +2,7 @@ import { errors } from '../base/errors.js'
 import { STATUS } from '../net/grpc/status.js'
 import { setTimeout } from '../platform/timers.js'
 import type { WatchResponse } from '../wire/rpc.js'
-import type { Said } from './by-metadata.js'
+import type { StreamMetadata } from './by-metadata.js'
 import type { Calls } from './calls.js'
 import { bareReason, type ClientError } from './client-error.js'
 import { METHODS } from './methods.js'
@@ -26,7 +26,7 @@ const isFinal = ({ status, message, isUnsent }: ClientError): boolean =>
  */
 export class WatchGroup {
   readonly #calls: Calls
-  readonly #metadata: Said
+  readonly #metadata: StreamMetadata
   readonly #watchesPerStreamMax: number
   readonly #streams = new Set<WatchStream>()
   readonly #streamOf = new Map<Watcher, WatchStream>()
@@ -35,7 +35,11 @@ export class WatchGroup {
   #reopening: NodeJS.Timeout | undefined
   #backoffMs = BACKOFF_MS_MIN
 
-  constructor(calls: Calls, metadata: Said, watchesPerStreamMax = WATCHES_PER_STREAM_MAX) {
+  constructor(
+    calls: Calls,
+    metadata: StreamMetadata,
+    watchesPerStreamMax = WATCHES_PER_STREAM_MAX,
+  ) {
     this.#calls = calls
     this.#metadata = metadata
     this.#watchesPerStreamMax = watchesPerStreamMax
@@ -76,7 +80,7 @@ export class WatchGroup {
   #open(): WatchStream {
     const stream = new WatchStream({
       stream: this.#calls.stream(METHODS.watch, this.#metadata),
-      takesBack: (response) => this.#isRefusedToken(stream, response),
+      retriesElsewhere: (response) => this.#isRefusedToken(stream, response),
       onEnd: (remaining, error) => this.#onEnd(stream, remaining, error),
     })
     this.#streams.add(stream)
@@ -86,7 +90,7 @@ export class WatchGroup {
   /** Whether a watch was rejected because the token of its stream has expired. */
   #isRefusedToken({ openedMs }: WatchStream, { cancelReason }: WatchResponse): boolean {
     const reason = bareReason(cancelReason)
-    if (this.#calls.isRefusedToken(reason, openedMs, this.#metadata)) return true
+    if (this.#calls.isTokenRejected(reason, openedMs, this.#metadata)) return true
     // etcd 3.4 reports an expired token as a permission error.
     return reason === errors.PERMISSION_DENIED.message && this.#calls.hasOldToken(openedMs)
   }

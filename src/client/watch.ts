@@ -4,7 +4,7 @@ import type { Event } from '../wire/mvccpb.js'
 import { WatchCreateRequest, type WatchResponse } from '../wire/rpc.js'
 import type { CallOptions } from './calls.js'
 import { ClientError } from './client-error.js'
-import { CANCELLED, whenOver } from './patience.js'
+import { CANCELLED, onDeadline } from './patience.js'
 import type { Watcher } from './shared-watch-stream.js'
 import type { WatchGroup } from './watch-group.js'
 
@@ -68,8 +68,8 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     this.#created.catch(() => undefined)
     const untilMs = Number.POSITIVE_INFINITY
     this.#releases.push(
-      whenOver({ untilMs, signal: closing }, () => this.cancel()),
-      whenOver({ untilMs, signal }, () => this.onFailed(new ClientError(CANCELLED))),
+      onDeadline({ untilMs, signal: closing }, () => this.cancel()),
+      onDeadline({ untilMs, signal }, () => this.onFailed(new ClientError(CANCELLED))),
     )
     if (this.#state === 'finished') this.#finish()
     else group.add(this)

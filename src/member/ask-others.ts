@@ -3,13 +3,13 @@ import type { OtherServer } from '../core/membership/downgrade.js'
 import type { CurrentState } from './current-state.js'
 import type { MemberOptions } from './member-options.js'
 
-export interface AskOthersOptions extends Pick<MemberOptions, 'id' | 'leaderCalls' | 'network'> {
+export interface PeerVersionsOptions extends Pick<MemberOptions, 'id' | 'leaderCalls' | 'network'> {
   readonly current: Pick<CurrentState, 'state'>
 }
 
 /** Fetches the server version of every other member. */
-export function askOthers(
-  { id: self, leaderCalls, network, current }: AskOthersOptions,
+export function fetchPeerVersions(
+  { id: self, leaderCalls, network, current }: PeerVersionsOptions,
   done: (others: readonly OtherServer[]) => void,
 ): void {
   const others = current.state.membership.members().filter(({ id }) => id !== self)

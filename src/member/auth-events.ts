@@ -62,7 +62,8 @@ const REVOKING_OPERATIONS: ReadonlySet<Operation> = new Set<Operation>([
 ])
 
 /** Whether the operation can reduce a user's permissions. */
-export const mayTakeRights = (operation: Operation): boolean => REVOKING_OPERATIONS.has(operation)
+export const mayRevokePermissions = (operation: Operation): boolean =>
+  REVOKING_OPERATIONS.has(operation)
 
 function logLineOf(entry: V3Request): readonly [string, LogFields] | undefined {
   switch (entry.operation) {

@@ -17,7 +17,7 @@ interface Receiver {
   silentSinceMs: number | undefined
 }
 
-export type CatchingUpOptions = Pick<MemberOptions, 'clock' | 'log' | 'node' | 'storage'>
+export type CatchUpRetentionOptions = Pick<MemberOptions, 'clock' | 'log' | 'node' | 'storage'>
 
 /**
  * Followers that were sent a snapshot and still need the entries after it. If the leader truncated
@@ -25,12 +25,12 @@ export type CatchingUpOptions = Pick<MemberOptions, 'clock' | 'log' | 'node' | '
  * The entries are retained however long the transfer and the installation take, within a limit of
  * memory.
  */
-export class CatchingUp {
-  readonly #options: CatchingUpOptions
+export class CatchUpRetention {
+  readonly #options: CatchUpRetentionOptions
   readonly #receivers = new Map<MemberId, Receiver>()
   #polledMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: CatchingUpOptions) {
+  constructor(options: CatchUpRetentionOptions) {
     this.#options = options
   }
 
@@ -43,7 +43,7 @@ export class CatchingUp {
    * The last entry that may be truncated from the Raft log: `wanted`, or less if a follower needs
    * it. Entries up to `required` must go to free memory, whichever follower needs them.
    */
-  cutFor(wanted: LogIndex, required: LogIndex = ZERO_INDEX): LogIndex {
+  compactionIndexFor(wanted: LogIndex, required: LogIndex = ZERO_INDEX): LogIndex {
     if (this.#receivers.size === 0) return wanted
     const { clock, storage } = this.#options
     const nowMs = clock.monotonicMs()

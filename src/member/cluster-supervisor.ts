@@ -3,10 +3,10 @@ import { formatVersion, shortVersion, takesV3Entries } from '../core/membership/
 import type { OtherServer } from '../core/membership/downgrade.js'
 import { ClusterVersionSetRequest } from '../wire/raft-request.js'
 import { V2Request } from '../wire/v2-request.js'
-import { askOthers } from './ask-others.js'
+import { fetchPeerVersions } from './ask-others.js'
 import type { CurrentState } from './current-state.js'
 import { decideVersion } from './decide-version.js'
-import type { Intake } from './intake.js'
+import type { ProposalAdmission } from './intake.js'
 import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
 import type { RunState } from './run-state.js'
@@ -21,7 +21,7 @@ export interface ClusterSupervisorOptions
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'isLeader'>
-  readonly admission: Pick<Intake, 'propose' | 'proposeV2'>
+  readonly admission: Pick<ProposalAdmission, 'propose' | 'proposeV2'>
 }
 
 /**
@@ -54,7 +54,7 @@ export class ClusterSupervisor {
     if (this.#isDeciding) return
     this.#nextVersionCheckMs = nowMs + VERSION_CHECK_MS
     this.#isDeciding = true
-    askOthers(this.#options, (others) => {
+    fetchPeerVersions(this.#options, (others) => {
       this.#proposeVersion(others, () => {
         this.#isDeciding = false
       })

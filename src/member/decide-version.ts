@@ -6,7 +6,7 @@ import {
   type Version,
   versionToPropose,
 } from '../core/membership/cluster-version.js'
-import { nextStepDown, type OtherServer } from '../core/membership/downgrade.js'
+import { nextDowngradeVersion, type OtherServer } from '../core/membership/downgrade.js'
 import type { Membership } from '../core/membership/membership.js'
 
 /**
@@ -18,7 +18,7 @@ export function decideVersion(
   others: readonly OtherServer[],
 ): Version | undefined {
   const { downgrade, version: current } = membership
-  if (downgrade.isEnabled && current !== undefined) return nextStepDown(membership, others)
+  if (downgrade.isEnabled && current !== undefined) return nextDowngradeVersion(membership, others)
   const [own, minimum] = [SERVER_VERSION, MIN_CLUSTER_VERSION].map(parseVersion)
   invariant(own !== undefined && minimum !== undefined, 'our own versions are versions')
   const decided = decideClusterVersion([own, ...others.map(({ version }) => version)])

@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../base/errors.js'
-import { NOBODY } from '../core/auth/authorise.js'
+import { ANONYMOUS } from '../core/auth/authorise.js'
 import {
   clusterVersionOf,
   formatVersion,
@@ -7,15 +7,15 @@ import {
   takesV3Entries,
   type Version,
 } from '../core/membership/cluster-version.js'
-import { isDowngraded, type OtherServer, refusalToDowngrade } from '../core/membership/downgrade.js'
-import type { CallerPlace } from '../ports/rpc.js'
+import { checkDowngrade, isDowngraded, type OtherServer } from '../core/membership/downgrade.js'
+import type { CallOrigin } from '../ports/rpc.js'
 import { DowngradeInfoSetRequest } from '../wire/raft-request.js'
-import { askOthers } from './ask-others.js'
+import { fetchPeerVersions } from './ask-others.js'
 import type { CurrentState } from './current-state.js'
-import type { Intake, ProposalDone } from './intake.js'
+import type { ProposalAdmission, ProposalDone } from './intake.js'
 import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
-import type { Reads } from './reads.js'
+import type { LinearizableReads } from './reads.js'
 import type { RunState } from './run-state.js'
 
 /**
@@ -30,8 +30,8 @@ export interface DowngradeServiceOptions
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'isLeader'>
-  readonly admission: Pick<Intake, 'propose'>
-  readonly reads: Pick<Reads, 'linearize'>
+  readonly admission: Pick<ProposalAdmission, 'propose'>
+  readonly reads: Pick<LinearizableReads, 'linearize'>
 }
 
 /** Validates, enables and cancels cluster downgrades. `decideVersion` then lowers the version. */
@@ -59,11 +59,11 @@ export class DowngradeService {
         .members()
         .filter(({ id }) => id !== this.#options.id)
         .map(({ id }) => ({ version: undefined, isOfThisProgram: network.isOfThisProgram(id) }))
-      done(failure ?? refusalToDowngrade(membership, version, others))
+      done(failure ?? checkDowngrade(membership, version, others))
     })
   }
 
-  enable(target: string, done: Done, place?: CallerPlace): void {
+  enable(target: string, done: Done, place?: CallOrigin): void {
     const end: Done = (failure) => {
       if (failure !== undefined) {
         this.#options.log.warn('reject downgrade request', { target, reason: failure })
@@ -77,7 +77,7 @@ export class DowngradeService {
     })
   }
 
-  cancel(done: Done, place?: CallerPlace): void {
+  cancel(done: Done, place?: CallOrigin): void {
     this.#options.reads.linearize((failure) => {
       if (failure !== undefined) done(failure)
       else if (!this.#options.current.state.membership.downgrade.isEnabled)
@@ -90,19 +90,19 @@ export class DowngradeService {
   #propose(
     info: { readonly enabled: boolean; readonly ver: string },
     done: Done,
-    place?: CallerPlace,
+    place?: CallOrigin,
   ): void {
     const propose = (): void => {
       const encoded = DowngradeInfoSetRequest.encode(info)
       const ended: ProposalDone = (outcome) =>
         done(outcome.kind === 'failed' ? outcome.code : undefined)
-      this.#options.admission.propose('downgradeInfoSet', encoded, ended, NOBODY, place)
+      this.#options.admission.propose('downgradeInfoSet', encoded, ended, ANONYMOUS, place)
     }
     if (takesV3Entries(this.#options.current.state.membership.version)) {
       propose()
       return
     }
-    askOthers(this.#options, (others) => {
+    fetchPeerVersions(this.#options, (others) => {
       if (others.every(knowsDowngrades)) propose()
       else done('DOWNGRADE_UNKNOWN_TO_MEMBER')
     })
@@ -118,7 +118,7 @@ export class DowngradeService {
     const { membership } = this.#options.current.state
     if (!membership.downgrade.isEnabled || !leadership.isLeader || isStopped) return
     this.#isChecking = true
-    askOthers(this.#options, (others) => {
+    fetchPeerVersions(this.#options, (others) => {
       this.#isChecking = false
       if (!isDowngraded(membership, others) || !others.every(knowsDowngrades)) return
       const version = membership.downgrade.targetVersion

@@ -21,21 +21,21 @@ import type { CurrentState } from './current-state.js'
 import type { DeadMembers } from './dead-member-removal.js'
 import type { MemberOptions } from './member-options.js'
 import type { PeerInbox } from './peer-inbox.js'
-import type { PlainPasswords } from './plain-passwords.js'
-import type { Proposals } from './proposals.js'
+import type { PlaintextPasswords } from './plain-passwords.js'
+import type { PendingProposals } from './proposals.js'
 import type { Reactions } from './reactions.js'
 import { changesNothing, unknownEntryText } from './unknown-entries.js'
-import type { WorkTimes } from './work-times.js'
+import type { LatencyRecorder } from './work-times.js'
 
 export interface EntryApplierOptions
   extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'tracer'> {
   readonly current: Pick<CurrentState, 'setConfState' | 'state'>
-  readonly proposals: Pick<Proposals, 'ofPayload' | 'settle'>
-  readonly plainPasswords: Pick<PlainPasswords, 'hashed' | 'isReady'>
+  readonly proposals: Pick<PendingProposals, 'ofPayload' | 'settle'>
+  readonly plainPasswords: Pick<PlaintextPasswords, 'hashed' | 'isReady'>
   readonly authEvents: Pick<AuthEvents, 'applied'>
   readonly node: Pick<RawNode, 'applyConfChange'>
   readonly network: Pick<PeerNetwork, 'addPeer' | 'updatePeer' | 'removePeer'>
-  readonly times: Pick<WorkTimes, 'applied' | 'appliedV2'>
+  readonly times: Pick<LatencyRecorder, 'applied' | 'appliedV2'>
   readonly inbox: Pick<PeerInbox, 'removedFromCluster'>
   readonly deadMembers?: Pick<DeadMembers, 'onJoinRejected'> | undefined
   readonly reactions: Pick<Reactions, 'onNewTerm' | 'onV3Applied' | 'onVersionLowered' | 'onFatal'>

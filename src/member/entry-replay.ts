@@ -6,8 +6,8 @@ import type { ConfState, Entry } from '../wire/raftpb.js'
 import { AuthEvents } from './auth-events.js'
 import { CurrentState } from './current-state.js'
 import { EntryApplier } from './entry-applier.js'
-import { PlainPasswords } from './plain-passwords.js'
-import { Proposals } from './proposals.js'
+import { PlaintextPasswords } from './plain-passwords.js'
+import { PendingProposals } from './proposals.js'
 import type { ReplicatedState } from './replicated-state.js'
 
 export interface EntryReplayOptions {
@@ -50,8 +50,8 @@ export class EntryReplay {
       log: quiet,
       tracer: undefined,
       current: new CurrentState(state, confState),
-      proposals: new Proposals(),
-      plainPasswords: new PlainPasswords({ passwords, scheduler, log: quiet }),
+      proposals: new PendingProposals(),
+      plainPasswords: new PlaintextPasswords({ passwords, scheduler, log: quiet }),
       authEvents: new AuthEvents(quiet, undefined),
       node: { applyConfChange: () => confState },
       network: { addPeer: nothing, updatePeer: nothing, removePeer: nothing },

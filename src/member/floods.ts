@@ -4,16 +4,16 @@ import type { ErrorCode } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import type { Clock, Scheduler } from '../ports/clock.js'
 import type { Log } from '../ports/log.js'
-import type { CallerPlace } from '../ports/rpc.js'
+import type { CallOrigin } from '../ports/rpc.js'
 import { CANCELLED, type Proposal, type ProposalOutcome } from './proposals.js'
 
 /** A client with more large writes in flight is throttled. Typical worker pools have fewer. */
-export const FLOOD_WRITES_MIN = 128
+export const THROTTLE_WRITES_MIN = 128
 /**
  * Combined rate of all throttled clients while other clients write. At three times this rate, the
  * tail latency of the others more than doubles (the noisy-neighbour benchmark).
  */
-export const FLOOD_BYTES_PER_SECOND = 8 * 1024 * 1024
+export const THROTTLE_BYTES_PER_SECOND = 8 * 1024 * 1024
 /** How long a client counts as active after a small write, ms. */
 export const OTHERS_ACTIVE_MS = 1000
 /** Maximum delay of a write, ms. With the rate above, it also bounds the bytes that are held. */
@@ -29,7 +29,7 @@ type Done = Proposal['done']
 export interface LargeWrite {
   /** The user name, or else the connection's address. */
   readonly client: string
-  readonly place: CallerPlace
+  readonly place: CallOrigin
   readonly bytes: number
   readonly done: Done
   /** Proposes the write with the given completion callback. */
@@ -42,7 +42,7 @@ interface Held {
   next: Held | undefined
 }
 
-export interface FloodsOptions {
+export interface LargeWriteThrottleOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Pick<Scheduler, 'later'>
   readonly log: Pick<Log, 'warn'>
@@ -54,8 +54,8 @@ export interface FloodsOptions {
  * collector. The request timeout of a held write starts when it is released. If a new write's
  * deadline leaves too little time to hold it, all held writes are released at once.
  */
-export class Floods {
-  readonly #options: FloodsOptions
+export class LargeWriteThrottle {
+  readonly #options: LargeWriteThrottleOptions
   /** Number of large writes in flight or held, by client. */
   readonly #counts = new Map<string, number>()
   #oldest: Held | undefined
@@ -70,7 +70,7 @@ export class Floods {
   /** Total size of the held writes. Read-only for other classes. */
   heldBytes = 0
 
-  constructor(options: FloodsOptions) {
+  constructor(options: LargeWriteThrottleOptions) {
     this.#options = options
   }
 
@@ -90,11 +90,11 @@ export class Floods {
     const count = this.#counts.get(client) ?? 0
     this.#counts.set(client, count + 1)
     const nowMs = this.#options.clock.monotonicMs()
-    if (count < FLOOD_WRITES_MIN || !this.#areOthersActive(nowMs)) {
+    if (count < THROTTLE_WRITES_MIN || !this.#areOthersActive(nowMs)) {
       this.#propose(write)
       return
     }
-    const dueMs = (this.#newest?.dueMs ?? nowMs) + (bytes / FLOOD_BYTES_PER_SECOND) * 1000
+    const dueMs = (this.#newest?.dueMs ?? nowMs) + (bytes / THROTTLE_BYTES_PER_SECOND) * 1000
     const leftMs = (place.deadlineMs ?? Number.POSITIVE_INFINITY) - nowMs
     if (dueMs - nowMs <= Math.min(HELD_MS_MAX, leftMs * DEADLINE_SHARE)) {
       this.#hold({ write, dueMs, next: undefined }, nowMs)
@@ -133,7 +133,7 @@ export class Floods {
 
   #areOthersActive(nowMs: number): boolean {
     const isOther = (client: string, atMs: number): boolean =>
-      nowMs - atMs < OTHERS_ACTIVE_MS && (this.#counts.get(client) ?? 0) < FLOOD_WRITES_MIN
+      nowMs - atMs < OTHERS_ACTIVE_MS && (this.#counts.get(client) ?? 0) < THROTTLE_WRITES_MIN
     return (
       isOther(this.#writer, this.#writerMs) || isOther(this.#formerWriter, this.#formerWriterMs)
     )
@@ -149,8 +149,8 @@ export class Floods {
     this.#reportedMs = nowMs
     this.#options.log.warn('throttling a client with many large writes in flight', {
       client: held.write.client,
-      'writes-max': FLOOD_WRITES_MIN,
-      'bytes-per-second': FLOOD_BYTES_PER_SECOND,
+      'writes-max': THROTTLE_WRITES_MIN,
+      'bytes-per-second': THROTTLE_BYTES_PER_SECOND,
     })
   }
 

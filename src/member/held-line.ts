@@ -1,4 +1,4 @@
-import { type FailpointName, failpointHolds } from '../base/failpoints.js'
+import { type FailpointName, failpointDefers } from '../base/failpoints.js'
 
 interface Step {
   readonly name: FailpointName
@@ -9,7 +9,7 @@ interface Step {
  * Keeps steps in order while a failpoint sleeps: later steps of this queue wait for the delayed
  * one, and the rest of the member continues. Without an active failpoint each step runs at once.
  */
-export class HeldLine {
+export class FailpointQueue {
   /** Read-only for other classes. Unbounded, because steps are only queued in failpoint tests. */
   readonly waiting: Step[] = []
   #isHeld = false
@@ -31,13 +31,13 @@ export class HeldLine {
 
   /** Runs a step after its failpoint, at once or when the sleep ends. */
   pass(name: FailpointName, run: () => void): void {
-    if (this.waiting.length === 0) this.#isHeld = failpointHolds(name, this.#resume)
+    if (this.waiting.length === 0) this.#isHeld = failpointDefers(name, this.#resume)
     if (this.waiting.length > 0 || this.#isHeld) this.waiting.push({ name, run })
     else run()
   }
 
   #holds(name: FailpointName): boolean {
-    this.#isHeld = failpointHolds(name, this.#resume)
+    this.#isHeld = failpointDefers(name, this.#resume)
     return this.#isHeld
   }
 }

@@ -3,25 +3,25 @@ import { isCallerGone, type WaitingCaller } from '../base/caller-gone.js'
 import type { ErrorCode } from '../base/errors.js'
 import { NO_MEMBER, type RequestId } from '../base/ids.js'
 import { KEYS_NAMESPACE } from '../base/v2-paths.js'
-import { type Caller, NOBODY } from '../core/auth/authorise.js'
-import type { CallerPlace } from '../ports/rpc.js'
+import { ANONYMOUS, type Caller } from '../core/auth/authorise.js'
+import type { CallOrigin } from '../ports/rpc.js'
 import { type Operation, sealEncoded, sealedPut } from '../wire/raft-envelope.js'
 import type { PutRequest } from '../wire/rpc.js'
 import { encodeV2Operation, type V2Operation } from '../wire/v2-request.js'
 import type { CurrentState } from './current-state.js'
-import type { Floods } from './floods.js'
-import { LeaderDoubts } from './leader-doubts.js'
+import type { LargeWriteThrottle } from './floods.js'
+import { LeaderSuspicion } from './leader-doubts.js'
 import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
 import {
   APPLY_LAG_ENTRIES_MAX,
+  PRIORITY_LIMIT_FACTOR,
   PROPOSALS_MAX,
   requestTimeoutMs,
-  URGENT_SHARE,
 } from './member-settings.js'
 import type { MembershipDone, ProposedChange } from './membership-changes.js'
 import { MembershipChanges } from './membership-changes.js'
-import type { Proposals } from './proposals.js'
+import type { PendingProposals } from './proposals.js'
 import {
   CANCELLED,
   type Proposal,
@@ -30,7 +30,7 @@ import {
 } from './proposals.js'
 import type { RaftLoop } from './raft-loop.js'
 import type { RunState } from './run-state.js'
-import { clientOf, WaitingProposals } from './waiting-proposals.js'
+import { clientOf, ProposalQueue } from './waiting-proposals.js'
 import { WriteFences } from './write-fences.js'
 
 /** Whether the operation's strings survive UTF-8 encoding and decoding unchanged. */
@@ -38,7 +38,7 @@ const isWellFormed = ({ Path, Val, PrevValue }: V2Operation): boolean =>
   Path.isWellFormed() && Val.isWellFormed() && PrevValue.isWellFormed()
 
 /** For fair queuing, all v2 requests count as one client. */
-const V2_CLIENTS: CallerPlace = { remoteAddress: 'v2' }
+const V2_CLIENTS: CallOrigin = { remoteAddress: 'v2' }
 
 /** Rare requests that are scheduled like the member's own work, whichever connection sent them. */
 const ADMINISTRATIVE: ReadonlySet<Operation> = new Set([
@@ -57,7 +57,7 @@ type ProposalOptions = Pick<
 
 export type ProposalDone = (outcome: ProposalOutcome) => void
 
-export interface IntakeOptions
+export interface ProposalAdmissionOptions
   extends Pick<
     MemberOptions,
     'clock' | 'id' | 'isShortOfMemory' | 'network' | 'node' | 'requestIds' | 'settings' | 'tracer'
@@ -66,8 +66,11 @@ export interface IntakeOptions
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
   readonly leadership: Pick<Leadership, 'electedMs' | 'isLeader' | 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
-  readonly proposals: Proposals
-  readonly throttle: Pick<Floods, 'add' | 'dropCancelled' | 'heldBytes' | 'onSmallWrite'>
+  readonly proposals: PendingProposals
+  readonly throttle: Pick<
+    LargeWriteThrottle,
+    'add' | 'dropCancelled' | 'heldBytes' | 'onSmallWrite'
+  >
 }
 
 /**
@@ -81,28 +84,28 @@ export interface IntakeOptions
  *
  * A proposal whose caller has left is never submitted.
  */
-export class Intake {
-  readonly #options: IntakeOptions
+export class ProposalAdmission {
+  readonly #options: ProposalAdmissionOptions
   readonly #timeoutMs: number
-  readonly #queue: WaitingProposals
+  readonly #queue: ProposalQueue
   /** Number of proposals that failed without being known to be applied. */
   failedCount = 0
   /** Bytes that were in flight when the leader changed. It is unknown which of them were lost. */
   #formerBytes = 0
   /** When the last of those proposals times out, monotonic ms. */
   #formerUntilMs = 0
-  readonly #suspicion: LeaderDoubts
+  readonly #suspicion: LeaderSuspicion
   readonly #changes: MembershipChanges
   readonly #fences: WriteFences
   /** Whether the queue may hold a proposal from `proposeAsLeader`. */
   #hasLeaderProposals = false
 
-  constructor(options: IntakeOptions) {
+  constructor(options: ProposalAdmissionOptions) {
     this.#options = options
     const { clock, current, id, leadership, loop, network, node, proposals, settings } = options
     this.#timeoutMs = requestTimeoutMs(settings)
-    this.#queue = new WaitingProposals(settings.logBytesMax)
-    this.#suspicion = new LeaderDoubts({ id, network, settings, current, leadership })
+    this.#queue = new ProposalQueue(settings.logBytesMax)
+    this.#suspicion = new LeaderSuspicion({ id, network, settings, current, leadership })
     this.#changes = new MembershipChanges({ node, settings, leadership, loop, proposals })
     this.#fences = new WriteFences({ clock, node, settings, proposals })
   }
@@ -116,8 +119,8 @@ export class Intake {
     operation: Operation,
     encoded: Uint8Array,
     done: ProposalDone,
-    caller = NOBODY,
-    place?: CallerPlace,
+    caller = ANONYMOUS,
+    place?: CallOrigin,
     put?: PutRequest,
   ): void {
     const scheduled = operation !== 'put' && ADMINISTRATIVE.has(operation) ? undefined : place
@@ -139,7 +142,7 @@ export class Intake {
     operation: Operation,
     encoded: Uint8Array,
     done: ProposalDone,
-    caller = NOBODY,
+    caller = ANONYMOUS,
   ): void {
     this.#propose(operation, encoded, caller, { done, operation, isLeaderDecision: true })
   }
@@ -176,11 +179,11 @@ export class Intake {
     id: RequestId,
     data: Uint8Array,
     options: ProposalOptions,
-    place: CallerPlace,
+    place: CallOrigin,
   ): void {
     const { throttle } = this.#options
     const { done } = options
-    if (!this.#queue.hasRoomFor(data.length, throttle.heldBytes)) {
+    if (!this.#queue.hasCapacityFor(data.length, throttle.heldBytes)) {
       done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
     }
@@ -197,7 +200,7 @@ export class Intake {
     const { isDraining, isStopped } = this.#options.runState
     if (isStopped || isDraining) return 'STOPPED'
     const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests === true
-    const share = isUrgent ? URGENT_SHARE : 1
+    const share = isUrgent ? PRIORITY_LIMIT_FACTOR : 1
     const isLagging = node.committed > loop.appliedIndex + share * APPLY_LAG_ENTRIES_MAX
     const isFull = proposals.count >= share * PROPOSALS_MAX
     return isLagging || isFull || buggify('member/refuse-proposal')
@@ -336,7 +339,7 @@ export class Intake {
   }
 
   #enqueue(id: RequestId, data: Uint8Array, options: ProposalOptions): void {
-    if (!this.#queue.hasRoomFor(data.length)) {
+    if (!this.#queue.hasCapacityFor(data.length)) {
       options.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
     }

@@ -2,19 +2,19 @@ import { NO_MEMBER } from '../base/ids.js'
 import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
 import type { PeerInbox } from './peer-inbox.js'
-import type { Proposals } from './proposals.js'
-import type { Reads } from './reads.js'
+import type { PendingProposals } from './proposals.js'
+import type { LinearizableReads } from './reads.js'
 import type { RunState } from './run-state.js'
 
 /** Interval between checks for pending requests, ms. */
 const POLL_MS = 5
 
-export interface LastRequestsOptions
+export interface ShutdownDrainOptions
   extends Pick<MemberOptions, 'clock' | 'scheduler' | 'settings'> {
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped' | 'setDraining'>
   readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
-  readonly proposals: Pick<Proposals, 'count'>
-  readonly reads: Pick<Reads, 'waitingCount'>
+  readonly proposals: Pick<PendingProposals, 'count'>
+  readonly reads: Pick<LinearizableReads, 'waitingCount'>
   readonly inbox: Pick<PeerInbox, 'waitingCount'>
 }
 
@@ -29,10 +29,10 @@ export interface LastRequestsOptions
  *   election timeout. It does not wait while there is no leader, unless it was the leader: then it
  *   waits for its successor, also for the proposals that others forwarded to it.
  */
-export class LastRequests {
-  readonly #options: LastRequestsOptions
+export class ShutdownDrain {
+  readonly #options: ShutdownDrainOptions
 
-  constructor(options: LastRequestsOptions) {
+  constructor(options: ShutdownDrainOptions) {
     this.#options = options
   }
 

@@ -13,7 +13,7 @@ const UNSTEADY_TIMEOUTS = 3
 /** A leader that seems unreachable is suspected for at most this many election timeouts. */
 const UNREACHABLE_TIMEOUTS = 2
 
-export interface LeaderDoubtsOptions extends Pick<MemberOptions, 'id' | 'network' | 'settings'> {
+export interface LeaderSuspicionOptions extends Pick<MemberOptions, 'id' | 'network' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'leaderId'>
 }
@@ -28,8 +28,8 @@ export interface LeaderDoubtsOptions extends Pick<MemberOptions, 'id' | 'network
  *   others may have elected a new leader, and their connections to this member are dead. This
  *   member may even believe that it is still the leader.
  */
-export class LeaderDoubts {
-  readonly #options: LeaderDoubtsOptions
+export class LeaderSuspicion {
+  readonly #options: LeaderSuspicionOptions
   #nowMs = Number.NEGATIVE_INFINITY
   /** If the next clock reading is at or after this time, the process was paused; monotonic ms. */
   #pauseAtMs = Number.POSITIVE_INFINITY
@@ -38,7 +38,7 @@ export class LeaderDoubts {
   /** Since when the leader has been unreachable, monotonic ms. */
   #unreachableSinceMs: number | undefined
 
-  constructor(options: LeaderDoubtsOptions) {
+  constructor(options: LeaderSuspicionOptions) {
     this.#options = options
   }
 

@@ -2,7 +2,7 @@ import type { LeaseId } from '../base/ids.js'
 import type { CurrentState } from './current-state.js'
 import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
-import type { LeaseAnswer, TimeToLiveAnswer } from './member-parts.js'
+import type { KeepAliveResult, TimeToLiveResult } from './member-parts.js'
 
 export interface LeaseForwarderOptions extends Pick<MemberOptions, 'leaderCalls'> {
   readonly current: Pick<CurrentState, 'state'>
@@ -17,13 +17,13 @@ export class LeaseForwarder {
     this.#options = options
   }
 
-  keepAlive(id: LeaseId, done: (answer: LeaseAnswer) => void): void {
+  keepAlive(id: LeaseId, done: (answer: KeepAliveResult) => void): void {
     const urls = this.#leaderUrls()
     if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
     else this.#options.leaderCalls.keepAlive(urls, id, done)
   }
 
-  timeToLive(id: LeaseId, withKeys: boolean, done: (answer: TimeToLiveAnswer) => void): void {
+  timeToLive(id: LeaseId, withKeys: boolean, done: (answer: TimeToLiveResult) => void): void {
     const urls = this.#leaderUrls()
     if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
     else this.#options.leaderCalls.timeToLive(urls, { id, keys: withKeys }, done)

@@ -3,7 +3,7 @@ import type { ErrorCode } from '../base/errors.js'
 import { passFailpoint } from '../base/failpoints.js'
 import type { LeaseId } from '../base/ids.js'
 import { exhaustive } from '../base/invariant.js'
-import { type Caller, NOBODY } from '../core/auth/authorise.js'
+import { ANONYMOUS, type Caller } from '../core/auth/authorise.js'
 import { ROOT_USER } from '../core/auth/v3-auth-state.js'
 import {
   CHECKPOINT_BATCHES_PER_PASS_MAX,
@@ -12,13 +12,13 @@ import {
 } from '../core/lease/limits.js'
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../wire/rpc.js'
 import type { CurrentState } from './current-state.js'
-import type { Intake, ProposalDone } from './intake.js'
+import type { ProposalAdmission, ProposalDone } from './intake.js'
 import type { Leadership } from './leadership.js'
 import type { LeaseForwarder } from './lease-forwarder.js'
 import type { MemberOptions } from './member-options.js'
-import type { LeaseAnswer } from './member-parts.js'
+import type { KeepAliveResult } from './member-parts.js'
 import type { RaftLoop } from './raft-loop.js'
-import type { Reads } from './reads.js'
+import type { LinearizableReads } from './reads.js'
 
 /** A leader that missed this many ticks may have been replaced without knowing it. */
 const STALLED_TICKS = 3
@@ -35,15 +35,15 @@ interface Awaiting {
 }
 
 type Renewed = (
-  outcome: LeaseAnswer | { readonly kind: 'failed'; readonly code: ErrorCode },
+  outcome: KeepAliveResult | { readonly kind: 'failed'; readonly code: ErrorCode },
 ) => void
 
 export interface LeaseKeeperOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
-  readonly admission: Pick<Intake, 'proposeAsLeader'>
-  readonly reads: Pick<Reads, 'linearize'>
+  readonly admission: Pick<ProposalAdmission, 'proposeAsLeader'>
+  readonly reads: Pick<LinearizableReads, 'linearize'>
   readonly forwarder: Pick<LeaseForwarder, 'keepAlive'>
 }
 
@@ -118,7 +118,7 @@ export class LeaseKeeper {
     const { admission } = this.#options
     const { state } = this.#options.current
     const { isEnabled, revision: authRevision } = state.auth
-    const caller: Caller = isEnabled ? { username: ROOT_USER, authRevision } : NOBODY
+    const caller: Caller = isEnabled ? { username: ROOT_USER, authRevision } : ANONYMOUS
     admission.proposeAsLeader(operation, encoded, done, caller)
   }
 
@@ -191,7 +191,7 @@ export class LeaseKeeper {
 
   #renew(id: LeaseId, done: Renewed): void {
     passFailpoint('beforeCheckpointInLeaseRenew', () => {
-      if (this.#options.settings.isRenewalPatient === true) this.#renewWhenApplied(id, done)
+      if (this.#options.settings.renewsAfterApply === true) this.#renewWhenApplied(id, done)
       else this.#renewNow(id, done, false)
     })
   }

@@ -5,14 +5,14 @@ import type { Leadership } from './leadership.js'
 import type { LeaseForwarder } from './lease-forwarder.js'
 import type { LeaseKeeper } from './lease-keeper.js'
 import type { MemberOptions } from './member-options.js'
-import type { TimeToLiveAnswer } from './member-parts.js'
+import type { TimeToLiveResult } from './member-parts.js'
 import type { RaftLoop } from './raft-loop.js'
 
 export type TimeToLiveDone = (
-  outcome: TimeToLiveAnswer | { readonly kind: 'failed'; readonly code: ErrorCode },
+  outcome: TimeToLiveResult | { readonly kind: 'failed'; readonly code: ErrorCode },
 ) => void
 
-export interface LeaseQuestionsOptions extends Pick<MemberOptions, 'clock' | 'node'> {
+export interface LeaseTtlReaderOptions extends Pick<MemberOptions, 'clock' | 'node'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
@@ -24,10 +24,10 @@ export interface LeaseQuestionsOptions extends Pick<MemberOptions, 'clock' | 'no
  * Serves LeaseTimeToLive. Only the leader knows the remaining TTL, so a follower forwards the
  * request.
  */
-export class LeaseQuestions {
-  readonly #options: LeaseQuestionsOptions
+export class LeaseTtlReader {
+  readonly #options: LeaseTtlReaderOptions
 
-  constructor(options: LeaseQuestionsOptions) {
+  constructor(options: LeaseTtlReaderOptions) {
     this.#options = options
   }
 

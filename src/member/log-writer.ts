@@ -13,18 +13,18 @@ export interface DurableWrite {
   readonly mustSync: boolean
 }
 
-export interface LogWriterOptions extends Pick<MemberOptions, 'tracer' | 'wal'> {
+export interface WalWriterOptions extends Pick<MemberOptions, 'tracer' | 'wal'> {
   readonly current: Pick<CurrentState, 'confState'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly onFatal: OnFatal
 }
 
 /** Writes Raft's entries and hard state to the WAL. A failed write is fatal. */
-export class LogWriter {
-  readonly #options: LogWriterOptions
+export class WalWriter {
+  readonly #options: WalWriterOptions
   isClosed = false
 
-  constructor(options: LogWriterOptions) {
+  constructor(options: WalWriterOptions) {
     this.#options = options
   }
 

@@ -5,61 +5,61 @@ import { CurrentState } from './current-state.js'
 import { DeadMembers } from './dead-member-removal.js'
 import { DowngradeService } from './downgrade-service.js'
 import { EntryApplier } from './entry-applier.js'
-import { Floods } from './floods.js'
-import { Intake } from './intake.js'
-import { LastRequests } from './last-requests.js'
+import { LargeWriteThrottle } from './floods.js'
+import { ProposalAdmission } from './intake.js'
+import { ShutdownDrain } from './last-requests.js'
 import { LateHeartbeats } from './late-heartbeats.js'
 import { Leadership } from './leadership.js'
 import { LeadershipTransfer } from './leadership-transfer.js'
 import { LeaseForwarder } from './lease-forwarder.js'
 import { LeaseKeeper } from './lease-keeper.js'
-import { LeaseQuestions } from './lease-questions.js'
-import { LogWriter } from './log-writer.js'
+import { LeaseTtlReader } from './lease-questions.js'
+import { WalWriter } from './log-writer.js'
 import { MemberEvents } from './member-events.js'
-import { MemberLife } from './member-life.js'
+import { MemberLifecycle } from './member-life.js'
 import type { MemberOptions } from './member-options.js'
 import type { OnFatal } from './member-parts.js'
 import { MembershipService } from './membership-service.js'
 import { PeerInbox } from './peer-inbox.js'
-import { PlainPasswords } from './plain-passwords.js'
-import { Proposals } from './proposals.js'
+import { PlaintextPasswords } from './plain-passwords.js'
+import { PendingProposals } from './proposals.js'
 import { NoSpaceAlarm } from './quota.js'
 import { RaftLoop } from './raft-loop.js'
 import { Reactions } from './reactions.js'
-import { Reads } from './reads.js'
+import { LinearizableReads } from './reads.js'
 import { RunState } from './run-state.js'
 import { SnapshotExchange } from './snapshot-exchange.js'
-import { SnapshotKeeper } from './snapshot-keeper.js'
-import { StoreUpkeep } from './store-upkeep.js'
+import { Snapshotter } from './snapshot-keeper.js'
+import { BackendMaintenance } from './store-upkeep.js'
 import { TenantRegistry } from './tenants/tenant-registry.js'
-import { WorkTimes } from './work-times.js'
+import { LatencyRecorder } from './work-times.js'
 
 /** The parts that `Member` delegates to. */
 export interface MemberParts {
   readonly current: CurrentState
   readonly runState: RunState
-  readonly times: WorkTimes
-  readonly proposals: Proposals
+  readonly times: LatencyRecorder
+  readonly proposals: PendingProposals
   readonly leadership: Leadership
   readonly lateHeartbeats: LateHeartbeats
   readonly loop: RaftLoop
   readonly inbox: PeerInbox
-  readonly snapshots: SnapshotKeeper
+  readonly snapshots: Snapshotter
   readonly exchange: SnapshotExchange
   readonly compactor: Compactor
-  readonly maintenance: StoreUpkeep
-  readonly admission: Intake
-  readonly reads: Reads
+  readonly maintenance: BackendMaintenance
+  readonly admission: ProposalAdmission
+  readonly reads: LinearizableReads
   readonly noSpace: NoSpaceAlarm
   readonly tenants: TenantRegistry
   readonly leases: LeaseKeeper
-  readonly leaseTtls: LeaseQuestions
+  readonly leaseTtls: LeaseTtlReader
   /** Undefined unless `--replace-dead-members-after` is set. */
   readonly deadMembers: DeadMembers | undefined
   readonly members: MembershipService
   readonly downgrades: DowngradeService
   readonly transfer: LeadershipTransfer
-  readonly life: MemberLife
+  readonly life: MemberLifecycle
 }
 
 /**
@@ -70,7 +70,14 @@ export interface MemberParts {
 export function assembleMember(options: MemberOptions): MemberParts {
   const { id, clusterId, settings, node, storage, snapshotIndex, unsavedHardState, hub } = options
   const { clock, scheduler, every, log, wal, network, leaderCalls, requestIds, passwords } = options
-  const { installState, stageSnapshot, isShortOfMemory, makeRoom, endProcess, onRemoved } = options
+  const {
+    installState,
+    stageSnapshot,
+    isShortOfMemory,
+    collectBeforeAllocating,
+    endProcess,
+    onRemoved,
+  } = options
   const { observer, authObserver, tracer, onEntryApplied } = options
 
   // Shared state, logging and metrics.
@@ -80,14 +87,14 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const events = new MemberEvents(log, id, settings)
   const authEvents = new AuthEvents(log, authObserver)
   const lateHeartbeats = new LateHeartbeats({ tickMs: settings.tickMs, log })
-  const times = new WorkTimes({ clock, observer, settings, events })
-  const proposals = new Proposals((proposal, outcome, nowMs) =>
+  const times = new LatencyRecorder({ clock, observer, settings, events })
+  const proposals = new PendingProposals((proposal, outcome, nowMs) =>
     times.ended(proposal, outcome, nowMs),
   )
   const onFatal: OnFatal = (message, cause) => reactions.onFatal(message, cause)
 
   // Raft.
-  const logWriter = new LogWriter({ tracer, wal, current, leadership, onFatal })
+  const logWriter = new WalWriter({ tracer, wal, current, leadership, onFatal })
   const loop: RaftLoop = new RaftLoop({
     clock,
     id,
@@ -130,10 +137,10 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
 
   // Snapshots and the backend.
-  const snapshots = new SnapshotKeeper({
+  const snapshots = new Snapshotter({
     clock,
     log,
-    makeRoom,
+    collectBeforeAllocating,
     node,
     scheduler,
     settings,
@@ -170,7 +177,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     events,
     exchange,
   })
-  const maintenance = new StoreUpkeep({
+  const maintenance = new BackendMaintenance({
     clock,
     every,
     observer,
@@ -183,8 +190,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
 
   // Writes and reads.
-  const throttle = new Floods({ clock, scheduler, log })
-  const admission = new Intake({
+  const throttle = new LargeWriteThrottle({ clock, scheduler, log })
+  const admission = new ProposalAdmission({
     clock,
     id,
     isShortOfMemory,
@@ -200,7 +207,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     proposals,
     throttle,
   })
-  const reads = new Reads({
+  const reads = new LinearizableReads({
     clock,
     log,
     node,
@@ -228,7 +235,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     reads,
     forwarder,
   })
-  const leaseTtls = new LeaseQuestions({
+  const leaseTtls = new LeaseTtlReader({
     clock,
     node,
     current,
@@ -333,7 +340,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leases,
     supervisor,
   })
-  const plainPasswords = new PlainPasswords({ log, passwords, scheduler })
+  const plainPasswords = new PlaintextPasswords({ log, passwords, scheduler })
   const applier = new EntryApplier({
     clock,
     clusterId,
@@ -353,7 +360,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
 
   // Startup and shutdown.
-  const drain = new LastRequests({
+  const drain = new ShutdownDrain({
     clock,
     scheduler,
     settings,
@@ -363,7 +370,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     reads,
     inbox,
   })
-  const life = new MemberLife({
+  const life = new MemberLifecycle({
     clock,
     id,
     log,

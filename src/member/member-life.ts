@@ -4,27 +4,27 @@ import type { Compactor } from './compactor.js'
 import type { CurrentState } from './current-state.js'
 import type { DeadMembers } from './dead-member-removal.js'
 import type { DowngradeService } from './downgrade-service.js'
-import type { Floods } from './floods.js'
-import type { Intake } from './intake.js'
-import type { LastRequests } from './last-requests.js'
+import type { LargeWriteThrottle } from './floods.js'
+import type { ProposalAdmission } from './intake.js'
+import type { ShutdownDrain } from './last-requests.js'
 import type { Leadership } from './leadership.js'
 import type { LeadershipTransfer } from './leadership-transfer.js'
 import type { LeaseKeeper } from './lease-keeper.js'
-import type { LogWriter } from './log-writer.js'
+import type { WalWriter } from './log-writer.js'
 import type { MemberOptions } from './member-options.js'
 import type { PeerInbox } from './peer-inbox.js'
-import type { Proposals } from './proposals.js'
+import type { PendingProposals } from './proposals.js'
 import type { RaftLoop } from './raft-loop.js'
-import type { Reads } from './reads.js'
+import type { LinearizableReads } from './reads.js'
 import type { RunState } from './run-state.js'
 import type { SnapshotExchange } from './snapshot-exchange.js'
-import type { StoreUpkeep } from './store-upkeep.js'
+import type { BackendMaintenance } from './store-upkeep.js'
 import type { TenantRegistry } from './tenants/tenant-registry.js'
 
 /** Interval between checks whether the entries committed before a restart are applied, ms. */
 const APPLY_WAIT_MS = 5
 
-export interface MemberLifeOptions
+export interface MemberLifecycleOptions
   extends Pick<
     MemberOptions,
     'clock' | 'id' | 'log' | 'network' | 'node' | 'scheduler' | 'settings'
@@ -32,8 +32,8 @@ export interface MemberLifeOptions
   readonly current: Pick<CurrentState, 'confState' | 'state'>
   readonly runState: Pick<RunState, 'isStopped' | 'stop'>
   readonly leadership: Pick<Leadership, 'expire' | 'isAwaited' | 'isLeader' | 'leaderId'>
-  readonly proposals: Pick<Proposals, 'failAll'>
-  readonly logWriter: Pick<LogWriter, 'close'>
+  readonly proposals: Pick<PendingProposals, 'failAll'>
+  readonly logWriter: Pick<WalWriter, 'close'>
   readonly loop: Pick<
     RaftLoop,
     'appliedIndex' | 'follow' | 'hasInput' | 'poke' | 'run' | 'stop' | 'writeDeferred'
@@ -41,27 +41,27 @@ export interface MemberLifeOptions
   readonly inbox: Pick<PeerInbox, 'expire'>
   readonly exchange: Pick<SnapshotExchange, 'afterReplacement'>
   readonly compactor: Pick<Compactor, 'poke' | 'stop'>
-  readonly maintenance: Pick<StoreUpkeep, 'start'>
-  readonly throttle: Pick<Floods, 'failAll'>
-  readonly admission: Pick<Intake, 'expire'>
-  readonly reads: Pick<Reads, 'areWaiting' | 'failAll' | 'tick'>
+  readonly maintenance: Pick<BackendMaintenance, 'start'>
+  readonly throttle: Pick<LargeWriteThrottle, 'failAll'>
+  readonly admission: Pick<ProposalAdmission, 'expire'>
+  readonly reads: Pick<LinearizableReads, 'areWaiting' | 'failAll' | 'tick'>
   readonly tenants: Pick<TenantRegistry, 'reload'>
   readonly leases: Pick<LeaseKeeper, 'onDemoted' | 'tick'>
   readonly deadMembers: Pick<DeadMembers, 'tick'> | undefined
   readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
   readonly supervisor: Pick<ClusterSupervisor, 'tick'>
   readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
-  readonly drain: Pick<LastRequests, 'finish'>
+  readonly drain: Pick<ShutdownDrain, 'finish'>
 }
 
 /**
  * Startup, ticks and graceful shutdown of a member. It has no timer of its own: the owner calls
  * `start`, and then `tick` until the member has stopped.
  */
-export class MemberLife {
-  readonly #options: MemberLifeOptions
+export class MemberLifecycle {
+  readonly #options: MemberLifecycleOptions
 
-  constructor(options: MemberLifeOptions) {
+  constructor(options: MemberLifecycleOptions) {
     this.#options = options
   }
 

@@ -9,7 +9,7 @@ import type { PeerEvents, PeerNetwork } from '../ports/peer-network.js'
 import type { RequestTracer } from '../ports/tracing.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 import type { MemberObserver } from './member-observer.js'
-import type { LeaderCalls, MemberLog } from './member-parts.js'
+import type { LeaderCalls, MemberWal } from './member-parts.js'
 import type { MemberSettings } from './member-settings.js'
 import type { ReplicatedState } from './replicated-state.js'
 import type { RequestIds } from './request-ids.js'
@@ -30,7 +30,7 @@ export interface MemberOptions {
   readonly state: ReplicatedState
   readonly hub: WatchHub
   readonly log: Log
-  readonly wal: MemberLog
+  readonly wal: MemberWal
   readonly network: PeerNetwork
   readonly leaderCalls: LeaderCalls
   readonly requestIds: RequestIds
@@ -63,7 +63,7 @@ export interface MemberOptions {
   /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
   /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
-  readonly makeRoom?: ((bytes: number) => void) | undefined
+  readonly collectBeforeAllocating?: ((bytes: number) => void) | undefined
   /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
   readonly passwords: Passwords
   readonly authObserver?: AuthObserver | undefined

@@ -10,11 +10,11 @@ export type Done = (failure: Error | undefined) => void
 export type OnFatal = (message: string, cause?: unknown) => void
 
 /** The WAL as the member uses it. Operations complete in order. */
-export interface MemberLog {
+export interface MemberWal {
   /** Bytes that are queued for the disk. */
   readonly queuedBytes: number
   /** Releases the buffers that are kept for future writes, if any. */
-  forgetBuffers?(): void
+  releaseBuffers?(): void
   /** Appends to the WAL. Without `mustSync` the data may stay in the page cache. */
   save(
     write: {
@@ -34,16 +34,16 @@ export interface MemberLog {
 
 /** HTTP requests to other members, mostly those that only the leader can serve. */
 export interface LeaderCalls {
-  keepAlive(urls: readonly string[], id: bigint, done: (outcome: LeaseAnswer) => void): void
+  keepAlive(urls: readonly string[], id: bigint, done: (outcome: KeepAliveResult) => void): void
   timeToLive(
     urls: readonly string[],
     request: { readonly id: bigint; readonly keys: boolean },
-    done: (outcome: TimeToLiveAnswer) => void,
+    done: (outcome: TimeToLiveResult) => void,
   ): void
   promote(
     urls: readonly string[],
     id: MemberId,
-    done: (outcome: PromoteAnswer) => void,
+    done: (outcome: PromoteResult) => void,
     token?: string,
   ): void
   /** Fetches `/version` of each member; undefined for a member that did not respond. */
@@ -54,20 +54,22 @@ export interface LeaderCalls {
   /** Asks each member how long it has not heard from the others. */
   silences(
     members: readonly { readonly peerUrls: readonly string[] }[],
-    done: (answers: readonly SilenceAnswer[]) => void,
+    done: (answers: readonly SilenceResult[]) => void,
   ): void
 }
 
 /** `silent`: no response. `unable`: the member runs etcd, or an older version of this program. */
-export type SilenceAnswer = SilenceReport | 'silent' | 'unable'
+export type SilenceResult = SilenceReport | 'silent' | 'unable'
 
 type Unreachable = {
   readonly kind: 'failed'
   readonly code: 'LEASE_NOT_FOUND' | 'TIMEOUT' | 'NO_LEADER'
 }
 
-export type LeaseAnswer = { readonly kind: 'renewed'; readonly ttlSeconds: number } | Unreachable
-export type TimeToLiveAnswer =
+export type KeepAliveResult =
+  | { readonly kind: 'renewed'; readonly ttlSeconds: number }
+  | Unreachable
+export type TimeToLiveResult =
   | {
       readonly kind: 'found'
       /** Remaining TTL in whole seconds. */
@@ -77,7 +79,7 @@ export type TimeToLiveAnswer =
       readonly keys: readonly string[]
     }
   | Unreachable
-export type PromoteAnswer =
+export type PromoteResult =
   | { readonly kind: 'changed' }
   | {
       readonly kind: 'failed'

@@ -59,7 +59,7 @@ export interface MemberSettings {
    * Every lease renewal waits until the committed entries are applied
    * (`--feature-gates=FastLeaseKeepAlive=false`). Default false.
    */
-  readonly isRenewalPatient?: boolean
+  readonly renewsAfterApply?: boolean
   /**
    * Admit lease revokes under a load at which other requests are rejected
    * (`--feature-gates=PriorityRequest=true`). Default false.
@@ -72,13 +72,13 @@ export const APPLY_LAG_ENTRIES_MAX = 5000
 /** Maximum number of pending proposals; more are rejected with TOO_MANY_REQUESTS. */
 export const PROPOSALS_MAX = 100_000
 /** Factor by which both limits are raised for priority requests. */
-export const URGENT_SHARE = 2
+export const PRIORITY_LIMIT_FACTOR = 2
 
 /**
  * A follower drops the leader's entries while more bytes than this are queued for the WAL. A leader
  * that runs this program never has so many in flight (INFLIGHT_BYTES_MAX); an etcd leader can.
  */
-export const LOG_QUEUE_BYTES_MAX = 256 * 1024 * 1024
+export const WAL_QUEUE_BYTES_MAX = 256 * 1024 * 1024
 
 /** Timeout of a proposal or a linearizable read: 5 s plus two election timeouts. */
 export const requestTimeoutMs = (settings: MemberSettings): number =>

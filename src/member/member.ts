@@ -11,7 +11,7 @@ import {
   type Term,
 } from '../base/ids.js'
 import type { Alarms } from '../core/apply/alarms.js'
-import { authorise, type Caller, type GuardedRequest, NOBODY } from '../core/auth/authorise.js'
+import { ANONYMOUS, authorise, type Caller, type GuardedRequest } from '../core/auth/authorise.js'
 import type { V3AuthState } from '../core/auth/v3-auth-state.js'
 import type { SilenceReport } from '../core/membership/dead-members.js'
 import type { OtherServer } from '../core/membership/downgrade.js'
@@ -20,30 +20,30 @@ import type { MvccStore } from '../core/mvcc/mvcc-store.js'
 import type { RangeOptions } from '../core/mvcc/range-order.js'
 import type { Status } from '../core/raft/raw-node.js'
 import type { PeerEvents } from '../ports/peer-network.js'
-import type { CallerPlace } from '../ports/rpc.js'
+import type { CallOrigin } from '../ports/rpc.js'
 import type { Backend } from '../store/backend/backend.js'
 import type { Operation } from '../wire/raft-envelope.js'
 import type { Snapshot } from '../wire/raftpb.js'
 import type { PutRequest, ResponseHeader, TxnRequest } from '../wire/rpc.js'
 import { type V2Operation, V2Request } from '../wire/v2-request.js'
-import { askOthers } from './ask-others.js'
+import { fetchPeerVersions } from './ask-others.js'
 import { connectedReport } from './dead-member-removal.js'
 import type { DowngradeService } from './downgrade-service.js'
 import type { ProposalDone } from './intake.js'
 import type { LeadershipDone } from './leadership.js'
 import type { TimeToLiveDone } from './lease-questions.js'
 import { assembleMember, type MemberParts } from './member-assembly.js'
-import type { MemberLife } from './member-life.js'
+import type { MemberLifecycle } from './member-life.js'
 import type { LongWork } from './member-observer.js'
 import type { MemberOptions } from './member-options.js'
-import type { LeaseAnswer } from './member-parts.js'
+import type { KeepAliveResult } from './member-parts.js'
 import { type MemberSettings, requestTimeoutMs } from './member-settings.js'
 import type { MembershipService } from './membership-service.js'
 import type { ProposalOutcome } from './proposals.js'
-import { leavesRoom } from './quota.js'
+import { fitsQuota } from './quota.js'
 import type { ReplicatedState } from './replicated-state.js'
-import type { RangeAnswer } from './response-text.js'
-import type { TenantFigures } from './tenants/tenants.js'
+import type { ServedRange } from './response-text.js'
+import type { TenantMetrics } from './tenants/tenants.js'
 import type { WatchHub } from './watch/watch-hub.js'
 
 type Ports = Pick<
@@ -81,7 +81,7 @@ export class Member {
   readonly settings: MemberSettings
   readonly hub: WatchHub
   /** Startup, ticks and shutdown. */
-  readonly life: MemberLife
+  readonly life: MemberLifecycle
   /** Membership changes. */
   readonly members: MembershipService
   /** Downgrades to the previous minor version. */
@@ -159,7 +159,7 @@ export class Member {
   }
 
   /** Whether no member is known to run etcd, so that entries may use features that etcd lacks. */
-  get isAmongItsOwn(): boolean {
+  get hasNoEtcdMembers(): boolean {
     return this.membership.members().every(({ id }) => !this.#ports.network.isOfEtcd(id))
   }
 
@@ -222,7 +222,7 @@ export class Member {
   }
 
   /** Limits and usage of each tenant. */
-  get tenants(): readonly TenantFigures[] {
+  get tenants(): readonly TenantMetrics[] {
     return this.#parts.tenants.active?.figures ?? []
   }
 
@@ -239,8 +239,8 @@ export class Member {
   // Proposals and reads.
 
   /** Whether the backend can grow by this many bytes within its quota. */
-  hasRoomFor(bytes: number): boolean {
-    return leavesRoom(this.backend, this.settings, bytes)
+  hasCapacityFor(bytes: number): boolean {
+    return fitsQuota(this.backend, this.settings, bytes)
   }
 
   /** Raises this member's NOSPACE alarm in the cluster. */
@@ -257,8 +257,8 @@ export class Member {
     operation: Operation,
     encoded: Uint8Array,
     done: ProposalDone,
-    caller: Caller = NOBODY,
-    place?: CallerPlace,
+    caller: Caller = ANONYMOUS,
+    place?: CallOrigin,
     put?: PutRequest,
   ): void {
     const { admission } = this.#parts
@@ -287,7 +287,7 @@ export class Member {
   /** Fetches the server version of every other member. */
   askOthers(done: (others: readonly OtherServer[]) => void): void {
     const { leaderCalls, network } = this.#ports
-    askOthers({ id: this.id, leaderCalls, network, current: this.#parts.current }, done)
+    fetchPeerVersions({ id: this.id, leaderCalls, network, current: this.#parts.current }, done)
   }
 
   /**
@@ -311,7 +311,7 @@ export class Member {
     request: RangeOptions,
     query: Readonly<{ key: string; end?: string }>,
     startedMs: number,
-    answer: RangeAnswer,
+    answer: ServedRange,
   ): void {
     this.#parts.times.rangeServed(request, query, startedMs, answer)
   }
@@ -334,7 +334,7 @@ export class Member {
 
   renewLease(
     id: LeaseId,
-    done: (outcome: LeaseAnswer | { kind: 'failed'; code: ErrorCode }) => void,
+    done: (outcome: KeepAliveResult | { kind: 'failed'; code: ErrorCode }) => void,
   ): void {
     this.#parts.leases.renew(id, done)
   }
@@ -371,9 +371,9 @@ export class Member {
   }
 
   /** Releases caches, buffers, and large Raft log entries that are kept for lagging followers. */
-  forgetCached(): void {
-    this.backend.forgetCached()
-    this.#ports.wal.forgetBuffers?.()
+  dropCaches(): void {
+    this.backend.dropCaches()
+    this.#ports.wal.releaseBuffers?.()
     this.#parts.snapshots.dropLargeEntries(this.appliedIndex)
   }
 

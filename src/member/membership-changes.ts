@@ -6,7 +6,7 @@ import { NO_MEMBER, type RequestId } from '../base/ids.js'
 import type { ConfChange } from '../wire/raftpb.js'
 import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
-import type { Proposals } from './proposals.js'
+import type { PendingProposals } from './proposals.js'
 import { CANCELLED } from './proposals.js'
 import type { RaftLoop } from './raft-loop.js'
 
@@ -44,7 +44,7 @@ interface Change {
 export interface MembershipChangesOptions extends Pick<MemberOptions, 'node' | 'settings'> {
   readonly leadership: Pick<Leadership, 'leaderId'>
   readonly loop: Pick<RaftLoop, 'poke'>
-  readonly proposals: Pick<Proposals, 'get' | 'settle'>
+  readonly proposals: Pick<PendingProposals, 'get' | 'settle'>
 }
 
 /**

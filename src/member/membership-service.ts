@@ -20,7 +20,7 @@ import type { LogFields } from '../ports/log.js'
 import type { ConfChange } from '../wire/raftpb.js'
 import type { CurrentState } from './current-state.js'
 import type { DeadMembers } from './dead-member-removal.js'
-import type { Intake } from './intake.js'
+import type { ProposalAdmission } from './intake.js'
 import type { Leadership } from './leadership.js'
 import type { LeaseKeeper } from './lease-keeper.js'
 import type { MemberOptions } from './member-options.js'
@@ -51,7 +51,7 @@ export interface MembershipServiceOptions
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
-  readonly admission: Pick<Intake, 'proposeChange'>
+  readonly admission: Pick<ProposalAdmission, 'proposeChange'>
   readonly leases: Pick<LeaseKeeper, 'confirmLeadership' | 'isUnconfirmed'>
   readonly deadMembers: Pick<DeadMembers, 'onJoinRejected'> | undefined
 }

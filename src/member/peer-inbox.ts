@@ -6,7 +6,7 @@ import type { CurrentState } from './current-state.js'
 import { ForwardedProposals } from './forwarded-proposals.js'
 import type { Leadership } from './leadership.js'
 import type { MemberOptions } from './member-options.js'
-import { LOG_QUEUE_BYTES_MAX } from './member-settings.js'
+import { WAL_QUEUE_BYTES_MAX } from './member-settings.js'
 import type { RaftLoop } from './raft-loop.js'
 import type { RunState } from './run-state.js'
 
@@ -54,7 +54,7 @@ export class PeerInbox implements PeerEvents {
     if (isStopped) return
     // A member that is shutting down declines leadership; the leader then tries another voter.
     if (message.type === 'MsgTimeoutNow' && isDraining) return
-    if (message.type === 'MsgApp' && wal.queuedBytes > LOG_QUEUE_BYTES_MAX) {
+    if (message.type === 'MsgApp' && wal.queuedBytes > WAL_QUEUE_BYTES_MAX) {
       // The disk cannot keep up with the leader. Raft resends dropped entries.
       log.warn('dropped entries from the leader: the WAL write queue is full', {
         'queued-bytes': wal.queuedBytes,

@@ -27,7 +27,7 @@ type Ports = Pick<MemberOptions, 'log' | 'passwords' | 'scheduler'>
  * takes about 100 ms on another thread. Such an entry, and every entry after it, waits for the
  * hash.
  */
-export class PlainPasswords {
+export class PlaintextPasswords {
   readonly #ports: Ports
   /** The entry that is waiting, and its hash in the encoding that later etcd versions use. */
   #waiting: { readonly index: LogIndex; hashedPassword?: string } | undefined

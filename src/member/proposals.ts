@@ -2,7 +2,7 @@ import type { ErrorCode } from '../base/errors.js'
 import type { RequestId } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { ApplyOutcome } from '../core/apply/outcome.js'
-import type { CallerPlace } from '../ports/rpc.js'
+import type { CallOrigin } from '../ports/rpc.js'
 import { type Operation, peekV2RequestId, type V3Request } from '../wire/raft-envelope.js'
 import type { V2Operation } from '../wire/v2-request.js'
 
@@ -24,9 +24,9 @@ export interface Proposal {
   /** The decoded form of `data` for a v3 request, if known. */
   readonly v3?: V3Request | undefined
   /** The origin of the request, for fair queuing; undefined for the cluster's internal work. */
-  readonly place?: CallerPlace | undefined
+  readonly place?: CallOrigin | undefined
   /** The call that waits for it. Once its caller has left, it is not given to Raft. */
-  readonly client?: Partial<CallerPlace> | undefined
+  readonly client?: Partial<CallOrigin> | undefined
   /** The authenticated user; '' or undefined if there is none. */
   readonly username?: string | undefined
   /** Decided by the leader itself; must not be submitted after it has lost leadership. */
@@ -70,7 +70,7 @@ const hashOf = (id: RequestId): number => Number(BigInt.asUintN(32, id))
  * tables in V8's old generation keep their entries and each other alive, so under load nearly every
  * proposal, with all that it references, would survive two garbage collections instead of none.
  */
-export class Proposals {
+export class PendingProposals {
   #buckets: (Slot | undefined)[] = new Array<Slot | undefined>(BUCKETS_MIN).fill(undefined)
   #oldest: Slot | undefined
   #newest: Slot | undefined

@@ -1,20 +1,20 @@
 import type { Backend } from '../store/backend/backend.js'
 import { AlarmRequest } from '../wire/rpc.js'
-import type { Intake } from './intake.js'
+import type { ProposalAdmission } from './intake.js'
 import type { MemberOptions } from './member-options.js'
 
 /**
  * Whether the backend can grow by this many bytes within its quota. A put is checked on arrival,
  * and again when it is applied.
  */
-export const leavesRoom = (
+export const fitsQuota = (
   { sizeBytes }: Pick<Backend, 'sizeBytes'>,
   { quotaBytes }: { readonly quotaBytes: number },
   bytes: number,
 ): boolean => sizeBytes + bytes < quotaBytes
 
 export interface NoSpaceAlarmOptions extends Pick<MemberOptions, 'id'> {
-  readonly admission: Pick<Intake, 'propose'>
+  readonly admission: Pick<ProposalAdmission, 'propose'>
 }
 
 /** Raises this member's NOSPACE alarm in the cluster. */

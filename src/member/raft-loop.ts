@@ -1,15 +1,15 @@
 import { buggify, mark } from '../base/buggify.js'
-import { failpoint, failpointHolds, failpoints } from '../base/failpoints.js'
+import { failpoint, failpointDefers, failpoints } from '../base/failpoints.js'
 import type { LogIndex } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { MemoryStorage } from '../core/raft/memory-storage.js'
 import { hardStateOf, LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from '../core/raft/message.js'
 import type { RaftMessage, RawNode, SoftState } from '../core/raft/raw-node.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
-import { HeldLine } from './held-line.js'
+import { FailpointQueue } from './held-line.js'
 import type { LateHeartbeats } from './late-heartbeats.js'
 import type { Leadership } from './leadership.js'
-import type { DurableWrite, LogWriter } from './log-writer.js'
+import type { DurableWrite, WalWriter } from './log-writer.js'
 import type { MemberOptions } from './member-options.js'
 
 /** Applying yields to the event loop after this long. */
@@ -38,7 +38,7 @@ export interface RaftLoopOptions
   > {
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly lateHeartbeats: Pick<LateHeartbeats, 'observe'>
-  readonly logWriter: Pick<LogWriter, 'write'>
+  readonly logWriter: Pick<WalWriter, 'write'>
   /** Passes queued proposals and reads to Raft. Called before a Ready, after `noteInput`. */
   readonly submitInput: () => void
   readonly onSoftState: (soft: SoftState) => void
@@ -84,7 +84,7 @@ export class RaftLoop {
     this.#isApplyPaused = false
     this.poke()
   }
-  readonly #sending = new HeldLine()
+  readonly #sending = new FailpointQueue()
   /** The failpoint before the next entry has already slept. */
   #hasSlept = false
   readonly #wake = (): void => {
@@ -424,7 +424,7 @@ export class RaftLoop {
   #mustWaitFor(entry: Entry): boolean {
     const isNormal = entry.type === 'EntryNormal'
     const name = isNormal ? 'beforeApplyOneEntryNormal' : 'beforeApplyOneConfChange'
-    this.#isApplyPaused = !this.#hasSlept && failpointHolds(name, this.#wake)
+    this.#isApplyPaused = !this.#hasSlept && failpointDefers(name, this.#wake)
     this.#hasSlept = false
     this.#isApplyPaused ||= !this.#options.canApply(entry, this.#resume)
     return this.#isApplyPaused

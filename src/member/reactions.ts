@@ -6,11 +6,11 @@ import type { SoftState } from '../core/raft/raw-node.js'
 import type { V3Request } from '../wire/raft-envelope.js'
 import type { Entry, Snapshot } from '../wire/raftpb.js'
 import type { AuthEvents } from './auth-events.js'
-import { mayTakeRights } from './auth-events.js'
+import { mayRevokePermissions } from './auth-events.js'
 import type { ClusterSupervisor } from './cluster-supervisor.js'
 import type { Compactor } from './compactor.js'
 import type { CurrentState } from './current-state.js'
-import type { Intake } from './intake.js'
+import type { ProposalAdmission } from './intake.js'
 import type { LateHeartbeats } from './late-heartbeats.js'
 import type { Leadership } from './leadership.js'
 import type { LeaseKeeper } from './lease-keeper.js'
@@ -18,11 +18,11 @@ import type { MemberEvents } from './member-events.js'
 import type { MemberOptions } from './member-options.js'
 import type { NoSpaceAlarm } from './quota.js'
 import type { RaftLoop } from './raft-loop.js'
-import type { Reads } from './reads.js'
+import type { LinearizableReads } from './reads.js'
 import type { ReplicatedState } from './replicated-state.js'
 import type { RunState } from './run-state.js'
-import type { SnapshotKeeper } from './snapshot-keeper.js'
-import type { StoreUpkeep } from './store-upkeep.js'
+import type { Snapshotter } from './snapshot-keeper.js'
+import type { BackendMaintenance } from './store-upkeep.js'
 import type { TenantRegistry } from './tenants/tenant-registry.js'
 
 export interface ReactionsOptions
@@ -37,11 +37,11 @@ export interface ReactionsOptions
   readonly leadership: Pick<Leadership, 'expire' | 'isLeader' | 'leaderId' | 'onSoftState'>
   readonly lateHeartbeats: Pick<LateHeartbeats, 'reset'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'poke' | 'stop'>
-  readonly snapshots: Pick<SnapshotKeeper, 'cutThrough' | 'maybeSave'>
+  readonly snapshots: Pick<Snapshotter, 'cutThrough' | 'maybeSave'>
   readonly compactor: Pick<Compactor, 'poke'>
-  readonly maintenance: Pick<StoreUpkeep, 'onApplied'>
-  readonly admission: Pick<Intake, 'isHoldingBack' | 'onDemoted' | 'onLeaderChange'>
-  readonly reads: Pick<Reads, 'onApplied' | 'onLeaderChange'>
+  readonly maintenance: Pick<BackendMaintenance, 'onApplied'>
+  readonly admission: Pick<ProposalAdmission, 'isHoldingBack' | 'onDemoted' | 'onLeaderChange'>
+  readonly reads: Pick<LinearizableReads, 'onApplied' | 'onLeaderChange'>
   readonly noSpace: Pick<NoSpaceAlarm, 'raise'>
   readonly tenants: Pick<TenantRegistry, 'active' | 'reload'>
   readonly leases: Pick<LeaseKeeper, 'onDemoted' | 'onRevoked'>
@@ -121,7 +121,7 @@ export class Reactions {
     }
     if (entry.operation === 'downgradeInfoSet') supervisor.decideNow()
     if (entry.operation === 'alarm') events.alarmApplied(entry.request)
-    if (mayTakeRights(entry.operation)) {
+    if (mayRevokePermissions(entry.operation)) {
       hub.recheck()
       // Tenants are defined by roles.
       tenants.reload(true)

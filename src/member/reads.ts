@@ -36,7 +36,7 @@ const READ_RETRY_MS = 500
 /** Maximum number of rounds that wait for their index to be applied; further reads stay queued. */
 const ANSWERED_ROUNDS_MAX = 1024
 
-export interface ReadsOptions
+export interface LinearizableReadsOptions
   extends Pick<MemberOptions, 'clock' | 'log' | 'node' | 'requestIds' | 'settings' | 'tracer'> {
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'leaderId'>
@@ -48,8 +48,8 @@ export interface ReadsOptions
  * Linearizable reads with ReadIndex (Raft thesis 6.4). At most one ReadIndex request is in flight;
  * all reads that arrive in the meantime share the next one.
  */
-export class Reads {
-  readonly #options: ReadsOptions
+export class LinearizableReads {
+  readonly #options: LinearizableReadsOptions
   /** Number of ReadIndex requests that had to be retried. */
   slowCount = 0
   /** Number of times that a group of reads timed out. */
@@ -60,7 +60,7 @@ export class Reads {
   /** Whether `tick` may have work. Read-only for other classes. */
   areWaiting = false
 
-  constructor(options: ReadsOptions) {
+  constructor(options: LinearizableReadsOptions) {
     this.#options = options
   }
 

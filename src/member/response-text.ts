@@ -17,7 +17,7 @@ const RESPONSES: Partial<Readonly<Record<Operation, Codec<unknown, object>>>> = 
 }
 
 /** The response to a range request. */
-export interface RangeAnswer {
+export interface ServedRange {
   readonly reply: RangeReply
   readonly revision: number
   /** Set if `reply` omits its key-values: their number and their size on the wire. */
@@ -40,7 +40,7 @@ export function appliedResponseText(
 const frameBytes = (bytes: number): number => 1 + Math.max(1, Math.ceil(Math.log2(bytes + 1) / 7))
 
 /** `range_response_count:N size:M`, computed without encoding the key-values again. */
-export function rangeResponseText({ reply, revision, sent }: RangeAnswer): string {
+export function rangeResponseText({ reply, revision, sent }: ServedRange): string {
   const header = rpc.ResponseHeader.create({ revision: revisionOf(revision) })
   const rest = rpc.RangeResponse.encode({ ...reply, header, kvs: [] }).length
   if (sent !== undefined) {

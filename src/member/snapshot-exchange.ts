@@ -5,15 +5,15 @@ import type { LogFields } from '../ports/log.js'
 import type { SnapshotBody } from '../ports/peer-network.js'
 import type { Snapshot } from '../wire/raftpb.js'
 import type { CurrentState } from './current-state.js'
-import type { DurableWrite, LogWriter } from './log-writer.js'
+import type { DurableWrite, WalWriter } from './log-writer.js'
 import type { MemberOptions } from './member-options.js'
 import type { OnFatal } from './member-parts.js'
 import type { PeerInbox } from './peer-inbox.js'
 import type { RaftLoop } from './raft-loop.js'
 import type { ReplicatedState } from './replicated-state.js'
 import type { RunState } from './run-state.js'
-import type { SnapshotKeeper } from './snapshot-keeper.js'
-import type { WorkTimes } from './work-times.js'
+import type { Snapshotter } from './snapshot-keeper.js'
+import type { LatencyRecorder } from './work-times.js'
 
 const incoming = ({ metadata }: Snapshot): LogFields => ({
   'incoming-leader-snapshot-index': metadata.index,
@@ -37,11 +37,11 @@ export interface SnapshotExchangeOptions
   extends Pick<MemberOptions, 'installState' | 'log' | 'network' | 'node' | 'wal'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
-  readonly times: Pick<WorkTimes, 'begin'>
-  readonly logWriter: Pick<LogWriter, 'isClosed' | 'write'>
+  readonly times: Pick<LatencyRecorder, 'begin'>
+  readonly logWriter: Pick<WalWriter, 'isClosed' | 'write'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly inbox: Pick<PeerInbox, 'snapshotSent'>
-  readonly snapshots: Pick<SnapshotKeeper, 'catchingUp' | 'current' | 'savedIndex'>
+  readonly snapshots: Pick<Snapshotter, 'catchingUp' | 'current' | 'savedIndex'>
   readonly onFatal: OnFatal
   /** A received snapshot was installed; `state` must become the current state. */
   readonly onReplaced: (state: ReplicatedState, snapshot: Snapshot) => void

@@ -2,7 +2,7 @@ import { buggify, mark } from '../base/buggify.js'
 import { type LogIndex, logIndex } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { Snapshot } from '../wire/raftpb.js'
-import { CatchingUp } from './catching-up.js'
+import { CatchUpRetention } from './catching-up.js'
 import type { CurrentState } from './current-state.js'
 import type { MemberOptions } from './member-options.js'
 import type { OnFatal } from './member-parts.js'
@@ -23,12 +23,12 @@ const LOG_PER_SNAPSHOT = 4
 /** Caps that payload at this multiple of `logBytesMax`, as creating a snapshot needs memory too. */
 const UNSAVED_SHARE = 1.5
 
-export interface SnapshotKeeperOptions
+export interface SnapshotterOptions
   extends Pick<
     MemberOptions,
     | 'clock'
     | 'log'
-    | 'makeRoom'
+    | 'collectBeforeAllocating'
     | 'node'
     | 'scheduler'
     | 'settings'
@@ -48,10 +48,10 @@ export interface SnapshotKeeperOptions
  * soon as it holds more entries than a slow follower may need. The backend is synced before a
  * snapshot is saved, so the WAL is never released beyond what the backend has.
  */
-export class SnapshotKeeper {
-  readonly #options: SnapshotKeeperOptions
+export class Snapshotter {
+  readonly #options: SnapshotterOptions
   /** Followers that still need the entries after the snapshot that they were sent. */
-  readonly catchingUp: CatchingUp
+  readonly catchingUp: CatchUpRetention
   /** Index of the newest snapshot on disk. */
   savedIndex: LogIndex
   #isSaving = false
@@ -64,12 +64,12 @@ export class SnapshotKeeper {
    * Runs once the saved snapshot is unreferenced, so that its memory causes no write to be
    * rejected.
    */
-  readonly #freeSaved = (): void => this.#options.makeRoom?.(0)
+  readonly #freeSaved = (): void => this.#options.collectBeforeAllocating?.(0)
 
-  constructor(options: SnapshotKeeperOptions) {
+  constructor(options: SnapshotterOptions) {
     this.#options = options
     const { clock, current, log, node, storage } = options
-    this.catchingUp = new CatchingUp({ clock, log, node, storage })
+    this.catchingUp = new CatchUpRetention({ clock, log, node, storage })
     this.savedIndex = options.snapshotIndex
     this.#dueAtBytes = this.#bytesUntilNext(0)
     if (current.state.membership.downgrade.isEnabled) this.cutThrough(storage.lastIndex())
@@ -77,11 +77,14 @@ export class SnapshotKeeper {
 
   /** Creates a snapshot of the current state; `applied` is the applied index. */
   current(applied: LogIndex): Snapshot {
-    const { makeRoom, storage } = this.#options
+    const { collectBeforeAllocating, storage } = this.#options
     const { confState, state } = this.#options.current
     const term = storage.term(applied)
     invariant(typeof term === 'number', 'the applied entry is in the log')
-    return { data: state.v2.saveNoCopy(makeRoom), metadata: { confState, index: applied, term } }
+    return {
+      data: state.v2.saveNoCopy(collectBeforeAllocating),
+      metadata: { confState, index: applied, term },
+    }
   }
 
   /** Truncates the in-memory Raft log, and saves a snapshot if one is due or `isForced` is set. */
@@ -125,11 +128,11 @@ export class SnapshotKeeper {
     let wanted = applied - keep
     let required = 0
     if (storage.payloadBytes > logBytesMax) {
-      required = Math.min(applied, storage.cutFor(logBytesMax))
+      required = Math.min(applied, storage.compactionIndexFor(logBytesMax))
       // Truncate to half of the limit, so that this does not repeat for every entry.
-      wanted = Math.max(wanted, Math.min(applied, storage.cutFor(logBytesMax / 2)))
+      wanted = Math.max(wanted, Math.min(applied, storage.compactionIndexFor(logBytesMax / 2)))
     } else if (applied - storage.firstIndex() < keep + slack) return
-    const cut = this.catchingUp.cutFor(logIndex(wanted), logIndex(required))
+    const cut = this.catchingUp.compactionIndexFor(logIndex(wanted), logIndex(required))
     if (cut < storage.firstIndex()) return
     mark('member/log-cut')
     storage.createSnapshot({ index: applied, data: NOTHING, confState })
@@ -144,7 +147,7 @@ export class SnapshotKeeper {
     const { node, storage } = this.#options
     const { confState } = this.#options.current
     const matches = [...node.status().progress.values()].map(({ match }) => match)
-    const cut = logIndex(Math.min(applied, storage.cutFor(IDLE_BYTES_MAX), ...matches))
+    const cut = logIndex(Math.min(applied, storage.compactionIndexFor(IDLE_BYTES_MAX), ...matches))
     if (cut < storage.firstIndex()) return
     storage.createSnapshot({ index: applied, data: NOTHING, confState })
     storage.compact(cut)
@@ -188,7 +191,8 @@ export class SnapshotKeeper {
         }
         // A received snapshot may have overtaken this one.
         if (applied > this.savedIndex) this.savedIndex = applied
-        if (this.#options.makeRoom !== undefined) this.#options.scheduler.soon(this.#freeSaved)
+        if (this.#options.collectBeforeAllocating !== undefined)
+          this.#options.scheduler.soon(this.#freeSaved)
         log.info('saved snapshot', { 'snapshot-index': applied })
         const cut = storage.firstIndex() - 1
         if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })

@@ -5,7 +5,7 @@ import type { RaftLoop } from './raft-loop.js'
 import type { RunState } from './run-state.js'
 import type { SnapshotExchange } from './snapshot-exchange.js'
 
-export interface StoreUpkeepOptions
+export interface BackendMaintenanceOptions
   extends Pick<MemberOptions, 'clock' | 'every' | 'observer' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
@@ -15,11 +15,11 @@ export interface StoreUpkeepOptions
 }
 
 /** Flushes the backend, applies its backpressure to the Raft loop, and defragments it. */
-export class StoreUpkeep {
-  readonly #options: StoreUpkeepOptions
+export class BackendMaintenance {
+  readonly #options: BackendMaintenanceOptions
   isDefragmenting = false
 
-  constructor(options: StoreUpkeepOptions) {
+  constructor(options: BackendMaintenanceOptions) {
     this.#options = options
   }
 

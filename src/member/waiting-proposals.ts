@@ -1,6 +1,6 @@
 import { buggify, mark } from '../base/buggify.js'
 import { isCallerGone } from '../base/caller-gone.js'
-import { ClientTurns, NO_CLIENT } from '../base/client-turns.js'
+import { FairQueue, NO_CLIENT } from '../base/client-turns.js'
 import { type Proposal, SMALL_PROPOSAL_BYTES_MAX } from './proposals.js'
 
 /** Maximum payload of one submission, which is one message to the leader. */
@@ -46,7 +46,7 @@ interface Lane {
   /** The proposals to submit next, in order. */
   proposals: Proposal[]
   /** The proposals after those, by client; undefined while fair queuing is not needed. */
-  backlog: ClientTurns<Proposal> | undefined
+  backlog: FairQueue<Proposal> | undefined
   bytes: number
   /** When the newest proposal arrived, monotonic ms. */
   newestMs: number
@@ -77,7 +77,7 @@ export interface Submission {
  * backlog of large proposals delays or rejects only other large ones. A lane is FIFO while it fits
  * in one submission, and uses fair queuing among clients beyond that.
  */
-export class WaitingProposals {
+export class ProposalQueue {
   readonly #small: Lane
   readonly #large: Lane
   /** Proposals that wait for a fence (`WriteFences`), by connection. They count in their lanes. */
@@ -109,7 +109,7 @@ export class WaitingProposals {
   /**
    * Whether a proposal of `bytes` fits in its lane, counting `heldBytes` that the throttle holds.
    */
-  hasRoomFor(bytes: number, heldBytes = 0): boolean {
+  hasCapacityFor(bytes: number, heldBytes = 0): boolean {
     const lane = this.#laneOf(bytes)
     return lane.bytes + heldBytes + bytes <= lane.waitingBytesMax
   }
@@ -222,7 +222,7 @@ function append(lane: Lane, proposal: Proposal): void {
 /** Switches a lane to fair queuing until its backlog is gone. */
 function startFairQueuing(lane: Lane): void {
   mark('member/clients-take-turns')
-  lane.backlog = new ClientTurns()
+  lane.backlog = new FairQueue()
   for (const proposal of lane.proposals) lane.backlog.add(clientOf(proposal), proposal)
   lane.proposals = []
   refill(lane)

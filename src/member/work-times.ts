@@ -7,19 +7,20 @@ import type { MemberEvents } from './member-events.js'
 import type { LongWork } from './member-observer.js'
 import type { MemberOptions } from './member-options.js'
 import type { Proposal, ProposalOutcome } from './proposals.js'
-import { type RangeAnswer, rangeResponseText } from './response-text.js'
+import { rangeResponseText, type ServedRange } from './response-text.js'
 
-export interface WorkTimesOptions extends Pick<MemberOptions, 'clock' | 'observer' | 'settings'> {
+export interface LatencyRecorderOptions
+  extends Pick<MemberOptions, 'clock' | 'observer' | 'settings'> {
   readonly events: Pick<MemberEvents, 'failedApply' | 'slowApply' | 'slowRange'>
 }
 
 /** Records latencies for metrics, and logs slow and failed requests. */
-export class WorkTimes {
-  readonly #options: WorkTimesOptions
+export class LatencyRecorder {
+  readonly #options: LatencyRecorderOptions
   /** Number of requests that exceeded `warningApplyMs`. */
   slowCount = 0
 
-  constructor(options: WorkTimesOptions) {
+  constructor(options: LatencyRecorderOptions) {
     this.#options = options
   }
 
@@ -35,7 +36,7 @@ export class WorkTimes {
     request: RangeOptions,
     query: Readonly<{ key: string; end?: string }>,
     startedMs: number,
-    answer: RangeAnswer,
+    answer: ServedRange,
   ): void {
     const { clock, events, observer, settings } = this.#options
     const tookMs = clock.monotonicMs() - startedMs

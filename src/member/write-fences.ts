@@ -1,6 +1,6 @@
 import type { RequestId, Term } from '../base/ids.js'
 import type { MemberOptions } from './member-options.js'
-import type { Proposal, Proposals } from './proposals.js'
+import type { PendingProposals, Proposal } from './proposals.js'
 
 /** A cancelled write that may still be on its way to the leader. */
 interface ForwardedWrite {
@@ -11,7 +11,7 @@ interface ForwardedWrite {
 }
 
 export interface WriteFencesOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
-  readonly proposals: Pick<Proposals, 'get'>
+  readonly proposals: Pick<PendingProposals, 'get'>
 }
 
 /**

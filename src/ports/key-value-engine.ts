@@ -68,7 +68,7 @@ export interface PlannedFile {
   /** Rejects if the engine cannot be read or the file was cancelled. */
   readonly planned: Promise<DatabaseFile>
   /** Cancels the work on a file that is no longer needed. */
-  giveUp(): void
+  cancel(): void
 }
 
 /** A synchronous iterator over entries. Must be closed exactly once. */

@@ -92,7 +92,7 @@ export interface RequestListener<Request> {
 }
 
 /** A response that is produced in chunks as the client reads it, so it is never all in memory. */
-export interface PiecedResponse {
+export interface ChunkedResponse {
   /** Bytes of its encoding. */
   readonly length: number
   /**
@@ -116,7 +116,7 @@ export interface UnaryMethod<Request, Response> {
    */
   readonly inParts?: ((response: Response) => readonly Uint8Array[] | undefined) | undefined
   /** Returns the response as a ChunkedResponse, if it is one. The caller must close it. */
-  readonly inPieces?: ((response: Response) => PiecedResponse | undefined) | undefined
+  readonly inChunks?: ((response: Response) => ChunkedResponse | undefined) | undefined
   /**
    * `bytes` is the encoded request. Like every bytes field in `request`, it is a view that is valid
    * only until the handler returns. If the handler throws, the call fails with INTERNAL; an
@@ -153,7 +153,7 @@ export type RpcMethod =
  * Where a request came from and, if known, whether and how long its client is waiting. The member
  * sets `onCancel` on a call whose write it proposes.
  */
-export type CallerPlace = Pick<CallContext, 'remoteAddress'> &
+export type CallOrigin = Pick<CallContext, 'remoteAddress'> &
   Partial<Pick<CallContext, 'deadlineMs' | 'isCancelled' | 'isAbandoned' | 'onCancel'>>
 
 /** Notified of every call, for metrics. Must be fast and must not throw. */
@@ -163,5 +163,5 @@ export interface RpcObserver {
   received(method: RpcMethod, bytes: number): void
   sent(method: RpcMethod, bytes: number): void
   /** `tookMs` is the time from the request headers to the end of the response. */
-  handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallerPlace): void
+  handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallOrigin): void
 }

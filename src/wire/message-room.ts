@@ -4,7 +4,7 @@
  */
 
 /** Smaller messages are copied, which is cheaper than tracking them. */
-export const ROOMY_BYTES_MIN = 16 * 1024
+export const PADDED_BYTES_MIN = 16 * 1024
 /** Spare bytes before a message. */
 export const FRONT_BYTES = 16
 /** Spare bytes after a message. */
@@ -14,8 +14,8 @@ export const BACK_BYTES = 256
 const unclaimed = new WeakSet<ArrayBufferLike>()
 
 /** Allocates a buffer for receiving one message. Large ones get spare space around them. */
-export function bytesWithRoom(length: number): Uint8Array {
-  if (length < ROOMY_BYTES_MIN) return new Uint8Array(length)
+export function allocatePadded(length: number): Uint8Array {
+  if (length < PADDED_BYTES_MIN) return new Uint8Array(length)
   const buffer = new ArrayBuffer(FRONT_BYTES + length + BACK_BYTES)
   unclaimed.add(buffer)
   return new Uint8Array(buffer, FRONT_BYTES, length)
@@ -25,8 +25,8 @@ export function bytesWithRoom(length: number): Uint8Array {
  * Returns the message with its spare space, which the caller then owns. Undefined if it has none,
  * or it was already claimed.
  */
-export function takeRoom({ buffer, byteOffset, length }: Uint8Array): Uint8Array | undefined {
-  if (length < ROOMY_BYTES_MIN || byteOffset !== FRONT_BYTES) return undefined
+export function claimPadding({ buffer, byteOffset, length }: Uint8Array): Uint8Array | undefined {
+  if (length < PADDED_BYTES_MIN || byteOffset !== FRONT_BYTES) return undefined
   // A view of part of a message, or of one of several in a buffer, has no spare space of its own.
   if (buffer.byteLength !== FRONT_BYTES + length + BACK_BYTES) return undefined
   return unclaimed.delete(buffer) ? new Uint8Array(buffer) : undefined

@@ -9,7 +9,7 @@ const SLAB_ITEM_BYTES_MAX = 16 * 1024
  * Encodes items directly into shared slabs: one allocation for hundreds of them, and no copy. A
  * slab lives as long as any of its items, so use this for data that is freed in allocation order.
  */
-export class PieceWriter {
+export class SlabWriter {
   readonly #shared = new Writer(0)
   #writer = this.#shared
   #start = 0

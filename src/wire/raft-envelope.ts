@@ -6,8 +6,8 @@
 import { type RequestId, requestId } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { Codec } from './codec.js'
-import { BACK_BYTES, FRONT_BYTES, ROOMY_BYTES_MIN, takeRoom } from './message-room.js'
-import { PieceWriter } from './piece-writer.js'
+import { BACK_BYTES, claimPadding, FRONT_BYTES, PADDED_BYTES_MIN } from './message-room.js'
+import { SlabWriter } from './piece-writer.js'
 import { InternalRaftRequest, RequestHeader } from './raft-request.js'
 import { Reader, WireError } from './reader.js'
 import type { PutRequest } from './rpc.js'
@@ -50,7 +50,7 @@ export type EntryRequest =
   | { readonly kind: 'v2'; readonly id: RequestId; readonly request: V2Request }
   | V3Request
 
-const payloads = new PieceWriter()
+const payloads = new SlabWriter()
 /** Maximum size of the envelope, excluding the user name. */
 const ENVELOPE_BYTES_MAX = 64
 /** Maximum number of UTF-8 bytes per UTF-16 code unit. */
@@ -75,8 +75,12 @@ export function sealEncoded(
   const field = InternalRaftRequest.fields[operation]?.number ?? 0
   const nameBytes = (header.username?.length ?? 0) * UTF8_BYTES_MAX
   const before = field < 100
-  if (encoded.length >= ROOMY_BYTES_MIN && before && nameBytes + ENVELOPE_BYTES_MAX <= BACK_BYTES) {
-    const padded = takeRoom(encoded)
+  if (
+    encoded.length >= PADDED_BYTES_MIN &&
+    before &&
+    nameBytes + ENVELOPE_BYTES_MAX <= BACK_BYTES
+  ) {
+    const padded = claimPadding(encoded)
     if (padded !== undefined) return sealInPlace(padded, field, encoded.length, header)
   }
   const writer = payloads.begin(encoded.length + nameBytes + ENVELOPE_BYTES_MAX)

@@ -1,6 +1,6 @@
 // Goal: a client has one name, whichever family its socket is of.
 import { expect, test } from 'vitest'
-import { plainAddress } from '../../src/base/plain-address.js'
+import { unmapIpv4 } from '../../src/base/plain-address.js'
 
 test.each([
   ['::ffff:10.0.0.1', '10.0.0.1'],
@@ -10,5 +10,5 @@ test.each([
   ['fe80::ffff:10.0.0.1', 'fe80::ffff:10.0.0.1'],
   ['::1', '::1'],
 ])('%s is %s', (address, plain) => {
-  expect(plainAddress(address)).toBe(plain)
+  expect(unmapIpv4(address)).toBe(plain)
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { shownArguments } from '../../src/base/shown-arguments.js'
+import { redactArguments } from '../../src/base/shown-arguments.js'
 
 test('a command line is shown without its passwords', () => {
   const args = [
@@ -10,7 +10,7 @@ test('a command line is shown without its passwords', () => {
     '-discovery-password=s2',
     '--x=http://u:s3@h/?a@b',
   ]
-  expect(shownArguments(args)).toEqual([
+  expect(redactArguments(args)).toEqual([
     ...['--name', 'a', '--discovery-password', '***', '-discovery-password=***'],
     '--x=http://u:***@h/?a@b',
   ])

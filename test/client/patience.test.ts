@@ -1,21 +1,21 @@
 import { getEventListeners } from 'node:events'
 import { expect, test } from 'vitest'
-import { joined, whenOver } from '../../src/client/patience.js'
+import { joinSignals, onDeadline } from '../../src/client/patience.js'
 
 test('a joined signal aborts with the first, unless it was released', () => {
   const [one, other] = [new AbortController(), new AbortController()]
   const sources = [one.signal, undefined, other.signal]
-  const held = joined(sources)
-  const released = joined(sources)
+  const held = joinSignals(sources)
+  const released = joinSignals(sources)
   released.release()
   other.abort()
   expect([held.signal.aborted, released.signal.aborted]).toEqual([true, false])
-  expect(joined(sources).signal.aborted).toBe(true)
+  expect(joinSignals(sources).signal.aborted).toBe(true)
 })
 
 test('calls leave nothing behind in a signal that outlives them', () => {
   const [one, other] = [new AbortController().signal, new AbortController().signal]
-  for (let at = 0; at < 20; at += 1) joined([one, other]).release()
+  for (let at = 0; at < 20; at += 1) joinSignals([one, other]).release()
   expect(getEventListeners(one, 'abort')).toHaveLength(1)
   // AbortSignal.any keeps a reference for each signal that it made in such a field.
   const kept = Object.getOwnPropertySymbols(one).filter((name) => /Dependant/.test(String(name)))
@@ -28,7 +28,7 @@ test('thousands of calls under one signal cost it one listener', () => {
   const source = new AbortController()
   const patience = { untilMs: Number.POSITIVE_INFINITY, signal: source.signal }
   const ended: string[] = []
-  const releases = ['a', 'b', 'c'].map((name) => whenOver(patience, () => ended.push(name)))
+  const releases = ['a', 'b', 'c'].map((name) => onDeadline(patience, () => ended.push(name)))
   expect(getEventListeners(source.signal, 'abort')).toHaveLength(1)
   releases[1]?.()
   source.abort()

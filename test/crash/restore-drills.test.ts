@@ -5,10 +5,10 @@ import { spawn } from 'node:child_process'
 import { cpSync, existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { backupsAmong } from '../../src/app/backup/backup-names.js'
-import { problemOfHalfMade } from '../../src/app/daemon/half-made.js'
+import { groupBackupFiles } from '../../src/app/backup/backup-names.js'
+import { incompleteRestoreProblem } from '../../src/app/daemon/half-made.js'
 import { runUtl } from '../../src/app/utl/etcdutl-main.js'
-import { openDatabase, openOwnStore } from '../../src/app/utl/open-store.js'
+import { openDatabase, openLevelDbBackend } from '../../src/app/utl/open-store.js'
 import { counterOf, type StoredRows } from '../../src/app/utl/stored-rows.js'
 import { nodeDisk } from '../../src/platform/disk.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
@@ -79,7 +79,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     if (member === undefined) throw new Error('no member')
     const backups = join(member.options.folder, SAVED)
     await until('there is a backup', async () => {
-      return existsSync(backups) && backupsAmong(readdirSync(backups)).stores.length > 0
+      return existsSync(backups) && groupBackupFiles(readdirSync(backups)).stores.length > 0
     })
     return { of, member, backups }
   }
@@ -121,7 +121,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
       const words = ['snapshot', 'restore', backups, '--data-dir', to]
       const { code, said } = await utl(...words, '--to-revision', `${revision}`)
       expect(code, said).toBe(0)
-      const own = await openOwnStore(dataDir, new MemoryLog())
+      const own = await openLevelDbBackend(dataDir, new MemoryLog())
       const expected = await rowsOf(own, revision)
       expect(await rowsOf(await openDatabase(join(to, 'member/snap/db')), Infinity)).toEqual(
         expected,
@@ -161,7 +161,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
         continue
       }
       certain = revision
-      const own = await openOwnStore(member.dataDir, new MemoryLog())
+      const own = await openLevelDbBackend(member.dataDir, new MemoryLog())
       const expected = await rowsOf(own, revision)
       expect(await rowsOf(await openDatabase(join(to, 'member/snap/db')), Infinity)).toEqual(
         expected,
@@ -174,7 +174,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     const { of, member } = await start()
     for (let at = 0; at < 40; at += 1) await put(member, 'x'.repeat(100_000))
     await member.stop()
-    const own = await openOwnStore(member.dataDir, new MemoryLog())
+    const own = await openLevelDbBackend(member.dataDir, new MemoryLog())
     const rows = await rowsOf(own, Infinity)
     for (let round = 0; round < ROUNDS * 2; round += 1) {
       const to = join(of.folder, 'exported')
@@ -185,7 +185,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
       await pause(below(200))
       child.kill('SIGKILL')
       await ended
-      const isWhole = problemOfHalfMade(nodeDisk, to) === undefined
+      const isWhole = incompleteRestoreProblem(nodeDisk, to) === undefined
       // The next run of the command needs no help.
       if (!isWhole) expect(await utl(...words)).toMatchObject({ code: 0 })
       expect(await rowsOf(await openDatabase(join(to, 'member/snap/db')), Infinity)).toEqual(rows)

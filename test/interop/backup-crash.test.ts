@@ -3,9 +3,9 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { backupsAmong } from '../../src/app/backup/backup-names.js'
+import { groupBackupFiles } from '../../src/app/backup/backup-names.js'
 import { runUtl } from '../../src/app/utl/etcdutl-main.js'
-import { openDatabase, openOwnStore } from '../../src/app/utl/open-store.js'
+import { openDatabase, openLevelDbBackend } from '../../src/app/utl/open-store.js'
 import { counterOf, type StoredRows } from '../../src/app/utl/stored-rows.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { Cluster } from './support/cluster.js'
@@ -46,7 +46,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
     const [member] = of.members
     if (member === undefined) throw new Error('no member')
     const backups = join(member.options.folder, saved)
-    const stores = () => backupsAmong(readdirSync(backups)).stores.length
+    const stores = () => groupBackupFiles(readdirSync(backups)).stores.length
     await until('there is a backup', async () => stores() > 0)
     let revision = 0
     const put = async (at: number): Promise<void> => {
@@ -68,7 +68,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
     const names = readdirSync(backups)
     expect(names.filter((name) => name.endsWith('.part'))).toEqual([])
     // No crash has cut the log in two.
-    expect(new Set(backupsAmong(names).logs.map(({ chain }) => chain)).size).toBe(1)
+    expect(new Set(groupBackupFiles(names).logs.map(({ chain }) => chain)).size).toBe(1)
     for (const at of [2, 3, 7, 11].map((part) => Math.floor((revision * part) / 11))) {
       const dataDir = join(of.folder, `at-${at}`)
       const words = [
@@ -87,7 +87,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
       const code = await runUtl(words, { out: () => undefined, err })
       expect(code, said).toBe(0)
       const restored = await openDatabase(join(dataDir, 'member/snap/db'))
-      const own = await openOwnStore(member.dataDir, new MemoryLog())
+      const own = await openLevelDbBackend(member.dataDir, new MemoryLog())
       expect(await historyOf(restored, revision)).toEqual(await historyOf(own, at))
     }
   })

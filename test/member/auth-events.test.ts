@@ -3,7 +3,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { requestId, revision } from '../../src/base/ids.js'
 import { V3AuthState } from '../../src/core/auth/v3-auth-state.js'
-import { AuthEvents, mayTakeRights } from '../../src/member/auth-events.js'
+import { AuthEvents, mayRevokePermissions } from '../../src/member/auth-events.js'
 import { type Operation, openOperation, type V3Request } from '../../src/wire/raft-envelope.js'
 import { InternalRaftRequest } from '../../src/wire/raft-request.js'
 import { AuthUserAddRequest } from '../../src/wire/rpc.js'
@@ -102,5 +102,5 @@ test('a snapshot ends tokens if anything about users changed meanwhile', () => {
 
 test('only what may narrow a right has watches looked at again', () => {
   const asked = ['put', 'authUserAdd', 'authUserGrantRole', 'authRoleDelete', 'authEnable'] as const
-  expect(asked.filter(mayTakeRights)).toEqual(['authRoleDelete', 'authEnable'])
+  expect(asked.filter(mayRevokePermissions)).toEqual(['authRoleDelete', 'authEnable'])
 })

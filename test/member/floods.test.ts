@@ -2,18 +2,18 @@
 // Method: the part alone, with time as a number and writes that end when the test says so.
 import { expect, test } from 'vitest'
 import {
-  FLOOD_BYTES_PER_SECOND,
-  FLOOD_WRITES_MIN,
-  Floods,
   HELD_MS_MAX,
+  LargeWriteThrottle,
   OTHERS_ACTIVE_MS,
+  THROTTLE_BYTES_PER_SECOND,
+  THROTTLE_WRITES_MIN,
 } from '../../src/member/floods.js'
 import type { ProposalOutcome } from '../../src/member/proposals.js'
-import type { CallerPlace } from '../../src/ports/rpc.js'
+import type { CallOrigin } from '../../src/ports/rpc.js'
 import { ManualScheduler } from './loop-group.js'
 
 /** A write of this size is due every 125 ms. */
-const BYTES = FLOOD_BYTES_PER_SECOND / 8
+const BYTES = THROTTLE_BYTES_PER_SECOND / 8
 const TIMEOUT: ProposalOutcome = { kind: 'failed', code: 'TIMEOUT' }
 
 /** The client `noisy` has as many writes under way as are not held. */
@@ -22,10 +22,10 @@ function setup() {
   const scheduler = new ManualScheduler()
   const lines: unknown[] = []
   const log = { warn: (_message: string, fields?: unknown) => lines.push(fields) }
-  const throttle = new Floods({ clock: { monotonicMs: () => nowMs }, scheduler, log })
+  const throttle = new LargeWriteThrottle({ clock: { monotonicMs: () => nowMs }, scheduler, log })
   const proposed: ((outcome: ProposalOutcome) => void)[] = []
   const codes: string[] = []
-  const add = (count: number, place: Partial<CallerPlace> = {}, client = 'noisy'): void => {
+  const add = (count: number, place: Partial<CallOrigin> = {}, client = 'noisy'): void => {
     for (let at = 0; at < count; at++) {
       throttle.add({
         client,
@@ -36,7 +36,7 @@ function setup() {
       })
     }
   }
-  add(FLOOD_WRITES_MIN)
+  add(THROTTLE_WRITES_MIN)
   const first = proposed.splice(0)
   /** Lets the next timer run; with `writer` that client has just written. */
   const wait = (writer?: string): number => {
@@ -52,7 +52,7 @@ test('a flood is not held while no one else writes, whatever its own client does
   const { throttle, first, proposed, add, lines } = setup()
   throttle.onSmallWrite('noisy', 0)
   add(10)
-  expect([first.length, proposed.length, lines]).toEqual([FLOOD_WRITES_MIN, 10, []])
+  expect([first.length, proposed.length, lines]).toEqual([THROTTLE_WRITES_MIN, 10, []])
 })
 
 test('beside another client it goes on at its rate, and the log says so once', () => {

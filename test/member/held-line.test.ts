@@ -2,7 +2,7 @@
 // steps that write down that they ran, and delays that end when the test says so.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { armFailpoint, disarmFailpoint, enableFailpoints } from '../../src/base/failpoints.js'
-import { HeldLine } from '../../src/member/held-line.js'
+import { FailpointQueue } from '../../src/member/held-line.js'
 
 const delays: (() => void)[] = []
 beforeEach(() => {
@@ -24,7 +24,7 @@ afterEach(() => {
 
 test('steps behind a held one wait for it, and each may be held', () => {
   const ran: string[] = []
-  const line = new HeldLine()
+  const line = new FailpointQueue()
   const pass = (text: string): void => line.pass('raftBeforeLeaderSend', () => ran.push(text))
   pass('a')
   armFailpoint('raftBeforeLeaderSend', '2*sleep(5)->off')
@@ -40,7 +40,7 @@ test('steps behind a held one wait for it, and each may be held', () => {
 
 test('a step may come past a second failpoint', () => {
   const ran: string[] = []
-  const line = new HeldLine()
+  const line = new FailpointQueue()
   armFailpoint('raftBeforeLeaderSend', 'sleep(5)')
   line.pass('raftBeforeLeaderSend', () => line.pass('raftBeforeLeaderSend', () => ran.push('in')))
   delays.shift()?.()

@@ -2,7 +2,7 @@
 // that moves with each look, and requests that end at a given time.
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER } from '../../src/base/ids.js'
-import { LastRequests, type LastRequestsOptions } from '../../src/member/last-requests.js'
+import { ShutdownDrain, type ShutdownDrainOptions } from '../../src/member/last-requests.js'
 import { optionsWith } from './options-with.js'
 
 interface Given {
@@ -26,7 +26,7 @@ test.each<[what: string, given: Given, endMs: number]>([
   const { hasLed = false, isLeader = false, hasLeader = true, answeredMs = 0 } = given
   let nowMs = 0
   const looks: (() => void)[] = []
-  const options = optionsWith<LastRequestsOptions>({
+  const options = optionsWith<ShutdownDrainOptions>({
     clock: { monotonicMs: () => nowMs },
     scheduler: {
       later: (delayMs: number, look: () => void) => {
@@ -44,7 +44,7 @@ test.each<[what: string, given: Given, endMs: number]>([
     reads: { waitingCount: 0 },
     inbox: { waitingCount: 0 },
   })
-  const requests = new LastRequests(options)
+  const requests = new ShutdownDrain(options)
   let endedMs: number | undefined
   requests.finish(hasLed, () => {
     endedMs = nowMs

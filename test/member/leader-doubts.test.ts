@@ -2,7 +2,7 @@
 // member with a network, a clock and a leader that are set by hand.
 import { expect, test } from 'vitest'
 import type { MemberId } from '../../src/base/ids.js'
-import { LeaderDoubts, type LeaderDoubtsOptions } from '../../src/member/leader-doubts.js'
+import { LeaderSuspicion, type LeaderSuspicionOptions } from '../../src/member/leader-doubts.js'
 import { optionsWith } from './options-with.js'
 
 const SELF = 1n as MemberId
@@ -10,14 +10,14 @@ const OTHER = 2n as MemberId
 
 function setup(leaderId: MemberId, voters = 3) {
   let reachableSinceMs: number | undefined = 0
-  const options = optionsWith<LeaderDoubtsOptions>({
+  const options = optionsWith<LeaderSuspicionOptions>({
     id: SELF,
     settings: { electionTimeoutMs: 1000 },
     leadership: { leaderId },
     network: { activeSinceMs: () => reachableSinceMs },
     current: { state: { membership: { votingMembers: () => Array.from({ length: voters }) } } },
   })
-  const doubts = new LeaderDoubts(options)
+  const doubts = new LeaderSuspicion(options)
   const tickUntil = (endMs: number, fromMs = 0): void => {
     for (let nowMs = fromMs; nowMs <= endMs; nowMs += 100) doubts.tick(nowMs)
   }

@@ -2,8 +2,8 @@
 // renewed meanwhile would end. Method: an intake over a core that takes nothing until the test lets it.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, requestId } from '../../src/base/ids.js'
-import { Intake, type IntakeOptions } from '../../src/member/intake.js'
-import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
+import { ProposalAdmission, type ProposalAdmissionOptions } from '../../src/member/intake.js'
+import { PendingProposals, type ProposalOutcome } from '../../src/member/proposals.js'
 import { LeaseRevokeRequest, PutRequest } from '../../src/wire/rpc.js'
 import { optionsWith } from './options-with.js'
 
@@ -11,7 +11,7 @@ import { optionsWith } from './options-with.js'
 function intakeOfLeader() {
   const core = { isTaking: false, taken: 0, role: 'leader' }
   let ids = 0n
-  const options = optionsWith<IntakeOptions>({
+  const options = optionsWith<ProposalAdmissionOptions>({
     settings: { electionTimeoutMs: 1000, requestBytesMax: 1000 },
     node: {
       committed: logIndex(0),
@@ -25,10 +25,10 @@ function intakeOfLeader() {
     requestIds: { next: () => requestId(++ids) },
     id: memberId(1n),
     leadership: { leaderId: memberId(1n) },
-    proposals: new Proposals(),
+    proposals: new PendingProposals(),
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
   })
-  const admission = new Intake(options)
+  const admission = new ProposalAdmission(options)
   const outcomes: ProposalOutcome[] = []
   const note = (outcome: ProposalOutcome): void => {
     outcomes.push(outcome)

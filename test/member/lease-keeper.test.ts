@@ -18,7 +18,7 @@ function setup(isRenewalPatient = false) {
   const questions: ((failure: ErrorCode | undefined) => void)[] = []
   const options = optionsWith<LeaseKeeperOptions>({
     clock: { monotonicMs: () => clock.nowMs },
-    settings: { isRenewalPatient, tickMs: 100 },
+    settings: { renewsAfterApply: isRenewalPatient, tickMs: 100 },
     leadership,
     // Behind what is committed: a renewal that has to wait for it does.
     loop: { appliedIndex: logIndex(1) },

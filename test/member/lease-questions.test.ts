@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { clusterId, leaseId, memberId, NO_MEMBER } from '../../src/base/ids.js'
 import { Membership } from '../../src/core/membership/membership.js'
 import { LeaseForwarder } from '../../src/member/lease-forwarder.js'
-import { LeaseQuestions } from '../../src/member/lease-questions.js'
+import { LeaseTtlReader } from '../../src/member/lease-questions.js'
 import { optionsWith } from './options-with.js'
 
 const LEADER = memberId(2n)
@@ -26,7 +26,7 @@ test('a follower asks its leader, and says so when there is none', () => {
     }),
   )
   const current = { state: { lessor: { isPrimary: false } } }
-  const questions = new LeaseQuestions(
+  const questions = new LeaseTtlReader(
     optionsWith({ leadership: { isLeader: false }, current, forwarder }),
   )
   const answers: unknown[] = []

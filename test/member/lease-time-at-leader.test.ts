@@ -6,7 +6,7 @@ import { leaseId, logIndex, memberId, term } from '../../src/base/ids.js'
 import { Lessor } from '../../src/core/lease/lessor.js'
 import { LeaseForwarder, type LeaseForwarderOptions } from '../../src/member/lease-forwarder.js'
 import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease-keeper.js'
-import { LeaseQuestions } from '../../src/member/lease-questions.js'
+import { LeaseTtlReader } from '../../src/member/lease-questions.js'
 import { Reactions, type ReactionsOptions } from '../../src/member/reactions.js'
 import { Entry } from '../../src/wire/raftpb.js'
 import { optionsWith } from './options-with.js'
@@ -38,7 +38,7 @@ function setup() {
   lessor.promote(0, 0)
   leases.tick()
   const ask = (): void =>
-    new LeaseQuestions({ ...member, leases, forwarder }).timeToLive(LEASE, false, (answer) =>
+    new LeaseTtlReader({ ...member, leases, forwarder }).timeToLive(LEASE, false, (answer) =>
       answers.push(answer.kind === 'found' ? answer.ttlSeconds : answer.code),
     )
   return { member, lessor, clock, node, leadership, questions, answers, ask }

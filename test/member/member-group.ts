@@ -1,9 +1,9 @@
 /** Whole members in one process, on disks in memory. Their time passes only when the test says so. */
 import {
-  beginCluster,
+  bootstrapCluster,
   joinCluster,
-  type LogPlace,
   restart,
+  type WalLocation,
 } from '../../src/app/daemon/find-start.js'
 import { type MemberId, NO_MEMBER } from '../../src/base/ids.js'
 import type { Caller } from '../../src/core/auth/authorise.js'
@@ -57,7 +57,7 @@ const SETTINGS: CompositionSettings = {
 /** Rounds of work in which members have to come to rest. */
 const ROUNDS_MAX = 10_000
 
-type FindStart = (place: LogPlace) => StartPoint | Promise<StartPoint>
+type FindStart = (place: WalLocation) => StartPoint | Promise<StartPoint>
 
 export interface GroupOptions {
   readonly settings?: Partial<CompositionSettings>
@@ -110,7 +110,7 @@ export class MemberGroup {
     if (initial.kind === 'refused') throw new Error(initial.reason)
     for (const [at, name] of names.entries()) {
       const id = initial.membership.memberByName(name)?.id ?? NO_MEMBER
-      await group.#compose(at, (place) => beginCluster(place, initial.membership, id))
+      await group.#compose(at, (place) => bootstrapCluster(place, initial.membership, id))
     }
     await group.settle()
     group.seat(0).member.life.advanceTicks(SETTINGS.electionTicks)

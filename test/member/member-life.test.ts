@@ -2,7 +2,7 @@
 // Method: a member of which each part writes down what it is asked for.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, NO_MEMBER } from '../../src/base/ids.js'
-import { MemberLife, type MemberLifeOptions } from '../../src/member/member-life.js'
+import { MemberLifecycle, type MemberLifecycleOptions } from '../../src/member/member-life.js'
 import { optionsWith } from './options-with.js'
 
 const SELF = memberId(1n)
@@ -16,7 +16,7 @@ test.each([
   const looks: (() => void)[] = []
   const confState = { voters: [SELF] }
   const loop = { appliedIndex: logIndex(3), run: () => undefined, poke: () => undefined }
-  const options = optionsWith<MemberLifeOptions>({
+  const options = optionsWith<MemberLifecycleOptions>({
     id: SELF,
     loop,
     leadership: { leaderId: NO_MEMBER },
@@ -24,7 +24,7 @@ test.each([
     scheduler: { later: (_delayMs: number, look: () => void) => looks.push(look) },
     current: { confState },
   })
-  new MemberLife(options).campaignWhenAlone()
+  new MemberLifecycle(options).campaignWhenAlone()
   expect([asked, looks.length]).toEqual([[], 1])
   // The last entry says who may vote, and is applied within the next look.
   loop.run = () => {
@@ -43,7 +43,7 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
       asked.push(what)
       for (const one of given) if (typeof one === 'function') one()
     }
-  const life = new MemberLife(
+  const life = new MemberLifecycle(
     optionsWith({
       settings: { electionTimeoutMs: 1000 },
       leadership: { isLeader: true },

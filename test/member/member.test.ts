@@ -46,7 +46,7 @@ test('a member says who it is, who leads, and how far it has come', async () => 
     currentRevision: 2,
     isServing: true,
     isInstallingSnapshot: false,
-    isAmongItsOwn: true,
+    hasNoEtcdMembers: true,
     pendingProposalCount: 0,
     tenants: [],
     auth: { isEnabled: false },
@@ -123,7 +123,7 @@ describe('a request is refused', () => {
     const group = await MemberGroup.start(1, { settings: { quotaBytes: 5000 } })
     const { member } = group.seat(0)
     const room = 5000 - member.backend.sizeBytes
-    expect([member.hasRoomFor(room - 1), member.hasRoomFor(room)]).toEqual([true, false])
+    expect([member.hasCapacityFor(room - 1), member.hasCapacityFor(room)]).toEqual([true, false])
     expect([await group.put(0, 'a'), member.alarms.isActive('NOSPACE')]).toEqual(['applied', false])
     const value = new Uint8Array(6000)
     for (const key of 'bc') expect(await group.put(0, key, { value })).toBe('NO_SPACE')
@@ -280,7 +280,7 @@ test('the network follows members that come and move, except the member itself',
     group.outcome(begin)
   const learner = member.members.newMember(['http://z:1', 'http://y:1'], true)
   await change((done) => member.members.add(learner, done))
-  expect([[...peers], member.isAmongItsOwn]).toEqual([
+  expect([[...peers], member.hasNoEtcdMembers]).toEqual([
     [[learner.id, ['http://y:1', 'http://z:1']]],
     false,
   ])

@@ -7,7 +7,7 @@ import {
   MembershipChanges,
   type MembershipChangesOptions,
 } from '../../src/member/membership-changes.js'
-import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
+import { PendingProposals, type ProposalOutcome } from '../../src/member/proposals.js'
 import { optionsWith } from './options-with.js'
 
 const ID = requestId(1n)
@@ -20,7 +20,7 @@ function setup(type: 'ConfChangeRemoveNode' | 'ConfChangeUpdateNode' = 'ConfChan
     refusal: undefined as ErrorCode | undefined,
     proposed: 0,
   }
-  const proposals = new Proposals()
+  const proposals = new PendingProposals()
   const outcomes: ProposalOutcome[] = []
   const options = optionsWith<MembershipChangesOptions>({
     proposals,

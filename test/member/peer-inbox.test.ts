@@ -3,7 +3,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { clusterId, memberId } from '../../src/base/ids.js'
 import { Membership } from '../../src/core/membership/membership.js'
-import { LOG_QUEUE_BYTES_MAX } from '../../src/member/member-settings.js'
+import { WAL_QUEUE_BYTES_MAX } from '../../src/member/member-settings.js'
 import { PeerInbox, type PeerInboxOptions } from '../../src/member/peer-inbox.js'
 import type { RunState } from '../../src/member/run-state.js'
 import { Message } from '../../src/wire/raftpb.js'
@@ -48,7 +48,7 @@ const deliver = (type: Message['type']): void =>
   inbox.deliver(Message.create({ type, from: OTHER }))
 
 test('entries are dropped while too many bytes wait for the disk, other messages are not', () => {
-  world.wal.queuedBytes = LOG_QUEUE_BYTES_MAX
+  world.wal.queuedBytes = WAL_QUEUE_BYTES_MAX
   deliver('MsgApp')
   world.wal.queuedBytes++
   deliver('MsgApp')
@@ -57,7 +57,7 @@ test('entries are dropped while too many bytes wait for the disk, other messages
   expect(log.lines).toEqual([
     {
       message: 'dropped entries from the leader: the WAL write queue is full',
-      fields: { 'queued-bytes': LOG_QUEUE_BYTES_MAX + 1 },
+      fields: { 'queued-bytes': WAL_QUEUE_BYTES_MAX + 1 },
     },
   ])
 })

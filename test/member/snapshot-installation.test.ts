@@ -2,8 +2,8 @@
 // wrong data. Method: three members on a virtual clock; the test holds the installation while the old backend is closed.
 import { expect, test, vi } from 'vitest'
 import { OPEN_ACCESS } from '../../src/api/v3/access-rules.js'
-import { AnswerRoom } from '../../src/api/v3/answer-room.js'
-import { ClientRequests } from '../../src/api/v3/client-requests.js'
+import { ResponseMemoryBudget } from '../../src/api/v3/answer-room.js'
+import { ClientVersionCounts } from '../../src/api/v3/client-requests.js'
 import { kvMethods } from '../../src/api/v3/kv-service.js'
 import type { ServiceContext } from '../../src/api/v3/method.js'
 import { LIVE } from '../../src/store/backend/engine-names.js'
@@ -17,7 +17,7 @@ async function laggingFollower() {
   const follower = group.seat(2)
   for (let count = 0; count < 20; count++) await group.put(0, `key${count}`)
   await group.advance(200)
-  follower.member.forgetCached()
+  follower.member.dropCaches()
   follower.isCutOff = true
   for (let count = 0; count < 10; count++) await group.put(0, 'other')
   /** Runs the installation until the old backend is closed; the result continues it. */
@@ -46,13 +46,13 @@ test.each([
   'after',
 ])('a list that continues %s the installation fails, and its retry succeeds', async (when) => {
   const { group, follower, beginInstallation } = await laggingFollower()
-  const answers = new AnswerRoom()
+  const answers = new ResponseMemoryBudget()
   const context = {
     member: follower.member,
     access: OPEN_ACCESS,
     responseBudget: answers,
     requestBytesMax: 10_000,
-    clientRequests: new ClientRequests(),
+    clientRequests: new ClientVersionCounts(),
   } as unknown as ServiceContext
   const list = async (): Promise<PlayedCall<RangeResponse>> => {
     const call = new PlayedCall(RangeResponse)

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { type LogIndex, logIndex, memberId, term } from '../../src/base/ids.js'
 import { MemoryStorage } from '../../src/core/raft/memory-storage.js'
 import {
-  SnapshotKeeper,
-  type SnapshotKeeperOptions,
+  Snapshotter,
+  type SnapshotterOptions,
   UNSAVED_BYTES_MAX,
 } from '../../src/member/snapshot-keeper.js'
 import { ConfState, type Entry } from '../../src/wire/raftpb.js'
@@ -22,7 +22,7 @@ function setup(options: Options, v2Bytes = 2) {
   const flushes: ((failure?: Error) => void)[] = []
   const saves: ((failure?: Error) => void)[] = []
   const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
-  const member = optionsWith<SnapshotKeeperOptions>({
+  const member = optionsWith<SnapshotterOptions>({
     settings: options,
     storage,
     snapshotIndex: logIndex(0),
@@ -49,7 +49,7 @@ function setup(options: Options, v2Bytes = 2) {
       },
     },
   })
-  const keeper = new SnapshotKeeper(member)
+  const keeper = new Snapshotter(member)
   const grow = (to: number, bytes = 0): LogIndex => {
     const entries: Entry[] = []
     for (let index = storage.lastIndex() + 1; index <= to; index++) {
@@ -80,7 +80,7 @@ describe('at rest', () => {
     const storage = new MemoryStorage()
     storage.append(Array.from({ length: 20 }, (_, at) => entry(at + 1)))
     const progress = new Map(matches.map((match, at) => [BigInt(at), { match }]))
-    const member = optionsWith<SnapshotKeeperOptions>({
+    const member = optionsWith<SnapshotterOptions>({
       settings: {},
       storage,
       snapshotIndex: logIndex(0),
@@ -90,7 +90,7 @@ describe('at rest', () => {
         state: { membership: { downgrade: { isEnabled: false } } },
       },
     })
-    new SnapshotKeeper(member).dropLargeEntries(logIndex(applied))
+    new Snapshotter(member).dropLargeEntries(logIndex(applied))
     return storage.firstIndex()
   }
 
@@ -128,7 +128,7 @@ describe('a member that was sent a snapshot', () => {
     let nowMs = 0
     let warnings = 0
     const progress = new Map([[memberId(7n), { match, state, recentActive }]])
-    const member = optionsWith<SnapshotKeeperOptions>({
+    const member = optionsWith<SnapshotterOptions>({
       settings: { snapshotCount: 10_000, catchUpEntries: 10, logBytesMax },
       storage,
       snapshotIndex: logIndex(0),
@@ -141,7 +141,7 @@ describe('a member that was sent a snapshot', () => {
         state: { membership: { downgrade: { isEnabled: false } } },
       },
     })
-    const keeper = new SnapshotKeeper(member)
+    const keeper = new Snapshotter(member)
     keeper.catchingUp.add(memberId(7n), logIndex(500))
     keeper.maybeSave(logIndex(1000), false)
     nowMs += waitedMs
@@ -168,7 +168,7 @@ describe('a member that was sent a snapshot', () => {
   })
 })
 
-describe('SnapshotKeeper', () => {
+describe('Snapshotter', () => {
   test('saves a snapshot once the backend is on disk, every so many entries', () => {
     const { keeper, story, flushes, saves, grow } = setup({ snapshotCount: 10, catchUpEntries: 5 })
     keeper.maybeSave(grow(10), false)

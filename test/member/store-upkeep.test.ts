@@ -1,13 +1,13 @@
 // Goal: changes reach the store's files in time, and never before the log. Method: a store that is as the test says, and a clock
 // whose intervals the test ends.
 import { beforeEach, expect, test } from 'vitest'
-import { StoreUpkeep } from '../../src/member/store-upkeep.js'
+import { BackendMaintenance } from '../../src/member/store-upkeep.js'
 import { optionsWith } from './options-with.js'
 
 let story: string[]
 let world: { isStopped: boolean; isReplacing: boolean }
 let store: { isDirty: boolean; isFlushDue: boolean; isOverloaded: boolean }
-let maintenance: StoreUpkeep
+let maintenance: BackendMaintenance
 let endInterval: () => void
 beforeEach(() => {
   story = []
@@ -19,7 +19,7 @@ beforeEach(() => {
       done?.(undefined)
     },
   })
-  maintenance = new StoreUpkeep(
+  maintenance = new BackendMaintenance(
     optionsWith({
       runState: world,
       settings: { backendBatchIntervalMs: 100 },

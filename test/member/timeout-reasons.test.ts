@@ -2,8 +2,8 @@
 // out of time in each state of the leadership and of the connections.
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId, NO_MEMBER, requestId } from '../../src/base/ids.js'
-import { Intake, type IntakeOptions } from '../../src/member/intake.js'
-import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
+import { ProposalAdmission, type ProposalAdmissionOptions } from '../../src/member/intake.js'
+import { PendingProposals, type ProposalOutcome } from '../../src/member/proposals.js'
 import { PutRequest } from '../../src/wire/rpc.js'
 import { optionsWith } from './options-with.js'
 
@@ -23,7 +23,7 @@ interface Situation {
 }
 
 function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
-  const options = optionsWith<IntakeOptions>({
+  const options = optionsWith<ProposalAdmissionOptions>({
     throttle: { heldBytes: 0 },
     id: SELF,
     settings: { electionTimeoutMs: ELECTION_MS, requestBytesMax: 1000 },
@@ -36,14 +36,14 @@ function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
     requestIds: { next: () => requestId(7n) },
     leadership: { leaderId, electedMs, isLeader: leaderId === SELF },
     network: { activeSinceMs: (id: bigint) => activeSince.get(id) },
-    proposals: new Proposals(),
+    proposals: new PendingProposals(),
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
     current: {
       state: { membership: { votingMembers: () => [SELF, SECOND, THIRD].map((id) => ({ id })) } },
     },
   })
   const outcomes: ProposalOutcome[] = []
-  const admission = new Intake(options)
+  const admission = new ProposalAdmission(options)
   admission.propose('put', PutRequest.encode({}), (outcome) => void outcomes.push(outcome))
   admission.expire(LATE_MS)
   const [outcome] = outcomes

@@ -2,18 +2,22 @@
 // texts survive their bytes. Method: an intake over a core that only keeps what it is given.
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, requestId } from '../../src/base/ids.js'
-import { Intake, type IntakeOptions } from '../../src/member/intake.js'
-import { Proposals } from '../../src/member/proposals.js'
+import { ProposalAdmission, type ProposalAdmissionOptions } from '../../src/member/intake.js'
+import { PendingProposals } from '../../src/member/proposals.js'
 import { V2Request } from '../../src/wire/v2-request.js'
 import { optionsWith } from './options-with.js'
 
 const put = (Val: string): V2Request => V2Request.create({ Method: 'PUT', Path: '/1/a', Val })
 
-function createIntake(): { admission: Intake; proposals: Proposals; datas: Uint8Array[] } {
-  const proposals = new Proposals()
+function createIntake(): {
+  admission: ProposalAdmission
+  proposals: PendingProposals
+  datas: Uint8Array[]
+} {
+  const proposals = new PendingProposals()
   const datas: Uint8Array[] = []
   let ids = 0n
-  const options = optionsWith<IntakeOptions>({
+  const options = optionsWith<ProposalAdmissionOptions>({
     settings: { electionTimeoutMs: 1000 },
     node: {
       basicStatus: () => ({ softState: { role: 'leader' } }),
@@ -31,7 +35,7 @@ function createIntake(): { admission: Intake; proposals: Proposals; datas: Uint8
     throttle: { onSmallWrite: () => undefined },
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
   })
-  return { admission: new Intake(options), proposals, datas }
+  return { admission: new ProposalAdmission(options), proposals, datas }
 }
 
 describe('a v2 entry', () => {

@@ -2,11 +2,15 @@
 // they wait until others are applied. Method: an intake over a core that takes everything and applies when the test lets it.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, requestId, revision } from '../../src/base/ids.js'
-import { NOBODY } from '../../src/core/auth/authorise.js'
-import { FLOOD_WRITES_MIN, Floods } from '../../src/member/floods.js'
-import { Intake, type IntakeOptions } from '../../src/member/intake.js'
-import { type Proposal, type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
-import { WaitingProposals } from '../../src/member/waiting-proposals.js'
+import { ANONYMOUS } from '../../src/core/auth/authorise.js'
+import { LargeWriteThrottle, THROTTLE_WRITES_MIN } from '../../src/member/floods.js'
+import { ProposalAdmission, type ProposalAdmissionOptions } from '../../src/member/intake.js'
+import {
+  PendingProposals,
+  type Proposal,
+  type ProposalOutcome,
+} from '../../src/member/proposals.js'
+import { ProposalQueue } from '../../src/member/waiting-proposals.js'
 import { PutRequest } from '../../src/wire/rpc.js'
 import { ManualScheduler } from './loop-group.js'
 import { optionsWith } from './options-with.js'
@@ -20,13 +24,13 @@ const put = (key: string, bytes: number): Uint8Array =>
 
 function setup(logBytesMax?: number) {
   const taken: Uint8Array[] = []
-  const proposals = new Proposals()
+  const proposals = new PendingProposals()
   let ids = 0n
   let nowMs = 0
   const clock = { monotonicMs: () => nowMs, wallMs: () => 0 }
   const scheduler = new ManualScheduler()
-  const throttle = new Floods({ clock, scheduler, log: { warn: () => undefined } })
-  const options = optionsWith<IntakeOptions>({
+  const throttle = new LargeWriteThrottle({ clock, scheduler, log: { warn: () => undefined } })
+  const options = optionsWith<ProposalAdmissionOptions>({
     settings: { electionTimeoutMs: 1000, requestBytesMax: 2 * MEGABYTE, logBytesMax },
     node: {
       basicStatus: () => ({ softState: { role: 'leader' } }),
@@ -46,9 +50,9 @@ function setup(logBytesMax?: number) {
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
     current: { state: { membership: { votingMembers: () => [{ id: 1n }] } } },
   })
-  const admission = new Intake(options)
+  const admission = new ProposalAdmission(options)
   const codes: string[] = []
-  const propose = (key: string, bytes: number, caller = NOBODY, remoteAddress?: string): void =>
+  const propose = (key: string, bytes: number, caller = ANONYMOUS, remoteAddress?: string): void =>
     admission.propose(
       'put',
       put(key, bytes),
@@ -75,7 +79,7 @@ const proposalOf = (id: bigint, bytes: number): Proposal => {
 }
 
 /** Ids count from 1 in the order of the calls. */
-function apply(proposals: Proposals, from: number, to: number): void {
+function apply(proposals: PendingProposals, from: number, to: number): void {
   for (let id = from; id <= to; id++) {
     proposals.settle(requestId(BigInt(id)), {
       kind: 'applied',
@@ -86,8 +90,8 @@ function apply(proposals: Proposals, from: number, to: number): void {
 }
 
 test.each([
-  ['users', { ...NOBODY, username: 'ann' }, { ...NOBODY, username: 'bob' }, 'same', 'same'],
-  ['connections', NOBODY, NOBODY, 'one', 'other'],
+  ['users', { ...ANONYMOUS, username: 'ann' }, { ...ANONYMOUS, username: 'bob' }, 'same', 'same'],
+  ['connections', ANONYMOUS, ANONYMOUS, 'one', 'other'],
 ] as const)('%s take turns when much waits', (_who, ann, bob, hers, his) => {
   const { taken, proposals, admission, propose } = setup()
   for (let at = 0; at < 40; at++) propose(`ann ${at}`, MEGABYTE, ann, hers)
@@ -144,7 +148,7 @@ test('what waits ends at its deadline, and what a former leader lost holds up no
 })
 
 test('one more than may wait has no room, small ones apart from large ones', () => {
-  const waiting = new WaitingProposals()
+  const waiting = new ProposalQueue()
   const of = (length: number) =>
     ({
       id: requestId(1n),
@@ -152,16 +156,16 @@ test('one more than may wait has no room, small ones apart from large ones', () 
       startedMs: 0,
       deadlineMs: 0,
       done: () => undefined,
-    }) as unknown as Parameters<WaitingProposals['add']>[0]
+    }) as unknown as Parameters<ProposalQueue['add']>[0]
   let count = 0
-  for (; waiting.hasRoomFor(1 << 26) && count < 1000; count++) waiting.add(of(1 << 26))
+  for (; waiting.hasCapacityFor(1 << 26) && count < 1000; count++) waiting.add(of(1 << 26))
   expect(count).toBe(16)
-  expect(waiting.hasRoomFor(100)).toBe(true)
+  expect(waiting.hasCapacityFor(100)).toBe(true)
   expect(waiting.bytes).toBe(1 << 30)
 })
 
 test('a steady stream of small proposals keeps a large one out for a while only', () => {
-  const waiting = new WaitingProposals()
+  const waiting = new ProposalQueue()
   const UNDER_WAY = 40 * 1024 * 1024
   const giveSmall = () => {
     for (let at = 0; at < 64; at++) waiting.add(proposalOf(1n, 16 * 1024))
@@ -181,7 +185,7 @@ test('a steady stream of small proposals keeps a large one out for a while only'
 })
 
 test('small proposals go on when the large one that they waited for is gone', () => {
-  const waiting = new WaitingProposals()
+  const waiting = new ProposalQueue()
   const large = proposalOf(2n, MEGABYTE)
   waiting.add(large)
   for (let at = 0; at < 5000; at++) waiting.add(proposalOf(1n, 16 * 1024))
@@ -197,8 +201,8 @@ test('small proposals go on when the large one that they waited for is gone', ()
 
 test('with little memory less may wait', () => {
   const roomOf = (logBytesMax?: number) => {
-    const waiting = new WaitingProposals(logBytesMax)
-    return [4 * MEGABYTE, 40 * MEGABYTE].map((bytes) => waiting.hasRoomFor(bytes))
+    const waiting = new ProposalQueue(logBytesMax)
+    return [4 * MEGABYTE, 40 * MEGABYTE].map((bytes) => waiting.hasCapacityFor(bytes))
   }
   expect(roomOf()).toEqual([true, true])
   expect(roomOf(8 * MEGABYTE)).toEqual([true, false])
@@ -222,7 +226,7 @@ const clientsOf = (datas: readonly Uint8Array[] = []): string =>
   datas.map(([letter = 0]) => String.fromCharCode(letter)).join('')
 
 test('a client with a thousand large proposals does not keep that of another waiting', () => {
-  const waiting = new WaitingProposals()
+  const waiting = new ProposalQueue()
   for (let at = 0; at < 1000; at++) waiting.add(proposalFrom('n', 100_000))
   const first = waiting.next(0)
   first?.taken()
@@ -242,7 +246,7 @@ test('a client with a thousand large proposals does not keep that of another wai
 })
 
 test('users take turns whatever their connections, and the work of the cluster comes first', () => {
-  const waiting = new WaitingProposals()
+  const waiting = new ProposalQueue()
   const ofUser = { ...proposalFrom('u', 16_000), username: 'ann' }
   for (let at = 0; at < 100; at++) waiting.add({ ...ofUser, place: { remoteAddress: `${at}` } })
   waiting.add(proposalFrom('q', 16_000))
@@ -251,7 +255,7 @@ test('users take turns whatever their connections, and the work of the cluster c
 })
 
 test('while small proposals come, few bytes of large ones are under way', () => {
-  const waiting = new WaitingProposals()
+  const waiting = new ProposalQueue()
   for (let at = 0; at < 100; at++) waiting.add(proposalFrom('n', 100_000, 5000))
   const underWay = () => {
     let bytes = 0
@@ -271,10 +275,10 @@ test('while small proposals come, few bytes of large ones are under way', () => 
 
 test('the time-out of a held write begins when it is let go', () => {
   const { propose, proposals, scheduler, setNow } = setup()
-  propose('quiet', 10, NOBODY, 'b:1')
-  for (let at = 0; at <= FLOOD_WRITES_MIN; at++) propose('noisy', 20_000, NOBODY, 'a:1')
-  const held = requestId(BigInt(FLOOD_WRITES_MIN + 2))
-  expect([proposals.count, proposals.get(held)]).toEqual([FLOOD_WRITES_MIN + 1, undefined])
+  propose('quiet', 10, ANONYMOUS, 'b:1')
+  for (let at = 0; at <= THROTTLE_WRITES_MIN; at++) propose('noisy', 20_000, ANONYMOUS, 'a:1')
+  const held = requestId(BigInt(THROTTLE_WRITES_MIN + 2))
+  expect([proposals.count, proposals.get(held)]).toEqual([THROTTLE_WRITES_MIN + 1, undefined])
   setNow(900)
   scheduler.runLater()
   expect(proposals.get(held)?.startedMs).toBe(900)
@@ -282,7 +286,7 @@ test('the time-out of a held write begins when it is let go', () => {
 
 test('held writes count among those that wait', () => {
   const { propose, proposals, codes } = setup(2 * MEGABYTE)
-  propose('quiet', 10, NOBODY, 'b:1')
-  for (let at = 0; at < 200; at++) propose('noisy', 20_000, NOBODY, 'a:1')
-  expect([proposals.count, codes]).toEqual([FLOOD_WRITES_MIN + 1, ['TOO_MANY_REQUESTS']])
+  propose('quiet', 10, ANONYMOUS, 'b:1')
+  for (let at = 0; at < 200; at++) propose('noisy', 20_000, ANONYMOUS, 'a:1')
+  expect([proposals.count, codes]).toEqual([THROTTLE_WRITES_MIN + 1, ['TOO_MANY_REQUESTS']])
 })

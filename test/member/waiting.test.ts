@@ -14,9 +14,9 @@ import {
 import { Lessor } from '../../src/core/lease/lessor.js'
 import { Compactor, type CompactorOptions } from '../../src/member/compactor.js'
 import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease-keeper.js'
-import type { LeaseAnswer } from '../../src/member/member-parts.js'
-import { type ProposalOutcome, Proposals } from '../../src/member/proposals.js'
-import { Reads, type ReadsOptions } from '../../src/member/reads.js'
+import type { KeepAliveResult } from '../../src/member/member-parts.js'
+import { PendingProposals, type ProposalOutcome } from '../../src/member/proposals.js'
+import { LinearizableReads, type LinearizableReadsOptions } from '../../src/member/reads.js'
 import { RequestIds } from '../../src/member/request-ids.js'
 import { systemEntropy } from '../../src/platform/system.js'
 import type { Entropy } from '../../src/ports/clock.js'
@@ -57,7 +57,7 @@ describe('RequestIds', () => {
 
 describe('Proposals', () => {
   const outcomes: string[] = []
-  const add = (proposals: Proposals, name: string, deadlineMs: number) => {
+  const add = (proposals: PendingProposals, name: string, deadlineMs: number) => {
     const id = ids.next()
     proposals.add({
       id,
@@ -72,7 +72,7 @@ describe('Proposals', () => {
 
   test('are settled once, in any order', () => {
     outcomes.length = 0
-    const proposals = new Proposals()
+    const proposals = new PendingProposals()
     const [a, b] = [add(proposals, 'a', 10), add(proposals, 'b', 10)]
     expect(proposals.count).toBe(2)
     expect(proposals.get(a)?.id).toBe(a)
@@ -86,7 +86,7 @@ describe('Proposals', () => {
 
   test('fail at their deadline, oldest first, and all at the end', () => {
     outcomes.length = 0
-    const proposals = new Proposals()
+    const proposals = new PendingProposals()
     for (const [name, deadline] of [
       ['a', 10],
       ['b', 20],
@@ -108,7 +108,7 @@ describe('Proposals', () => {
     const step = fc.tuple(fc.constantFrom('add', 'add', 'add', 'add', 'settle', 'expire'), id)
     fc.assert(
       fc.property(fc.array(step, { maxLength: 500, size: 'max' }), (steps) => {
-        const proposals = new Proposals()
+        const proposals = new PendingProposals()
         const twin = new Map<RequestId, number>()
         const ended: RequestId[] = []
         const failed = { kind: 'failed', code: 'TIMEOUT' } as const
@@ -144,7 +144,7 @@ describe('Proposals', () => {
   })
 
   test('refuse an id that is in use', () => {
-    const proposals = new Proposals()
+    const proposals = new PendingProposals()
     const proposal = {
       id: ids.next(),
       data: new Uint8Array(0),
@@ -163,7 +163,7 @@ describe('Reads', () => {
     const ended: string[] = []
     const world = { nowMs: 0 }
     let next = 0
-    const options = optionsWith<ReadsOptions>({
+    const options = optionsWith<LinearizableReadsOptions>({
       settings: { electionTimeoutMs: 1000 },
       clock: { monotonicMs: () => world.nowMs },
       requestIds: { nextBytes: () => new Uint8Array([++next]) },
@@ -173,7 +173,7 @@ describe('Reads', () => {
       exchange: { isReplacing: false },
       loop: { appliedIndex: ZERO_INDEX, noteInput: () => undefined, poke: () => undefined },
     })
-    const reads = new Reads(options)
+    const reads = new LinearizableReads(options)
     const add = (name: string, deadlineMs = TIMEOUT_MS): void => {
       world.nowMs = deadlineMs - TIMEOUT_MS
       reads.linearize((code) => ended.push(`${name} ${code ?? 'ok'}`))
@@ -365,7 +365,7 @@ describe('LeaseKeeper', () => {
     const lessor = new Lessor({ minimumTtl: 2, ...lessorOptions })
     const proposed: string[] = []
     const answers: string[] = []
-    const forwarded: ((answer: LeaseAnswer) => void)[] = []
+    const forwarded: ((answer: KeepAliveResult) => void)[] = []
     const clock = { nowMs: 0 }
     const options = optionsWith<LeaseKeeperOptions>({
       clock: { monotonicMs: () => clock.nowMs },

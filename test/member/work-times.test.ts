@@ -5,7 +5,7 @@ import { requestId, revision } from '../../src/base/ids.js'
 import type { ApplyOutcome } from '../../src/core/apply/outcome.js'
 import type { TimedRequest } from '../../src/member/member-observer.js'
 import type { Proposal } from '../../src/member/proposals.js'
-import { WorkTimes } from '../../src/member/work-times.js'
+import { LatencyRecorder } from '../../src/member/work-times.js'
 import { openOperation, sealEncoded, type V3Request } from '../../src/wire/raft-envelope.js'
 import { LeaseGrantRequest, PutRequest, RangeRequest, TxnRequest } from '../../src/wire/rpc.js'
 import { encodeV2Operation, V2Request } from '../../src/wire/v2-request.js'
@@ -20,7 +20,7 @@ const applied: ApplyOutcome = { kind: 'applied', response: {}, revision: revisio
 let nowMs: number
 let calls: unknown[][]
 let slowest: TimedRequest[]
-let times: WorkTimes
+let times: LatencyRecorder
 beforeEach(() => {
   nowMs = 1000
   calls = []
@@ -29,7 +29,7 @@ beforeEach(() => {
     (name: string) =>
     (...given: readonly unknown[]): unknown =>
       calls.push([name, ...given])
-  times = new WorkTimes(
+  times = new LatencyRecorder(
     optionsWith({
       clock: { monotonicMs: () => nowMs },
       settings: { warningApplyMs: WARNING_MS },

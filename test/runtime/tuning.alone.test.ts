@@ -87,8 +87,8 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
   })
 
   test('the heap is tuned only with tuning', async () => {
-    const { watchHeap } = await import('../../src/app/daemon/heap-room.js')
-    expect(watchHeap() !== undefined).toBe(isEnabled)
+    const { tuneHeapGrowth } = await import('../../src/app/daemon/heap-room.js')
+    expect(tuneHeapGrowth() !== undefined).toBe(isEnabled)
   })
 
   test('a child process holds a listening socket only with tuning', async () => {

@@ -1,10 +1,10 @@
 import { SimpleTokens } from '../../src/api/v3/tokens/simple-tokens.js'
 import {
-  beginCluster,
+  bootstrapCluster,
   isBlank,
   joinCluster,
-  type LogPlace,
   restart,
+  type WalLocation,
 } from '../../src/app/daemon/find-start.js'
 import { type OnEnd, restoreVerified } from '../../src/app/daemon/restore-verified.js'
 import type { ClusterId, MemberId } from '../../src/base/ids.js'
@@ -18,7 +18,7 @@ import { makeDurableDirectory } from '../../src/member/compose/durable-directory
 import type { CompositionSettings } from '../../src/member/compose/member-composition.js'
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
-import type { MemberLog } from '../../src/member/member-parts.js'
+import type { MemberWal } from '../../src/member/member-parts.js'
 import { StoreDamaged } from '../../src/platform/leveldb/level-check.js'
 import type { Scheduler } from '../../src/ports/clock.js'
 import type { Log } from '../../src/ports/log.js'
@@ -60,7 +60,7 @@ export type Beginning =
 /** What stands between a member and its parts: checkers look, known bugs meddle. */
 export interface NodeAdapter {
   readonly node?: (place: SimulatedNode, node: RawNode) => RawNode
-  readonly log?: (place: SimulatedNode, log: MemberLog) => MemberLog
+  readonly log?: (place: SimulatedNode, log: MemberWal) => MemberWal
   readonly member?: (place: SimulatedNode, member: Member) => void
 }
 
@@ -275,7 +275,7 @@ export class SimulatedNode implements Host {
   }
 
   /** Where the log is. */
-  get logPlace(): LogPlace {
+  get logPlace(): WalLocation {
     const { options } = this.#context
     const log = this.#log()
     return {
@@ -326,23 +326,23 @@ export class SimulatedNode implements Host {
     })
   }
 
-  async #startPoint(beginning: Beginning, place: LogPlace): Promise<StartPoint> {
+  async #startPoint(beginning: Beginning, place: WalLocation): Promise<StartPoint> {
     switch (beginning.kind) {
       case 'begin':
-        return beginCluster(place, beginning.membership, beginning.id)
+        return bootstrapCluster(place, beginning.membership, beginning.id)
       case 'join':
         return joinCluster(place, beginning)
       case 'restart': {
         const start = restart(place)
         const { beginning: first } = this
         return first?.kind === 'begin' && isBlank(start)
-          ? beginCluster(place, first.membership, first.id, start.wal)
+          ? bootstrapCluster(place, first.membership, first.id, start.wal)
           : start
       }
     }
   }
 
-  #compose(start: StartPoint, place: LogPlace): Promise<{ readonly member: Member }> {
+  #compose(start: StartPoint, place: WalLocation): Promise<{ readonly member: Member }> {
     const { world, network, options, adapters } = this.#context
     const { member: drawn } = options
     const { incarnation } = this

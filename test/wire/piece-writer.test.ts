@@ -1,7 +1,7 @@
 // Goal: a piece keeps its bytes, whatever is written behind it. Method: random sizes, and what was written beside them.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { PieceWriter } from '../../src/wire/piece-writer.js'
+import { SlabWriter } from '../../src/wire/piece-writer.js'
 
 test('pieces keep what was written into them', () => {
   const sizes = fc.array(
@@ -10,7 +10,7 @@ test('pieces keep what was written into them', () => {
   )
   fc.assert(
     fc.property(sizes, fc.nat(40), (lengths, missing) => {
-      const pieces = new PieceWriter()
+      const pieces = new SlabWriter()
       const written = lengths.map((length, at) => {
         const bytes = new Uint8Array(length).fill(at + 1)
         // A bound that was too low costs a copy and no more.
@@ -24,7 +24,7 @@ test('pieces keep what was written into them', () => {
 })
 
 test('small pieces share memory, and a large one has its own', () => {
-  const pieces = new PieceWriter()
+  const pieces = new SlabWriter()
   const pieceOf = (length: number): Uint8Array => {
     pieces.begin(length).raw(new Uint8Array(length))
     return pieces.end()

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { leaseId, requestId } from '../../src/base/ids.js'
-import { bytesWithRoom } from '../../src/wire/message-room.js'
+import { allocatePadded } from '../../src/wire/message-room.js'
 import {
   type EntryRequest,
   isKeyChange,
@@ -163,7 +163,7 @@ describe('an envelope of ours', () => {
     const sent = PutRequest.encode(request)
     for (const username of ['', 'ann', 'a'.repeat(64), 'ü'.repeat(64), 'a'.repeat(65)]) {
       const header = RequestHeader.create({ ID: requestId(2n ** 64n - 1n), username })
-      const encoded = bytesWithRoom(sent.length)
+      const encoded = allocatePadded(sent.length)
       encoded.set(sent)
       const copied = sealEncoded('put', sent, header)
       const grown = sealEncoded('put', encoded, header)
@@ -181,7 +181,7 @@ describe('an envelope of ours', () => {
   })
 
   test('holds no more memory than a large operation and its room', () => {
-    const whole = bytesWithRoom(40_000)
+    const whole = allocatePadded(40_000)
     const part = whole.subarray(0, 20_000)
     const sealed = sealEncoded('put', part, RequestHeader.create({ ID: requestId(1n) }))
     expect(sealed.buffer).not.toBe(whole.buffer)

@@ -1,4 +1,4 @@
-import { type Shortfall, shortfallOf } from '../../src/app/config/availability.js'
+import { type Limitation, limitationOf } from '../../src/app/config/availability.js'
 import { gateEntries } from '../../src/app/config/feature-gates.js'
 import {
   environmentName,
@@ -12,7 +12,7 @@ const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\
 const code = (text: string): string => (text === '' ? '' : `\`${cell(text)}\``)
 
 /** Describes what happens when an unsupported setting is used. */
-function lack(shortfall: Shortfall | undefined): string {
+function lack(shortfall: Limitation | undefined): string {
   if (shortfall === undefined) return ''
   const why = shortfall.why.replace(/^./, (first) => first.toUpperCase())
   return `**${shortfall.effect === 'warns' ? 'Warns' : 'Refuses'}**: ${why}.`
@@ -20,7 +20,7 @@ function lack(shortfall: Shortfall | undefined): string {
 
 function effect(flag: FlagDefinition): string {
   if (flag.kind === 'ignored') return 'Accepted in silence, as by etcd.'
-  return flag.kind === 'removed' ? '**Refuses**, as etcd.' : lack(shortfallOf(flag.feature))
+  return flag.kind === 'removed' ? '**Refuses**, as etcd.' : lack(limitationOf(flag.feature))
 }
 
 /** The versions of etcd that have a flag. */
@@ -62,7 +62,7 @@ function flagRow(flag: FlagDefinition): string {
 
 const gateRows: readonly string[] = gateEntries.map(([name, gate]) => {
   const older = gate.older === undefined ? [] : [gate.older]
-  const meaning = sentences(gate.help, lack(shortfallOf(gate.feature)), olderText(older))
+  const meaning = sentences(gate.help, lack(limitationOf(gate.feature)), olderText(older))
   return `| \`${name}\` | ${gate.stage} | ${gate.stage === 'beta'} | ${gate.since} on | ${meaning} |`
 })
 

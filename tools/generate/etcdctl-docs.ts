@@ -1,6 +1,6 @@
 /** Generates docs/etcdctl.md from the command definitions. */
 
-import { type Command, nameOf, type Place } from '../../src/app/command-line/command.js'
+import { type Command, type CommandPath, nameOf } from '../../src/app/command-line/command.js'
 import type { Flag } from '../../src/app/command-line/flag.js'
 import { defaultText, isListed, sortedCommands } from '../../src/app/command-line/usage.js'
 import { GLOBAL_FLAGS } from '../../src/app/ctl/global-flags.js'
@@ -64,17 +64,17 @@ function flagTable(flags: readonly Flag[]): string {
 }
 
 /** The runnable commands, each with its parent commands. */
-function leaves<Run>(place: Place<Run>): readonly Place<Run>[] {
+function leaves<Run>(place: CommandPath<Run>): readonly CommandPath<Run>[] {
   const command = place.at(-1) ?? place[0]
   return sortedCommands(command.commands)
     .filter(isListed)
-    .flatMap((below): readonly Place<Run>[] => {
-      const path: Place<Run> = [...place, below]
+    .flatMap((below): readonly CommandPath<Run>[] => {
+      const path: CommandPath<Run> = [...place, below]
       return below.run === undefined ? leaves(path) : [path]
     })
 }
 
-function section(place: Place<unknown>): string {
+function section(place: CommandPath<unknown>): string {
   const command: Command<unknown> = place.at(-1) ?? place[0]
   const above = place.slice(1, -1)
   const path = [...above.map(nameOf), command.use].join(' ')

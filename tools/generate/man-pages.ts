@@ -1,6 +1,6 @@
 /** Generates the man pages in docs/man/ from the flag and command definitions. */
 
-import { type Command, nameOf, type Place } from '../../src/app/command-line/command.js'
+import { type Command, type CommandPath, nameOf } from '../../src/app/command-line/command.js'
 import type { Flag } from '../../src/app/command-line/flag.js'
 import {
   defaultText,
@@ -8,7 +8,7 @@ import {
   isListed,
   sortedCommands,
 } from '../../src/app/command-line/usage.js'
-import { shortfallOf } from '../../src/app/config/availability.js'
+import { limitationOf } from '../../src/app/config/availability.js'
 import { environmentName, type FlagDefinition } from '../../src/app/config/flag-definition.js'
 import { flagGroups } from '../../src/app/config/flag-table.js'
 import { GLOBAL_FLAGS } from '../../src/app/ctl/global-flags.js'
@@ -66,7 +66,7 @@ function flagItems(flags: readonly Flag[]): string {
 }
 
 /** The runnable commands, each with its parent commands. */
-function leaves<Run>(place: Place<Run>): readonly Place<Run>[] {
+function leaves<Run>(place: CommandPath<Run>): readonly CommandPath<Run>[] {
   const command = place.at(-1) ?? place[0]
   if (command.run !== undefined) return [place]
   return sortedCommands(command.commands)
@@ -74,7 +74,7 @@ function leaves<Run>(place: Place<Run>): readonly Place<Run>[] {
     .flatMap((below) => leaves<Run>([...place, below]))
 }
 
-function commandText(place: Place<unknown>): string {
+function commandText(place: CommandPath<unknown>): string {
   const command: Command<unknown> = place.at(-1) ?? place[0]
   const above = place.slice(0, -1)
   const use = [...above.map(nameOf), command.use].join(' ')
@@ -135,7 +135,7 @@ const isServed = (flag: FlagDefinition): boolean =>
   flag.kind !== 'ignored' &&
   flag.kind !== 'removed' &&
   flag.help !== '' &&
-  shortfallOf(flag.feature) === undefined
+  limitationOf(flag.feature) === undefined
 
 function settingItem(flag: FlagDefinition): string {
   const preset = flag.shown ?? flag.default

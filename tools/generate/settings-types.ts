@@ -1,5 +1,5 @@
 import type { FlagDefinition } from '../../src/app/config/flag-definition.js'
-import { olderFlags } from '../../src/app/config/flag-table.js'
+import { deprecatedFlags } from '../../src/app/config/flag-table.js'
 import { settingFlags } from '../../src/app/config/settings-argv.js'
 
 const LINE_LENGTH = 100
@@ -35,7 +35,7 @@ function typeOf({ name, kind, choices = [] }: FlagDefinition): string {
 function settingLines([name, flag]: readonly [string, FlagDefinition]): readonly string[] {
   const shown = flag.shown ?? flag.default
   const help = flag.help === '' ? `As \`--${flag.name}\`.` : flag.help
-  const older = olderFlags.find((one) => one.name === flag.name)
+  const older = deprecatedFlags.find((one) => one.name === flag.name)
   const advice = older?.gate && `\n@deprecated Use \`featureGates: { ${older.gate}: true }\`.`
   const text = (shown === '' ? help : `${help}\nDefault \`${shown}\`.`) + (advice ?? '')
   const line = `  /** ${text.replaceAll('\n', ' ')} */`

@@ -5,11 +5,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import {
-  answer,
-  answerEmpty,
-  answerNotAllowed,
-  answerText,
   type HeaderList,
+  sendEmptyResponse,
+  sendMethodNotAllowed,
+  sendResponse,
+  sendTextResponse,
 } from '../../net/http1/answer.js'
 
 /** The files below `/console/` and their content types. */
@@ -76,20 +76,20 @@ export class ConsolePage {
   handle(name: string, { request, response, headers }: Exchange): void {
     const file = this.#file(name === '' ? INDEX_FILE : name)
     if (file === undefined) {
-      answerText(response, 404, headers, '404 page not found')
+      sendTextResponse(response, 404, headers, '404 page not found')
       return
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      answerNotAllowed(response, headers, 'GET, HEAD')
+      sendMethodNotAllowed(response, headers, 'GET, HEAD')
       return
     }
     const all = [...headers, ...file.headers]
     const { 'if-none-match': known = '', 'accept-encoding': encodings = '' } = request.headers
     if (known.includes(file.etag)) {
-      answerEmpty(response, 304, all)
+      sendEmptyResponse(response, 304, all)
     } else if (/\bgzip\b/.test(String(encodings))) {
-      answer(response, 200, [...all, 'Content-Encoding', 'gzip'], file.gzipped)
-    } else answer(response, 200, all, file.bytes)
+      sendResponse(response, 200, [...all, 'Content-Encoding', 'gzip'], file.gzipped)
+    } else sendResponse(response, 200, all, file.bytes)
   }
 
   #file(name: string): PageFile | undefined {

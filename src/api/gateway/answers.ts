@@ -1,7 +1,7 @@
 /** The gateway's error responses, with the status codes and bodies of grpc-gateway. */
 import type { ServerResponse } from 'node:http'
 import { STATUS } from '../../net/grpc/status.js'
-import { answer, type HeaderList, JSON_TYPE } from '../../net/http1/answer.js'
+import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/answer.js'
 import type { GrpcStatus, RpcFailure } from '../../ports/rpc.js'
 
 const HTTP_STATUS: Readonly<Record<GrpcStatus, readonly [number, string]>> = {
@@ -27,19 +27,19 @@ const HTTP_STATUS: Readonly<Record<GrpcStatus, readonly [number, string]>> = {
 export const httpStatusOf = (status: GrpcStatus): number => HTTP_STATUS[status][0]
 
 /** The headers of a successful call. */
-export const ANSWERED: HeaderList = [
+export const SUCCESS_HEADERS: HeaderList = [
   ...['Content-Type', JSON_TYPE],
   ...['Grpc-Metadata-Content-Type', 'application/grpc'],
 ]
 
 /** Responds to a call that failed before its first message. */
-export function answerFailure(
+export function sendFailure(
   response: ServerResponse,
   headers: HeaderList,
   failure: RpcFailure,
 ): void {
   const more = [...headers, ...failureHeaders(failure)]
-  answer(response, httpStatusOf(failure.status), more, failureBody(failure))
+  sendResponse(response, httpStatusOf(failure.status), more, failureBody(failure))
 }
 
 /** The headers of an error response. */

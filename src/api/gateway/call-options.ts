@@ -5,7 +5,7 @@ import type { MemoryCallOptions } from '../../net/grpc/memory-call.js'
 import { parseTimeout } from '../../net/grpc/timeout.js'
 import { canonicalName } from '../../net/http1/canonical-name.js'
 import { HttpCaller } from '../../net/http1/http-caller.js'
-import { ownCredentials } from '../../net/http1/own-credentials.js'
+import { etcdAuthorizationOf } from '../../net/http1/own-credentials.js'
 import type { Requester } from '../../net/http1/reply.js'
 import { bytesFromBase64 } from './json-base64.js'
 import { JsonError } from './json-text.js'
@@ -15,7 +15,7 @@ const METADATA = 'grpc-metadata-'
 const TIMEOUT_LENGTH_MAX = 19
 
 /** Call options of a fast-path request, which has no `Grpc-*` headers. */
-export function quickOptionsOf({ authorization, socket }: Requester): MemoryCallOptions {
+export function fastPathOptionsOf({ authorization, socket }: Requester): MemoryCallOptions {
   const metadata = authorization === '' ? NO_METADATA : { authorization }
   return { metadata, remoteAddress: addressOf(socket), client: new HttpCaller(socket) }
 }
@@ -35,7 +35,7 @@ function addressOf(socket: Duplex): string {
 export function callOptionsOf(request: IncomingMessage): MemoryCallOptions {
   const { headers, socket } = request
   const metadata: Record<string, string> = {}
-  const own = ownCredentials(request)
+  const own = etcdAuthorizationOf(request)
   if (own !== undefined && own !== '') metadata.token = own
   for (const [name, value] of Object.entries(headers)) {
     if (typeof value !== 'string') continue

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import { CANCELLED, DEADLINE_PASSED } from '../../net/grpc/call-failures.js'
+import { CANCELLED, DEADLINE_EXCEEDED } from '../../net/grpc/call-failures.js'
 import type { MemoryCallOptions } from '../../net/grpc/memory-call.js'
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { setTimeout } from '../../platform/timers.js'
@@ -10,7 +10,7 @@ import type { RpcFailure } from '../../ports/rpc.js'
  * its member, so `--max-concurrent-streams` applies to all gateway clients together. When all slots
  * are taken, a call waits for another to finish.
  */
-export class CallPlaces {
+export class CallSlots {
   readonly #count: number
   #taken = 0
   /** Waiting calls, in arrival order. */
@@ -21,7 +21,7 @@ export class CallPlaces {
   }
 
   /** Acquires a slot if one is free. */
-  maybeTake(): boolean {
+  tryAcquire(): boolean {
     if (this.#taken >= this.#count) return false
     this.#taken++
     return true
@@ -31,8 +31,8 @@ export class CallPlaces {
    * Waits for a slot. Resolves to the call options with the remaining timeout; rejects with an
    * RpcError if the deadline passes or the client disconnects.
    */
-  async take(client: Duplex, options: MemoryCallOptions): Promise<MemoryCallOptions> {
-    if (this.maybeTake()) return options
+  async acquire(client: Duplex, options: MemoryCallOptions): Promise<MemoryCallOptions> {
+    if (this.tryAcquire()) return options
     const { timeoutMs } = options
     const startedMs = performance.now()
     await this.#waitForSlot(client, timeoutMs)
@@ -41,7 +41,7 @@ export class CallPlaces {
   }
 
   /** Releases a slot, to the longest-waiting call if there is one. */
-  giveBack(): void {
+  release(): void {
     const [next] = this.#waiting
     if (next === undefined) this.#taken--
     else next()
@@ -65,7 +65,7 @@ export class CallPlaces {
       }
       const hangUp = (): void => fail(CANCELLED)
       const timer =
-        timeoutMs === undefined ? undefined : setTimeout(() => fail(DEADLINE_PASSED), timeoutMs)
+        timeoutMs === undefined ? undefined : setTimeout(() => fail(DEADLINE_EXCEEDED), timeoutMs)
       this.#waiting.add(begin)
       client.on('end', hangUp)
       client.on('close', hangUp)

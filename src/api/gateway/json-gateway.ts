@@ -1,27 +1,33 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { invariant } from '../../base/invariant.js'
 import { failureOfHandler } from '../../net/grpc/call-failures.js'
-import type { Answered, MemoryCallOptions } from '../../net/grpc/memory-call.js'
+import type { MemoryCallOptions, ResponseReceiver } from '../../net/grpc/memory-call.js'
 import type { CalledMethod, MemoryChannel } from '../../net/grpc/memory-channel.js'
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
-import { answer, type HeaderList, JSON_TYPE } from '../../net/http1/answer.js'
+import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/answer.js'
 import type { PostRoutes } from '../../net/http1/fast-path/routes.js'
 import { readBody } from '../../net/http1/read-body.js'
-import { type Reply, ResponseReply } from '../../net/http1/reply.js'
-import type { PiecedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import { ANSWERED, answerFailure, failureBody, failureHeaders, httpStatusOf } from './answers.js'
-import { callOptionsOf, quickOptionsOf } from './call-options.js'
-import { CallPlaces } from './call-places.js'
-import { endWithClient } from './client-end.js'
-import { answerInPieces } from './json-pieces.js'
-import { lendRequest } from './json-request.js'
+import { NodeReply, type Reply } from '../../net/http1/reply.js'
+import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import {
+  failureBody,
+  failureHeaders,
+  httpStatusOf,
+  SUCCESS_HEADERS,
+  sendFailure,
+} from './answers.js'
+import { callOptionsOf, fastPathOptionsOf } from './call-options.js'
+import { CallSlots } from './call-places.js'
+import { destroyOnHalfClose } from './client-end.js'
+import { sendChunkedJson } from './json-pieces.js'
+import { encodeRequestShared } from './json-request.js'
 import { messageText } from './json-response.js'
 import { JsonError } from './json-text.js'
 import { OpenCalls } from './open-calls.js'
 import { openApiDocument } from './openapi.js'
 import { METHOD_OF_PATH } from './paths.js'
-import { answerStream } from './streams.js'
+import { serveStream } from './streams.js'
 
 export interface GatewayOptions {
   /** The methods that `channel` calls. */
@@ -61,7 +67,7 @@ interface Exchange {
 /** The v3 API as JSON over HTTP: each request is a call of the method table. */
 export class Gateway {
   readonly #options: GatewayOptions
-  readonly #slots: CallPlaces
+  readonly #slots: CallSlots
   readonly #openCalls = new OpenCalls()
   readonly #routes = new Map<string, Route>()
   /** Built on first request. */
@@ -69,7 +75,7 @@ export class Gateway {
 
   constructor(options: GatewayOptions) {
     this.#options = options
-    this.#slots = new CallPlaces(options.callsMax ?? Number.POSITIVE_INFINITY)
+    this.#slots = new CallSlots(options.callsMax ?? Number.POSITIVE_INFINITY)
     const methods = new Map(options.methods.map((method) => [method.path, method]))
     for (const [path, name] of METHOD_OF_PATH) {
       const method = methods.get(name)
@@ -85,7 +91,7 @@ export class Gateway {
   }
 
   /** The routes of the fast path: calls that finish soon even if the client disconnects. */
-  get quickCalls(): PostRoutes {
+  get fastPathRoutes(): PostRoutes {
     const paths = FAST_PATH_ROUTES.flatMap((path) => [`/v3/${path}`, `/v3beta/${path}`])
     return {
       paths,
@@ -105,21 +111,21 @@ export class Gateway {
     if (path === 'openapi.json' && (request.method === 'GET' || request.method === 'HEAD')) {
       try {
         this.#openApi ??= JSON.stringify(openApiDocument(this.#options.methods))
-        answer(response, 200, [...headers, 'Content-Type', JSON_TYPE], this.#openApi)
+        sendResponse(response, 200, [...headers, 'Content-Type', JSON_TYPE], this.#openApi)
       } catch (error) {
-        answerFailure(response, headers, this.#failureOf(error))
+        sendFailure(response, headers, this.#failureOf(error))
       }
       return
     }
     const route = this.#routes.get(path)
     if (route === undefined && !METHOD_OF_PATH.has(path)) {
-      answerFailure(response, headers, { status: STATUS.NOT_FOUND, message: 'Not Found' })
+      sendFailure(response, headers, { status: STATUS.NOT_FOUND, message: 'Not Found' })
     } else if (request.method !== 'POST') {
       const message = 'Method Not Allowed'
-      answerFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
+      sendFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
     } else if (route === undefined) {
       const message = `unknown method ${METHOD_OF_PATH.get(path)}`
-      answerFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
+      sendFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
     } else if (route.method.kind === 'unary') this.#unary(route, exchange)
     else this.#stream(route, exchange)
   }
@@ -139,12 +145,12 @@ export class Gateway {
       const route = this.#routes.get(path.slice(path.indexOf('/', 1) + 1))
       invariant(route !== undefined, 'a fast-path route has a method')
       const { method, called } = route
-      const borrowed = lendRequest(method.request, body)
+      const borrowed = encodeRequestShared(method.request, body)
       checkSize(borrowed, this.#options.receiveBytesMax)
       const slots = this.#slots
-      const callbacks: Answered = {
+      const callbacks: ResponseReceiver = {
         resolve: (response) => {
-          slots.giveBack()
+          slots.release()
           let text: string
           try {
             if (response === undefined) throw new Error('the call ended without a response')
@@ -155,24 +161,25 @@ export class Gateway {
             fail(error)
             return
           }
-          reply.send(200, baseHeaders, ANSWERED, text)
+          reply.send(200, baseHeaders, SUCCESS_HEADERS, text)
         },
-        resolvePieces: (chunks) => {
-          slots.giveBack()
-          answerInPieces(reply, baseHeaders, method.response, chunks)
+        resolveChunks: (chunks) => {
+          slots.release()
+          sendChunkedJson(reply, baseHeaders, method.response, chunks)
         },
         reject: (error) => {
-          slots.giveBack()
+          slots.release()
           fail(error)
         },
       }
       const { channel } = this.#options
-      const options = quickOptionsOf(reply)
-      if (slots.maybeTake()) channel.ask(called.path, borrowed, options, callbacks)
+      const options = fastPathOptionsOf(reply)
+      if (slots.tryAcquire()) channel.unaryWithCallbacks(called.path, borrowed, options, callbacks)
       else {
         const encoded = borrowed.slice()
-        const start = (): void => channel.ask(called.path, encoded, options, callbacks)
-        slots.take(reply.socket, options).then(start, fail)
+        const start = (): void =>
+          channel.unaryWithCallbacks(called.path, encoded, options, callbacks)
+        slots.acquire(reply.socket, options).then(start, fail)
       }
     } catch (error) {
       fail(error)
@@ -184,10 +191,10 @@ export class Gateway {
     const limits = { requestCharactersMax: this.bodyBytesMax }
     const shared = { slots: this.#slots, openCalls: this.#openCalls }
     const call = { ...route, ...exchange, ...limits, ...shared, channel, onError }
-    answerStream(call).catch((error: unknown) => {
+    serveStream(call).catch((error: unknown) => {
       const { response, headers } = exchange
       if (response.headersSent || response.destroyed) response.destroy()
-      else answerFailure(response, headers, this.#failureOf(error))
+      else sendFailure(response, headers, this.#failureOf(error))
     })
   }
 
@@ -201,21 +208,21 @@ export class Gateway {
           throw new RpcError({ status: STATUS.RESOURCE_EXHAUSTED, message })
         }
         const given = callOptionsOf(request)
-        const encoded = lendRequest(method.request, body.bytes.toString('latin1')).slice()
+        const encoded = encodeRequestShared(method.request, body.bytes.toString('latin1')).slice()
         checkSize(encoded, receiveBytesMax)
         const signal = this.#openCalls.begin(response)
-        if (BLOCKING_METHODS.has(method.path)) endWithClient(request, response)
-        const options = await this.#slots.take(request.socket, given)
+        if (BLOCKING_METHODS.has(method.path)) destroyOnHalfClose(request, response)
+        const options = await this.#slots.acquire(request.socket, given)
         const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
-          this.#slots.giveBack(),
+          this.#slots.release(),
         )
         if (result instanceof Uint8Array) {
           const text = called.response.decode(result)
-          answer(response, 200, [...headers, ...ANSWERED], text)
-        } else answerInPieces(new ResponseReply(response), headers, method.response, result)
+          sendResponse(response, 200, [...headers, ...SUCCESS_HEADERS], text)
+        } else sendChunkedJson(new NodeReply(response), headers, method.response, result)
       }
       call().catch((error: unknown) => {
-        answerFailure(response, headers, this.#failureOf(error))
+        sendFailure(response, headers, this.#failureOf(error))
       })
     })
   }
@@ -224,14 +231,14 @@ export class Gateway {
     path: string,
     encoded: Uint8Array,
     options: MemoryCallOptions,
-  ): Promise<Uint8Array | PiecedResponse> {
+  ): Promise<Uint8Array | ChunkedResponse> {
     return new Promise((resolve, reject) =>
-      this.#options.channel.ask(path, encoded, options, {
+      this.#options.channel.unaryWithCallbacks(path, encoded, options, {
         resolve: (response) => {
           if (response !== undefined) resolve(response)
           else reject(new Error('the call ended without a response'))
         },
-        resolvePieces: resolve,
+        resolveChunks: resolve,
         reject,
       }),
     )

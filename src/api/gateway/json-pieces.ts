@@ -1,33 +1,33 @@
 /** Streams large gateway responses in chunks, with backpressure. */
-import { PieceSender } from '../../net/grpc/piece-sender.js'
+import { ChunkSender } from '../../net/grpc/piece-sender.js'
 import type { HeaderList } from '../../net/http1/answer.js'
 import type { Reply } from '../../net/http1/reply.js'
-import type { PiecedResponse } from '../../ports/rpc.js'
-import { ANSWERED } from './answers.js'
+import type { ChunkedResponse } from '../../ports/rpc.js'
+import { SUCCESS_HEADERS } from './answers.js'
 import type { MessageTable } from './json-request.js'
-import { TextInPieces } from './json-response.js'
+import { ChunkedJsonEncoder } from './json-response.js'
 
 /** Sends a message of type `table` as chunked JSON, because its length is not known in advance. */
-export function answerInPieces(
+export function sendChunkedJson(
   reply: Reply,
   baseHeaders: HeaderList,
   table: MessageTable,
-  chunks: PiecedResponse,
+  chunks: ChunkedResponse,
 ): void {
   // The `close` event has already fired.
   if (reply.socket.destroyed) {
     chunks.close()
     return
   }
-  const text = new TextInPieces(table)
-  const out = reply.beginPage(baseHeaders, ANSWERED, {
+  const text = new ChunkedJsonEncoder(table)
+  const out = reply.beginChunked(baseHeaders, SUCCESS_HEADERS, {
     onClosed: () => sender.close(),
     onDrained: () => sender.resume(),
   })
-  const sender = new PieceSender(chunks, {
+  const sender = new ChunkSender(chunks, {
     write: (parts) => {
       out.write(text.add(Buffer.concat(parts)))
-      return !out.mustWait
+      return !out.needsDrain
     },
     end: () => out.end(text.end()),
     // Drop the connection, so that the client cannot mistake a partial response for a whole one.

@@ -47,7 +47,7 @@ export const encodeRequest = (table: MessageTable, node: JsonNode, text: string)
  * Encodes the first JSON value of `text`; an empty text is an empty request. The result is a view
  * of a shared buffer, valid until the next request is encoded.
  */
-export function lendRequest(table: MessageTable, text: string): Uint8Array {
+export function encodeRequestShared(table: MessageTable, text: string): Uint8Array {
   const strings = objectOfStrings(text)
   if (strings !== undefined) {
     try {

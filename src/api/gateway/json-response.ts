@@ -109,7 +109,7 @@ function fieldsText(
 const BEFORE = '{ '
 
 /** Converts an encoded message to JSON, chunk by chunk. */
-export class TextInPieces {
+export class ChunkedJsonEncoder {
   readonly #fields: readonly (ResponseField | undefined)[]
   #list: ResponseField | undefined
   #isEmpty = true

@@ -38,10 +38,10 @@ export class JsonError extends Error {
 }
 
 /** The input ended inside a value; more input could complete it. */
-export class JsonCut extends JsonError {}
+export class JsonTruncated extends JsonError {}
 
 /** Go's error text for truncated input. */
-export const TEXT_CUT = 'unexpected EOF'
+export const UNEXPECTED_EOF = 'unexpected EOF'
 
 /** Go allows 10,000. Only transactions nest, and no request needs more than a few levels. */
 const DEPTH_MAX = 1000
@@ -134,7 +134,7 @@ export class JsonReader {
   }
 
   #current(): string {
-    if (this.position >= this.#text.length) throw new JsonCut(TEXT_CUT)
+    if (this.position >= this.#text.length) throw new JsonTruncated(UNEXPECTED_EOF)
     return this.#text.charAt(this.position)
   }
 

@@ -6,20 +6,20 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureOfHandler } from '../../net/grpc/call-failures.js'
 import type { CalledMethod, MemoryChannel, MemoryStream } from '../../net/grpc/memory-channel.js'
 import { RpcError } from '../../net/grpc/rpc-error.js'
-import { beginAnswer, type HeaderList, JSON_TYPE } from '../../net/http1/answer.js'
+import { beginResponse, type HeaderList, JSON_TYPE } from '../../net/http1/answer.js'
 import { KEEP_ALIVE_MS } from '../../net/http1/reply.js'
 import type { RpcMethod } from '../../ports/rpc.js'
-import { ANSWERED, httpStatusOf, streamFailure } from './answers.js'
+import { httpStatusOf, SUCCESS_HEADERS, streamFailure } from './answers.js'
 import { callOptionsOf } from './call-options.js'
-import type { CallPlaces } from './call-places.js'
-import { endWithClient } from './client-end.js'
+import type { CallSlots } from './call-places.js'
+import { destroyOnHalfClose } from './client-end.js'
 import { encodeRequest, type MessageTable } from './json-request.js'
-import { JsonCut, JsonError, JsonReader, TEXT_CUT } from './json-text.js'
+import { JsonError, JsonReader, JsonTruncated, UNEXPECTED_EOF } from './json-text.js'
 import type { OpenCalls } from './open-calls.js'
 
 export interface StreamedCall {
   readonly channel: MemoryChannel
-  readonly slots: CallPlaces
+  readonly slots: CallSlots
   readonly openCalls: OpenCalls
   readonly method: RpcMethod
   /** The method with requests as bytes and responses as JSON. */
@@ -36,17 +36,17 @@ export interface StreamedCall {
  * Streams responses until the call ends or the client disconnects. Rejects, without writing
  * anything, if the call fails before the response has begun.
  */
-export async function answerStream(options: StreamedCall): Promise<void> {
+export async function serveStream(options: StreamedCall): Promise<void> {
   const { channel, slots, method, called, request, response, headers } = options
   const given = callOptionsOf(request)
   const requests = requestsOf(request, method.request, options.requestCharactersMax)
   const isBidirectional = method.kind === 'bidi-stream'
   const first = await requests.next()
   const signal = options.openCalls.begin(response)
-  endWithClient(request, response)
+  destroyOnHalfClose(request, response)
   request.socket.setKeepAlive(true, KEEP_ALIVE_MS)
   if (response.destroyed) return
-  const callOptions = await slots.take(request.socket, given)
+  const callOptions = await slots.acquire(request.socket, given)
   const stream = channel.stream(called, { ...callOptions, signal })
   const hasRequest = first.done !== true
   if (hasRequest) void stream.send(first.value)
@@ -56,9 +56,10 @@ export async function answerStream(options: StreamedCall): Promise<void> {
     void stream.end()
     request.resume()
   }
-  const contentHeaders = hasRequest || !isBidirectional ? ANSWERED : ['Content-Type', JSON_TYPE]
+  const contentHeaders =
+    hasRequest || !isBidirectional ? SUCCESS_HEADERS : ['Content-Type', JSON_TYPE]
   const baseHeaders = [...headers, ...contentHeaders]
-  await writeResponses(stream, response, baseHeaders).finally(() => slots.giveBack())
+  await writeResponses(stream, response, baseHeaders).finally(() => slots.release())
 }
 
 /**
@@ -87,7 +88,7 @@ async function writeResponses(
 ): Promise<void> {
   const begin = (status: number): void => {
     if (response.headersSent) return
-    beginAnswer(response, status, headers)
+    beginResponse(response, status, headers)
   }
   try {
     for await (const text of stream.responses) {
@@ -143,14 +144,14 @@ async function* requestsOf(
     }
     if (text.length > charactersMax) throw new JsonError('the request is too long')
   }
-  if (text !== '') throw new JsonError(TEXT_CUT)
+  if (text !== '') throw new JsonError(UNEXPECTED_EOF)
 }
 
 function nextOrTruncated(reader: JsonReader): ReturnType<JsonReader['next']> | 'truncated' {
   try {
     return reader.next()
   } catch (error) {
-    if (error instanceof JsonCut) return 'truncated'
+    if (error instanceof JsonTruncated) return 'truncated'
     throw error
   }
 }

@@ -2,7 +2,7 @@ import { DaemonError } from '../../base/errors.js'
 
 export type AlarmKind = 'NOSPACE' | 'CORRUPT'
 
-export type CheckPage = 'livez' | 'readyz'
+export type CheckEndpoint = 'livez' | 'readyz'
 
 /** What the health endpoints need from the member. */
 export interface HealthSource {
@@ -13,13 +13,13 @@ export interface HealthSource {
   /** Reports why `/health` failed, with etcd's log message. */
   onUnhealthy(line: string, fields?: Readonly<Record<string, string>>): void
   /** One check of `livez` or `readyz` has run. */
-  onChecked(endpoint: CheckPage, check: string, isHealthy: boolean): void
+  onChecked(endpoint: CheckEndpoint, check: string, isHealthy: boolean): void
   /** Reads one key from the MVCC store; rejects if the read fails. */
   probeRead(kind: 'linearizable' | 'serializable'): Promise<void>
 }
 
 /** The result of `/health`. */
-export interface HealthAnswer {
+export interface HealthResult {
   readonly isHealthy: boolean
   /** '' when healthy. */
   readonly reason: string
@@ -34,7 +34,7 @@ export async function checkHealth(
   source: HealthSource,
   excluded: ReadonlySet<string>,
   serializable: boolean,
-): Promise<HealthAnswer> {
+): Promise<HealthResult> {
   const alarm = source.activeAlarms().find((kind) => !excluded.has(kind))
   if (alarm !== undefined) {
     source.onUnhealthy('serving /health false due to an alarm', { alarm })
@@ -90,11 +90,11 @@ export const READYZ_CHECKS: readonly Check[] = [
 ]
 
 /** Runs the checks and builds the body of `/livez` or `/readyz`: `ok`, or one line per check. */
-export async function checkzPage(
+export async function runChecks(
   source: HealthSource,
   checks: readonly Check[],
   options: {
-    readonly endpoint: CheckPage
+    readonly endpoint: CheckEndpoint
     readonly excluded: ReadonlySet<string>
     readonly isVerbose: boolean
   },

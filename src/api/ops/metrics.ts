@@ -4,7 +4,7 @@ import { goRuntimeFamilies } from './go-runtime.js'
 import { FAMILIES, type Family, type MetricName } from './metric-families.js'
 import { familiesOf, metricsText } from './metrics-text.js'
 import { PlainHistogram } from './plain-histogram.js'
-import { collectProcessFigures } from './process-figures.js'
+import { collectProcessMetrics } from './process-figures.js'
 
 type Labels = Readonly<Record<string, string | number>>
 /** Node.js cannot query the limit. This is the value that Go reports for "unlimited". */
@@ -19,7 +19,7 @@ let processRegistry: Registry | undefined
 function addProcessMetrics(registry: Registry): void {
   if (processRegistry === undefined) {
     processRegistry = new Registry()
-    collectProcessFigures(processRegistry)
+    collectProcessMetrics(processRegistry)
   }
   for (const { name } of processRegistry.getMetricsAsArray()) {
     const metric = processRegistry.getSingleMetric(name)

@@ -1,16 +1,16 @@
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { shownArguments } from '../../base/shown-arguments.js'
+import { redactArguments } from '../../base/shown-arguments.js'
 import { TEXT_TYPE } from '../../net/http1/answer.js'
 import { sendNotAllowed, sendText } from '../../net/http1/page-reply.js'
-import { takesGzip } from '../../net/http1/takes-gzip.js'
+import { acceptsGzip } from '../../net/http1/takes-gzip.js'
 import {
   checkHealth,
-  checkzPage,
   type HealthSource,
   LIVEZ_CHECKS,
   READYZ_CHECKS,
+  runChecks,
 } from './health-checks.js'
 
 /** Runs in the thread pool, so that it does not block the event loop. */
@@ -56,7 +56,7 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
   app.all('/metrics', async (request, reply) => {
     const text = await source.metricsText()
     reply.type('text/plain; version=0.0.4; charset=utf-8')
-    if (!takesGzip(request.headers['accept-encoding'])) return reply.send(text)
+    if (!acceptsGzip(request.headers['accept-encoding'])) return reply.send(text)
     return reply.header('Content-Encoding', 'gzip').send(await compress(text))
   })
   getOnly(app, '/health', async (request, reply) => {
@@ -80,7 +80,7 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
       const { exclude, verbose } = queryOf(request)
       return sendCheckz(
         reply,
-        checkzPage(source, checks, {
+        runChecks(source, checks, {
           endpoint,
           excluded: queryValues(exclude),
           isVerbose: verbose !== undefined,
@@ -92,7 +92,7 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
         const isVerbose = queryOf(request).verbose !== undefined
         return sendCheckz(
           reply,
-          checkzPage(source, [check], { endpoint, excluded: new Set(), isVerbose }),
+          runChecks(source, [check], { endpoint, excluded: new Set(), isVerbose }),
         )
       })
     }
@@ -101,7 +101,7 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
 
 async function sendCheckz(
   reply: FastifyReply,
-  result: ReturnType<typeof checkzPage>,
+  result: ReturnType<typeof runChecks>,
 ): Promise<FastifyReply> {
   const { isHealthy, text } = await result
   return sendText(reply, isHealthy ? 200 : 503, text)
@@ -117,7 +117,7 @@ export function registerInfoRoutes(app: FastifyInstance, source: OpsSource): voi
     reply
       .type('application/json; charset=utf-8')
       .send(
-        `${JSON.stringify({ cmdline: shownArguments(process.argv), ...source.debugVars() }, null, 1)}\n`,
+        `${JSON.stringify({ cmdline: redactArguments(process.argv), ...source.debugVars() }, null, 1)}\n`,
       ),
   )
 }

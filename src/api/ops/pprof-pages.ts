@@ -3,8 +3,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { failureText } from '../../base/failure-text.js'
-import { shownArguments } from '../../base/shown-arguments.js'
-import { answer, answerText, type HeaderList, TEXT_TYPE } from '../../net/http1/answer.js'
+import { redactArguments } from '../../base/shown-arguments.js'
+import {
+  type HeaderList,
+  sendResponse,
+  sendTextResponse,
+  TEXT_TYPE,
+} from '../../net/http1/answer.js'
 import { headersOf } from '../../net/http1/page-reply.js'
 import { ProcessProfiler } from '../../platform/profiler.js'
 import { cpuProfile, heapProfile } from './pprof-profile.js'
@@ -54,9 +59,9 @@ export function registerProfileRoutes(app: FastifyInstance): void {
     const headers = headersOf(reply)
     reply.hijack()
     try {
-      await answerProfile(request.raw, reply.raw, headers)
+      await serveProfile(request.raw, reply.raw, headers)
     } catch (error) {
-      answerText(reply.raw, 500, headers, failureText(error))
+      sendTextResponse(reply.raw, 500, headers, failureText(error))
     }
   }
   app.get(PREFIX, serve)
@@ -64,7 +69,7 @@ export function registerProfileRoutes(app: FastifyInstance): void {
 }
 
 /** Serves a request for a path below `/debug/pprof`. */
-export async function answerProfile(
+export async function serveProfile(
   request: IncomingMessage,
   response: ServerResponse,
   headers: HeaderList = [],
@@ -76,18 +81,18 @@ export async function answerProfile(
   if (source === undefined) return
   switch (name) {
     case '':
-      answer(response, 200, [...headers, 'Content-Type', 'text/html; charset=utf-8'], INDEX)
+      sendResponse(response, 200, [...headers, 'Content-Type', 'text/html; charset=utf-8'], INDEX)
       return
     case 'cmdline':
-      answer(
+      sendResponse(
         response,
         200,
         [...headers, 'Content-Type', TEXT_TYPE],
-        shownArguments(process.argv).join('\0'),
+        redactArguments(process.argv).join('\0'),
       )
       return
     case 'heap':
-      answer(response, 200, profileHeaders(headers, name), heapProfile(await source.heap()))
+      sendResponse(response, 200, profileHeaders(headers, name), heapProfile(await source.heap()))
       return
     case 'profile': {
       const requested = Number(url.searchParams.get('seconds'))
@@ -96,14 +101,14 @@ export async function answerProfile(
       response.once('close', () => hangUp.abort())
       const profile = await source.cpu(seconds * 1000, hangUp.signal)
       if (profile !== undefined) {
-        answer(response, 200, profileHeaders(headers, name), cpuProfile(profile))
+        sendResponse(response, 200, profileHeaders(headers, name), cpuProfile(profile))
         return
       }
       const text = 'Could not enable CPU profiling: cpu profiling already in use'
-      answerText(response, 500, headers, text)
+      sendTextResponse(response, 500, headers, text)
       return
     }
     default:
-      answerText(response, 404, headers, `${name}: ${MISSING[name] ?? 'Unknown profile'}`)
+      sendTextResponse(response, 404, headers, `${name}: ${MISSING[name] ?? 'Unknown profile'}`)
   }
 }

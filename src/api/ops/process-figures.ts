@@ -11,7 +11,7 @@ const DELAYS = ['min', 'max', 'mean', 'p50', 'p90', 'p99']
  * prom-client samples the event loop 100 times per second even when the process is idle; this
  * samples less often and corrects the reported lag.
  */
-export function collectProcessFigures(register: Registry): void {
+export function collectProcessMetrics(register: Registry): void {
   collectDefaultMetrics({ register, eventLoopMonitoringPrecision: SAMPLE_INTERVAL_MS })
   const lag = register.getSingleMetric('nodejs_eventloop_lag_seconds')
   const collect: unknown = lag === undefined ? undefined : Reflect.get(lag, 'collect')

@@ -5,12 +5,12 @@ import type { Duplex } from 'node:stream'
 import type { HeaderList } from '../../net/http1/answer.js'
 import {
   type Body,
-  type PieceListener,
-  type Pieces,
-  type Place,
+  type ChunkListener,
+  type ChunkWriter,
+  type IndexHeaders,
+  NodeReply,
   type Reply,
   type Requester,
-  ResponseReply,
 } from '../../net/http1/reply.js'
 import type { AuditSink } from '../../ports/audit.js'
 import { KEYS_PREFIX } from './key-request.js'
@@ -119,19 +119,28 @@ class AuditedReply implements Reply {
     this.#reply.send(status, baseHeaders, more, body)
   }
 
-  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, body: Body): void {
+  sendWithIndexes(
+    status: number,
+    baseHeaders: HeaderList,
+    indexes: IndexHeaders,
+    body: Body,
+  ): void {
     this.#audited.end(status, '', indexes.etcdIndex)
-    this.#reply.sendAt(status, baseHeaders, indexes, body)
+    this.#reply.sendWithIndexes(status, baseHeaders, indexes, body)
   }
 
-  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces {
+  beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {
     this.#audited.end(200, '', indexes.etcdIndex)
-    return this.#reply.begin(baseHeaders, indexes, listener)
+    return this.#reply.beginWatch(baseHeaders, indexes, listener)
   }
 
-  beginPage(baseHeaders: HeaderList, headers: Place | HeaderList, listener: PieceListener): Pieces {
+  beginChunked(
+    baseHeaders: HeaderList,
+    headers: IndexHeaders | HeaderList,
+    listener: ChunkListener,
+  ): ChunkWriter {
     this.#audited.end(200, '', 'etcdIndex' in headers ? headers.etcdIndex : undefined)
-    return this.#reply.beginPage(baseHeaders, headers, listener)
+    return this.#reply.beginChunked(baseHeaders, headers, listener)
   }
 }
 
@@ -149,7 +158,7 @@ export class V2Audit {
   }
 
   /** Audits a /v2/keys request. Its response must go through the returned reply. */
-  ofKey(method: string, path: string, reply: Reply): Reply {
+  auditKeyRequest(method: string, path: string, reply: Reply): Reply {
     const audited = new AuditedRequest(this.#sink, method, path, reply.socket)
     const wrapped = new AuditedReply(reply, audited)
     this.#requests.set(wrapped, audited)
@@ -157,7 +166,11 @@ export class V2Audit {
   }
 
   /** Audits any other request. */
-  ofPage({ method = '', socket }: IncomingMessage, response: ServerResponse, path: string): void {
+  auditRequest(
+    { method = '', socket }: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+  ): void {
     const audited = new AuditedRequest(this.#sink, method, path, socket)
     this.#requests.set(response, audited)
     response.once('close', () => audited.end(response.writableEnded ? response.statusCode : 0))
@@ -165,7 +178,7 @@ export class V2Audit {
 
   /** Records the user name of a request. The response status shows whether it was accepted. */
   named(requester: Requester, user: string): void {
-    const key = requester instanceof ResponseReply ? requester.response : requester
+    const key = requester instanceof NodeReply ? requester.response : requester
     const audited = this.#requests.get(key)
     if (audited !== undefined) audited.user = user
   }

@@ -1,13 +1,13 @@
 /** Why reading or changing users and roles failed. */
 import {
-  refuseV2Auth,
+  createV2AuthError,
+  type V2AuthError,
   type V2AuthErrorCode,
-  type V2AuthRefusal,
 } from '../../base/v2-auth-errors.js'
 import type { V2Error } from '../../base/v2-errors.js'
 
 export type AuthProblem =
-  | { readonly kind: 'refused'; readonly refusal: V2AuthRefusal }
+  | { readonly kind: 'refused'; readonly refusal: V2AuthError }
   /** An error of the v2 store for which the auth API has no message of its own. */
   | { readonly kind: 'store'; readonly error: V2Error }
   /** The client gets an internal error; the reason goes to the server log. */
@@ -24,7 +24,7 @@ export class AuthFailure extends Error {
   }
 
   static refused(code: V2AuthErrorCode, ...names: readonly string[]): AuthFailure {
-    return new AuthFailure({ kind: 'refused', refusal: refuseV2Auth(code, ...names) })
+    return new AuthFailure({ kind: 'refused', refusal: createV2AuthError(code, ...names) })
   }
 
   static internal(reason: string): AuthFailure {

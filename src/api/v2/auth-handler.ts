@@ -3,27 +3,27 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureText } from '../../base/failure-text.js'
 import { quoteGo } from '../../base/go-json.js'
 import { exhaustive } from '../../base/invariant.js'
-import { refuseV2Auth, type V2AuthErrorCode } from '../../base/v2-auth-errors.js'
+import { createV2AuthError, type V2AuthErrorCode } from '../../base/v2-auth-errors.js'
 import { parseRoleRequest, parseUserRequest } from '../../core/auth/v2-json.js'
 import { encodeRole, isEmptyPermissions, type V2Role } from '../../core/auth/v2-role.js'
 import { encodeUser, type V2User } from '../../core/auth/v2-user.js'
 import {
-  answer,
-  answerMessage,
-  answerNotAllowed,
-  answerText,
   type HeaderList,
   JSON_TYPE,
+  sendMessageResponse,
+  sendMethodNotAllowed,
+  sendResponse,
+  sendTextResponse,
 } from '../../net/http1/answer.js'
 import { addGoQuery, Form } from '../../net/http1/go-form.js'
 import type { Target } from '../../net/http1/go-path.js'
 import { HttpCaller } from '../../net/http1/http-caller.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
-import { ResponseReply } from '../../net/http1/reply.js'
+import { NodeReply } from '../../net/http1/reply.js'
 import type { Log } from '../../ports/log.js'
 import { AuthFailure } from './auth-failure.js'
 import type { AuthStore } from './auth-store.js'
-import { v2ErrorAnswer } from './key-answer.js'
+import { sendV2Error } from './key-answer.js'
 import type { V2Source } from './source.js'
 import type { Access, Verdict } from './v2-access.js'
 
@@ -50,12 +50,12 @@ const EMPTY: JsonResponse = { status: 200, json: '' }
 const jsonResponse = (json: string, status = 200): JsonResponse => ({ status, json: `${json}\n` })
 
 function sendAuthError(response: ServerResponse, headers: HeaderList, code: V2AuthErrorCode): void {
-  const { httpStatus, message } = refuseV2Auth(code)
-  answerMessage(response, httpStatus, headers, message)
+  const { httpStatus, message } = createV2AuthError(code)
+  sendMessageResponse(response, httpStatus, headers, message)
 }
 
 /** Responds that the caller is not an administrator, or that this cannot be checked now. */
-export function answerNotAdmitted(
+export function sendNotAuthorized(
   response: ServerResponse,
   baseHeaders: HeaderList,
   verdict: Exclude<Verdict, 'allowed'>,
@@ -98,7 +98,7 @@ export class AuthHandler {
       .split('/')
     const isEnable = kind === 'enable' && target.path === `${AUTH_PREFIX}/enable`
     if (!isEnable && kind !== 'users' && kind !== 'roles') {
-      answerText(response, 404, baseHeaders, '404 page not found')
+      sendTextResponse(response, 404, baseHeaders, '404 page not found')
       return
     }
     if (!this.#source.isVersionDecided()) {
@@ -130,20 +130,20 @@ export class AuthHandler {
   ): void {
     const { request, response, target, baseHeaders, headers } = exchange
     if (!allowed.split(',').includes(request.method ?? '')) {
-      answerNotAllowed(response, baseHeaders, allowed)
+      sendMethodNotAllowed(response, baseHeaders, allowed)
       return
     }
     const isOpen = target.path === `${AUTH_PREFIX}/enable` && request.method === 'GET'
     const serve = async (): Promise<void> => {
-      const requester = new ResponseReply(response)
+      const requester = new NodeReply(response)
       const verdict = isOpen ? 'allowed' : await this.#access.mayAdminister(requester, target.path)
       if (verdict !== 'allowed') {
-        answerNotAdmitted(response, baseHeaders, verdict)
+        sendNotAuthorized(response, baseHeaders, verdict)
         return
       }
       try {
         const { status, json } = await work()
-        answer(response, status, [...headers, 'Content-Type', JSON_TYPE], json)
+        sendResponse(response, status, [...headers, 'Content-Type', JSON_TYPE], json)
       } catch (thrown) {
         if (!(thrown instanceof AuthFailure)) throw thrown
         this.#fail(exchange, thrown)
@@ -158,10 +158,10 @@ export class AuthHandler {
   #fail({ response, headers }: Exchange, { problem }: AuthFailure): void {
     switch (problem.kind) {
       case 'refused':
-        answerMessage(response, problem.refusal.httpStatus, headers, problem.refusal.message)
+        sendMessageResponse(response, problem.refusal.httpStatus, headers, problem.refusal.message)
         return
       case 'store':
-        v2ErrorAnswer(new ResponseReply(response), headers, problem.error)
+        sendV2Error(new NodeReply(response), headers, problem.error)
         return
       case 'internal':
         this.#log.warn('unexpected v2 response error', {

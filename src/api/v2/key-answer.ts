@@ -2,9 +2,9 @@
 import { Quoter } from '../../base/go-json.js'
 import { encodeV2Error, type V2Error, v2HttpStatus } from '../../base/v2-errors.js'
 import { KEYS_NAMESPACE } from '../../base/v2-paths.js'
-import { encodeV2Event, isCreation, type V2Event, V2EventPieces } from '../../core/v2store/event.js'
+import { encodeV2Event, isCreation, type V2Event, V2EventChunks } from '../../core/v2store/event.js'
 import { type HeaderList, JSON_TYPE } from '../../net/http1/answer.js'
-import type { Place, Reply } from '../../net/http1/reply.js'
+import type { IndexHeaders, Reply } from '../../net/http1/reply.js'
 import type { V2Source } from './source.js'
 
 /** Actions whose nodes `noValueOnSuccess` leaves out. */
@@ -18,14 +18,14 @@ const shownCause = (cause: string): string =>
   cause.startsWith(KEYS_NAMESPACE) ? cause.slice(KEYS_NAMESPACE.length) : cause
 
 /** Sends a v2 error with its HTTP status and index header. */
-export function v2ErrorAnswer(reply: Reply, headers: HeaderList, error: V2Error): void {
+export function sendV2Error(reply: Reply, headers: HeaderList, error: V2Error): void {
   const shown = { ...error, cause: shownCause(error.cause) }
   const more = ['Content-Type', JSON_TYPE, 'X-Etcd-Index', String(error.index)]
   reply.send(v2HttpStatus(error), headers, more, `${encodeV2Error(shown)}\n`)
 }
 
 /** Sends a v2 event with its index headers. */
-export function v2EventAnswer(
+export function sendV2Event(
   reply: Reply,
   headers: HeaderList,
   event: V2Event,
@@ -39,13 +39,13 @@ export function v2EventAnswer(
   const isBare = options.noValueOnSuccess && WRITES.has(event.action)
   const quoter = new Quoter()
   const body = isBare ? `{"action":"${event.action}"}\n` : eventLine(event, quoter)
-  reply.sendAt(isCreation(event) ? 201 : 200, headers, indexesOf(event, source), {
+  reply.sendWithIndexes(isCreation(event) ? 201 : 200, headers, indexesOf(event, source), {
     body,
     isAscii: quoter.isAscii,
   })
 }
 
-const indexesOf = (event: V2Event, source: V2Source): Place => ({
+const indexesOf = (event: V2Event, source: V2Source): IndexHeaders => ({
   etcdIndex: event.etcdIndex,
   raftIndex: source.raftIndex(),
   term: source.term(),
@@ -53,16 +53,16 @@ const indexesOf = (event: V2Event, source: V2Source): Place => ({
 
 /** Sends a directory listing; a large one in chunks, with backpressure. */
 function sendListing(reply: Reply, headers: HeaderList, event: V2Event, source: V2Source): void {
-  const text = new V2EventPieces(event, KEYS_NAMESPACE)
+  const text = new V2EventChunks(event, KEYS_NAMESPACE)
   const first = text.next(CHUNK_LENGTH)
   const indexes = indexesOf(event, source)
   if (text.isEnd) {
-    reply.sendAt(200, headers, indexes, { body: `${first}\n`, isAscii: text.isAscii })
+    reply.sendWithIndexes(200, headers, indexes, { body: `${first}\n`, isAscii: text.isAscii })
     return
   }
   let isDone = false
   const sendMore = (): void => {
-    while (!isDone && !writer.mustWait) {
+    while (!isDone && !writer.needsDrain) {
       const next = text.next(CHUNK_LENGTH)
       isDone = text.isEnd
       if (isDone) writer.end(`${next}\n`)
@@ -72,7 +72,7 @@ function sendListing(reply: Reply, headers: HeaderList, event: V2Event, source: 
   const onClosed = (): void => {
     isDone = true
   }
-  const writer = reply.beginPage(headers, indexes, { onClosed, onDrained: sendMore })
+  const writer = reply.beginChunked(headers, indexes, { onClosed, onDrained: sendMore })
   writer.write(first)
   sendMore()
 }

@@ -1,5 +1,5 @@
 /** Metrics of /v2/keys requests. All methods are called on the hot path. */
-export interface KeyFigures {
+export interface KeyMetrics {
   /** `method` is etcd's label: QGET is a quorum read. Watches are not counted. */
   received(method: string): void
   completed(method: string, tookMs: number): void

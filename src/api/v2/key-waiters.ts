@@ -7,14 +7,14 @@
 import type { V2Event } from '../../core/v2store/event.js'
 import type { V2Watcher } from '../../core/v2store/watcher-hub.js'
 import type { HeaderList } from '../../net/http1/answer.js'
-import type { PieceListener, Pieces, Reply } from '../../net/http1/reply.js'
+import type { ChunkListener, ChunkWriter, Reply } from '../../net/http1/reply.js'
 import { setInterval } from '../../platform/timers.js'
-import { eventLine, v2ErrorAnswer } from './key-answer.js'
+import { eventLine, sendV2Error } from './key-answer.js'
 import type { KeyOperation } from './key-request.js'
 import type { V2Source } from './source.js'
 
 /** Waiters served per event-loop iteration, so that one event cannot stall the server. */
-export const WAITERS_PER_TURN_MAX = 512
+export const WAITERS_PER_BATCH_MAX = 512
 /** Interval of the check for a newly installed snapshot, ms. One timer serves all waiters. */
 const STORE_CHECK_MS = 1000
 
@@ -25,14 +25,14 @@ interface WaiterHost {
 }
 
 /** One waiting client. There may be tens of thousands, so it holds as little as possible. */
-class Waiter implements PieceListener {
+class Waiter implements ChunkListener {
   readonly #host: WaiterHost
   readonly path: string
   readonly isRecursive: boolean
   readonly isStream: boolean
   readonly sinceIndex: number
   /** `writer` and `watcher` are set right after construction; no event is sent before that. */
-  writer: Pieces | undefined
+  writer: ChunkWriter | undefined
   watcher: V2Watcher | undefined
   isQueued = false
 
@@ -88,7 +88,7 @@ export class KeyWaiters implements WaiterHost {
     const waiter = new Waiter(this, operation)
     const result = this.#store.watch(waiter)
     if (result.kind === 'error') {
-      v2ErrorAnswer(reply, headers, result.error)
+      sendV2Error(reply, headers, result.error)
       return
     }
     const { watcher } = result
@@ -99,7 +99,7 @@ export class KeyWaiters implements WaiterHost {
       raftIndex: source.raftIndex(),
       term: source.term(),
     }
-    const writer = reply.begin(headers, indexes, waiter)
+    const writer = reply.beginWatch(headers, indexes, waiter)
     waiter.writer = writer
     this.#open.add(waiter)
     this.#timer ??= setInterval(() => this.followStore(), STORE_CHECK_MS).unref()
@@ -118,8 +118,8 @@ export class KeyWaiters implements WaiterHost {
   }
 
   #serve(): void {
-    const batch = this.#readable.slice(0, WAITERS_PER_TURN_MAX)
-    this.#readable = this.#readable.slice(WAITERS_PER_TURN_MAX)
+    const batch = this.#readable.slice(0, WAITERS_PER_BATCH_MAX)
+    this.#readable = this.#readable.slice(WAITERS_PER_BATCH_MAX)
     this.#isScheduled = this.#readable.length > 0
     for (const waiter of batch) {
       waiter.isQueued = false
@@ -133,7 +133,7 @@ export class KeyWaiters implements WaiterHost {
   #deliver(waiter: Waiter): void {
     const { writer, watcher } = waiter
     if (writer === undefined || watcher === undefined) return
-    while (!writer.mustWait) {
+    while (!writer.needsDrain) {
       const event = watcher.take()
       if (event === undefined) {
         if (watcher.isEnded) this.#end(waiter, '')

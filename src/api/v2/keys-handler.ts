@@ -5,8 +5,8 @@ import { exhaustive } from '../../base/invariant.js'
 import { v2AuthErrors } from '../../base/v2-auth-errors.js'
 import { createV2Error, v2HttpStatus } from '../../base/v2-errors.js'
 import type { V2ApplyResult } from '../../core/v2store/apply-request.js'
-import { proposedAmongEtcd } from '../../core/v2store/directory-update.js'
-import { answerNotAllowed, type HeaderList } from '../../net/http1/answer.js'
+import { markForMixedCluster } from '../../core/v2store/directory-update.js'
+import { type HeaderList, sendMethodNotAllowed } from '../../net/http1/answer.js'
 import { bufferText } from '../../net/http1/buffer-text.js'
 import type { FormRequest, PrefixRoute } from '../../net/http1/fast-path/routes.js'
 import { type FormBody, formKind, parseFormBody } from '../../net/http1/form-body.js'
@@ -14,10 +14,10 @@ import { addGoQuery, detached, Form } from '../../net/http1/go-form.js'
 import type { Target } from '../../net/http1/go-path.js'
 import { HttpCaller } from '../../net/http1/http-caller.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
-import { type Reply, ResponseReply } from '../../net/http1/reply.js'
+import { NodeReply, type Reply } from '../../net/http1/reply.js'
 import { AUDIT_BLOCKED, type V2Audit } from './audit.js'
-import { v2ErrorAnswer, v2EventAnswer } from './key-answer.js'
-import type { KeyFigures } from './key-figures.js'
+import { sendV2Error, sendV2Event } from './key-answer.js'
+import type { KeyMetrics } from './key-figures.js'
 import { KEYS_PREFIX, type KeyOperation, parseKeyRequest, storePath } from './key-request.js'
 import { KeyWaiters } from './key-waiters.js'
 import type { V2Outcome, V2Source } from './source.js'
@@ -49,13 +49,13 @@ export class KeysHandler implements PrefixRoute {
   #lastBaseHeaders: HeaderList = []
   #lastHeaders: HeaderList
 
-  readonly #metrics: KeyFigures | undefined
+  readonly #metrics: KeyMetrics | undefined
   readonly #audit: V2Audit | undefined
 
   constructor(
     source: V2Source,
     access: Access,
-    observers: { readonly metrics?: KeyFigures | undefined; readonly audit?: V2Audit | undefined },
+    observers: { readonly metrics?: KeyMetrics | undefined; readonly audit?: V2Audit | undefined },
   ) {
     this.#metrics = observers.metrics
     this.#audit = observers.audit
@@ -74,7 +74,7 @@ export class KeysHandler implements PrefixRoute {
     baseHeaders: HeaderList,
   ): void {
     const method = request.method ?? 'GET'
-    const reply = new ResponseReply(response)
+    const reply = new NodeReply(response)
     switch (method) {
       case 'GET':
       case 'HEAD':
@@ -88,7 +88,7 @@ export class KeysHandler implements PrefixRoute {
         )
         return
       default:
-        answerNotAllowed(response, baseHeaders, ALLOWED)
+        sendMethodNotAllowed(response, baseHeaders, ALLOWED)
     }
   }
 
@@ -99,7 +99,7 @@ export class KeysHandler implements PrefixRoute {
     const startedMs = this.#metrics === undefined ? 0 : performance.now()
     const isBlocked = this.#audit?.isBlocked === true
     const audit = isBlocked ? undefined : this.#audit
-    const reply = audit?.ofKey(method, target.path, options.reply) ?? options.reply
+    const reply = audit?.auditKeyRequest(method, target.path, options.reply) ?? options.reply
     const exchange = { method, target, reply, headers, startedMs }
     if (isBlocked) {
       this.#fail(exchange, AUDIT_BLOCKED)
@@ -145,7 +145,7 @@ export class KeysHandler implements PrefixRoute {
       nowMs: this.#nowMs,
     })
     if (parsed.kind === 'error') {
-      v2ErrorAnswer(reply, headers, parsed.error)
+      sendV2Error(reply, headers, parsed.error)
       return
     }
     const { operation, noValueOnSuccess } = parsed
@@ -160,7 +160,7 @@ export class KeysHandler implements PrefixRoute {
     void this.#access.mayUse(reply, access).then((verdict) => {
       if (verdict === 'allowed') this.#execute(exchange, operation, noValueOnSuccess, client)
       else if (verdict === 'overloaded') this.#fail(exchange, errors.TOO_MANY_REQUESTS.message)
-      else v2ErrorAnswer(reply, headers, createV2Error(UNAUTHORISED, NO_CREDENTIALS, 0))
+      else sendV2Error(reply, headers, createV2Error(UNAUTHORISED, NO_CREDENTIALS, 0))
     })
   }
 
@@ -196,12 +196,12 @@ export class KeysHandler implements PrefixRoute {
     noValueOnSuccess: boolean,
     client?: HttpCaller,
   ): void {
-    const canProposeAsIs = operation.PrevExist !== true || this.#source.isAmongItsOwn()
+    const canProposeAsIs = operation.PrevExist !== true || this.#source.hasNoEtcdMembers()
     const done = (outcome: V2Outcome): void => {
       if (outcome.kind === 'applied') this.#sendResult(exchange, outcome.result, noValueOnSuccess)
       else this.#fail(exchange, outcome.reason)
     }
-    this.#source.propose(canProposeAsIs ? operation : proposedAmongEtcd(operation), done, client)
+    this.#source.propose(canProposeAsIs ? operation : markForMixedCluster(operation), done, client)
   }
 
   #sendResult(exchange: Exchange, result: V2ApplyResult, noValueOnSuccess: boolean): void {
@@ -209,11 +209,11 @@ export class KeysHandler implements PrefixRoute {
     switch (result.kind) {
       case 'event':
         this.#metrics?.completed(method, performance.now() - exchange.startedMs)
-        v2EventAnswer(reply, headers, result.event, { source: this.#source, noValueOnSuccess })
+        sendV2Event(reply, headers, result.event, { source: this.#source, noValueOnSuccess })
         return
       case 'error':
         this.#metrics?.failed(method, v2HttpStatus(result.error))
-        v2ErrorAnswer(reply, headers, result.error)
+        sendV2Error(reply, headers, result.error)
         return
       case 'failed':
         this.#fail(exchange, result.reason)
@@ -233,7 +233,7 @@ export class KeysHandler implements PrefixRoute {
 
   #fail({ reply, headers, method }: Exchange, reason: string): void {
     this.#metrics?.failed(method, 500)
-    v2ErrorAnswer(reply, headers, createV2Error(RAFT_INTERNAL, reason, 0))
+    sendV2Error(reply, headers, createV2Error(RAFT_INTERNAL, reason, 0))
   }
 }
 

@@ -5,18 +5,18 @@ import { idToHex, type MemberId, memberId, parseHexId } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import {
-  answer,
-  answerEmpty,
-  answerMessage,
-  answerNotAllowed,
-  answerText,
   type HeaderList,
   JSON_TYPE,
+  sendEmptyResponse,
+  sendMessageResponse,
+  sendMethodNotAllowed,
+  sendResponse,
+  sendTextResponse,
 } from '../../net/http1/answer.js'
 import { HttpCaller } from '../../net/http1/http-caller.js'
 import { JSON_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
-import { ResponseReply } from '../../net/http1/reply.js'
-import { answerNotAdmitted } from './auth-handler.js'
+import { NodeReply } from '../../net/http1/reply.js'
+import { sendNotAuthorized } from './auth-handler.js'
 import { parsePeerUrls } from './member-urls.js'
 import type { V2MembershipOutcome, V2Source } from './source.js'
 import type { Access } from './v2-access.js'
@@ -61,12 +61,12 @@ export class MembersHandler {
   ): void {
     const { method = '' } = request
     if (!ALLOWED.includes(method)) {
-      answerNotAllowed(response, baseHeaders, ALLOWED.join(','))
+      sendMethodNotAllowed(response, baseHeaders, ALLOWED.join(','))
       return
     }
     // v2 users cannot authorize this: until v2 authentication is enabled, anyone can create them.
     if (method !== 'GET' && this.#source.isV3AuthEnabled()) {
-      answerMessage(response, 403, baseHeaders, USE_V3)
+      sendMessageResponse(response, 403, baseHeaders, USE_V3)
       return
     }
     const client = new HttpCaller(request.socket)
@@ -74,9 +74,9 @@ export class MembersHandler {
       this.#serve(request, response, path, baseHeaders, client)
       return
     }
-    void this.#access.mayAdminister(new ResponseReply(response), path).then((verdict) => {
+    void this.#access.mayAdminister(new NodeReply(response), path).then((verdict) => {
       if (verdict === 'allowed') this.#serve(request, response, path, baseHeaders, client)
-      else answerNotAdmitted(response, baseHeaders, verdict)
+      else sendNotAuthorized(response, baseHeaders, verdict)
     })
   }
 
@@ -120,28 +120,28 @@ export class MembersHandler {
     const json = [...headers, 'Content-Type', JSON_TYPE]
     if (rest === '') {
       const members = this.#source.members().map(encodeV2Member)
-      answer(response, 200, json, `{"members":[${members.join(',')}]}\n`)
+      sendResponse(response, 200, json, `{"members":[${members.join(',')}]}\n`)
       return
     }
     if (rest !== 'leader') {
-      answerMessage(response, 404, headers, 'Not found')
+      sendMessageResponse(response, 404, headers, 'Not found')
       return
     }
     const id = this.#source.leaderId()
     const leader = this.#source.members().find((member) => member.id === id)
-    if (leader === undefined) answerMessage(response, 503, headers, 'During election')
-    else answer(response, 200, json, `${encodeV2Member(leader)}\n`)
+    if (leader === undefined) sendMessageResponse(response, 503, headers, 'During election')
+    else sendResponse(response, 200, json, `${encodeV2Member(leader)}\n`)
   }
 
   #withId(exchange: Exchange, text: string, next: (id: MemberId) => void): void {
     if (text === '') {
-      answerText(exchange.response, 405, exchange.headers, 'Method Not Allowed')
+      sendTextResponse(exchange.response, 405, exchange.headers, 'Method Not Allowed')
       return
     }
     // With leading zeros, more than 16 digits may still be a 64-bit number.
     const id = parseHexId(text.replace(/^0+(?=[0-9a-fA-F])/, ''))
     if (id !== undefined) next(memberId(id))
-    else answerMessage(exchange.response, 404, exchange.headers, `No such member: ${text}`)
+    else sendMessageResponse(exchange.response, 404, exchange.headers, `No such member: ${text}`)
   }
 
   #withUrls(
@@ -154,16 +154,21 @@ export class MembersHandler {
     const semicolon = sent.indexOf(';')
     const type = semicolon === -1 ? sent : sent.slice(0, semicolon).toLowerCase().trim()
     if (type !== JSON_TYPE) {
-      answerMessage(response, 415, headers, `Bad Content-Type ${type}, accept application/json`)
+      sendMessageResponse(
+        response,
+        415,
+        headers,
+        `Bad Content-Type ${type}, accept application/json`,
+      )
       return
     }
     readBody(request, JSON_BYTES_MAX, (body) => {
       if (body.kind === 'too-large') {
-        answerMessage(response, 400, headers, 'http: request body too large')
+        sendMessageResponse(response, 400, headers, 'http: request body too large')
         return
       }
       const parsed = parsePeerUrls(body.bytes.toString('utf8'))
-      if (parsed.kind === 'bad') answerMessage(response, 400, headers, parsed.reason)
+      if (parsed.kind === 'bad') sendMessageResponse(response, 400, headers, parsed.reason)
       else next(parsed.urls)
     })
   }
@@ -177,7 +182,7 @@ export class MembersHandler {
         return
       }
       const json = [...headers, 'Content-Type', JSON_TYPE]
-      answer(response, 201, json, `${encodeV2Member(member)}\n`)
+      sendResponse(response, 201, json, `${encodeV2Member(member)}\n`)
     }
     this.#source.addMember(member, done, exchange.client)
   }
@@ -185,22 +190,22 @@ export class MembersHandler {
   #changed({ response, headers }: Exchange, id: MemberId, outcome: V2MembershipOutcome): void {
     switch (outcome.kind) {
       case 'changed':
-        answerEmpty(response, 204, headers)
+        sendEmptyResponse(response, 204, headers)
         return
       case 'id-exists':
-        answerMessage(response, 409, headers, 'membership: ID exists')
+        sendMessageResponse(response, 409, headers, 'membership: ID exists')
         return
       case 'peer-url-exists':
-        answerMessage(response, 409, headers, 'membership: peerURL exists')
+        sendMessageResponse(response, 409, headers, 'membership: peerURL exists')
         return
       case 'not-found':
-        answerMessage(response, 404, headers, `No such member: ${idToHex(id)}`)
+        sendMessageResponse(response, 404, headers, `No such member: ${idToHex(id)}`)
         return
       case 'removed':
-        answerMessage(response, 410, headers, `Member permanently removed: ${idToHex(id)}`)
+        sendMessageResponse(response, 410, headers, `Member permanently removed: ${idToHex(id)}`)
         return
       case 'failed':
-        answerMessage(response, 500, headers, 'Internal Server Error')
+        sendMessageResponse(response, 500, headers, 'Internal Server Error')
         return
       default:
         exhaustive(outcome)

@@ -42,7 +42,7 @@ export interface V2Source {
   isVersionDecided(): boolean
 
   /** Whether no member of the cluster is known to run etcd. */
-  isAmongItsOwn(): boolean
+  hasNoEtcdMembers(): boolean
 
   /**
    * Proposes one request and calls `done` once, within the request timeout. Like a membership

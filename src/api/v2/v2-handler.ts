@@ -3,23 +3,23 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpAccess } from '../../base/http-access.js'
 import { requestedHost } from '../../net/http1/access-control.js'
 import {
-  answer,
-  answerBadRequest,
-  answerMessage,
-  answerNotAllowed,
-  answerText,
   type HeaderList,
   JSON_TYPE,
+  sendBadRequest,
+  sendMessageResponse,
+  sendMethodNotAllowed,
+  sendResponse,
+  sendTextResponse,
   TEXT_TYPE,
 } from '../../net/http1/answer.js'
 import { parseTarget, type Target } from '../../net/http1/go-path.js'
-import { answerRedirect, redirectToClean } from '../../net/http1/redirect.js'
+import { redirectToClean, sendRedirectResponse } from '../../net/http1/redirect.js'
 import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
 import { AUDIT_BLOCKED, V2Audit, type V2AuditOptions } from './audit.js'
 import { AUTH_PREFIX, AuthHandler } from './auth-handler.js'
 import { AuthStore } from './auth-store.js'
-import type { KeyFigures } from './key-figures.js'
+import type { KeyMetrics } from './key-figures.js'
 import { KEYS_PREFIX } from './key-request.js'
 import { KeysHandler } from './keys-handler.js'
 import { MEMBERS_PREFIX, MembersHandler, machinesText } from './members-handler.js'
@@ -39,7 +39,7 @@ export interface V2HandlerOptions {
   readonly log: Log
   /** Only with --client-cert-auth. */
   readonly certificateNames?: CertificateNames | undefined
-  readonly metrics?: KeyFigures | undefined
+  readonly metrics?: KeyMetrics | undefined
   /** `undefined` disables audit logging. */
   readonly audit?: V2AuditOptions | undefined
 }
@@ -98,12 +98,12 @@ export class V2Handler {
     const url = request.url ?? '/'
     const target = parseTarget(url)
     if (target === undefined) {
-      answerBadRequest(response)
+      sendBadRequest(response)
       return true
     }
     const redirect = redirectToClean(request.method, target)
     if (redirect !== undefined) {
-      answerRedirect(response, baseHeaders, redirect)
+      sendRedirectResponse(response, baseHeaders, redirect)
       return true
     }
     if (!isBelow(target.path, '/v2')) return false
@@ -139,24 +139,24 @@ export class V2Handler {
       return
     }
     if (this.#audit?.isBlocked) {
-      answerMessage(response, 503, baseHeaders, AUDIT_BLOCKED)
+      sendMessageResponse(response, 503, baseHeaders, AUDIT_BLOCKED)
       return
     }
-    this.#audit?.ofPage(request, response, path)
+    this.#audit?.auditRequest(request, response, path)
     if (isBelow(path, MEMBERS_PREFIX)) this.#members.handle(request, response, path, baseHeaders)
     else if (path === '/v2/machines') this.#machines(request, response, baseHeaders)
     else if (isBelow(path, STATS_PREFIX)) this.#stats(request, response, path, baseHeaders)
     else if (isBelow(path, AUTH_PREFIX)) this.#auth.handle(request, response, target, baseHeaders)
-    else answerText(response, 404, baseHeaders, '404 page not found')
+    else sendTextResponse(response, 404, baseHeaders, '404 page not found')
   }
 
   #machines(request: IncomingMessage, response: ServerResponse, baseHeaders: HeaderList): void {
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      answerNotAllowed(response, baseHeaders, 'GET,HEAD')
+      sendMethodNotAllowed(response, baseHeaders, 'GET,HEAD')
       return
     }
     const text = machinesText(this.#source.members())
-    answer(response, 200, [...baseHeaders, 'Content-Type', TEXT_TYPE], text)
+    sendResponse(response, 200, [...baseHeaders, 'Content-Type', TEXT_TYPE], text)
   }
 
   #stats(
@@ -167,11 +167,11 @@ export class V2Handler {
   ): void {
     const endpoint = path.slice(STATS_PREFIX.length)
     if (endpoint !== '/self' && endpoint !== '/leader' && endpoint !== '/store') {
-      answerText(response, 404, baseHeaders, '404 page not found')
+      sendTextResponse(response, 404, baseHeaders, '404 page not found')
       return
     }
     if (request.method !== 'GET') {
-      answerNotAllowed(response, baseHeaders, 'GET')
+      sendMethodNotAllowed(response, baseHeaders, 'GET')
       return
     }
     const json =
@@ -180,7 +180,7 @@ export class V2Handler {
         : endpoint === '/leader'
           ? leaderStatsJson(this.#source)
           : this.#source.store().statisticsJson()
-    if (json === undefined) answerMessage(response, 403, baseHeaders, 'not current leader')
-    else answer(response, 200, [...baseHeaders, 'Content-Type', JSON_TYPE], json)
+    if (json === undefined) sendMessageResponse(response, 403, baseHeaders, 'not current leader')
+    else sendResponse(response, 200, [...baseHeaders, 'Content-Type', JSON_TYPE], json)
   }
 }

@@ -1,13 +1,13 @@
 import { setTimeout } from '../../platform/timers.js'
-import { AnswerTurns } from './answer-turns.js'
+import { ResponseScheduler } from './answer-turns.js'
 
 /**
  * The memory budget that the large responses of all clients share. A response that exceeds it is
  * not rejected: it is read a second time while it is sent.
  */
-export class AnswerRoom {
+export class ResponseMemoryBudget {
   readonly bytesMax: number
-  readonly scheduler = new AnswerTurns()
+  readonly scheduler = new ResponseScheduler()
   #bytes = 0
   /** Number of responses that are read from the MVCC store while they are sent. */
   #reading = 0
@@ -29,24 +29,24 @@ export class AnswerRoom {
   }
 
   /** How many values of this size may be read at once. */
-  fitting(valueBytes: number): number {
+  valuesThatFit(valueBytes: number): number {
     if (this.#onChurn === undefined) return Number.POSITIVE_INFINITY
     return Math.max(1, Math.floor(this.bytesMax / valueBytes))
   }
 
-  take(bytes: number): void {
+  reserve(bytes: number): void {
     this.#bytes += bytes
-    this.turnOver(bytes)
+    this.reportChurn(bytes)
   }
 
-  giveBack(bytes: number): void {
+  release(bytes: number): void {
     this.#bytes -= bytes
-    this.turnOver(bytes)
+    this.reportChurn(bytes)
     this.#maybeIdle()
   }
 
   /** Reports bytes that are in memory only briefly. */
-  turnOver(bytes: number): void {
+  reportChurn(bytes: number): void {
     this.#onChurn?.(bytes)
   }
 
@@ -63,7 +63,7 @@ export class AnswerRoom {
   }
 
   /** Resolves when no large response is in flight, or after `graceMs`. */
-  async settle(graceMs: number): Promise<void> {
+  async drain(graceMs: number): Promise<void> {
     const timeout = new AbortController()
     const timer = setTimeout(() => timeout.abort(), graceMs)
     // Check again: a response briefly releases its memory between being read and being sent.

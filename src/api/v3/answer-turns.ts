@@ -1,10 +1,10 @@
-import { ClientTurns, NO_CLIENT } from '../../base/client-turns.js'
+import { FairQueue, NO_CLIENT } from '../../base/client-turns.js'
 import { setTimeout } from '../../platform/timers.js'
 
 /** Time slice per event-loop iteration, ms. A single task takes less than 2 ms. */
 const TIME_SLICE_MS = 1
 /** A client with at least this many queued responses may be throttled. */
-export const FLOOD_ANSWERS_MIN = 128
+export const THROTTLED_RESPONSES_MIN = 128
 /** Other clients count as active for this long after their last request, ms. */
 export const OTHERS_ACTIVE_MS = 1000
 /** A throttled client pauses for this multiple of each time slice that it used. */
@@ -13,7 +13,7 @@ const PAUSE_FACTOR = 3
 type Task = () => void
 
 /** Schedules the tasks of one response. */
-export interface PieceTurns {
+export interface TaskScheduler {
   /** Runs a task in a later event-loop iteration. */
   add(task: Task): void
   /** Runs a task at once if the scheduler is free, and queues it otherwise. */
@@ -30,9 +30,9 @@ const ONE = (): number => 1
  * While others are active, a client with very many queued responses is throttled to a quarter of
  * the time: a thread that is never idle also makes small requests wait for a CPU.
  */
-export class AnswerTurns implements PieceTurns {
+export class ResponseScheduler implements TaskScheduler {
   /** At most one task per response being read, and one per client in `#notStarted`. */
-  readonly #waiting = new ClientTurns<Task>()
+  readonly #waiting = new FairQueue<Task>()
   /** The first tasks of responses, by client, oldest first. No list is empty. */
   readonly #notStarted = new Map<string, Task[]>()
   readonly #nowMs: () => number
@@ -85,7 +85,7 @@ export class AnswerTurns implements PieceTurns {
   }
 
   /** The scheduler for one client's responses. */
-  of(client: string): PieceTurns {
+  forClient(client: string): TaskScheduler {
     return { add: (task) => this.add(task, client), run: (task) => this.run(task, client) }
   }
 
@@ -108,7 +108,7 @@ export class AnswerTurns implements PieceTurns {
     const client = this.#waiting.onlyClient
     if (client === undefined) return undefined
     const count = this.#waiting.count + (this.#notStarted.get(client)?.length ?? 0)
-    return count >= FLOOD_ANSWERS_MIN ? client : undefined
+    return count >= THROTTLED_RESPONSES_MIN ? client : undefined
   }
 
   readonly #run = (): void => {

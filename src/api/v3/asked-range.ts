@@ -5,7 +5,7 @@ import type { Encodable } from '../../wire/codec.js'
 import type { RangeResponse } from '../../wire/rpc.js'
 
 /** A range request in flight. Its bytes may have been reused; `query` has a copy of the keys. */
-export interface AskedRange {
+export interface RangeCall {
   readonly request: RangeOptions
   readonly query: RangeQuery
   readonly call: UnaryCall<Encodable<typeof RangeResponse>>

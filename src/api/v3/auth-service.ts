@@ -3,9 +3,9 @@ import type { RpcMethod } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 import { authenticateMethod } from './authenticate.js'
-import { answerProposal, failureOf, type ServiceContext, unary } from './method.js'
+import { failureOf, replyWithOutcome, type ServiceContext, unary } from './method.js'
 import { passwordMethods } from './password-methods.js'
-import { proposeAllowed, refusalNow } from './permission.js'
+import { checkPermission, proposeAllowed } from './permission.js'
 
 type Codecs<Request, Response> = readonly [Codec<Request, unknown>, Codec<unknown, Response>]
 
@@ -24,7 +24,7 @@ function writeMethod<Request, Response extends object>(
 ): RpcMethod {
   return unary(context, pathOf(name), { request, response }, (message, call, encoded, caller) => {
     const requested = authRequestOf(operation, message)
-    proposeAllowed(context, call, { requested, encoded, caller }, answerProposal(context, call))
+    proposeAllowed(context, call, { requested, encoded, caller }, replyWithOutcome(context, call))
   })
 }
 
@@ -39,7 +39,7 @@ function readMethod<Request, Response extends object>(
   return unary(context, pathOf(name), { request, response }, (message, call) => {
     const requested = authRequestOf(operation, message)
     member.linearize((failure) => {
-      const refusal = failure ?? refusalNow(context, call, requested)
+      const refusal = failure ?? checkPermission(context, call, requested)
       const result = refusal ?? applyAuthRequest(member.auth, requested, () => 0)
       if (typeof result === 'string') call.fail(failureOf(result))
       else {

@@ -1,6 +1,6 @@
 /** Auth.Authenticate: exchanges a password for a token. */
 import type { ErrorCode } from '../../base/errors.js'
-import { NOBODY } from '../../core/auth/authorise.js'
+import { ANONYMOUS } from '../../core/auth/authorise.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { RpcMethod, UnaryCall } from '../../ports/rpc.js'
 import type { Encodable } from '../../wire/codec.js'
@@ -119,14 +119,14 @@ function authenticate(
       else if (outcome.kind === 'failed') call.fail(failureOf(outcome.code))
       else if (current === revision) {
         const { token: simple } = outcome.response as { readonly token: string }
-        const issued = tokens.give({ username: name, authRevision: current }, simple)
+        const issued = tokens.issue({ username: name, authRevision: current }, simple)
         const header = member.header(outcome.revision)
         if (issued.kind === 'token') call.reply({ header, token: issued.token })
         else call.fail(issued.failure)
       } else if (attemptsLeft > 1) authenticate(context, credentials, call, attemptsLeft - 1)
       else call.fail(failureOf('AUTH_OLD_REVISION'))
     }
-    member.propose('authenticate', entry, onApplied, NOBODY, call)
+    member.propose('authenticate', entry, onApplied, ANONYMOUS, call)
   })
 }
 

@@ -4,7 +4,7 @@
  * RpcObserver: only they know when a response is complete.
  */
 import type { ErrorCode } from '../../base/errors.js'
-import { NOBODY } from '../../core/auth/authorise.js'
+import { ANONYMOUS } from '../../core/auth/authorise.js'
 import type { CallContext, RequestListener } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Caller } from './access.js'
@@ -14,7 +14,7 @@ import type { ServiceContext } from './service-context.js'
 export type LearnerRule = 'refused-on-learner' | 'allowed-on-learner'
 
 /** What the checks need to know about a method. */
-export interface ChainedMethod {
+export interface CheckedMethod {
   readonly path: string
   readonly type: 'unary' | 'stream'
   readonly learnerRule: LearnerRule
@@ -24,9 +24,9 @@ export interface ChainedMethod {
  * Checks a call with a single request. Returns the caller, or the error that rejects the call. If
  * `mayBeNewToken` holds for the error, the call should be checked again later.
  */
-export function passChain(
+export function checkCall(
   context: ServiceContext,
-  method: ChainedMethod,
+  method: CheckedMethod,
   call: CallContext,
   request: unknown,
 ): Caller | ErrorCode {
@@ -38,13 +38,16 @@ export function passChain(
 }
 
 /** Whether the call was rejected for a token that this member may not have applied yet. */
-export const isAhead = ({ access }: ServiceContext, call: CallContext, refusal: string): boolean =>
-  refusal === 'INVALID_AUTH_TOKEN' && access.isTokenAhead(call)
+export const mayBeNewToken = (
+  { access }: ServiceContext,
+  call: CallContext,
+  refusal: string,
+): boolean => refusal === 'INVALID_AUTH_TOKEN' && access.isTokenAhead(call)
 
 /** Checks the caller again once this member has caught up. `request` must stay valid until then. */
-export function whenInStep(
+export function recheckWhenCaughtUp(
   context: ServiceContext,
-  method: ChainedMethod,
+  method: CheckedMethod,
   call: CallContext,
   { request, settle }: { request: unknown; settle: (caller: Caller | ErrorCode) => void },
 ): void {
@@ -60,12 +63,12 @@ export function whenInStep(
  */
 function callerOf(
   { access }: ServiceContext,
-  { path }: ChainedMethod,
+  { path }: CheckedMethod,
   call: CallContext,
   request: unknown,
 ): Caller | ErrorCode {
   const found = access.authenticate(call)
-  const caller = typeof found === 'string' ? NOBODY : found
+  const caller = typeof found === 'string' ? ANONYMOUS : found
   const refusal = access.authorise(caller, path, request)
   if (refusal === undefined) return caller
   return typeof found === 'string' ? found : refusal
@@ -88,9 +91,9 @@ interface OpenedStream<Request> {
  * Checks a call with a request stream. The handler authorizes each request, because permissions can
  * change during the stream.
  */
-export function passStreamChain<Request>(
+export function checkStreamCall<Request>(
   context: ServiceContext,
-  method: ChainedMethod,
+  method: CheckedMethod,
   call: CallContext,
   { codec, open }: OpenedStream<Request>,
 ): RequestListener<Request> {
@@ -131,7 +134,7 @@ export function passStreamChain<Request>(
 /** Whether this member can serve the call now. Also counts it by client API version. */
 function admit(
   { member, clientRequests }: ServiceContext,
-  { type, learnerRule }: ChainedMethod,
+  { type, learnerRule }: CheckedMethod,
   call: CallContext,
 ): ErrorCode | undefined {
   if (!member.isServing) return 'STOPPED'

@@ -5,11 +5,11 @@ import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
 import type { RpcFailure, UnaryCall } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
-import { ClientCalls } from './client-calls.js'
+import { DelegatedCalls } from './client-calls.js'
 import type { ServiceContext } from './method.js'
 
 /** Fails the call as etcd's Lock and Election services do: with the status UNKNOWN. */
-export function refuse(message: string): never {
+export function throwUnknown(message: string): never {
   throw new RpcError({ status: STATUS.UNKNOWN, message })
 }
 
@@ -23,16 +23,16 @@ export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcF
 }
 
 /** Creates the handler of a unary method that is implemented by other calls. */
-export function answerWith<Request, Response>(
+export function composedHandler<Request, Response>(
   context: ServiceContext,
   channel: MemoryChannel,
   codec: Codec<Request, unknown>,
-  work: (calls: ClientCalls, request: Request) => Promise<Response>,
+  work: (calls: DelegatedCalls, request: Request) => Promise<Response>,
 ): (request: Request, call: UnaryCall<Response>, bytes: Uint8Array) => void {
   return (_request, call, bytes) => {
     // The decoded request refers to bytes that are valid only until this function returns.
     const request = codec.decode(Uint8Array.from(bytes))
-    work(new ClientCalls(channel, call), request).then(
+    work(new DelegatedCalls(channel, call), request).then(
       (response) => call.reply(response),
       (error) => call.fail(failureOfWork(context, error)),
     )

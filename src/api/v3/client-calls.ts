@@ -28,7 +28,7 @@ type RangeInit = Encodable<typeof rpc.RangeRequest>
 type WatchInit = Encodable<typeof rpc.WatchCreateRequest>
 
 /** Makes v3 calls on behalf of the client whose call is being served. */
-export class ClientCalls {
+export class DelegatedCalls {
   readonly #channel: MemoryChannel
   readonly #call: CallContext
   readonly #identity: MemoryCallOptions

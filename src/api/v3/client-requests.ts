@@ -9,7 +9,7 @@ const VERSION_LENGTH_MAX = 64
 const UNKNOWN = 'unknown'
 
 /** Counts calls by their `client-api-version` metadata. */
-export class ClientRequests {
+export class ClientVersionCounts {
   readonly #unary = new Map<string, { count: number }>()
   readonly #stream = new Map<string, { count: number }>()
 

@@ -4,7 +4,7 @@ import type { RpcMethod, UnaryCall } from '../../ports/rpc.js'
 import type { Encodable } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 import { tokenOf } from './identity.js'
-import { addInvited, inviteOfCaller, refusalOfRemoval } from './invited-joins.js'
+import { addInvited, checkInvitedRemoval, inviteOfCaller } from './invited-joins.js'
 import { failureOf, type ServiceContext, unary } from './method.js'
 import { arePeerUrls } from './peer-urls.js'
 import type { MembershipOutcome, ServedMember } from './served-member.js'
@@ -68,7 +68,7 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
           memberList(member),
         )
         const invite = inviteOfCaller(member, caller)
-        const refusal = invite && refusalOfRemoval(member, invite, id)
+        const refusal = invite && checkInvitedRemoval(member, invite, id)
         if (refusal === undefined) member.members.remove(id, done, call)
         else done({ kind: 'failed', code: refusal })
       },

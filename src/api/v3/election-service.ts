@@ -3,38 +3,46 @@ import type { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
 import * as pb from '../../wire/v3electionpb.js'
-import { answerWith, failureOfWork, refuse } from './client-answers.js'
-import { ClientCalls } from './client-calls.js'
-import { firstOf, isStill, keysOf, leave, type Place, takePlace, waitForTurn } from './key-queue.js'
+import { composedHandler, failureOfWork, throwUnknown } from './client-answers.js'
+import { DelegatedCalls } from './client-calls.js'
+import {
+  dequeue,
+  enqueue,
+  firstOf,
+  isSameKey,
+  keysOf,
+  type QueueKey,
+  waitUntilFirst,
+} from './key-queue.js'
 import type { LeaderGuard } from './leader-guard.js'
 import { failureOf, type ServiceContext, serverStream, unary } from './method.js'
 
 const NOT_LEADER = 'election: not leader'
 
 /** The queue key that a request's `leader` field names. */
-function queueKeyOf(leader: pb.LeaderKey | undefined): Place & pb.LeaderKey {
-  if (leader === undefined) return refuse('"leader" field must be provided')
+function queueKeyOf(leader: pb.LeaderKey | undefined): QueueKey & pb.LeaderKey {
+  if (leader === undefined) return throwUnknown('"leader" field must be provided')
   return { ...leader, created: leader.rev }
 }
 
 /** Updates the value of a queue key, unless the key was deleted or recreated. */
 async function proclaim(
-  calls: ClientCalls,
-  queueKey: Place,
+  calls: DelegatedCalls,
+  queueKey: QueueKey,
   put: { readonly value: Uint8Array; readonly lease: pb.LeaderKey['lease'] },
 ): Promise<Partial<pb.ProclaimResponse>> {
   const requestPut = rpc.PutRequest.create({ key: queueKey.key, ...put })
   const success = [rpc.RequestOp.create({ requestPut })]
-  const { succeeded, header } = await calls.txn({ compare: [isStill(queueKey)], success })
-  return succeeded ? { header } : refuse(NOT_LEADER)
+  const { succeeded, header } = await calls.txn({ compare: [isSameKey(queueKey)], success })
+  return succeeded ? { header } : throwUnknown(NOT_LEADER)
 }
 
 async function campaign(
-  calls: ClientCalls,
+  calls: DelegatedCalls,
   { name, lease: given, value }: pb.CampaignRequest,
 ): Promise<Partial<pb.CampaignResponse>> {
   const lease = await calls.leaseOf(given)
-  const queueKey = await takePlace(calls, name, lease, value)
+  const queueKey = await enqueue(calls, name, lease, value)
   const { key, created, header, earlierValue } = queueKey
   if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0) {
     await proclaim(calls, queueKey, { value, lease }).catch((error: unknown) => {
@@ -43,13 +51,13 @@ async function campaign(
     })
   }
   // A caller that lost its key while it waited does not lead; etcd reports that it won.
-  if ((await waitForTurn(calls, name, queueKey)) === undefined) return refuse(NOT_LEADER)
+  if ((await waitUntilFirst(calls, name, queueKey)) === undefined) return throwUnknown(NOT_LEADER)
   return { header, leader: { name, key, rev: created, lease } }
 }
 
 /** Yields the current leader, then every new value and every new leader. */
 async function* leaders(
-  calls: ClientCalls,
+  calls: DelegatedCalls,
   name: Uint8Array,
 ): AsyncGenerator<Partial<pb.LeaderResponse>> {
   let sentRevision = 0
@@ -72,7 +80,7 @@ async function* leaders(
 
 /** Waits for the first candidate of an election that has no leader. */
 async function nextLeader(
-  calls: ClientCalls,
+  calls: DelegatedCalls,
   name: Uint8Array,
   read: rpc.ResponseHeader | undefined,
 ): Promise<Partial<pb.LeaderResponse> | undefined> {
@@ -90,7 +98,7 @@ async function nextLeader(
 
 /** Yields the leader's values until its key is deleted. */
 async function* valuesOf(
-  calls: ClientCalls,
+  calls: DelegatedCalls,
   key: Uint8Array,
   startRevision: Revision,
 ): AsyncGenerator<Partial<pb.LeaderResponse>> {
@@ -108,7 +116,7 @@ function observe(context: ServiceContext, guard: LeaderGuard, channel: MemoryCha
     '/v3electionpb.Election/Observe',
     { request: pb.LeaderRequest, response: pb.LeaderResponse },
     (request, call) => {
-      const calls = new ClientCalls(channel, call)
+      const calls = new DelegatedCalls(channel, call)
       const release = guard.watch(call, () => {
         call.fail(failureOf('NO_LEADER'))
         calls.cancel()
@@ -144,13 +152,13 @@ export function electionMethods(
       context,
       '/v3electionpb.Election/Campaign',
       { request: pb.CampaignRequest, response: pb.CampaignResponse },
-      answerWith(context, channel, pb.CampaignRequest, campaign),
+      composedHandler(context, channel, pb.CampaignRequest, campaign),
     ),
     unary(
       context,
       '/v3electionpb.Election/Proclaim',
       { request: pb.ProclaimRequest, response: pb.ProclaimResponse },
-      answerWith(context, channel, pb.ProclaimRequest, async (calls, { leader, value }) => {
+      composedHandler(context, channel, pb.ProclaimRequest, async (calls, { leader, value }) => {
         const queueKey = queueKeyOf(leader)
         return proclaim(calls, queueKey, { value, lease: await calls.leaseOf(queueKey.lease) })
       }),
@@ -159,9 +167,9 @@ export function electionMethods(
       context,
       '/v3electionpb.Election/Leader',
       { request: pb.LeaderRequest, response: pb.LeaderResponse },
-      answerWith(context, channel, pb.LeaderRequest, async (calls, { name }) => {
+      composedHandler(context, channel, pb.LeaderRequest, async (calls, { name }) => {
         const { header, kvs } = await calls.range(firstOf(name))
-        return kvs[0] === undefined ? refuse('election: no leader') : { header, kv: kvs[0] }
+        return kvs[0] === undefined ? throwUnknown('election: no leader') : { header, kv: kvs[0] }
       }),
     ),
     observe(context, guard, channel),
@@ -169,8 +177,8 @@ export function electionMethods(
       context,
       '/v3electionpb.Election/Resign',
       { request: pb.ResignRequest, response: pb.ResignResponse },
-      answerWith(context, channel, pb.ResignRequest, async (calls, { leader }) => {
-        const { header } = await leave(calls, queueKeyOf(leader))
+      composedHandler(context, channel, pb.ResignRequest, async (calls, { leader }) => {
+        const { header } = await dequeue(calls, queueKeyOf(leader))
         return { header }
       }),
     ),

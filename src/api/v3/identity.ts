@@ -1,10 +1,10 @@
 /** Identifies the caller by its token, or by the common name of its client certificate. */
 import { createHash } from 'node:crypto'
-import { NOBODY } from '../../core/auth/authorise.js'
+import { ANONYMOUS } from '../../core/auth/authorise.js'
 import type { Log } from '../../ports/log.js'
 import type { CallContext } from '../../ports/rpc.js'
 import type { Access, Caller } from './access.js'
-import { rulesOf } from './access-rules.js'
+import { accessByMemberRules } from './access-rules.js'
 import type { ServedMember } from './served-member.js'
 import type { TokenProvider } from './tokens/token-provider.js'
 
@@ -35,13 +35,13 @@ export function accessByIdentity(options: IdentityOptions): Access {
     const { peerCertificate } = call
     // A gateway presents its own certificate, not its client's.
     const isOwn = peerCertificate !== undefined && call.metadata('grpcgateway-accept') === undefined
-    if (!hasCertificateNames || !isOwn) return NOBODY
+    if (!hasCertificateNames || !isOwn) return ANONYMOUS
     return { username: peerCertificate.commonName, authRevision: member.auth.revision }
   }
   return {
-    ...rulesOf(member),
+    ...accessByMemberRules(member),
     authenticate: (call) => {
-      if (!member.auth.isEnabled) return NOBODY
+      if (!member.auth.isEnabled) return ANONYMOUS
       const token = tokenOf(call)
       if (token === undefined) return callerByCertificate(call)
       const checked = tokens.read(token, member.auth.revision)
@@ -52,7 +52,7 @@ export function accessByIdentity(options: IdentityOptions): Access {
       const { caller } = checked
       // A JWT outlives a password change, so check the user. etcd keeps accepting such a token for
       // administrative calls.
-      const isStill = member.auth.isStill(caller.username, caller.authRevision)
+      const isStill = member.auth.isAuthenticationValid(caller.username, caller.authRevision)
       return isStill ? caller : 'AUTH_OLD_REVISION'
     },
     isTokenAhead: (call) => {

@@ -8,7 +8,7 @@ import { idToHex, type MemberId } from '../../base/ids.js'
 import type { Caller } from '../../core/auth/authorise.js'
 import { type Invite, inviteOf, isExpired } from '../../core/auth/invite.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
-import type { CallerPlace } from '../../ports/rpc.js'
+import type { CallOrigin } from '../../ports/rpc.js'
 import { AuthUserAddRequest, AuthUserDeleteRequest } from '../../wire/rpc.js'
 import type { MembershipOutcome, ServedMember } from './served-member.js'
 import type { ServiceContext } from './service-context.js'
@@ -30,13 +30,13 @@ export function inviteOfCaller({ auth }: Guarded, { username }: Caller): Invite 
 }
 
 /** The error if the invite does not permit the call; otherwise `undefined`. */
-export const refusalOfInvite = (invite: Invite, path: string): ErrorCode | undefined =>
+export const checkInvite = (invite: Invite, path: string): ErrorCode | undefined =>
   INVITED_METHODS.has(path) && !isExpired(invite, Date.now() / 1000)
     ? undefined
     : 'PERMISSION_DENIED'
 
 /** An invite may remove only an unstarted learner, or the lost member that it replaces. */
-export function refusalOfRemoval(
+export function checkInvitedRemoval(
   member: Pick<ServedMember, 'membership' | 'header' | 'leaderId'>,
   invite: Invite,
   id: MemberId,
@@ -65,7 +65,7 @@ export function addInvited(
   { username }: Caller,
   added: ClusterMember,
   done: (outcome: MembershipOutcome) => void,
-  origin?: CallerPlace,
+  origin?: CallOrigin,
 ): void {
   const fail = (code: ErrorCode): void => done({ kind: 'failed', code })
   const refusal = added.isLearner ? member.members.refusalToAdd(added) : 'PERMISSION_DENIED'

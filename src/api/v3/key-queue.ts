@@ -5,17 +5,17 @@
 import { type LeaseId, nextRevision, type Revision, revision } from '../../base/ids.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
 import * as rpc from '../../wire/rpc.js'
-import type { ClientCalls } from './client-calls.js'
+import type { DelegatedCalls } from './client-calls.js'
 
 /** A waiter's key in a queue. */
-export interface Place {
+export interface QueueKey {
   readonly key: Uint8Array
   /** The create revision, which distinguishes the key from a recreated one of the same name. */
   readonly created: Revision
 }
 
 /** A queue key, and the state of the queue when it was enqueued. */
-export interface TakenPlace extends Place {
+export interface EnqueuedKey extends QueueKey {
   readonly header: rpc.ResponseHeader | undefined
   /** The key's value, if it already existed. */
   readonly earlierValue: Uint8Array | undefined
@@ -39,22 +39,22 @@ export const firstOf = (name: Uint8Array): rpc.RangeRequest =>
   })
 
 /** A comparison that holds while the key has the same create revision. */
-export const isStill = ({ key, created }: Place): rpc.Compare =>
+export const isSameKey = ({ key, created }: QueueKey): rpc.Compare =>
   rpc.Compare.create({ key, target: 'CREATE', result: 'EQUAL', createRevision: created })
 
 /** Creates the lease's key in a queue, or finds its existing key. */
-export async function takePlace(
-  calls: ClientCalls,
+export async function enqueue(
+  calls: DelegatedCalls,
   name: Uint8Array,
   lease: LeaseId,
   value?: Uint8Array,
-): Promise<TakenPlace> {
+): Promise<EnqueuedKey> {
   const key = bytesFromLatin1(`${latin1FromBytes(name)}/${lease.toString(16)}`)
   const put = rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key, value, lease }) })
   const get = rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create({ key }) })
   const first = rpc.RequestOp.create({ requestRange: firstOf(name) })
   const { succeeded, header, responses } = await calls.txnToCompletion({
-    compare: [isStill({ key, created: revision(0) })],
+    compare: [isSameKey({ key, created: revision(0) })],
     success: [put, first],
     failure: [get, first],
   })
@@ -68,10 +68,10 @@ export async function takePlace(
  * Waits until the key is the oldest. On cancellation or error, deletes the key. Resolves to
  * `undefined` if the key was lost in the meantime, for example because its lease expired.
  */
-export async function waitForTurn(
-  calls: ClientCalls,
+export async function waitUntilFirst(
+  calls: DelegatedCalls,
   name: Uint8Array,
-  queueKey: TakenPlace,
+  queueKey: EnqueuedKey,
 ): Promise<{ readonly header: rpc.ResponseHeader | undefined } | undefined> {
   // A caller that left while its key was being put leaves no key behind.
   const isAbandoned = calls.isCancelled && queueKey.earlierValue === undefined
@@ -88,17 +88,21 @@ export async function waitForTurn(
 }
 
 /** Deletes the key, unless it was recreated. */
-export function leave(calls: ClientCalls, queueKey: Place): Promise<rpc.TxnResponse> {
+export function dequeue(calls: DelegatedCalls, queueKey: QueueKey): Promise<rpc.TxnResponse> {
   return calls.txn(removalOf(queueKey))
 }
 
-function removalOf(queueKey: Place): rpc.TxnRequestInit {
+function removalOf(queueKey: QueueKey): rpc.TxnRequestInit {
   const requestDeleteRange = rpc.DeleteRangeRequest.create({ key: queueKey.key })
   const success = [rpc.RequestOp.create({ requestDeleteRange })]
-  return { compare: [isStill(queueKey)], success }
+  return { compare: [isSameKey(queueKey)], success }
 }
 
-async function waitForEarlier(calls: ClientCalls, name: Uint8Array, own: Revision): Promise<void> {
+async function waitForEarlier(
+  calls: DelegatedCalls,
+  name: Uint8Array,
+  own: Revision,
+): Promise<void> {
   for (;;) {
     // Watch only the direct predecessor, so that one deletion wakes one waiter.
     const { header, kvs } = await calls.range({
@@ -116,7 +120,7 @@ async function waitForEarlier(calls: ClientCalls, name: Uint8Array, own: Revisio
 
 /** Also returns if the watch ends early; the caller then checks again. */
 async function waitForDeletion(
-  calls: ClientCalls,
+  calls: DelegatedCalls,
   key: Uint8Array,
   startRevision: Revision,
 ): Promise<void> {

@@ -1,7 +1,7 @@
 /** The sources of a large response's key-values while it is sent: memory or the MVCC store. */
-import type { RangeCursor, RangeSlice } from '../../core/mvcc/range-cursor.js'
+import type { RangeChunk, RangeCursor } from '../../core/mvcc/range-cursor.js'
 import type { RpcFailure } from '../../ports/rpc.js'
-import type { PieceTurns } from './answer-turns.js'
+import type { TaskScheduler } from './answer-turns.js'
 import { failureOf } from './method.js'
 
 /** Target size of a chunk, bytes. A single key-value may be larger. */
@@ -28,9 +28,9 @@ export function nextSliceSize(kvs: number, bytes: number, previousSize: number):
 const NOTHING = new Uint8Array(0)
 
 /** Serves key-values from memory. `onTaken` reports the bytes that are released. */
-export function heldKeyValues(
+export function bufferedKeyValues(
   kvs: Uint8Array[],
-  scheduler: PieceTurns,
+  scheduler: TaskScheduler,
   onTaken: (bytes: number) => void,
 ): KeyValueSource {
   let at = 0
@@ -56,7 +56,7 @@ export function heldKeyValues(
 export function storedKeyValues(
   cursor: RangeCursor,
   options: {
-    readonly scheduler: PieceTurns
+    readonly scheduler: TaskScheduler
     /** Maximum number of key-values. */
     readonly limit: number
     readonly onRead: (bytes: number) => void
@@ -80,7 +80,7 @@ export function storedKeyValues(
       setImmediate(done, [])
       return
     }
-    const deliver = (slice: RangeSlice): void => {
+    const deliver = (slice: RangeChunk): void => {
       const kvs = slice.kvs.slice(0, left)
       const bytes = slice.kvs.reduce((sum, kv) => sum + kv.length, 0)
       onRead(bytes)

@@ -12,16 +12,16 @@ import { ClientTxnRequest } from '../../wire/client-txn.js'
 import type { Encodable } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 import type { Caller } from './access.js'
-import { rangeInParts, rangeInPieces, TOO_LARGE } from './large-range.js'
-import { answerProposal, failureOf, type ServiceContext, unary } from './method.js'
+import { asChunkedRange, rangeInParts, TOO_LARGE } from './large-range.js'
+import { failureOf, replyWithOutcome, type ServiceContext, unary } from './method.js'
 import {
-  type AskedChange,
+  checkPermission,
   isAllowed,
   proposeAllowed,
-  refusalNow,
+  type RequestedWrite,
   whenAllowed,
 } from './permission.js'
-import { answerRange, failRange } from './range-answer.js'
+import { failRange, serveRange } from './range-answer.js'
 import type { ProposalOutcome } from './served-member.js'
 
 /** The KV service. */
@@ -35,7 +35,7 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
         request: rpc.RangeRequest,
         response: rpc.RangeResponse,
         inParts: rangeInParts,
-        inPieces: rangeInPieces,
+        inChunks: asChunkedRange,
       },
       (request, call) => {
         const refusal = checkRangeRequest(request)
@@ -48,10 +48,10 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
           return
         }
         const requested = { request, query: queryOf(request), call, startedMs: member.nowMs() }
-        if (request.serializable) answerRange(context, requested)
+        if (request.serializable) serveRange(context, requested)
         else {
           member.linearize((failure) => {
-            if (failure === undefined) answerRange(context, requested)
+            if (failure === undefined) serveRange(context, requested)
             else failRange(context, requested, failureOf(failure))
           }, requested.startedMs)
         }
@@ -91,7 +91,7 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
         }
         const requested = { operation: 'deleteRange', request } as const
         const change = { requested, encoded: bytes, caller }
-        proposeAllowed(context, call, change, answerProposal(context, call))
+        proposeAllowed(context, call, change, replyWithOutcome(context, call))
       },
     ),
     unary(
@@ -116,7 +116,7 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
 }
 
 const fitsQuota = (member: ServiceContext['member'], cost: number): boolean =>
-  cost === 0 || member.hasRoomFor(cost)
+  cost === 0 || member.hasCapacityFor(cost)
 
 /**
  * Proposes a request that may grow the backend. If it exceeds the quota, it is rejected and raises
@@ -126,7 +126,7 @@ const fitsQuota = (member: ServiceContext['member'], cost: number): boolean =>
 function proposeWithinQuota(
   context: ServiceContext,
   call: UnaryCall<never>,
-  change: AskedChange,
+  change: RequestedWrite,
   cost: number,
   done: (outcome: ProposalOutcome) => void,
 ): void {
@@ -151,7 +151,7 @@ type TxnCall = UnaryCall<rpc.TxnResponseInit>
 function serveTxn(
   context: ServiceContext,
   call: TxnCall,
-  change: AskedChange & { readonly requested: { readonly request: rpc.TxnRequest } },
+  change: RequestedWrite & { readonly requested: { readonly request: rpc.TxnRequest } },
 ): void {
   const { member } = context
   const { request } = change.requested
@@ -161,7 +161,7 @@ function serveTxn(
     return
   }
   if (!isReadOnlyTxn(request)) {
-    const done = answerProposal(context, call)
+    const done = replyWithOutcome(context, call)
     proposeWithinQuota(context, call, change, txnCost(request), done)
     return
   }
@@ -172,7 +172,7 @@ function serveTxn(
       call.fail(failure)
       member.readEnded('readonlyTxn', false, startedMs, copy)
     }
-    const refused = refusalNow(context, call, { operation: 'txn', request: copy })
+    const refused = checkPermission(context, call, { operation: 'txn', request: copy })
     if (refused !== undefined) {
       fail(failureOf(refused))
       return
@@ -205,7 +205,7 @@ function serveCompaction(
 ): void {
   const { member } = context
   const at: Revision = request.revision
-  const respond = answerProposal(context, call)
+  const respond = replyWithOutcome(context, call)
   const isPhysical = request.physical
   const done = (outcome: ProposalOutcome): void => {
     if (outcome.kind === 'failed' || !isPhysical) respond(outcome)

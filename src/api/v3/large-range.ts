@@ -1,6 +1,6 @@
 /** Encodes large range responses in parts or chunks. One big buffer would block other requests. */
-import { lendPart } from '../../base/lent-parts.js'
-import type { PiecedResponse, RpcFailure } from '../../ports/rpc.js'
+import { acquireBuffer } from '../../base/lent-parts.js'
+import type { ChunkedResponse, RpcFailure } from '../../ports/rpc.js'
 import { type Encodable, preEncodedBytes } from '../../wire/codec.js'
 import { RangeResponse } from '../../wire/rpc.js'
 import type { KeyValueSource } from './key-value-sources.js'
@@ -11,7 +11,7 @@ const LARGE_BYTES_MIN = 64 * 1024
 const REFERENCED_BYTES_MIN = 4096
 const PART_BYTES = 64 * 1024
 /** A response with more bytes of key-values is sent in chunks. */
-export const PIECED_BYTES_MIN = 1024 * 1024
+export const CHUNKED_BYTES_MIN = 1024 * 1024
 export const TOO_LARGE: RpcFailure = {
   status: 8,
   message: 'the response does not fit into memory; request fewer keys, or sort by key',
@@ -52,7 +52,7 @@ function keyValueParts(kvs: readonly Uint8Array[]): readonly Uint8Array[] {
       bytes += length + (length < 0x80 ? 2 : 3)
     }
     const large = length >= REFERENCED_BYTES_MIN ? kvs[to] : undefined
-    const part = lendPart(bytes + (large === undefined ? 0 : framedBytes(large) - length))
+    const part = acquireBuffer(bytes + (large === undefined ? 0 : framedBytes(large) - length))
     let at = 0
     for (; from < to; from++) {
       const kv = kvs[from] as Uint8Array
@@ -87,7 +87,7 @@ export function framedBytes({ length }: Uint8Array): number {
 }
 
 /** A range response that is sent in chunks, with backpressure. */
-export class RangeInPieces implements PiecedResponse {
+export class ChunkedRange implements ChunkedResponse {
   readonly header: Encodable<typeof RangeResponse>['header']
   readonly length: number
   readonly #source: KeyValueSource
@@ -136,5 +136,5 @@ export class RangeInPieces implements PiecedResponse {
 }
 
 /** For the method table: the chunked form of a response, if it has one. Most do not. */
-export const rangeInPieces = (response: object): PiecedResponse | undefined =>
-  response instanceof RangeInPieces ? response : undefined
+export const asChunkedRange = (response: object): ChunkedResponse | undefined =>
+  response instanceof ChunkedRange ? response : undefined

@@ -4,8 +4,13 @@ import { bytesFromLatin1 } from '../../base/latin1.js'
 import type { RequestListener, RpcMethod, StreamCall, UnaryCall } from '../../ports/rpc.js'
 import type { Encodable } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
-import { answerProposal, bidiStream, failureOf, type ServiceContext, unary } from './method.js'
-import { proposeAllowed, refusalNow, refusalOfKeys, rightsOf } from './permission.js'
+import { bidiStream, failureOf, replyWithOutcome, type ServiceContext, unary } from './method.js'
+import {
+  checkKeysReadable,
+  checkPermission,
+  permissionSnapshot,
+  proposeAllowed,
+} from './permission.js'
 import type { TimeToLiveOutcome } from './served-member.js'
 
 /** The Lease service. */
@@ -19,12 +24,12 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
       (request, call, _bytes, caller) => {
         const ID: LeaseId = request.ID === 0n ? member.newLeaseId() : request.ID
         const encoded = rpc.LeaseGrantRequest.encode({ ID, TTL: request.TTL })
-        if (!member.hasRoomFor(0)) {
+        if (!member.hasCapacityFor(0)) {
           member.raiseNoSpace()
           call.fail(failureOf('NO_SPACE'))
           return
         }
-        member.propose('leaseGrant', encoded, answerProposal(context, call), caller, call)
+        member.propose('leaseGrant', encoded, replyWithOutcome(context, call), caller, call)
       },
     ),
     unary(
@@ -34,7 +39,7 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
       (request, call, bytes, caller) => {
         const requested = { operation: 'leaseRevoke', request } as const
         const change = { requested, encoded: bytes, caller }
-        proposeAllowed(context, call, change, answerProposal(context, call))
+        proposeAllowed(context, call, change, replyWithOutcome(context, call))
       },
     ),
     bidiStream(
@@ -76,7 +81,7 @@ function renewals(
   return {
     onRequest: (request) => {
       const requested = { operation: 'leaseKeepAlive', request } as const
-      const refusal = refusalNow(context, call, requested)
+      const refusal = checkPermission(context, call, requested)
       if (refusal !== undefined) {
         call.fail(failureOf(refusal))
         return
@@ -109,12 +114,12 @@ function serveTimeToLive(
   call: UnaryCall<Encodable<typeof rpc.LeaseTimeToLiveResponse>>,
 ): void {
   const { member } = context
-  const permissions = rightsOf(member)
+  const permissions = permissionSnapshot(member)
   const respond = (outcome: TimeToLiveOutcome): void => {
     const header = member.header(member.currentRevision)
     const keys = outcome.kind === 'found' ? outcome.keys : []
     const isOutdated = wantsKeys && permissions.haveChanged()
-    const refusal = isOutdated ? 'AUTH_OLD_REVISION' : refusalOfKeys(context, call, keys)
+    const refusal = isOutdated ? 'AUTH_OLD_REVISION' : checkKeysReadable(context, call, keys)
     if (refusal !== undefined) call.fail(failureOf(refusal))
     else if (outcome.kind === 'found') {
       const { ttlSeconds: TTL, grantedTtlSeconds: grantedTTL } = outcome

@@ -1,18 +1,18 @@
 import type { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import * as pb from '../../wire/v3lockpb.js'
-import { answerWith, refuse } from './client-answers.js'
-import type { ClientCalls } from './client-calls.js'
-import { takePlace, waitForTurn } from './key-queue.js'
+import { composedHandler, throwUnknown } from './client-answers.js'
+import type { DelegatedCalls } from './client-calls.js'
+import { enqueue, waitUntilFirst } from './key-queue.js'
 import { type ServiceContext, unary } from './method.js'
 
 async function lock(
-  calls: ClientCalls,
+  calls: DelegatedCalls,
   { name, lease }: pb.LockRequest,
 ): Promise<Partial<pb.LockResponse>> {
-  const queueKey = await takePlace(calls, name, await calls.leaseOf(lease))
-  const acquired = await waitForTurn(calls, name, queueKey)
-  if (acquired === undefined) return refuse('mutex: session is expired')
+  const queueKey = await enqueue(calls, name, await calls.leaseOf(lease))
+  const acquired = await waitUntilFirst(calls, name, queueKey)
+  if (acquired === undefined) return throwUnknown('mutex: session is expired')
   return { header: acquired.header, key: queueKey.key }
 }
 
@@ -23,13 +23,13 @@ export function lockMethods(context: ServiceContext, channel: MemoryChannel): Rp
       context,
       '/v3lockpb.Lock/Lock',
       { request: pb.LockRequest, response: pb.LockResponse },
-      answerWith(context, channel, pb.LockRequest, lock),
+      composedHandler(context, channel, pb.LockRequest, lock),
     ),
     unary(
       context,
       '/v3lockpb.Lock/Unlock',
       { request: pb.UnlockRequest, response: pb.UnlockResponse },
-      answerWith(context, channel, pb.UnlockRequest, async (calls, { key }) => {
+      composedHandler(context, channel, pb.UnlockRequest, async (calls, { key }) => {
         const { header } = await calls.delete(key)
         return { header }
       }),

@@ -9,7 +9,7 @@ const WAIT_MS_MAX = 30_000
 /** A record expires this long after its last wrong password, ms. */
 const EXPIRY_MS = 600_000
 /** Tracked pairs of user and address. Beyond this, the oldest are evicted. */
-export const REMEMBERED_MAX = 10_000
+export const TRACKED_MAX = 10_000
 /** User names are truncated to this length, because a client can send any length. */
 const NAME_LENGTH_MAX = 128
 
@@ -35,7 +35,7 @@ interface FailureRecord {
  * Throttles password guessing. After a few failures, a user's attempts from one address are checked
  * one at a time, with exponential backoff.
  */
-export class LoginDelays {
+export class LoginThrottle {
   readonly #firstMs: number
   readonly #nowMs: () => number
   readonly #onFailed: ((user: string, address: string) => void) | undefined
@@ -55,7 +55,7 @@ export class LoginDelays {
     this.#onFailed = onFailed
   }
 
-  get rememberedCount(): number {
+  get trackedCount(): number {
     return this.#records.size
   }
 
@@ -106,7 +106,7 @@ export class LoginDelays {
     if (record.failures === FREE_FAILURES) record.nextMs = nowMs + this.#firstMs
     this.#records.delete(key)
     const [oldest] = this.#records.keys()
-    if (oldest !== undefined && this.#records.size >= REMEMBERED_MAX) this.#records.delete(oldest)
+    if (oldest !== undefined && this.#records.size >= TRACKED_MAX) this.#records.delete(oldest)
     this.#records.set(key, record)
   }
 

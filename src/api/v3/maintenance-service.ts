@@ -9,7 +9,7 @@ import {
 } from '../../core/membership/cluster-version.js'
 import type { RpcMethod, UnaryCall } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
-import { answerProposal, failureOf, type ServiceContext, unary } from './method.js'
+import { failureOf, replyWithOutcome, type ServiceContext, unary } from './method.js'
 import { snapshotMethod } from './snapshot-method.js'
 
 /** The Maintenance service. */
@@ -28,7 +28,7 @@ export function maintenanceMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Maintenance/Alarm',
       { request: rpc.AlarmRequest, response: rpc.AlarmResponse },
       (_request, call, bytes, caller) =>
-        member.propose('alarm', bytes, answerProposal(context, call), caller, call),
+        member.propose('alarm', bytes, replyWithOutcome(context, call), caller, call),
     ),
     unary(
       context,

@@ -37,7 +37,7 @@ const EXTENSIONS: Readonly<Record<string, GuardedRequest>> = {
 }
 
 /** The permission to check before the handler runs; `undefined` if there is none. */
-export function neededBefore(path: string, request: unknown): GuardedRequest | undefined {
+export function requiredPermission(path: string, request: unknown): GuardedRequest | undefined {
   if (!path.startsWith(PACKAGE)) return EXTENSIONS[path]
   const name = path.slice(PACKAGE.length)
   if (name === 'Maintenance/Alarm') return { operation: 'alarm', request: request as AlarmRequest }

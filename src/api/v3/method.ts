@@ -12,12 +12,12 @@ import type {
 import type { Codec } from '../../wire/codec.js'
 import type { Caller } from './access.js'
 import {
-  type ChainedMethod,
-  isAhead,
+  type CheckedMethod,
+  checkCall,
+  checkStreamCall,
   type LearnerRule,
-  passChain,
-  passStreamChain,
-  whenInStep,
+  mayBeNewToken,
+  recheckWhenCaughtUp,
 } from './call-chain.js'
 import type { ProposalOutcome } from './served-member.js'
 import type { ServiceContext } from './service-context.js'
@@ -37,7 +37,7 @@ export function failureOfThrown(thrown: unknown): RpcFailure {
 }
 
 /** Returns a callback that responds with a proposal's outcome and adds the response header. */
-export function answerProposal<Init extends object>(
+export function replyWithOutcome<Init extends object>(
   context: ServiceContext,
   call: UnaryCall<Init>,
 ): (outcome: ProposalOutcome) => void {
@@ -70,16 +70,16 @@ export function unary<Request, Response>(
     readonly request: Codec<Request, unknown>
     readonly response: Codec<unknown, Response>
     readonly inParts?: UnaryMethod<Request, Response>['inParts']
-    readonly inPieces?: UnaryMethod<Request, Response>['inPieces']
+    readonly inChunks?: UnaryMethod<Request, Response>['inChunks']
   },
   handle: (request: Request, call: UnaryCall<Response>, bytes: Uint8Array, caller: Caller) => void,
   learnerRule: LearnerRule = 'refused-on-learner',
 ): RpcMethod {
-  const checked: ChainedMethod = { path, type: 'unary', learnerRule }
+  const checked: CheckedMethod = { path, type: 'unary', learnerRule }
   const retryWhenCaughtUp = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
     const request = codecs.request.decode(encoded)
     const proceed = (caller: Caller): void => handle(request, call, encoded, caller)
-    whenInStep(context, checked, call, { request, settle: continueOrFail(call, proceed) })
+    recheckWhenCaughtUp(context, checked, call, { request, settle: continueOrFail(call, proceed) })
   }
   return {
     kind: 'unary',
@@ -87,11 +87,11 @@ export function unary<Request, Response>(
     request: codecs.request,
     response: codecs.response,
     inParts: codecs.inParts,
-    inPieces: codecs.inPieces,
+    inChunks: codecs.inChunks,
     handle: (request: Request, call: UnaryCall<Response>, bytes: Uint8Array): void => {
-      const caller = passChain(context, checked, call, request)
+      const caller = checkCall(context, checked, call, request)
       if (typeof caller !== 'string') handle(request, call, bytes, caller)
-      else if (isAhead(context, call, caller)) retryWhenCaughtUp(call, bytes.slice())
+      else if (mayBeNewToken(context, call, caller)) retryWhenCaughtUp(call, bytes.slice())
       else call.fail(failureOf(caller))
     },
   } as RpcMethod
@@ -112,14 +112,14 @@ export function bidiStream<Request, Response>(
   },
   handle: (call: StreamCall<Response>) => RequestListener<Request>,
 ): RpcMethod {
-  const checked: ChainedMethod = { path, type: 'stream', learnerRule: 'refused-on-learner' }
+  const checked: CheckedMethod = { path, type: 'stream', learnerRule: 'refused-on-learner' }
   const method: ClientStreamMethod<Request, Response> = {
     kind: 'bidi-stream',
     path,
     request: codecs.request,
     response: codecs.response,
     handle: (call) =>
-      passStreamChain(context, checked, call, {
+      checkStreamCall(context, checked, call, {
         codec: codecs.request,
         open: (refusal) => {
           if (refusal === undefined) return handle(call)
@@ -142,19 +142,19 @@ export function serverStream<Request, Response>(
   handle: (request: Request, call: StreamCall<Response>) => void,
   learnerRule: LearnerRule = 'refused-on-learner',
 ): RpcMethod {
-  const checked: ChainedMethod = { path, type: 'stream', learnerRule }
+  const checked: CheckedMethod = { path, type: 'stream', learnerRule }
   return {
     kind: 'server-stream',
     path,
     request: codecs.request,
     response: codecs.response,
     handle: (request: Request, call: StreamCall<Response>): void => {
-      const caller = passChain(context, checked, call, request)
+      const caller = checkCall(context, checked, call, request)
       if (typeof caller !== 'string') handle(request, call)
-      else if (isAhead(context, call, caller)) {
+      else if (mayBeNewToken(context, call, caller)) {
         const copy = copyOf(codecs.request, request)
         const settle = continueOrFail(call, () => handle(copy, call))
-        whenInStep(context, checked, call, { request: copy, settle })
+        recheckWhenCaughtUp(context, checked, call, { request: copy, settle })
       } else call.fail(failureOf(caller))
     },
   } as RpcMethod

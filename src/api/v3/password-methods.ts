@@ -3,7 +3,7 @@ import { isCallerGone } from '../../base/caller-gone.js'
 import type { HashOutcome } from '../../ports/passwords.js'
 import type { RpcFailure, RpcMethod, UnaryCall } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
-import { answerProposal, failureOf, type ServiceContext, unary } from './method.js'
+import { failureOf, replyWithOutcome, type ServiceContext, unary } from './method.js'
 import { whenAllowed } from './permission.js'
 
 /** The error text of Go's bcrypt; etcd has no error code for it. */
@@ -30,7 +30,7 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
         whenAllowed(context, call, { requested, encoded, caller }, (allowed) => {
           const propose = (password: ProposedPassword): void => {
             const proposed = rpc.AuthUserAddRequest.encode({ ...request, ...password })
-            member.propose('authUserAdd', proposed, answerProposal(context, call), allowed, call)
+            member.propose('authUserAdd', proposed, replyWithOutcome(context, call), allowed, call)
           }
           // An empty name is rejected at apply time, so there is nothing to hash.
           const needsNone = request.name === '' || request.options?.noPassword === true
@@ -54,7 +54,7 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
             member.propose(
               'authUserChangePassword',
               proposed,
-              answerProposal(context, call),
+              replyWithOutcome(context, call),
               allowed,
               call,
             )

@@ -1,7 +1,7 @@
 /** Permission checks that handlers make while they serve a call. */
 import { isCallerGone } from '../../base/caller-gone.js'
 import type { ErrorCode } from '../../base/errors.js'
-import { type Caller, type GuardedRequest, NOBODY } from '../../core/auth/authorise.js'
+import { ANONYMOUS, type Caller, type GuardedRequest } from '../../core/auth/authorise.js'
 import type { CallContext, UnaryCall } from '../../ports/rpc.js'
 import { type OperationRequest, openOperation } from '../../wire/raft-envelope.js'
 import { failureOf, type ServiceContext } from './method.js'
@@ -19,7 +19,7 @@ type Call = CallContext & Pick<UnaryCall<unknown>, 'fail'>
  * Checks a request against the current auth state; returns the error, or `undefined`. Call it after
  * any wait, because permissions may have changed in the meantime.
  */
-export function refusalNow(
+export function checkPermission(
   { access, member }: Context,
   call: CallContext,
   requested: GuardedRequest,
@@ -31,7 +31,7 @@ export function refusalNow(
 
 /** The fair-queuing key of a call: its user, or its connection if it has no user. */
 export function clientOf({ access, member }: Context, call: CallContext): string {
-  const caller = member.auth.isEnabled ? access.authenticate(call) : NOBODY
+  const caller = member.auth.isEnabled ? access.authenticate(call) : ANONYMOUS
   return (typeof caller === 'string' ? '' : caller.username) || call.remoteAddress
 }
 
@@ -39,7 +39,7 @@ export function clientOf({ access, member }: Context, call: CallContext): string
  * Records the auth revision. A response that was built over several event-loop iterations must not
  * be sent if permissions changed in the meantime.
  */
-export function rightsOf(member: Pick<ServiceContext['member'], 'auth'>): {
+export function permissionSnapshot(member: Pick<ServiceContext['member'], 'auth'>): {
   haveChanged(): boolean
 } {
   const { isEnabled, revision } = member.auth
@@ -50,7 +50,7 @@ export function rightsOf(member: Pick<ServiceContext['member'], 'auth'>): {
  * Checks that the caller may read these keys (latin1). Keys that another member returned may be
  * newer than the ones checked locally before the request was forwarded.
  */
-export function refusalOfKeys(
+export function checkKeysReadable(
   { access, member }: Context,
   call: CallContext,
   keys: readonly string[],
@@ -66,7 +66,7 @@ export function refusalOfKeys(
 }
 
 /** A write that a call wants to propose. */
-export interface AskedChange {
+export interface RequestedWrite {
   readonly requested: OperationRequest
   /** The encoded request: a view that may become invalid when the handler returns. */
   readonly encoded: Uint8Array
@@ -74,7 +74,7 @@ export interface AskedChange {
 }
 
 /** Whether the current auth state allows the write. */
-export const isAllowed = ({ member }: Context, { requested, caller }: AskedChange): boolean =>
+export const isAllowed = ({ member }: Context, { requested, caller }: RequestedWrite): boolean =>
   !member.auth.isEnabled || member.authorise(caller, requested) === undefined
 
 /**
@@ -85,7 +85,7 @@ export const isAllowed = ({ member }: Context, { requested, caller }: AskedChang
 export function whenAllowed(
   context: Context,
   call: Call,
-  change: AskedChange,
+  change: RequestedWrite,
   proceed: (caller: Caller, encoded: Uint8Array) => void,
 ): void {
   const { member } = context
@@ -130,7 +130,7 @@ export function whenAllowed(
 export function proposeAllowed(
   context: Context,
   call: Call,
-  change: AskedChange,
+  change: RequestedWrite,
   done: (outcome: ProposalOutcome) => void,
 ): void {
   const { operation } = change.requested

@@ -7,11 +7,11 @@ import type { KeysPage, ReadFailure } from '../../core/mvcc/range-query.js'
 import { evaluationOf, isInKeyOrder, type RangeReply } from '../../core/mvcc/range-request.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import { preEncodedBytes, preEncodedField } from '../../wire/codec.js'
-import type { AskedRange } from './asked-range.js'
-import { heldKeyValues } from './key-value-sources.js'
-import { framedBytes, PIECED_BYTES_MIN, RangeInPieces } from './large-range.js'
+import type { RangeCall } from './asked-range.js'
+import { bufferedKeyValues } from './key-value-sources.js'
+import { CHUNKED_BYTES_MIN, ChunkedRange, framedBytes } from './large-range.js'
 import { failureOf, type ServiceContext } from './method.js'
-import { clientOf, refusalNow } from './permission.js'
+import { checkPermission, clientOf } from './permission.js'
 import { SlicedRange } from './sliced-range.js'
 
 /** Largest limit that is read at once, if the memory budget fits that many maximum-size values. */
@@ -20,7 +20,7 @@ const DIRECT_LIMIT_MAX = 1000
 const FEW_KEYS_MAX = 100
 
 /** Serves a range: a small one at once, a list through the fair scheduler. */
-export function answerRange(context: ServiceContext, range: AskedRange): void {
+export function serveRange(context: ServiceContext, range: RangeCall): void {
   const { member, responseBudget } = context
   const { request, query, call } = range
   const isList = request.limit > FEW_KEYS_MAX && query.end !== ''
@@ -37,10 +37,14 @@ export function answerRange(context: ServiceContext, range: AskedRange): void {
 }
 
 /** Reads at once if the response is certain to be small, and in slices otherwise. */
-function readRange(context: ServiceContext, range: AskedRange): void {
+function readRange(context: ServiceContext, range: RangeCall): void {
   const { member, responseBudget, requestBytesMax } = context
   const { request, query, call, startedMs } = range
-  const refusal = refusalNow(context, call, { operation: 'query', key: query.key, end: query.end })
+  const refusal = checkPermission(context, call, {
+    operation: 'query',
+    key: query.key,
+    end: query.end,
+  })
   if (refusal !== undefined) {
     failRange(context, range, failureOf(refusal))
     return
@@ -51,10 +55,12 @@ function readRange(context: ServiceContext, range: AskedRange): void {
   const isSmall =
     query.end === '' ||
     query.isCountOnly === true ||
-    (limit > 0 && limit <= DIRECT_LIMIT_MAX && limit <= responseBudget.fitting(requestBytesMax))
+    (limit > 0 &&
+      limit <= DIRECT_LIMIT_MAX &&
+      limit <= responseBudget.valuesThatFit(requestBytesMax))
   const isPage = isSmall && query.end !== '' && query.isKeysOnly === true && !request.countOnly
   if (isPage && isInKeyOrder(request)) {
-    const page = store.keysPage({ ...query, limit: request.limit }, PIECED_BYTES_MIN)
+    const page = store.keysPage({ ...query, limit: request.limit }, CHUNKED_BYTES_MIN)
     if (page !== undefined) {
       replyKeys(context, range, page)
       return
@@ -78,7 +84,7 @@ function readRange(context: ServiceContext, range: AskedRange): void {
 }
 
 /** Responds to a keys-only range from already encoded keys, without reading values. */
-function replyKeys(context: ServiceContext, range: AskedRange, page: KeysPage | ReadFailure): void {
+function replyKeys(context: ServiceContext, range: RangeCall, page: KeysPage | ReadFailure): void {
   const { member } = context
   const { request, call, startedMs, query } = range
   if (page.kind === 'failed') {
@@ -99,7 +105,7 @@ function replyKeys(context: ServiceContext, range: AskedRange, page: KeysPage | 
 /** Fails a range and reports the failure to the member's metrics. */
 export function failRange(
   { member }: ServiceContext,
-  { call, startedMs }: AskedRange,
+  { call, startedMs }: RangeCall,
   failure: RpcFailure,
 ): void {
   call.fail(failure)
@@ -108,21 +114,21 @@ export function failRange(
 
 function replyRange(
   context: ServiceContext,
-  call: AskedRange['call'],
+  call: RangeCall['call'],
   reply: RangeReply,
   at: number,
 ): void {
   const header = context.member.header(revision(at))
   const bytes = preEncodedBytes(reply.kvs)
-  if (bytes < PIECED_BYTES_MIN) {
+  if (bytes < CHUNKED_BYTES_MIN) {
     call.reply({ header, kvs: reply.kvs, more: reply.more, count: reply.count })
     return
   }
   const { responseBudget } = context
   const kvs = [...(reply.kvs as readonly unknown[] as readonly Uint8Array[])]
-  responseBudget.take(bytes)
-  const scheduler = responseBudget.scheduler.of(clientOf(context, call))
-  const source = heldKeyValues(kvs, scheduler, (taken) => responseBudget.giveBack(taken))
+  responseBudget.reserve(bytes)
+  const scheduler = responseBudget.scheduler.forClient(clientOf(context, call))
+  const source = bufferedKeyValues(kvs, scheduler, (taken) => responseBudget.release(taken))
   const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
-  call.reply(new RangeInPieces({ header, more: reply.more, count: reply.count }, source, framed))
+  call.reply(new ChunkedRange({ header, more: reply.more, count: reply.count }, source, framed))
 }

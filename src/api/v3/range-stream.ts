@@ -7,7 +7,7 @@ import { type Encodable, preEncodedBytes } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 import { TOO_LARGE } from './large-range.js'
 import { failureOf, type ServiceContext, serverStream } from './method.js'
-import { refusalNow, rightsOf } from './permission.js'
+import { checkPermission, permissionSnapshot } from './permission.js'
 
 type Call = StreamCall<Encodable<typeof rpc.RangeStreamResponse>>
 
@@ -58,7 +58,7 @@ function unsupportedPart(request: rpc.RangeRequest): string | undefined {
 }
 
 function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call): void {
-  const refusal = refusalNow(context, call, { operation: 'range', request })
+  const refusal = checkPermission(context, call, { operation: 'range', request })
   if (refusal !== undefined) {
     call.fail(failureOf(refusal))
     return
@@ -113,7 +113,7 @@ function sendParts(
   cursor: RangeCursor,
 ): void {
   const { member } = context
-  const permissions = rightsOf(member)
+  const permissions = permissionSnapshot(member)
   let sent = 0
   let kvsMax = FIRST_KVS
   const next = (): void => {

@@ -12,7 +12,7 @@ import type { DowngradeInfo, Version } from '../../core/membership/cluster-versi
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import type { RangeOptions } from '../../core/mvcc/range-order.js'
 import type { RangeReply } from '../../core/mvcc/range-request.js'
-import type { CallerPlace } from '../../ports/rpc.js'
+import type { CallOrigin } from '../../ports/rpc.js'
 import type { Backend } from '../../store/backend/backend.js'
 import type { Operation } from '../../wire/raft-envelope.js'
 import type { PutRequest, ResponseHeader, TxnRequest, WatchRequest } from '../../wire/rpc.js'
@@ -51,7 +51,7 @@ export interface OpenWatches {
 type WatchRule = (key: string, end: string) => string | undefined
 
 /** The permission checks of watches: at creation, and after permissions were revoked. */
-export interface WatchRights {
+export interface WatchPermissions {
   readonly mayWatch: WatchRule
   readonly mayGoOn: WatchRule
 }
@@ -102,11 +102,11 @@ export interface ServedMember {
     encoded: Uint8Array,
     done: (outcome: ProposalOutcome) => void,
     caller: Caller,
-    origin?: CallerPlace,
+    origin?: CallOrigin,
     put?: PutRequest,
   ): void
   /** Whether the backend quota allows this many more bytes. */
-  hasRoomFor(bytes: number): boolean
+  hasCapacityFor(bytes: number): boolean
   /** Raises the NOSPACE alarm. */
   raiseNoSpace(): void
   /** Runs `done` when everything below the revision is deleted on disk. */
@@ -133,7 +133,7 @@ export interface ServedMember {
     request?: TxnRequest,
   ): void
   readonly hub: {
-    open(options: { readonly sink: WatchResponses } & Partial<WatchRights>): OpenWatches
+    open(options: { readonly sink: WatchResponses } & Partial<WatchPermissions>): OpenWatches
   }
 
   // Leases.
@@ -169,8 +169,8 @@ export interface ServedMember {
   /** Downgrade to the previous minor version. */
   readonly downgrades: {
     validate(target: string, done: Done): void
-    enable(target: string, done: Done, origin?: CallerPlace): void
-    cancel(done: Done, origin?: CallerPlace): void
+    enable(target: string, done: Done, origin?: CallOrigin): void
+    cancel(done: Done, origin?: CallOrigin): void
   }
 
   // Maintenance.

@@ -1,9 +1,9 @@
 import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
 import type { Access } from './access.js'
-import type { AnswerRoom } from './answer-room.js'
-import type { ClientRequests } from './client-requests.js'
-import type { LoginDelays } from './login-delays.js'
+import type { ResponseMemoryBudget } from './answer-room.js'
+import type { ClientVersionCounts } from './client-requests.js'
+import type { LoginThrottle } from './login-delays.js'
 import type { ServedMember } from './served-member.js'
 import type { TokenProvider } from './tokens/token-provider.js'
 
@@ -16,12 +16,12 @@ export interface ServiceContext {
   /** Issues and verifies auth tokens. */
   readonly tokens: TokenProvider
   /** Throttles password guessing. */
-  readonly logins: LoginDelays
-  readonly clientRequests: ClientRequests
+  readonly logins: LoginThrottle
+  readonly clientRequests: ClientVersionCounts
   /** Largest request that may become a Raft entry, bytes (`--max-request-bytes`). */
   readonly requestBytesMax: number
   /** The memory budget of large responses. */
-  readonly responseBudget: AnswerRoom
+  readonly responseBudget: ResponseMemoryBudget
   /** Most operations in a transaction, at each level (`--max-txn-ops`). */
   readonly txnOpsMax: number
   readonly log?: Log

@@ -1,7 +1,7 @@
 import { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { authMethods } from './auth-service.js'
-import { ClientRequests } from './client-requests.js'
+import { ClientVersionCounts } from './client-requests.js'
 import { clusterMethods } from './cluster-service.js'
 import { electionMethods } from './election-service.js'
 import { kvMethods } from './kv-service.js'
@@ -33,7 +33,7 @@ export function serviceMethods(context: ServiceContext, guard: LeaderGuard): rea
  * The channel for the internal calls of Lock and Election, which do not count as client requests.
  */
 function internalChannel(context: ServiceContext, guard: LeaderGuard): MemoryChannel {
-  const internal = { ...context, clientRequests: new ClientRequests() }
+  const internal = { ...context, clientRequests: new ClientVersionCounts() }
   const methods = [
     ...kvMethods(internal),
     ...watchMethods(internal, guard),

@@ -1,22 +1,22 @@
 import { revision } from '../../base/ids.js'
-import type { RangeCursor, RangeSlice } from '../../core/mvcc/range-cursor.js'
+import type { RangeChunk, RangeCursor } from '../../core/mvcc/range-cursor.js'
 import { RangeOrder } from '../../core/mvcc/range-order.js'
 import { isInKeyOrder } from '../../core/mvcc/range-request.js'
 import { asKeyValues } from '../../core/mvcc/stored-key-value.js'
 import type { RpcFailure } from '../../ports/rpc.js'
-import type { PieceTurns } from './answer-turns.js'
-import type { AskedRange } from './asked-range.js'
-import { heldKeyValues, nextSliceSize, storedKeyValues } from './key-value-sources.js'
-import { framedBytes, PIECED_BYTES_MIN, RangeInPieces, TOO_LARGE } from './large-range.js'
+import type { TaskScheduler } from './answer-turns.js'
+import type { RangeCall } from './asked-range.js'
+import { bufferedKeyValues, nextSliceSize, storedKeyValues } from './key-value-sources.js'
+import { CHUNKED_BYTES_MIN, ChunkedRange, framedBytes, TOO_LARGE } from './large-range.js'
 import { failureOf, type ServiceContext } from './method.js'
-import { clientOf, rightsOf } from './permission.js'
+import { clientOf, permissionSnapshot } from './permission.js'
 
 /** Key-values sorted per task, which takes less than a millisecond. */
 const SORTED_PER_TASK = 1000
 /** A slice this small is not worth an event-loop iteration of its own. */
 const AT_ONCE_MAX = 100
 
-interface SlicedRangeOptions extends AskedRange {
+interface SlicedRangeOptions extends RangeCall {
   readonly context: ServiceContext
   readonly cursor: RangeCursor
   readonly fail: (failure: RpcFailure) => void
@@ -29,8 +29,8 @@ interface SlicedRangeOptions extends AskedRange {
  */
 export class SlicedRange {
   readonly #options: SlicedRangeOptions
-  readonly #scheduler: PieceTurns
-  readonly #permissions: ReturnType<typeof rightsOf>
+  readonly #scheduler: TaskScheduler
+  readonly #permissions: ReturnType<typeof permissionSnapshot>
   readonly #limit: number
   /** Filters and sorts; `undefined` if the response is in key order. */
   readonly #order: RangeOrder | undefined
@@ -47,8 +47,8 @@ export class SlicedRange {
   constructor(options: SlicedRangeOptions) {
     const { request, context } = options
     this.#options = options
-    this.#scheduler = context.responseBudget.scheduler.of(clientOf(context, options.call))
-    this.#permissions = rightsOf(context.member)
+    this.#scheduler = context.responseBudget.scheduler.forClient(clientOf(context, options.call))
+    this.#permissions = permissionSnapshot(context.member)
     this.#order = isInKeyOrder(request) ? undefined : new RangeOrder(request)
     this.#limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY
   }
@@ -66,7 +66,7 @@ export class SlicedRange {
     })
   }
 
-  #onSlice({ kvs, isEnd }: RangeSlice): void {
+  #onSlice({ kvs, isEnd }: RangeChunk): void {
     if (this.#options.call.isCancelled) this.#close()
     else if (!this.#addSlice(kvs)) this.#fail(TOO_LARGE)
     else if (!isEnd) this.read()
@@ -95,7 +95,7 @@ export class SlicedRange {
 
   #reserve(bytes: number): void {
     this.#reservedBytes += bytes
-    this.#options.context.responseBudget.take(bytes)
+    this.#options.context.responseBudget.reserve(bytes)
   }
 
   /** Adds key-values to the response, up to its limit. */
@@ -129,7 +129,7 @@ export class SlicedRange {
     const { count, revision: at } = cursor
     const more = this.#order?.hasMore ?? count > this.#count
     const header = context.member.header(revision(at))
-    const isSmall = this.#kvs !== undefined && this.#bytes < PIECED_BYTES_MIN
+    const isSmall = this.#kvs !== undefined && this.#bytes < CHUNKED_BYTES_MIN
     if (isSmall) {
       const kvs = asKeyValues(this.#kvs ?? [])
       this.#close()
@@ -137,7 +137,7 @@ export class SlicedRange {
     } else {
       const source =
         this.#kvs === undefined ? this.#sourceInStore() : this.#sourceInMemory(this.#kvs)
-      call.reply(new RangeInPieces({ header, more, count }, source, this.#framedBytes))
+      call.reply(new ChunkedRange({ header, more, count }, source, this.#framedBytes))
     }
     context.member.rangeServed(request, query, startedMs, {
       reply: { header: undefined, kvs: [], more, count },
@@ -147,12 +147,12 @@ export class SlicedRange {
   }
 
   /** The key-values keep their reservation until they are sent. */
-  #sourceInMemory(kvs: Uint8Array[]): ReturnType<typeof heldKeyValues> {
+  #sourceInMemory(kvs: Uint8Array[]): ReturnType<typeof bufferedKeyValues> {
     const { responseBudget } = this.#options.context
-    responseBudget.giveBack(this.#reservedBytes - this.#bytes)
+    responseBudget.release(this.#reservedBytes - this.#bytes)
     this.#reservedBytes = 0
     this.#close()
-    return heldKeyValues(kvs, this.#scheduler, (taken) => responseBudget.giveBack(taken))
+    return bufferedKeyValues(kvs, this.#scheduler, (taken) => responseBudget.release(taken))
   }
 
   #sourceInStore(): ReturnType<typeof storedKeyValues> {
@@ -163,7 +163,7 @@ export class SlicedRange {
       scheduler: this.#scheduler,
       limit: this.#count,
       onClosed: responseBudget.beginReading(),
-      onRead: (bytes) => responseBudget.turnOver(bytes),
+      onRead: (bytes) => responseBudget.reportChurn(bytes),
     })
   }
 
@@ -173,7 +173,7 @@ export class SlicedRange {
   }
 
   #release(): void {
-    this.#options.context.responseBudget.giveBack(this.#reservedBytes)
+    this.#options.context.responseBudget.release(this.#reservedBytes)
     this.#reservedBytes = 0
     this.#kvs = undefined
   }

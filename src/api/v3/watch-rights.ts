@@ -5,8 +5,8 @@ import { keyRange } from '../../core/auth/key-ranges.js'
 import type { CallContext, RpcFailure, StreamCall } from '../../ports/rpc.js'
 import type { WatchCreateRequest } from '../../wire/rpc.js'
 import { failureOf, type ServiceContext } from './method.js'
-import { refusalNow } from './permission.js'
-import type { WatchRights } from './served-member.js'
+import { checkPermission } from './permission.js'
+import type { WatchPermissions } from './served-member.js'
 
 /** Errors that a watch response reports as such; any other becomes PermissionDenied. */
 const STATUS_NAMES: Partial<Record<ErrorCode, string>> = {
@@ -32,10 +32,10 @@ const watchOf = (key: string, end: string): GuardedRequest => ({
  * The permission checks for the watches of a call. As in etcd, each new watch authenticates the
  * caller. Later checks use the user and not the token, which may expire during the stream.
  */
-export function watchRights(
+export function watchPermissions(
   { access, member }: Pick<ServiceContext, 'access' | 'member'>,
   call: CallContext,
-): WatchRights {
+): WatchPermissions {
   let username = ''
   let { auth } = member
   let account: number | undefined
@@ -73,7 +73,7 @@ export function watchRights(
  * Checks whether a watch would be rejected, without creating it. Like the watch itself, it waits
  * for a token that this member has not applied yet.
  */
-export function askWatchRefusal(
+export function checkWatchPermission(
   context: Pick<ServiceContext, 'access' | 'member'>,
   call: StreamCall<unknown>,
   { key, rangeEnd }: Pick<WatchCreateRequest, 'key' | 'rangeEnd'>,
@@ -81,7 +81,7 @@ export function askWatchRefusal(
 ): void {
   const request = { key: key.slice(), rangeEnd: rangeEnd.slice() }
   const check = (failure: ErrorCode | undefined): void => {
-    const refusal = failure ?? refusalNow(context, call, { operation: 'watch', request })
+    const refusal = failure ?? checkPermission(context, call, { operation: 'watch', request })
     done(refusal && failureOf(refusal))
   }
   if (context.access.isTokenAhead(call)) context.member.linearize(check)

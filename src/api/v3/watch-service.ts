@@ -3,7 +3,7 @@ import type { Encodable } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 import type { LeaderGuard } from './leader-guard.js'
 import { bidiStream, failureOf, type ServiceContext } from './method.js'
-import { watchRights } from './watch-rights.js'
+import { watchPermissions } from './watch-rights.js'
 
 /** The Watch service. The hub encodes responses itself, once for all watchers. */
 export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMethod[] {
@@ -13,7 +13,7 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
       '/etcdserverpb.Watch/Watch',
       { request: rpc.WatchRequest, response: rpc.WatchResponse },
       (call) => {
-        const stream = context.member.hub.open({ sink: call, ...watchRights(context, call) })
+        const stream = context.member.hub.open({ sink: call, ...watchPermissions(context, call) })
         const release = guard.watch(call, () => {
           stream.close()
           call.fail(failureOf('NO_LEADER'))

@@ -12,7 +12,7 @@ export interface ArchivePosition {
 }
 
 /** Saves the position. If a crash loses the update, some entries are archived a second time. */
-export async function notePosition(path: string, position: ArchivePosition): Promise<void> {
+export async function savePosition(path: string, position: ArchivePosition): Promise<void> {
   await writeFile(`${path}.tmp`, JSON.stringify(position), { mode: 0o600, flush: true })
   await rename(`${path}.tmp`, path)
 }

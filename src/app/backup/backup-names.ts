@@ -21,7 +21,7 @@ export interface StoreName {
  * at TIME. If the member's clock was ever stepped, `-f` (forward) or `-b` (backward) and the total
  * in ms follow.
  */
-export interface PlaceName {
+export interface PositionName {
   readonly kind: 'position'
   readonly name: string
   readonly member: string
@@ -63,7 +63,7 @@ export interface StartName {
   readonly hasGap: boolean
 }
 
-export type BackupName = StoreName | PlaceName | LogName | StartName
+export type BackupName = StoreName | PositionName | LogName | StartName
 
 const TIME = '\\d{8}T\\d{6}\\.\\d{3}Z'
 const MEMBER = '[0-9a-f]+(?:\\.[0-9a-f]{8})?'
@@ -98,7 +98,7 @@ const formatClockStep = (setMs: number): string =>
 const parseClockStep = (text: string | undefined): number =>
   text === undefined ? 0 : Number(text.slice(1)) * (text.startsWith('f') ? 1 : -1)
 
-export const placeName = (position: Omit<PlaceName, 'kind' | 'name'>): string =>
+export const positionName = (position: Omit<PositionName, 'kind' | 'name'>): string =>
   `etcd-${position.member}-${timeText(position.timeMs)}-${position.chain}` +
   `-${position.index}-${position.revision}${formatClockStep(position.setMs)}.snap`
 
@@ -110,17 +110,17 @@ export const startName = (start: Omit<StartName, 'kind' | 'name'>): string =>
   `${start.hasGap ? '-gap' : ''}.start`
 
 /** Selects the files of one data directory of a member, or of one of its chains. */
-export interface SharedName {
+export interface NamePrefix {
   readonly member: string
   readonly chain: string | undefined
 }
 
 /** The name that stands for all files of a member or chain: their common prefix. */
-export const sharedName = ({ member, chain }: SharedName): string =>
+export const formatNamePrefix = ({ member, chain }: NamePrefix): string =>
   chain === undefined ? `etcd-${member}` : `etcd-${member}-${chain}`
 
 /** Parses the result of `formatNamePrefix`; undefined for any other name. */
-export function parseSharedName(name: string): SharedName | undefined {
+export function parseNamePrefix(name: string): NamePrefix | undefined {
   const [, member, chain] = NAME_PREFIX.exec(name) ?? []
   return member === undefined ? undefined : { member, chain }
 }
@@ -155,16 +155,16 @@ export function parseBackupName(name: string): BackupName | undefined {
 export interface BackupFiles {
   /** Oldest first. */
   readonly stores: readonly StoreName[]
-  readonly places: readonly PlaceName[]
+  readonly positions: readonly PositionName[]
   /** Ordered by entry index. */
   readonly logs: readonly LogName[]
   readonly starts: readonly StartName[]
 }
 
 /** Parses and groups the backup files among `names`, and ignores all others. */
-export function backupsAmong(names: readonly string[]): BackupFiles {
+export function groupBackupFiles(names: readonly string[]): BackupFiles {
   const stores: StoreName[] = []
-  const places: PlaceName[] = []
+  const places: PositionName[] = []
   const logs: LogName[] = []
   const starts: StartName[] = []
   for (const name of names) {
@@ -178,5 +178,5 @@ export function backupsAmong(names: readonly string[]): BackupFiles {
   stores.sort(byTime)
   places.sort(byTime)
   logs.sort((a, b) => a.first - b.first || a.last - b.last)
-  return { stores, places, logs, starts }
+  return { stores, positions: places, logs, starts }
 }

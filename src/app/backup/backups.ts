@@ -6,22 +6,22 @@ import { failureWithOwner } from '../../platform/folder-owner.js'
 import type { Log } from '../../ports/log.js'
 import type { Backend } from '../../store/backend/backend.js'
 import type { StoreSnapshot } from '../../store/backend/snapshot-stream.js'
-import type { WholeStore } from '../../store/backend/whole-store.js'
+import type { BackendSnapshots } from '../../store/backend/whole-store.js'
 import { snapshotFileParts } from '../../store/snapshot/snapshot-file.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import type { BackupConfig } from '../config/server-config.js'
 import {
   type BackupFiles,
-  backupsAmong,
+  groupBackupFiles,
   parseBackupName,
-  placeName,
+  positionName,
   storeName,
 } from './backup-names.js'
 import type { BackupTarget } from './backup-target.js'
 import { isSameMember } from './chain-starts.js'
-import type { LogArchive } from './log-archive.js'
+import type { WalArchive } from './log-archive.js'
 import { lastRestoreMs } from './restore-note.js'
-import { firstNeeded, superfluous } from './retention.js'
+import { expiredFiles, firstNeeded } from './retention.js'
 
 /** Interval of the check whether a backup is due, ms. */
 const POLL_INTERVAL_MS = 60_000
@@ -35,7 +35,7 @@ export interface SavedMember {
   readonly appliedIndex: LogIndex
   readonly currentRevision: Revision
   readonly backend: Pick<Backend, 'consistentIndex'> & {
-    readonly whole: Pick<WholeStore, 'openSnapshot'>
+    readonly whole: Pick<BackendSnapshots, 'openSnapshot'>
   }
   /** Membership and v2 keys as of the last applied entry. */
   snapshot(): Snapshot
@@ -47,7 +47,7 @@ interface Dependencies {
   readonly memberId: string
   readonly target: BackupTarget
   /** Undefined if the WAL archive is disabled. */
-  readonly archive: LogArchive | undefined
+  readonly archive: WalArchive | undefined
   readonly log: Log
   readonly metrics: Metrics
   readonly wallMs: () => number
@@ -65,7 +65,7 @@ interface LogPosition {
  * Saves a backend snapshot periodically and deletes old backups. The time of the last backup comes
  * from the file names, so a restart neither skips nor repeats a backup.
  */
-export class Backups {
+export class BackupScheduler {
   readonly #config: BackupConfig
   readonly #dependencies: Dependencies
   readonly #shutdown = new AbortController()
@@ -85,12 +85,12 @@ export class Backups {
   }
 
   /** How often to call `poll`. */
-  get lookMs(): number {
+  get pollIntervalMs(): number {
     return Math.min(this.#config.intervalMs, POLL_INTERVAL_MS)
   }
 
   /** Makes a backup if one is due and none is in progress. */
-  look(): Promise<void> {
+  poll(): Promise<void> {
     this.#running ??= this.#maybeSave().finally(() => {
       this.#running = undefined
     })
@@ -124,7 +124,7 @@ export class Backups {
       if (this.#shutdown.signal.aborted) return
       this.#failedMs = nowMs
       metrics.add('etcd_server_backups_total', 1, { outcome: 'failure' })
-      const fields = { directory: target.shown, error: failureWithOwner(error) }
+      const fields = { directory: target.displayName, error: failureWithOwner(error) }
       log.error('failed to save a backup', fields)
     }
   }
@@ -145,7 +145,7 @@ export class Backups {
     if (archive === undefined || ageMs < this.#retryDelayMs) return false
     // Archived entries are useless without a snapshot to replay them onto.
     const isSaved = new Set(stores.map(({ timeMs }) => timeMs))
-    const saved = files.places.filter(
+    const saved = files.positions.filter(
       ({ member, timeMs }) => member === memberId && isSaved.has(timeMs),
     )
     return firstNeeded(archive.chain, saved, files.starts) === undefined
@@ -171,7 +171,7 @@ export class Backups {
     try {
       if (position !== undefined) await this.#savePosition(timeMs, store.index, position)
       const bytes = await target.write(name, () => store.body.next(), signal)
-      const path = `${target.shown.replace(/\/$/, '')}/${name}`
+      const path = `${target.displayName.replace(/\/$/, '')}/${name}`
       return { timeMs, path, revision, 'size-bytes': bytes }
     } finally {
       store.body.close()
@@ -182,7 +182,7 @@ export class Backups {
     const { archive, member } = this.#dependencies
     if (archive === undefined) return undefined
     const { appliedIndex, currentRevision: revision } = member
-    const chain = archive.chainBehind(appliedIndex)
+    const chain = archive.chainAfter(appliedIndex)
     return { chain, revision, setMs: archive.setMs, snapshot: member.snapshot() }
   }
 
@@ -195,10 +195,10 @@ export class Backups {
     )
     const { archive, memberId: member, target } = this.#dependencies
     await archive?.begin()
-    const name = placeName({ member, timeMs, chain, index, revision, setMs })
+    const name = positionName({ member, timeMs, chain, index, revision, setMs })
     const parts = [...snapshotFileParts(snapshot)]
     await target.write(name, async () => parts.shift(), this.#shutdown.signal)
-    await archive?.noteStore({ chain, index })
+    await archive?.recordSnapshot({ chain, index })
   }
 
   /** The files of this member, including those from other copies of its data directory. */
@@ -210,12 +210,12 @@ export class Backups {
       const member = parseBackupName(name)?.member
       return member !== undefined && isSameMember(member, memberId)
     }
-    return backupsAmong(names.filter(isOfMember))
+    return groupBackupFiles(names.filter(isOfMember))
   }
 
   async #removeOld(nowMs: number): Promise<void> {
     const { archive, memberId: member, target } = this.#dependencies
-    const names = superfluous(await this.#files(), {
+    const names = expiredFiles(await this.#files(), {
       member,
       retention: this.#config.retention,
       chain: archive?.chain,

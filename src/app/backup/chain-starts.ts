@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { LogIndex } from '../../base/ids.js'
 import type { ArchivePosition } from './archive-position.js'
-import { type BackupFiles, backupsAmong, startName } from './backup-names.js'
+import { type BackupFiles, groupBackupFiles, startName } from './backup-names.js'
 import type { BackupTarget } from './backup-target.js'
 
 /** A contiguous run of archived entries, written by one incarnation of a data directory. */
@@ -54,7 +54,7 @@ export function chainEnds(files: BackupFiles, member: string): Readonly<Record<s
   for (const log of files.logs) {
     if (isSameMember(log.member, member)) add(`${log.member}-${log.chain}`, log.last)
   }
-  for (const position of files.places) {
+  for (const position of files.positions) {
     if (isSameMember(position.member, member))
       add(`${position.member}-${position.chain}`, position.index)
   }
@@ -85,7 +85,7 @@ export function startChain(chain: Chain, owner: ChainOwner, signal: AbortSignal)
 
 async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Promise<void> {
   const { memberId, saved, target } = owner
-  const files = backupsAmong(await target.list(signal))
+  const files = groupBackupFiles(await target.list(signal))
   if (chain.state === 'resumed' && saved !== undefined && hasDiverged(files, saved, owner)) {
     const before = knownChain(saved.chain, 'started')
     const { id, parent, state } = newChain({ chain: before, last: saved.last, hasGap: false })
@@ -117,6 +117,6 @@ function hasDiverged(
     // Compares with the WAL, not with the saved position: a crash may have come between a file and
     // the position update, or between a snapshot and the entries before it.
     files.logs.some((log) => isOfChain(log) && (log.last > logEnd || log.member !== memberId)) ||
-    files.places.some((one) => isOfChain(one) && (one.index > logEnd || one.member !== memberId))
+    files.positions.some((one) => isOfChain(one) && (one.index > logEnd || one.member !== memberId))
   )
 }

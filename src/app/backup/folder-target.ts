@@ -2,25 +2,25 @@ import { createReadStream } from 'node:fs'
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseBackupName } from './backup-names.js'
-import type { BackupTarget, NextPart } from './backup-target.js'
-import { assertRoom, type OwnDisk } from './own-disk.js'
-import { assertSummed, SUM_BYTES, withSum } from './summed.js'
+import type { BackupTarget, NextChunk } from './backup-target.js'
+import { assertFreeSpace, type DataDisk } from './own-disk.js'
+import { CHECKSUM_BYTES, verifyChecksum, withChecksum } from './summed.js'
 
 /** Size of one read, bytes. */
 const READ_BYTES = 1024 * 1024
 const UNFINISHED = '.part'
 
 /** Backups in a local directory. Without a member it is read-only. */
-export class FolderTarget implements BackupTarget {
-  readonly shown: string
+export class DirectoryTarget implements BackupTarget {
+  readonly displayName: string
   /** Only this member's incomplete files are removed: other members may be writing theirs. */
   readonly #member: string | undefined
-  readonly #dataDisk: OwnDisk | undefined
+  readonly #dataDisk: DataDisk | undefined
   #cleaned: Promise<void> | undefined
 
   /** `dataDisk` is the disk on which the member itself must not run out of space. */
-  constructor(directory: string, member?: string, dataDisk?: OwnDisk) {
-    this.shown = directory
+  constructor(directory: string, member?: string, dataDisk?: DataDisk) {
+    this.displayName = directory
     this.#member = member
     this.#dataDisk = dataDisk
   }
@@ -28,7 +28,7 @@ export class FolderTarget implements BackupTarget {
   /** Creates the directory if it is missing, and removes once the incomplete files of a crash. */
   async #prepare(): Promise<void> {
     if (this.#member === undefined) return
-    await mkdir(this.shown, { recursive: true, mode: 0o700 })
+    await mkdir(this.displayName, { recursive: true, mode: 0o700 })
     this.#cleaned ??= this.#removeUnfinished().catch((error: unknown) => {
       // An unreadable directory may be repaired while the member runs.
       this.#cleaned = undefined
@@ -38,7 +38,7 @@ export class FolderTarget implements BackupTarget {
   }
 
   async #removeUnfinished(): Promise<void> {
-    for (const name of await readdir(this.shown)) {
+    for (const name of await readdir(this.displayName)) {
       if (!name.endsWith(UNFINISHED)) continue
       const parsed = parseBackupName(name.slice(0, -UNFINISHED.length))
       if (parsed !== undefined && parsed.member === this.#member) await this.remove(name)
@@ -47,19 +47,19 @@ export class FolderTarget implements BackupTarget {
 
   async list(): Promise<readonly string[]> {
     await this.#prepare()
-    return readdir(this.shown)
+    return readdir(this.displayName)
   }
 
-  async write(name: string, next: NextPart, signal: AbortSignal): Promise<number> {
+  async write(name: string, next: NextChunk, signal: AbortSignal): Promise<number> {
     await this.#prepare()
-    const path = join(this.shown, name)
+    const path = join(this.displayName, name)
     const unfinished = path + UNFINISHED
-    let bytes = -SUM_BYTES
+    let bytes = -CHECKSUM_BYTES
     try {
       const file = await open(unfinished, 'w', 0o600)
       try {
-        for await (const block of withSum(next, signal)) {
-          if (this.#dataDisk !== undefined) await assertRoom(this.shown, this.#dataDisk)
+        for await (const block of withChecksum(next, signal)) {
+          if (this.#dataDisk !== undefined) await assertFreeSpace(this.displayName, this.#dataDisk)
           await file.appendFile(block)
           bytes += block.length
         }
@@ -68,9 +68,9 @@ export class FolderTarget implements BackupTarget {
         await file.close()
       }
       // Verify what was written by reading it back.
-      await assertSummed(this.read(name + UNFINISHED, signal), path)
+      await verifyChecksum(this.read(name + UNFINISHED, signal), path)
       await rename(unfinished, path)
-      await syncDirectory(this.shown)
+      await syncDirectory(this.displayName)
     } catch (error) {
       await rm(unfinished, { force: true })
       throw error
@@ -79,14 +79,14 @@ export class FolderTarget implements BackupTarget {
   }
 
   read(name: string, signal?: AbortSignal): AsyncIterable<Buffer> {
-    return createReadStream(join(this.shown, name), {
+    return createReadStream(join(this.displayName, name), {
       highWaterMark: READ_BYTES,
       ...(signal && { signal }),
     })
   }
 
   remove(name: string): Promise<void> {
-    return rm(join(this.shown, name), { force: true })
+    return rm(join(this.displayName, name), { force: true })
   }
 
   close(): void {

@@ -1,53 +1,53 @@
-import { type BackupFiles, type LogName, type PlaceName, storeName } from './backup-names.js'
+import { type BackupFiles, type LogName, type PositionName, storeName } from './backup-names.js'
 import { isSameMember } from './chain-starts.js'
 
 /** The part of a WAL archive file that belongs to a timeline. */
-export interface LineLog extends LogName {
+export interface TimelineLog extends LogName {
   /** Entries after this index belong to another timeline. */
   readonly to: number
 }
 
 /** One history of a member: a chain together with all its ancestors. */
-export interface Line {
+export interface Timeline {
   /** The owner of its last chain. */
   readonly member: string
   readonly chain: string
   /** Its first chain. Timelines with the same root forked from one history. */
   readonly root: string
   /** The positions whose backend snapshot exists, in log order. */
-  readonly places: readonly PlaceName[]
-  readonly logs: readonly LineLog[]
+  readonly positions: readonly PositionName[]
+  readonly logs: readonly TimelineLog[]
   /** Sum of all clock steps at its end, ms. */
   readonly setMs: number
 }
 
 /** The content of a start file: the last index of each chain at that time, by `MEMBER-CHAIN`. */
-export type Seen = Readonly<Record<string, number>>
+export type ChainEnds = Readonly<Record<string, number>>
 
 interface ChainNode {
   readonly key: string
   readonly member: string
   readonly chain: string
   readonly logs: readonly LogName[]
-  readonly positions: readonly PlaceName[]
+  readonly positions: readonly PositionName[]
   /** The first entry after its starting point. `end` is its last entry. */
   readonly first: number
   readonly end: number
   parent: { readonly node: ChainNode; readonly last: number } | undefined
   /** Undefined for a chain that an earlier version wrote. */
-  seen: Seen | undefined
+  seen: ChainEnds | undefined
 }
 
 function chainNodes(all: BackupFiles): readonly ChainNode[] {
-  const chains = new Map<string, { logs: LogName[]; positions: PlaceName[] }>()
-  const filesOf = (file: LogName | PlaceName) => {
+  const chains = new Map<string, { logs: LogName[]; positions: PositionName[] }>()
+  const filesOf = (file: LogName | PositionName) => {
     const key = `${file.member}-${file.chain}`
     const files = chains.get(key) ?? { logs: [], positions: [] }
     chains.set(key, files)
     return files
   }
   for (const log of all.logs) filesOf(log).logs.push(log)
-  for (const position of all.places) filesOf(position).positions.push(position)
+  for (const position of all.positions) filesOf(position).positions.push(position)
   return [...chains].map(([key, files]) => {
     const at = key.lastIndexOf('-')
     const inOrder = files.positions.sort((a, b) => a.index - b.index || a.timeMs - b.timeMs)
@@ -81,7 +81,7 @@ function guessedParent(node: ChainNode, nodes: readonly ChainNode[]): ChainNode[
 function link(
   nodes: readonly ChainNode[],
   files: BackupFiles,
-  seen: ReadonlyMap<string, Seen>,
+  seen: ReadonlyMap<string, ChainEnds>,
 ): void {
   for (const node of nodes) {
     const start = files.starts.find(
@@ -123,10 +123,10 @@ function isAbandoned(node: ChainNode, other: ChainNode): boolean {
   })
 }
 
-function timelineTo(node: ChainNode, saved: ReadonlySet<string>): Line {
+function timelineTo(node: ChainNode, saved: ReadonlySet<string>): Timeline {
   const path = pathTo(node)
-  const places: PlaceName[] = []
-  const logs: LineLog[] = []
+  const places: PositionName[] = []
+  const logs: TimelineLog[] = []
   let setMs = 0
   for (const [at, { logs: own, positions: ownPositions }] of path.entries()) {
     const to = path[at + 1]?.parent?.last ?? Number.POSITIVE_INFINITY
@@ -141,7 +141,7 @@ function timelineTo(node: ChainNode, saved: ReadonlySet<string>): Line {
     else if (last !== undefined) setMs = last.setMs
   }
   const { member, chain } = node
-  return { member, chain, root: path[0]?.key ?? node.key, places, logs, setMs }
+  return { member, chain, root: path[0]?.key ?? node.key, positions: places, logs, setMs }
 }
 
 /**
@@ -149,11 +149,11 @@ function timelineTo(node: ChainNode, saved: ReadonlySet<string>): Line {
  * both copies kept running. A timeline that was abandoned by rolling a directory back is omitted,
  * unless `only` selects it.
  */
-export function linesAmong(
+export function findTimelines(
   files: BackupFiles,
-  seen: ReadonlyMap<string, Seen>,
+  seen: ReadonlyMap<string, ChainEnds>,
   only?: { readonly member: string; readonly chain: string | undefined },
-): readonly Line[] {
+): readonly Timeline[] {
   const nodes = chainNodes(files)
   link(nodes, files, seen)
   const named = nodes.filter(
@@ -168,5 +168,5 @@ export function linesAmong(
   return ends
     .filter((node) => !ends.some((other) => other !== node && isAbandoned(node, other)))
     .map((node) => timelineTo(node, saved))
-    .filter((timeline) => timeline.places.length > 0)
+    .filter((timeline) => timeline.positions.length > 0)
 }

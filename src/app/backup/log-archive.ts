@@ -5,12 +5,12 @@ import { failureWithOwner } from '../../platform/folder-owner.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import type { Entry } from '../../wire/raftpb.js'
-import { notePosition, readPosition } from './archive-position.js'
+import { readPosition, savePosition } from './archive-position.js'
 import { encodeArchivedEntry, encodeLogHeader } from './archived-log.js'
 import { logName } from './backup-names.js'
 import type { BackupTarget } from './backup-target.js'
 import { type Chain, type ChainOwner, knownChain, newChain, startChain } from './chain-starts.js'
-import { type ClockSources, SetClock } from './set-clock.js'
+import { type ClockSources, StepTrackingClock } from './set-clock.js'
 
 /** A file is closed at this size, even before the interval ends. */
 const FILE_BYTES = 16 * 1024 * 1024
@@ -19,7 +19,7 @@ const QUEUED_BYTES_MAX = 64 * 1024 * 1024
 /** How long shutdown waits for the last file, ms. */
 const STOP_MS = 5000
 
-export interface LogArchiveOptions {
+export interface WalArchiveOptions {
   readonly target: BackupTarget
   /** The owner of the files, as it appears in their names. */
   readonly memberId: string
@@ -54,8 +54,8 @@ interface LogPart {
  * starts when the directory was rolled back or copied, and after a gap. After a gap, a new backend
  * snapshot is needed to replay onto. Each chain records its parent.
  */
-export class LogArchive {
-  readonly #options: LogArchiveOptions
+export class WalArchive {
+  readonly #options: WalArchiveOptions
   readonly #shutdown = new AbortController()
   #chain: Chain
   /** The last index of the chain; 0 if it is empty. */
@@ -68,16 +68,16 @@ export class LogArchive {
   /** Serializes the writes of the position file. */
   #savingPosition: Promise<void> = Promise.resolve()
   readonly #owner: ChainOwner
-  readonly #clock: SetClock
+  readonly #clock: StepTrackingClock
 
-  constructor(options: LogArchiveOptions) {
+  constructor(options: WalArchiveOptions) {
     this.#options = options
     const saved = readPosition(options.positionPath)
     // If the WAL was truncated since, as by --force-new-cluster, new entries reuse those indexes.
     const position = saved !== undefined && saved.last <= options.logEnd ? saved : undefined
     const { target, memberId, logEnd } = options
     this.#owner = { target, memberId, logEnd, saved: position }
-    this.#clock = new SetClock(options.clock, saved?.clock)
+    this.#clock = new StepTrackingClock(options.clock, saved?.clock)
     this.#chain = position === undefined ? newChain() : knownChain(position.chain, 'resumed')
     this.#last = position?.last ?? 0
     this.#hasBaseSnapshot = position !== undefined
@@ -130,7 +130,7 @@ export class LogArchive {
   }
 
   /** Returns the chain that continues from a backend snapshot taken at `index`. */
-  chainBehind(index: LogIndex): string {
+  chainAfter(index: LogIndex): string {
     if (this.#last === 0) this.#last = index
     if (this.#last !== index) this.#beginChain(index)
     return this.#chain.id
@@ -145,7 +145,7 @@ export class LogArchive {
    * Call this after saving the position of a backend snapshot. Entries before the first snapshot
    * are not needed, so a process that starts after a crash resumes this chain from there.
    */
-  async noteStore({ chain, index }: { readonly chain: string; readonly index: number }) {
+  async recordSnapshot({ chain, index }: { readonly chain: string; readonly index: number }) {
     if (this.#hasBaseSnapshot || chain !== this.#chain.id) return
     this.#hasBaseSnapshot = true
     await this.#savePosition(this.#chain, index)
@@ -154,7 +154,7 @@ export class LogArchive {
   #savePosition(chain: Chain, last: number): Promise<void> {
     const { positionPath } = this.#options
     const saved = this.#savingPosition.then(() =>
-      notePosition(positionPath, { chain: chain.id, last, clock: this.#clock.mark }),
+      savePosition(positionPath, { chain: chain.id, last, clock: this.#clock.mark }),
     )
     this.#savingPosition = saved.catch(() => undefined)
     return saved
@@ -206,7 +206,7 @@ export class LogArchive {
 
   #beginChain(afterIndex: number): void {
     this.#options.log.warn('the WAL archive has a gap; the next backup closes it', {
-      directory: this.#options.target.shown,
+      directory: this.#options.target.displayName,
       'last-entry': this.#last,
       'next-entry': afterIndex + 1,
     })
@@ -241,7 +241,7 @@ export class LogArchive {
         if (this.#shutdown.signal.aborted) return
         metrics.add('etcd_server_backup_log_files_total', 1, { outcome: 'failure' })
         const fields = {
-          directory: target.shown,
+          directory: target.displayName,
           file: nameOf(part),
           error: failureWithOwner(error),
         }

@@ -1,6 +1,6 @@
 import type { BackupTarget } from './backup-target.js'
-import { FolderTarget } from './folder-target.js'
-import type { OwnDisk } from './own-disk.js'
+import { DirectoryTarget } from './folder-target.js'
+import type { DataDisk } from './own-disk.js'
 
 /** Whether the location is in an object store rather than a directory. */
 export const isObjectStore = (location: string): boolean => location.startsWith('s3://')
@@ -13,9 +13,9 @@ export const isObjectStore = (location: string): boolean => location.startsWith(
 export async function openTarget(
   location: string,
   member?: string,
-  dataDisk?: OwnDisk,
+  dataDisk?: DataDisk,
 ): Promise<BackupTarget> {
-  if (!isObjectStore(location)) return new FolderTarget(location, member, dataDisk)
+  if (!isObjectStore(location)) return new DirectoryTarget(location, member, dataDisk)
   const { openS3Target } = await import('./s3-target.js')
   return openS3Target(location, member)
 }

@@ -7,7 +7,7 @@ const RESERVED_PART = 0.1
 const MEBIBYTE = 1024 * 1024
 
 /** The disk of a member's data directory, and the space to keep free on it. */
-export interface OwnDisk {
+export interface DataDisk {
   readonly path: string
   /** Default 128 MiB, or a tenth of a smaller disk. */
   readonly reservedBytes?: number
@@ -17,9 +17,9 @@ export interface OwnDisk {
  * Throws if `directory` is on the member's data disk and that disk is nearly full. A backup can be
  * retried, but a member exits when its disk is full.
  */
-export async function assertRoom(
+export async function assertFreeSpace(
   directory: string,
-  { path, reservedBytes }: OwnDisk,
+  { path, reservedBytes }: DataDisk,
 ): Promise<void> {
   const [own, other] = await Promise.all([stat(path), stat(directory)])
   if (own.dev !== other.dev) return

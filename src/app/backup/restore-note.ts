@@ -15,7 +15,7 @@ export const lastRestoreMs = (names: readonly string[]): number =>
   Math.max(0, ...timesIn(names).map(([, timeMs]) => timeMs))
 
 /** Records a successful restore and removes the older markers. */
-export async function noteRestore(target: BackupTarget, nowMs: number): Promise<void> {
+export async function writeRestoreMarker(target: BackupTarget, nowMs: number): Promise<void> {
   const earlier = timesIn(await target.list())
   const parts = [new TextEncoder().encode('a backup of this folder was restored\n')]
   const { signal } = new AbortController()

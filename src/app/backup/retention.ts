@@ -1,7 +1,7 @@
 import {
   type BackupFiles,
   type LogName,
-  type PlaceName,
+  type PositionName,
   type StartName,
   type StoreName,
   storeName,
@@ -28,18 +28,18 @@ export interface Retention {
  * archive files that none of those needs. `all` may include files from other copies of the data
  * directory: a timeline may start at their snapshots while those are among the newest.
  */
-export function superfluous(all: BackupFiles, options: Retention): readonly string[] {
+export function expiredFiles(all: BackupFiles, options: Retention): readonly string[] {
   const { member, retention, chain, nowMs } = options
   const isOwn = (file: { readonly member: string }): boolean => file.member === member
   const [stores, positions, logs, starts] = [
-    ...[all.stores.filter(isOwn), all.places.filter(isOwn)],
+    ...[all.stores.filter(isOwn), all.positions.filter(isOwn)],
     ...[all.logs.filter(isOwn), all.starts.filter(isOwn)],
   ] as const
   const newestOf = (some: readonly StoreName[]) => byAge(some, nowMs).slice(-retention)
   const kept = new Set(newestOf(stores).map(({ timeMs }) => timeMs))
   const keptPositions = positions.filter(({ timeMs }) => kept.has(timeMs))
   const newestOfAll = new Set(newestOf(all.stores).map(({ name }) => name))
-  const before = all.places.filter(
+  const before = all.positions.filter(
     (position) => !isOwn(position) && newestOfAll.has(storeName(position.member, position.timeMs)),
   )
   const newest = new Map(logs.map((log) => [log.chain, log]))
@@ -75,7 +75,7 @@ export function superfluous(all: BackupFiles, options: Retention): readonly stri
  */
 export function firstNeeded(
   chain: string,
-  positions: readonly PlaceName[],
+  positions: readonly PositionName[],
   starts: readonly StartName[],
 ): number | undefined {
   const parents = new Map(starts.map((start) => [start.chain, start]))

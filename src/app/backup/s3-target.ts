@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { homedir } from 'node:os'
 import { failureText } from '../../base/failure-text.js'
 import { parseBackupName } from './backup-names.js'
-import type { BackupTarget, NextPart } from './backup-target.js'
+import type { BackupTarget, NextChunk } from './backup-target.js'
 import { parseS3Location, type S3Location } from './s3-location.js'
 import { loadS3Sdk, type S3Client, type S3Sdk } from './s3-sdk.js'
-import { assertSummed, SUM_BYTES, withSum } from './summed.js'
+import { CHECKSUM_BYTES, verifyChecksum, withChecksum } from './summed.js'
 
 /** Size of one part of a multipart upload, which is buffered in memory. S3 allows 10,000 parts. */
 const PART_BYTES = 8 * 1024 * 1024
@@ -66,13 +66,13 @@ interface S3TargetParts {
 }
 
 class S3Target implements BackupTarget {
-  readonly shown: string
+  readonly displayName: string
   readonly #parts: S3TargetParts
   #cleaned: Promise<void> | undefined
 
   constructor(parts: S3TargetParts) {
     this.#parts = parts
-    this.shown = `s3://${parts.location.bucket}/${parts.location.prefix}`
+    this.displayName = `s3://${parts.location.bucket}/${parts.location.prefix}`
   }
 
   async list(signal?: AbortSignal): Promise<readonly string[]> {
@@ -94,18 +94,18 @@ class S3Target implements BackupTarget {
     return names
   }
 
-  async write(name: string, next: NextPart, signal: AbortSignal): Promise<number> {
+  async write(name: string, next: NextChunk, signal: AbortSignal): Promise<number> {
     this.#cleaned ??= this.#abortUnfinished(signal)
     await this.#cleaned
-    const bytes = await this.#upload(name, withSum(next, signal), signal)
+    const bytes = await this.#upload(name, withChecksum(next, signal), signal)
     try {
-      await assertSummed(this.read(name, signal), this.shown + name)
+      await verifyChecksum(this.read(name, signal), this.displayName + name)
     } catch (error) {
       // A shutdown aborts only the verification: the server has checked the MD5 of each part.
       if (!signal.aborted) await this.remove(name)
       throw error
     }
-    return bytes - SUM_BYTES
+    return bytes - CHECKSUM_BYTES
   }
 
   async *read(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -123,7 +123,7 @@ class S3Target implements BackupTarget {
         resumes += 1
         if (resumes <= RESUMES_MAX) continue
         throw new Error(
-          `the download of ${this.shown}${name} broke off after ${bytes} bytes, ${resumes} times ` +
+          `the download of ${this.displayName}${name} broke off after ${bytes} bytes, ${resumes} times ` +
             `in all (${failureText(error)}): check the connection and run the command again`,
           { cause: error },
         )
@@ -141,7 +141,7 @@ class S3Target implements BackupTarget {
     const range = start === 0 ? {} : { Range: `bytes=${start}-` }
     const command = new sdk.GetObjectCommand({ ...this.#at(name), ...range })
     const { Body } = await client.send(command, { ...(signal && { abortSignal: signal }) })
-    if (Body === undefined) throw new Error(`${this.shown}${name} has no content`)
+    if (Body === undefined) throw new Error(`${this.displayName}${name} has no content`)
     return Body
   }
 

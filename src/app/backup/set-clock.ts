@@ -25,7 +25,7 @@ export interface ClockSources {
  * A wall clock that tracks by how much it has been stepped. Timestamps from before and after a step
  * cannot be compared without that: after a correction, an hour may occur twice or not at all.
  */
-export class SetClock {
+export class StepTrackingClock {
   readonly #sources: Required<ClockSources>
   #offsetMs: number
   #mark: ClockMark

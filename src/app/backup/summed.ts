@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto'
-import type { NextPart } from './backup-target.js'
+import type { NextChunk } from './backup-target.js'
 
 /** Size of the SHA-256 that ends every backup file. */
-export const SUM_BYTES = 32
+export const CHECKSUM_BYTES = 32
 /** Block size, bytes. Hashing one block takes a millisecond or two. */
 const BLOCK_BYTES = 1024 * 1024
 
 /** Yields the chunks regrouped into blocks, followed by their SHA-256. */
-export async function* withSum(next: NextPart, signal: AbortSignal): AsyncGenerator<Buffer> {
+export async function* withChecksum(next: NextChunk, signal: AbortSignal): AsyncGenerator<Buffer> {
   const hash = createHash('sha256')
   let parts: Uint8Array[] = []
   let bytes = 0
@@ -33,7 +33,7 @@ export async function* withSum(next: NextPart, signal: AbortSignal): AsyncGenera
 }
 
 /** Yields the content of a file without its SHA-256. Throws at the end on a checksum mismatch. */
-export async function* summedContent(
+export async function* verifiedContent(
   parts: AsyncIterable<Uint8Array>,
   name: string,
 ): AsyncGenerator<Buffer> {
@@ -41,25 +41,29 @@ export async function* summedContent(
   let last = Buffer.alloc(0)
   for await (const part of parts) {
     const bytes = Buffer.concat([last, part])
-    const end = Math.max(0, bytes.length - SUM_BYTES)
+    const end = Math.max(0, bytes.length - CHECKSUM_BYTES)
     last = bytes.subarray(end)
     if (end === 0) continue
     const content = bytes.subarray(0, end)
     hash.update(content)
     yield content
   }
-  if (last.length !== SUM_BYTES || !hash.digest().equals(last)) throw new DamagedBackup(name)
+  if (last.length !== CHECKSUM_BYTES || !hash.digest().equals(last))
+    throw new CorruptBackupError(name)
 }
 
 /** Reads a small file and returns its content without the SHA-256. Throws on a mismatch. */
-export async function readSummed(parts: AsyncIterable<Uint8Array>, name: string): Promise<Buffer> {
+export async function readVerified(
+  parts: AsyncIterable<Uint8Array>,
+  name: string,
+): Promise<Buffer> {
   const content: Buffer[] = []
-  for await (const part of summedContent(parts, name)) content.push(part)
+  for await (const part of verifiedContent(parts, name)) content.push(part)
   return Buffer.concat(content)
 }
 
 /** A backup file does not match its checksum. */
-export class DamagedBackup extends Error {
+export class CorruptBackupError extends Error {
   override readonly name = 'CorruptBackupError'
 
   constructor(file: string) {
@@ -68,7 +72,10 @@ export class DamagedBackup extends Error {
 }
 
 /** Reads a file to its end. Throws on a checksum mismatch. */
-export async function assertSummed(parts: AsyncIterable<Uint8Array>, name: string): Promise<void> {
-  const content = summedContent(parts, name)
+export async function verifyChecksum(
+  parts: AsyncIterable<Uint8Array>,
+  name: string,
+): Promise<void> {
+  const content = verifiedContent(parts, name)
   while ((await content.next()).done !== true);
 }

@@ -43,20 +43,21 @@ export interface Command<Run> {
 }
 
 /** The chain of commands from the root to one command. */
-export type Place<Run> = readonly [Command<Run>, ...Command<Run>[]]
+export type CommandPath<Run> = readonly [Command<Run>, ...Command<Run>[]]
 
 export const nameOf = ({ use }: Pick<Command<unknown>, 'use'>): string => use.split(' ', 1)[0] ?? ''
 
-export const commandAt = <Run>(commandPath: Place<Run>): Command<Run> =>
+export const commandAt = <Run>(commandPath: CommandPath<Run>): Command<Run> =>
   commandPath.at(-1) ?? commandPath[0]
 
 /** `etcdctl member add`. */
-export const pathOf = (commandPath: Place<unknown>): string => commandPath.map(nameOf).join(' ')
+export const pathOf = (commandPath: CommandPath<unknown>): string =>
+  commandPath.map(nameOf).join(' ')
 
 const byName = (left: Flag, right: Flag): number => (left.name < right.name ? -1 : 1)
 
 /** The flags declared on the command itself, plus `--help`. */
-export function ownFlags(commandPath: Place<unknown>): readonly Flag[] {
+export function ownFlags(commandPath: CommandPath<unknown>): readonly Flag[] {
   const command = commandAt(commandPath)
   const flags = [...(command.flags ?? []), ...(command.sharedFlags ?? [])]
   if (flags.every(({ name }) => name !== 'help')) {
@@ -67,19 +68,22 @@ export function ownFlags(commandPath: Place<unknown>): readonly Flag[] {
 }
 
 /** The flags inherited from parent commands. */
-export const inheritedFlags = (commandPath: Place<unknown>): readonly Flag[] =>
+export const inheritedFlags = (commandPath: CommandPath<unknown>): readonly Flag[] =>
   sharedBy(commandPath.slice(0, -1))
 
 export const sharedBy = (commands: readonly Command<unknown>[]): readonly Flag[] =>
   commands.flatMap(({ sharedFlags = [] }) => sharedFlags).sort(byName)
 
-export const allFlags = (commandPath: Place<unknown>): readonly Flag[] => [
+export const allFlags = (commandPath: CommandPath<unknown>): readonly Flag[] => [
   ...ownFlags(commandPath),
   ...inheritedFlags(commandPath),
 ]
 
 /** Finds a subcommand by name, by alias or, if the program allows it, by prefix. */
-function findSubcommand<Run>(commandPath: Place<Run>, word: string): Command<Run> | undefined {
+function findSubcommand<Run>(
+  commandPath: CommandPath<Run>,
+  word: string,
+): Command<Run> | undefined {
   const { commands = [] } = commandAt(commandPath)
   const names = (command: Command<Run>) => [nameOf(command), ...(command.aliases ?? [])]
   const exact = commands.find((command) => names(command).includes(word))
@@ -118,8 +122,8 @@ function firstArgument(flags: readonly Flag[], words: readonly string[]): number
 }
 
 /** The command that a command line selects. */
-export interface Found<Run> {
-  readonly commandPath: Place<Run>
+export interface FoundCommand<Run> {
+  readonly commandPath: CommandPath<Run>
   /** The arguments without the command names. */
   readonly words: readonly string[]
   /** The first argument, if it matches no subcommand of the root. */
@@ -130,8 +134,8 @@ export interface Found<Run> {
  * Walks down the tree along the command names in `words`. Flags may precede a name; those that are
  * unknown at that level are assumed to take a value.
  */
-export function findCommand<Run>(root: Command<Run>, words: readonly string[]): Found<Run> {
-  let commandPath: Place<Run> = [root]
+export function findCommand<Run>(root: Command<Run>, words: readonly string[]): FoundCommand<Run> {
+  let commandPath: CommandPath<Run> = [root]
   let rest = words
   for (;;) {
     // cobra adds --help only after the command is found. Until then it takes a value, like any

@@ -1,16 +1,16 @@
 /** The commands that implement shell completion. */
 
-import { allFlags, type Command, type Place } from './command.js'
+import { allFlags, type Command, type CommandPath } from './command.js'
 import { type Candidate, completionScript, matching, offerFor, SHELLS } from './completion.js'
-import { type ReadWords, readWords } from './flag-reader.js'
+import { type ParsedArgs, parseCommandArgs } from './flag-reader.js'
 
-export interface OfferedWords<Run> {
+export interface CompletionSources<Run> {
   /** The allowed values of enumerated flags, by flag name. */
   readonly values: Readonly<Record<string, readonly string[]>>
   /** Candidates for the next positional argument. Default: the shell's own completion. */
   readonly argumentsOf?: (
-    commandPath: Place<Run>,
-    asked: { readonly typed: ReadWords; readonly args: readonly string[]; readonly begun: string },
+    commandPath: CommandPath<Run>,
+    asked: { readonly typed: ParsedArgs; readonly args: readonly string[]; readonly begun: string },
   ) => Promise<readonly string[]>
 }
 
@@ -21,7 +21,7 @@ const plain = (words: readonly string[]): readonly Candidate[] =>
 export async function candidatesFor<Run>(
   program: Command<Run>,
   words: readonly string[],
-  { values, argumentsOf }: OfferedWords<Run>,
+  { values, argumentsOf }: CompletionSources<Run>,
 ): Promise<readonly Candidate[]> {
   const offer = offerFor(program, words)
   if (offer.kind === 'words') return offer.words
@@ -30,7 +30,7 @@ export async function candidatesFor<Run>(
   if (argumentsOf === undefined) return []
   const { commandPath, args } = offer
   try {
-    const typed = readWords(allFlags(commandPath), words.slice(0, -1))
+    const typed = parseCommandArgs(allFlags(commandPath), words.slice(0, -1))
     return plain(await argumentsOf(commandPath, { typed, args, begun }))
   } catch {
     // The command line is still incomplete, or the server does not respond.
@@ -42,7 +42,7 @@ export async function candidatesFor<Run>(
 const FILES_IF_NONE = 0
 const NO_FILES = 4
 
-export interface LinesAsked {
+export interface CandidateLineOptions {
   readonly program: string
   readonly environment: NodeJS.ProcessEnv
   /** Whether to print each candidate's description. */
@@ -55,7 +55,7 @@ export interface LinesAsked {
  */
 export function candidateLines(
   found: readonly Candidate[],
-  { program, environment, hasHelp }: LinesAsked,
+  { program, environment, hasHelp }: CandidateLineOptions,
 ): string {
   const lines = found
     .map(({ word, help }) => (hasHelp ? `${word}\t${help}\n` : `${word}\n`))
@@ -66,7 +66,7 @@ export function candidateLines(
 
 /** The hidden commands that print the completion candidates for their last argument. */
 export const completeCommands = <Run>(
-  runFor: (asked: Pick<LinesAsked, 'hasHelp'>) => Run,
+  runFor: (asked: Pick<CandidateLineOptions, 'hasHelp'>) => Run,
 ): readonly Command<Run>[] =>
   ['__complete', '__completeNoDesc'].map((use) => ({
     use,

@@ -1,5 +1,12 @@
 /** Shell completion for any command tree. */
-import { allFlags, type Command, commandAt, findCommand, nameOf, type Place } from './command.js'
+import {
+  allFlags,
+  type Command,
+  type CommandPath,
+  commandAt,
+  findCommand,
+  nameOf,
+} from './command.js'
 import type { Flag } from './flag.js'
 import { isFlagWord } from './flag-words.js'
 import { isListed, sortedCommands } from './usage.js'
@@ -12,7 +19,12 @@ export interface Candidate {
 export type Offer<Run> =
   | Readonly<{ kind: 'words'; words: readonly Candidate[] }>
   /** An argument of a command, or the value of one of its flags. */
-  | Readonly<{ kind: 'argument'; commandPath: Place<Run>; args: readonly string[]; begun: string }>
+  | Readonly<{
+      kind: 'argument'
+      commandPath: CommandPath<Run>
+      args: readonly string[]
+      begun: string
+    }>
   | Readonly<{ kind: 'value'; flag: Flag; begun: string }>
 
 /** Rejoins `--flag=value`, which bash splits into three words at the `=`. */

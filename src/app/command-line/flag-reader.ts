@@ -2,14 +2,14 @@ import { type Flag, FlagValues } from './flag.js'
 import { type Arguments, type FlagSet, PFLAG, readFlagWords } from './flag-words.js'
 
 /** The parsed flags and positional arguments of a command. */
-export interface ReadWords extends Arguments {
+export interface ParsedArgs extends Arguments {
   readonly values: FlagValues
   /** Warnings about deprecated flags, each ending in a newline. */
   readonly warnings: string
 }
 
 /** Parses the arguments after the command name, as `pflag` does. Throws a UsageError. */
-export function readWords(flags: readonly Flag[], words: readonly string[]): ReadWords {
+export function parseCommandArgs(flags: readonly Flag[], words: readonly string[]): ParsedArgs {
   const values = new FlagValues(flags)
   let warnings = ''
   const flagSet: FlagSet<Flag> = {

@@ -5,7 +5,7 @@
 import { goQuote } from '../config/go-value.js'
 
 /** Invalid flags or arguments. The message matches that of etcd's flag library. */
-export class UsageMistake extends Error {}
+export class UsageError extends Error {}
 
 interface Named {
   readonly name: string
@@ -50,7 +50,7 @@ export function splitFlag(word: string): Pick<Typed<never>, 'name' | 'attached'>
 }
 
 function reject(message: string): never {
-  throw new UsageMistake(message)
+  throw new UsageError(message)
 }
 
 /** `-name` and `--name` are equivalent, and each word holds one flag. */

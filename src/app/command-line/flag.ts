@@ -52,12 +52,12 @@ const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
 ])
 
 /** Clamps to the safe integer range. Real counts are far smaller, so the meaning is unchanged. */
-export const asCount = (read: number | bigint): number =>
+export const toSafeInteger = (read: number | bigint): number =>
   Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number(read), Number.MAX_SAFE_INTEGER))
 
 function parseNumber(text: string, range: IntegerRange): Parsed<number> {
   const read = parseInteger(text, range)
-  if (read.kind === 'value') return value(asCount(read.value))
+  if (read.kind === 'value') return value(toSafeInteger(read.value))
   const why = read.reason === 'parse error' ? 'invalid syntax' : read.reason
   const called = range.min < 0n ? 'ParseInt' : 'ParseUint'
   return refused(`strconv.${called}: parsing ${goQuote(text)}: ${why}`)

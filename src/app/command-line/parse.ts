@@ -2,27 +2,27 @@ import { goQuote } from '../config/go-value.js'
 import {
   allFlags,
   type Command,
+  type CommandPath,
   commandAt,
   findCommand,
   nameOf,
-  type Place,
   pathOf,
 } from './command.js'
 import { editDistance } from './edit-distance.js'
 import { FlagValues } from './flag.js'
-import { type ReadWords, readWords } from './flag-reader.js'
-import { UsageMistake } from './flag-words.js'
+import { type ParsedArgs, parseCommandArgs } from './flag-reader.js'
+import { UsageError } from './flag-words.js'
 import { isListed } from './usage.js'
 
 /** The result of parsing a command line. */
-export type Asked<Run> =
-  | Readonly<{ kind: 'run'; commandPath: Place<Run>; run: Run; read: ReadWords }>
-  | Readonly<{ kind: 'help'; commandPath: Place<Run> }>
+export type ParsedCommandLine<Run> =
+  | Readonly<{ kind: 'run'; commandPath: CommandPath<Run>; run: Run; read: ParsedArgs }>
+  | Readonly<{ kind: 'help'; commandPath: CommandPath<Run> }>
   /** `help` about a command that does not exist. */
-  | Readonly<{ kind: 'unknown-topic'; commandPath: Place<Run>; topic: readonly string[] }>
-  | Readonly<{ kind: 'unknown-command'; commandPath: Place<Run>; message: string }>
+  | Readonly<{ kind: 'unknown-topic'; commandPath: CommandPath<Run>; topic: readonly string[] }>
+  | Readonly<{ kind: 'unknown-command'; commandPath: CommandPath<Run>; message: string }>
   /** Invalid flags or arguments. The usage of the command is shown. */
-  | Readonly<{ kind: 'mistake'; commandPath: Place<Run>; message: string }>
+  | Readonly<{ kind: 'mistake'; commandPath: CommandPath<Run>; message: string }>
 
 /** Maximum edit distance at which a command is suggested. */
 const SUGGESTED_DISTANCE_MAX = 2
@@ -41,7 +41,10 @@ export function withHelp<Run>(root: Command<Run>): Command<Run> {
 }
 
 /** Parses the arguments after the program name. `root` must come from `withHelp`. */
-export function parseCommandLine<Run>(root: Command<Run>, words: readonly string[]): Asked<Run> {
+export function parseCommandLine<Run>(
+  root: Command<Run>,
+  words: readonly string[],
+): ParsedCommandLine<Run> {
   const { commandPath, words: rest, unknown } = findCommand(root, words)
   if (unknown !== undefined) {
     const message = `unknown command ${goQuote(unknown)} for ${goQuote(nameOf(root))}`
@@ -52,7 +55,7 @@ export function parseCommandLine<Run>(root: Command<Run>, words: readonly string
     const read =
       command.disablesFlagParsing === true
         ? withoutFlags(commandPath, rest)
-        : readWords(allFlags(commandPath), rest)
+        : parseCommandArgs(allFlags(commandPath), rest)
     if (read.values.isOn('help')) return { kind: 'help', commandPath }
     if (commandPath.length === 2 && nameOf(command) === 'help') return helpAbout(root, read.args)
     if (command.run === undefined) {
@@ -64,38 +67,38 @@ export function parseCommandLine<Run>(root: Command<Run>, words: readonly string
       .map(({ name }) => `"${name}"`)
       .sort()
     if (missing.length > 0) {
-      throw new UsageMistake(`required flag(s) ${missing.join(', ')} not set`)
+      throw new UsageError(`required flag(s) ${missing.join(', ')} not set`)
     }
     checkArguments(commandPath, read.args)
     return { kind: 'run', commandPath, run: command.run, read }
   } catch (error) {
-    if (!(error instanceof UsageMistake)) throw error
+    if (!(error instanceof UsageError)) throw error
     return { kind: 'mistake', commandPath, message: error.message }
   }
 }
 
-function checkArguments(commandPath: Place<unknown>, args: readonly string[]): void {
+function checkArguments(commandPath: CommandPath<unknown>, args: readonly string[]): void {
   const { takesNoArguments, choices } = commandAt(commandPath)
   const [first] = args
   const path = goQuote(pathOf(commandPath))
   if (takesNoArguments === true && first !== undefined) {
-    throw new UsageMistake(`unknown command ${goQuote(first)} for ${path}`)
+    throw new UsageError(`unknown command ${goQuote(first)} for ${path}`)
   }
   if (choices === undefined) return
-  if (args.length !== 1) throw new UsageMistake(`accepts 1 arg(s), received ${args.length}`)
+  if (args.length !== 1) throw new UsageError(`accepts 1 arg(s), received ${args.length}`)
   if (first !== undefined && !choices.includes(first)) {
-    throw new UsageMistake(`invalid argument ${goQuote(first)} for ${path}`)
+    throw new UsageError(`invalid argument ${goQuote(first)} for ${path}`)
   }
 }
 
-const withoutFlags = (commandPath: Place<unknown>, args: readonly string[]): ReadWords => ({
+const withoutFlags = (commandPath: CommandPath<unknown>, args: readonly string[]): ParsedArgs => ({
   values: new FlagValues(allFlags(commandPath)),
   args,
   argsBeforeDashes: undefined,
   warnings: '',
 })
 
-function helpAbout<Run>(root: Command<Run>, topic: readonly string[]): Asked<Run> {
+function helpAbout<Run>(root: Command<Run>, topic: readonly string[]): ParsedCommandLine<Run> {
   const { commandPath, unknown } = findCommand(root, topic)
   return unknown === undefined
     ? { kind: 'help', commandPath }
@@ -116,8 +119,8 @@ function suggestions(root: Command<unknown>, typed: string): string {
 }
 
 /** What cobra prints to standard error for a usage error, before the program's own message. */
-export function mistakeText(
-  asked: Extract<Asked<unknown>, { kind: 'mistake' | 'unknown-command' }>,
+export function usageErrorText(
+  asked: Extract<ParsedCommandLine<unknown>, { kind: 'mistake' | 'unknown-command' }>,
 ): string {
   const line = `Error: ${asked.message}\n`
   return asked.kind === 'mistake'

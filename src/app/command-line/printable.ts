@@ -1,6 +1,6 @@
 import { textFromBytes } from '../../base/byte-text.js'
 import type { Console } from './console.js'
-import { type Form, unsupported } from './output-forms.js'
+import { type OutputFormat, unsupportedFormat } from './output-forms.js'
 import { type Table, tableText } from './table.js'
 
 /**
@@ -19,11 +19,11 @@ export interface Printable {
 export function printResult(
   console: Pick<Console, 'out'>,
   result: Printable,
-  format: Form,
+  format: OutputFormat,
   isHex = false,
 ): void {
   const written = result[format]?.(isHex)
-  if (written === undefined) throw unsupported(format)
+  if (written === undefined) throw unsupportedFormat(format)
   if (typeof written === 'string') console.out(written)
   else console.out(written instanceof Uint8Array ? textFromBytes(written) : tableText(written))
 }

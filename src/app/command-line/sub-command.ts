@@ -4,7 +4,7 @@
  */
 import { type Command, nameOf } from './command.js'
 import type { FlagValues } from './flag.js'
-import { mistakeText, parseCommandLine } from './parse.js'
+import { parseCommandLine, usageErrorText } from './parse.js'
 import { helpText, usageText } from './usage.js'
 
 export type SubCommandOutcome =
@@ -20,7 +20,7 @@ export function parseSubCommand(
   const asked = parseCommandLine(etcd, [nameOf(command), ...words])
   if (asked.kind === 'run') return { kind: 'run', values: asked.read.values }
   if (asked.kind === 'mistake' || asked.kind === 'unknown-command') {
-    const stderr = `${mistakeText(asked)}${usageText(asked.commandPath)}\n${asked.message}`
+    const stderr = `${usageErrorText(asked)}${usageText(asked.commandPath)}\n${asked.message}`
     return { kind: 'print', stdout: '', stderr, exitCode: 1 }
   }
   return { kind: 'print', stdout: helpText(asked.commandPath), stderr: '', exitCode: 0 }

@@ -6,11 +6,11 @@ import { goQuote, parseDurationMs } from '../config/go-value.js'
 import {
   allFlags,
   type Command,
+  type CommandPath,
   commandAt,
   inheritedFlags,
   nameOf,
   ownFlags,
-  type Place,
   pathOf,
   sharedBy,
 } from './command.js'
@@ -79,7 +79,7 @@ export function flagLines(flags: readonly Flag[]): string {
 }
 
 /** `etcdutl defrag [flags]`. */
-export function useLine(commandPath: Place<unknown>): string {
+export function useLine(commandPath: CommandPath<unknown>): string {
   const above = commandPath.slice(0, -1).map((command) => `${nameOf(command)} `)
   const line = above.join('') + commandAt(commandPath).use
   const isWhole = commandAt(commandPath).hidesFlags === true || line.includes('[flags]')
@@ -126,7 +126,7 @@ const flagSection = (heading: string, flags: readonly Flag[]): string =>
   flags.some(isShown) ? `\n\n${heading}:${flagLines(flags)}` : ''
 
 /** The full usage of a command, ending in a newline. */
-export function usageText(commandPath: Place<unknown>): string {
+export function usageText(commandPath: CommandPath<unknown>): string {
   const command = commandAt(commandPath)
   const groups = (command.commands ?? []).some(isListed)
   const hidden = sharedBy(commandPath.filter(({ hidesSharedFlags }) => hidesSharedFlags === true))
@@ -149,7 +149,7 @@ export function usageText(commandPath: Place<unknown>): string {
 }
 
 /** The description of a command, followed by its usage. */
-export function helpText(commandPath: Place<unknown>): string {
+export function helpText(commandPath: CommandPath<unknown>): string {
   const { long, short } = commandAt(commandPath)
   return `${(long ?? short).trimEnd()}\n\n${usageText(commandPath)}`
 }

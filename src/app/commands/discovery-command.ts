@@ -2,13 +2,13 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { failureText } from '../../base/failure-text.js'
-import { shownArguments } from '../../base/shown-arguments.js'
+import { redactArguments } from '../../base/shown-arguments.js'
 import { createLog, type ProcessLog } from '../../platform/log.js'
 import { readPath } from '../../platform/pem-files.js'
 import { parseServerConfig } from '../config/parse-config.js'
 import { bindError } from '../daemon/bind.js'
 import { EtcdServer } from '../daemon/etcd-server.js'
-import { endOnContradictions, printOutcome, stopOnSignals } from '../daemon/process-life.js'
+import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from '../daemon/process-life.js'
 import { notifySystemd } from '../daemon/systemd.js'
 import { createDiscoveryService } from '../discovery/discovery-service.js'
 import { KeysUpstream } from '../discovery/keys-upstream.js'
@@ -94,8 +94,8 @@ export async function runDiscovery(argv: readonly string[]): Promise<void> {
     return
   }
   const log = createLog({ level: 'info', format: 'json', outputs: ['stderr'] })
-  log.info('Running: ', { args: shownArguments(['etcd', 'discovery', ...argv]) })
-  endOnContradictions(log)
+  log.info('Running: ', { args: redactArguments(['etcd', 'discovery', ...argv]) })
+  exitOnUncaughtErrors(log)
   try {
     await serve(outcome.flags, log)
   } catch (error) {

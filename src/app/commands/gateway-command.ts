@@ -1,14 +1,14 @@
 import { failureText } from '../../base/failure-text.js'
 import { goDuration } from '../../base/go-duration.js'
-import { shownArguments } from '../../base/shown-arguments.js'
+import { redactArguments } from '../../base/shown-arguments.js'
 import { createLog, type ProcessLog } from '../../platform/log.js'
 import { systemEntropy } from '../../platform/system.js'
 import type { FlagValues } from '../command-line/flag.js'
 import { parseSubCommand } from '../command-line/sub-command.js'
 import { bind } from '../daemon/bind.js'
-import { endOnContradictions, printOutcome } from '../daemon/process-life.js'
+import { exitOnUncaughtErrors, printOutcome } from '../daemon/process-life.js'
 import { notifySystemd } from '../daemon/systemd.js'
-import { MachineDns } from '../discovery/dns-lookups.js'
+import { SystemDns } from '../discovery/dns-lookups.js'
 import { checkListenAddress, gatewayCommand, remotesOf } from '../proxy/tcp/gateway-settings.js'
 import { discoverEndpoints } from '../proxy/tcp/srv-endpoints.js'
 import { TcpProxy, type TcpRemote } from '../proxy/tcp/tcp-proxy.js'
@@ -24,7 +24,7 @@ async function findRemotes(values: FlagValues, log: ProcessLog): Promise<readonl
       serviceName: values.text('discovery-srv-name'),
       isInsecure: values.isOn('insecure-discovery'),
       trustedCaFile: values.text('trusted-ca-file'),
-      lookups: new MachineDns(),
+      lookups: new SystemDns(),
       random: () => systemEntropy.below(2 ** 32) / 2 ** 32,
       log,
     })
@@ -60,8 +60,8 @@ export async function runGateway(argv: readonly string[]): Promise<void> {
     return
   }
   const log = createLog({ level: 'info', format: 'json', outputs: ['stderr'] })
-  log.info('Running: ', { args: shownArguments(['etcd', 'gateway', ...argv]) })
-  endOnContradictions(log)
+  log.info('Running: ', { args: redactArguments(['etcd', 'gateway', ...argv]) })
+  exitOnUncaughtErrors(log)
   try {
     await start(outcome.values, log)
   } catch (error) {

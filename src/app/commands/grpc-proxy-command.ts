@@ -18,10 +18,10 @@ import { splitHostPort } from '../config/server-url.js'
 import type { ConnectionTargets } from '../daemon/first-bytes.js'
 import { warnOfLimits } from '../daemon/limit-warning.js'
 import { Listener, type Services } from '../daemon/listener.js'
-import { endOnContradictions, printOutcome, stopOnSignals } from '../daemon/process-life.js'
-import { watchSlowRequests } from '../daemon/slow-requests.js'
+import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from '../daemon/process-life.js'
+import { enableHttpTimeouts } from '../daemon/slow-requests.js'
 import { notifySystemd } from '../daemon/systemd.js'
-import { MachineDns } from '../discovery/dns-lookups.js'
+import { SystemDns } from '../discovery/dns-lookups.js'
 import { GrpcProxy } from '../proxy/grpc/grpc-proxy.js'
 import { grpcProxyCommand, grpcProxyProblem } from '../proxy/grpc/grpc-proxy-settings.js'
 import { discoverEndpoints } from '../proxy/tcp/srv-endpoints.js'
@@ -73,7 +73,7 @@ async function findEndpoints(values: FlagValues, log: ProcessLog): Promise<reado
     serviceName: values.text('discovery-srv-name'),
     isInsecure: values.isOn('insecure-discovery'),
     trustedCaFile: values.text('cacert'),
-    lookups: new MachineDns(),
+    lookups: new SystemDns(),
     random: () => systemEntropy.below(2 ** 32) / 2 ** 32,
     log,
   })
@@ -177,7 +177,7 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
     onLimit: warnOfLimits(log),
     ...(values.isOn('experimental-enable-grpc-logging') ? { observer: callLog(log) } : {}),
   })
-  watchSlowRequests(proxy.pages.server)
+  enableHttpTimeouts(proxy.pages.server)
   const http1 = (socket: import('node:net').Socket): void => {
     proxy.pages.server.emit('connection', socket)
   }
@@ -238,7 +238,7 @@ export async function runGrpcProxy(argv: readonly string[]): Promise<void> {
   }
   const level = values.isOn('debug') ? 'debug' : 'info'
   const log = createLog({ level, format: 'json', outputs: ['stderr'] })
-  endOnContradictions(log)
+  exitOnUncaughtErrors(log)
   try {
     stopOnSignals(await start(values, log), log)
   } catch (error) {

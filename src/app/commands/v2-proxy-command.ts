@@ -13,7 +13,7 @@ import type { ServerConfig, TlsConfig } from '../config/server-config.js'
 import { urlTexts } from '../config/server-url.js'
 import { identityOf } from '../daemon/daemon-tls.js'
 import { findCluster } from '../daemon/discover-cluster.js'
-import { watchSlowRequests } from '../daemon/slow-requests.js'
+import { enableHttpTimeouts } from '../daemon/slow-requests.js'
 import { UrlListeners } from '../daemon/url-listeners.js'
 import { ClusterFile } from '../proxy/v2/cluster-file.js'
 import { V2Proxy } from '../proxy/v2/v2-proxy.js'
@@ -166,7 +166,7 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     log,
   })
   await proxy.start()
-  watchSlowRequests(proxy.server)
+  enableHttpTimeouts(proxy.server)
   const listeners = await listen(start, directory, proxy)
   return {
     addresses: listeners.boundAddresses,

@@ -25,17 +25,17 @@ export type Feature = (typeof features)[number]
  *   settings.
  * - `refuses` if clients or data would get something other than what the operator configured.
  */
-export interface Shortfall {
+export interface Limitation {
   readonly effect: 'warns' | 'refuses'
   readonly why: string
 }
 
-const warns = (why: string): Shortfall => ({ effect: 'warns', why })
-const refuses = (why: string): Shortfall => ({ effect: 'refuses', why })
+const warns = (why: string): Limitation => ({ effect: 'warns', why })
+const refuses = (why: string): Limitation => ({ effect: 'refuses', why })
 const notYet = (what: string): string => `${what} is not available in this version`
 
 /** A feature without an entry is available. */
-const shortfalls: Partial<Readonly<Record<Feature, Shortfall>>> = {
+const shortfalls: Partial<Readonly<Record<Feature, Limitation>>> = {
   'bbolt-free-list': warns('the backend is LevelDB, which has no free list'),
   'grpc-address': refuses(
     'a separate gRPC address is not available; gRPC is served on --listen-client-urls',
@@ -47,6 +47,6 @@ const shortfalls: Partial<Readonly<Record<Feature, Shortfall>>> = {
 }
 
 /** Why this feature is unsupported, or undefined if it is supported. */
-export function shortfallOf(feature: Feature | undefined): Shortfall | undefined {
+export function limitationOf(feature: Feature | undefined): Limitation | undefined {
   return feature === undefined ? undefined : shortfalls[feature]
 }

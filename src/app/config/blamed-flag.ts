@@ -18,6 +18,6 @@ const FLAG_BY_ERROR: readonly (readonly [string, string])[] = [
 ]
 
 /** The flag that caused an error. Undefined if the message names it or the flag is unknown. */
-export function blamedFlag(error: string): string | undefined {
+export function offendingFlag(error: string): string | undefined {
   return FLAG_BY_ERROR.find(([start]) => error.startsWith(start))?.[1]
 }

@@ -1,4 +1,4 @@
-import { type FlagSet, GO_FLAG, readFlagWords, UsageMistake } from '../command-line/flag-words.js'
+import { type FlagSet, GO_FLAG, readFlagWords, UsageError } from '../command-line/flag-words.js'
 import type { FlagDefinition } from './flag-definition.js'
 import { findFlag } from './flag-table.js'
 import type { Settings } from './settings.js'
@@ -28,7 +28,7 @@ export function parseCommandLine(argv: readonly string[], settings: Settings): C
     return { kind: 'parsed', words: readFlagWords(GO_FLAG, flagSet, argv).args }
   } catch (error) {
     if (error instanceof HelpRequested) return { kind: 'help' }
-    if (error instanceof UsageMistake) return { kind: 'refused', message: error.message }
+    if (error instanceof UsageError) return { kind: 'refused', message: error.message }
     throw error
   }
 }

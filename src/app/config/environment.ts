@@ -1,5 +1,5 @@
-import { shownArguments } from '../../base/shown-arguments.js'
-import { unquoted } from '../command-line/unquoted.js'
+import { redactArguments } from '../../base/shown-arguments.js'
+import { stripQuotes } from '../command-line/unquoted.js'
 import { environmentName, type FlagDefinition } from './flag-definition.js'
 import { type FlagName, findFlag, flagsInNameOrder } from './flag-table.js'
 import { goQuote } from './go-value.js'
@@ -27,7 +27,7 @@ const KEEPS_QUOTES: ReadonlySet<string> = new Set<FlagName>([
 
 const valueOfVariable = ({ name }: FlagDefinition, environment: Environment): string => {
   const text = environment[environmentName(name)] ?? ''
-  return KEEPS_QUOTES.has(name) ? text : unquoted(text)
+  return KEEPS_QUOTES.has(name) ? text : stripQuotes(text)
 }
 
 /** The result of reading the environment. The notices must be logged in every case. */
@@ -73,7 +73,7 @@ export function applyEnvironment(settings: Settings, environment: Environment): 
       error = `invalid value ${goQuote(text)} for ${variable}: ${reason}`
       continue
     }
-    const [, shown = ''] = shownArguments([`--${flag.name}`, text])
+    const [, shown = ''] = redactArguments([`--${flag.name}`, text])
     const fields = { 'variable-name': variable, 'variable-value': shown }
     notices.push(notice('info', 'recognized and used environment variable', fields))
   }

@@ -54,17 +54,17 @@ export const flagGroups: readonly (readonly [heading: string, flags: readonly Na
 export const flagTable: readonly NamedFlag[] = flagGroups.flatMap(([, flags]) => flags)
 
 /** A deprecated name of a setting, which is parsed like any other flag. */
-export interface OlderFlag extends FlagDefinition {
+export interface DeprecatedFlag extends FlagDefinition {
   readonly successor: FlagName
   /** The feature gate that it switches; its successor is then `feature-gates`. */
   readonly gate?: GateName
 }
 
 /** The deprecated names. `applyDeprecatedFlags` copies their values to the current flags. */
-export const olderFlags: readonly OlderFlag[] = [
+export const deprecatedFlags: readonly DeprecatedFlag[] = [
   ...flagTable.flatMap((flag) =>
     (flag.older ?? []).map(
-      (name): OlderFlag => ({
+      (name): DeprecatedFlag => ({
         ...flag,
         name,
         yaml: [name],
@@ -72,16 +72,18 @@ export const olderFlags: readonly OlderFlag[] = [
       }),
     ),
   ),
-  ...gateEntries.flatMap(([gate, { older: name, stage, help, feature }]): readonly OlderFlag[] => {
-    if (name === undefined) return []
-    const asGate = { kind: 'boolean', successor: 'feature-gates', gate } as const
-    const byDefault = String(stage === 'beta')
-    return [{ name, default: byDefault, help, ...asGate, ...(feature && { feature }) }]
-  }),
+  ...gateEntries.flatMap(
+    ([gate, { older: name, stage, help, feature }]): readonly DeprecatedFlag[] => {
+      if (name === undefined) return []
+      const asGate = { kind: 'boolean', successor: 'feature-gates', gate } as const
+      const byDefault = String(stage === 'beta')
+      return [{ name, default: byDefault, help, ...asGate, ...(feature && { feature }) }]
+    },
+  ),
 ]
 
 /** All accepted flags, under current and deprecated names. */
-export const knownFlags: readonly FlagDefinition[] = [...flagTable, ...olderFlags]
+export const knownFlags: readonly FlagDefinition[] = [...flagTable, ...deprecatedFlags]
 
 const flagsByName = new Map(knownFlags.map((flag) => [flag.name, flag]))
 invariant(flagsByName.size === knownFlags.length, 'a flag name must be unique')

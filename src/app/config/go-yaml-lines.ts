@@ -49,16 +49,16 @@ const LARGE_CHARACTERS = 2 ** 18
 type IsDroppable = (key: string) => boolean
 
 /** Nothing is dropped from a small file, or from one that may use anchors or aliases. */
-function leaveOutOf(text: string, isNeeded: IsAsked): IsDroppable {
+function leaveOutOf(text: string, isNeeded: IsNeeded): IsDroppable {
   if (text.length < LARGE_CHARACTERS || /(?:^|[\s[{,])[&*]\S/.test(text)) return () => false
   return (key) => !isNeeded(key.replace(/^["']|["']?\s*:$/g, ''))
 }
 
 /** Whether the content under a top-level key is needed. */
-export type IsAsked = (key: string) => boolean
+export type IsNeeded = (key: string) => boolean
 
 /** The first YAML document; undefined if an end marker precedes any content. */
-export function firstDocumentLines(text: string, isNeeded: IsAsked): string | undefined {
+export function firstDocumentLines(text: string, isNeeded: IsNeeded): string | undefined {
   const isDroppable = leaveOutOf(text, isNeeded)
   let isLeftOut = false
   const lines: string[] = []

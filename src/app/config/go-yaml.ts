@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module'
 import type * as Yaml from 'yaml'
-import { firstDocumentLines, type IsAsked } from './go-yaml-lines.js'
+import { firstDocumentLines, type IsNeeded } from './go-yaml-lines.js'
 import { resolvePlain, resolveTagged, type ScalarValue } from './go-yaml-scalar.js'
 
 /** The `yaml` package is loaded only when there is a file to read. */
@@ -141,7 +141,7 @@ function readScalar(scalar: Yaml.Scalar, bareEnd: number): YamlScalar {
  * Parses the first document of `text`. In a large file, content under top-level keys that are not
  * needed is dropped, because the `yaml` package takes seconds per megabyte.
  */
-export function parseGoYaml(text: string, isNeeded: IsAsked = () => true): YamlOutcome {
+export function parseGoYaml(text: string, isNeeded: IsNeeded = () => true): YamlOutcome {
   const refuse = (problem: string): YamlOutcome => ({ kind: 'refused', problem })
   if (CONTROL.test(text)) return refuse('yaml: control characters are not allowed')
   const first = firstDocumentLines(text, isNeeded)

@@ -1,7 +1,7 @@
-import { shortfallOf } from './availability.js'
+import { limitationOf } from './availability.js'
 import { gateStates } from './feature-gates.js'
 import type { FlagDefinition } from './flag-definition.js'
-import { flagGroups, olderFlags } from './flag-table.js'
+import { deprecatedFlags, flagGroups } from './flag-table.js'
 import { newerName } from './older-names.js'
 
 /** Printed to standard error after a usage error, and by `--help` before the flags. */
@@ -39,7 +39,7 @@ export function shownDefault(flag: FlagDefinition): string {
 
 /** The help note for an unsupported flag; empty for all others. */
 function remark(flag: FlagDefinition): string {
-  const shortfall = shortfallOf(flag.feature)
+  const shortfall = limitationOf(flag.feature)
   if (shortfall === undefined) return ''
   const effect = shortfall.effect === 'warns' ? 'Ignored with a warning' : 'Rejected'
   return `\n${effect}: ${shortfall.why}.`
@@ -63,7 +63,7 @@ export function flagsText(): string {
     }
   }
   parts.push('', 'Older flag names, which still work:')
-  for (const flag of olderFlags) {
+  for (const flag of deprecatedFlags) {
     // List only the first deprecated name. A second spelling exists for old configuration files.
     if ((flag.older?.[0] ?? flag.name) === flag.name)
       parts.push(`  --${flag.name} = ${newerName(flag)}`)

@@ -1,13 +1,13 @@
-import { findFlag, type OlderFlag, olderFlags } from './flag-table.js'
+import { type DeprecatedFlag, deprecatedFlags, findFlag } from './flag-table.js'
 import { type Notice, notice } from './notice.js'
 import type { Settings } from './settings.js'
 
 /** The replacement for a deprecated name. */
-export const newerName = ({ successor, gate }: OlderFlag): string =>
+export const newerName = ({ successor, gate }: DeprecatedFlag): string =>
   `--${successor}${gate === undefined ? '' : `=${gate}`}`
 
 /** The error if a deprecated name and its replacement are both given. Messages match etcd 3.6. */
-function conflict(older: OlderFlag, settings: Settings): string | undefined {
+function conflict(older: DeprecatedFlag, settings: Settings): string | undefined {
   const { name, successor, gate } = older
   if (gate === undefined) {
     if (!settings.isGiven(successor)) return undefined
@@ -26,8 +26,8 @@ function conflict(older: OlderFlag, settings: Settings): string | undefined {
  * Copies values from deprecated names to the current ones, so that other code only sees the latter.
  * Returns one warning that lists them, or an error message.
  */
-export function adoptOlderNames(settings: Settings): readonly Notice[] | string {
-  const given = olderFlags.filter(({ name }) => settings.isGiven(name))
+export function applyDeprecatedFlags(settings: Settings): readonly Notice[] | string {
+  const given = deprecatedFlags.filter(({ name }) => settings.isGiven(name))
   for (const older of given) {
     const problem = conflict(older, settings)
     if (problem !== undefined) return problem

@@ -1,7 +1,7 @@
-import { shownArguments } from '../../base/shown-arguments.js'
+import { redactArguments } from '../../base/shown-arguments.js'
 import { GIT_SHA, SERVER_VERSION } from '../../base/version.js'
-import { unquoted } from '../command-line/unquoted.js'
-import { blamedFlag } from './blamed-flag.js'
+import { stripQuotes } from '../command-line/unquoted.js'
+import { offendingFlag } from './blamed-flag.js'
 import { parseCommandLine } from './command-line.js'
 import { applyConfigFile } from './config-file.js'
 import { decodeConfigText } from './config-text.js'
@@ -13,13 +13,13 @@ import { goQuote } from './go-value.js'
 import { flagsText, usageText } from './help.js'
 import { applyLegacyAddresses } from './legacy-addresses.js'
 import { type Notice, notice } from './notice.js'
-import { adoptOlderNames } from './older-names.js'
-import { refusalHint } from './refusal-hint.js'
+import { applyDeprecatedFlags } from './older-names.js'
+import { flagErrorHint } from './refusal-hint.js'
 import { buildConfig, type ServerConfig } from './server-config.js'
 import { readNotices, runNotices } from './setting-notices.js'
 import { Settings } from './settings.js'
 import { startHint } from './start-hint.js'
-import { unmetNotice, unmetSettings } from './unmet-settings.js'
+import { ignoredSettingsNotice, unsupportedSettings } from './unmet-settings.js'
 import { ADVERTISE_CLIENT_MISSING, startProblem, verifySettings } from './verify-settings.js'
 
 /** What the process is to do after reading its configuration. */
@@ -56,7 +56,7 @@ const helpOutcome = (): ConfigOutcome => ({
 
 /** Log fields for an error: the message, the offending flag if the message omits it, and a hint. */
 function failureFields(error: string): Notice['fields'] {
-  const [flag, hint] = [blamedFlag(error), startHint(error)]
+  const [flag, hint] = [offendingFlag(error), startHint(error)]
   return { error, ...(flag === undefined ? {} : { flag }), ...(hint === undefined ? {} : { hint }) }
 }
 
@@ -135,7 +135,7 @@ function conclude(start: Start): ConfigOutcome {
   })
   const legacy = applyLegacyAddresses(settings)
   if (legacy !== undefined) return refuse(verifyFailureNotices(legacy))
-  const renamed = adoptOlderNames(settings)
+  const renamed = applyDeprecatedFlags(settings)
   if (typeof renamed === 'string') return refuse(verifyFailureNotices(renamed))
   clearInitialCluster(settings)
   const problem = verifySettings(settings)
@@ -147,9 +147,9 @@ function conclude(start: Start): ConfigOutcome {
   const hostNotices = applyDefaultHost(settings, start.detectHost)
   const startError = startProblem(settings)
   if (startError !== undefined) return refuseStart(startFailureNotices(startError))
-  const { warned, refused } = unmetSettings(settings)
+  const { warned, refused } = unsupportedSettings(settings)
   if (refused.length > 0) return refuseStart(verifyFailureNotices(refused.join('; ')))
-  const unmet = warned.length === 0 ? [] : [unmetNotice(warned)]
+  const unmet = warned.length === 0 ? [] : [ignoredSettingsNotice(warned)]
   const config = buildConfig(settings)
   const notices = [
     ...first,
@@ -220,7 +220,7 @@ export function parseServerConfig(
   const isVersionAsked = argv.length === 1 && argv[0] === 'version'
   const settings = new Settings('command-line')
   const line = parseCommandLine(isVersionAsked ? ['--version'] : argv, settings)
-  const running = notice('info', 'Running: ', { args: shownArguments(['etcd', ...argv]) })
+  const running = notice('info', 'Running: ', { args: redactArguments(['etcd', ...argv]) })
   const refuse = (notices: readonly Notice[]): ConfigOutcome => ({
     kind: 'refuse',
     notices,
@@ -230,7 +230,7 @@ export function parseServerConfig(
     case 'help':
       return helpOutcome()
     case 'refused': {
-      const stderr = `${line.message}\n${usageText}\n${refusalHint(line.message)}`
+      const stderr = `${line.message}\n${usageText}\n${flagErrorHint(line.message)}`
       return { kind: 'print', stdout: '', stderr, exitCode: 2 }
     }
     case 'parsed': {
@@ -242,7 +242,7 @@ export function parseServerConfig(
   if (settings.get('version')) {
     return { kind: 'print', stdout: versionText(), stderr: '', exitCode: 0 }
   }
-  const path = settings.get('config-file') || unquoted(environment.ETCD_CONFIG_FILE ?? '')
+  const path = settings.get('config-file') || stripQuotes(environment.ETCD_CONFIG_FILE ?? '')
   if (path !== '') return parseFile(path, readFile, detectHost, running)
   const read = applyEnvironment(settings, environment)
   switch (read.kind) {

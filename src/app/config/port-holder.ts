@@ -20,7 +20,7 @@ function socketsAt(port: number): ReadonlySet<string> {
  * The process that listens on a local port: `nginx (process 12)`. Undefined if it cannot be found.
  * The lookup needs Linux, and root for other users' processes.
  */
-export function portHolder(port: number): string | undefined {
+export function portOwner(port: number): string | undefined {
   try {
     const sockets = socketsAt(port)
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {

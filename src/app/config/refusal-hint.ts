@@ -17,7 +17,7 @@ function nearestFlag(typed: string): string | undefined {
  * The text after the usage: the error again, because it may have scrolled out of a small terminal,
  * and a suggested flag or a hint.
  */
-export function refusalHint(message: string): string {
+export function flagErrorHint(message: string): string {
   const unknown = /^flag provided but not defined: -(.+)$/.exec(message)?.[1]
   const near = unknown === undefined ? undefined : nearestFlag(unknown)
   if (near !== undefined) return `${message}\nDid you mean --${near}?\n`

@@ -1,7 +1,7 @@
-import { shortfallOf } from './availability.js'
+import { limitationOf } from './availability.js'
 import type { EtcdSettings } from './etcd-settings.js'
 import type { FlagDefinition } from './flag-definition.js'
-import { flagTable, olderFlags } from './flag-table.js'
+import { deprecatedFlags, flagTable } from './flag-table.js'
 import { legacyFlags, proxyFlags } from './flags-legacy.js'
 
 /** Flags that the embedding program controls: logging and process-level options. */
@@ -12,7 +12,7 @@ const LEGACY_FLAGS: ReadonlySet<string> = new Set(
 
 /** Whether an embedding program can pass this flag as a setting. */
 const isSetting = ({ name, feature }: FlagDefinition): boolean =>
-  !PROCESS_FLAGS.test(name) && !LEGACY_FLAGS.has(name) && shortfallOf(feature) === undefined
+  !PROCESS_FLAGS.test(name) && !LEGACY_FLAGS.has(name) && limitationOf(feature) === undefined
 
 /** `data-dir` → `dataDir`. */
 export const settingName = (flagName: string): string =>
@@ -21,7 +21,7 @@ export const settingName = (flagName: string): string =>
 /** The flags that are settings, by the name of the setting, in the order of help and docs. */
 export const settingFlags: ReadonlyMap<string, FlagDefinition> = new Map(
   // The only deprecated names that were ever settings are those that are now feature gates.
-  [...flagTable, ...olderFlags.filter(({ gate }) => gate !== undefined)]
+  [...flagTable, ...deprecatedFlags.filter(({ gate }) => gate !== undefined)]
     .filter(isSetting)
     .map((flag) => [settingName(flag.name), flag]),
 )

@@ -3,7 +3,7 @@ import { environmentName, type FlagDefinition } from './flag-definition.js'
 import { knownFlags } from './flag-table.js'
 import { spellingOf } from './number-spellings.js'
 import { LOG_LEVELS } from './package-levels.js'
-import { portHolder } from './port-holder.js'
+import { portOwner } from './port-holder.js'
 
 type Hint = (...found: string[]) => string | undefined
 
@@ -15,7 +15,7 @@ const withScheme = (address: string): string | undefined =>
       : `add a scheme to the URL: http://${address}`
 
 function portInUseHint(host: string, port: string): string {
-  const holder = portHolder(Number(port))
+  const holder = portOwner(Number(port))
   const who = holder === undefined ? 'another process' : holder
   return `${host}:${port} is in use by ${who}: stop that process, or choose another port`
 }

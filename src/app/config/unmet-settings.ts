@@ -1,11 +1,11 @@
-import { type Feature, type Shortfall, shortfallOf } from './availability.js'
+import { type Feature, type Limitation, limitationOf } from './availability.js'
 import { gateEntries, isGateOn } from './feature-gates.js'
 import { flagTable, type NamedFlag } from './flag-table.js'
 import { type Notice, notice } from './notice.js'
 import type { Settings } from './settings.js'
 
 /** Settings that request unsupported features. Each string ends with the reason. */
-export interface UnmetSettings {
+export interface UnsupportedSettings {
   /** Ignored with a warning. */
   readonly warned: readonly string[]
   /** These prevent startup. */
@@ -41,16 +41,16 @@ function requestedFeatures(settings: Settings): readonly (readonly [string, Feat
 }
 
 /** The settings that this version does not support, grouped by reason. */
-export function unmetSettings(settings: Settings): UnmetSettings {
-  const namesByShortfall = new Map<Shortfall, string[]>()
+export function unsupportedSettings(settings: Settings): UnsupportedSettings {
+  const namesByShortfall = new Map<Limitation, string[]>()
   for (const [name, feature] of requestedFeatures(settings)) {
-    const shortfall = shortfallOf(feature)
+    const shortfall = limitationOf(feature)
     if (shortfall === undefined) continue
     const names = namesByShortfall.get(shortfall)
     if (names === undefined) namesByShortfall.set(shortfall, [name])
     else names.push(name)
   }
-  const textsOf = (effect: Shortfall['effect']): readonly string[] =>
+  const textsOf = (effect: Limitation['effect']): readonly string[] =>
     [...namesByShortfall]
       .filter(([shortfall]) => shortfall.effect === effect)
       .map(([{ why }, names]) => `${names.join(', ')}: ${why}`)
@@ -58,6 +58,6 @@ export function unmetSettings(settings: Settings): UnmetSettings {
 }
 
 /** The single warning that lists all ignored settings. */
-export function unmetNotice(warned: readonly string[]): Notice {
+export function ignoredSettingsNotice(warned: readonly string[]): Notice {
   return notice('warn', 'some settings have no effect in this version', { settings: warned })
 }

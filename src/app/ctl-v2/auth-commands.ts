@@ -14,7 +14,7 @@ import {
 import { cleanMuxPath } from '../../net/http1/go-path.js'
 import { type Flag, switchFlag, textFlag, textsFlag } from '../command-line/flag.js'
 import { askPassword } from '../ctl/password.js'
-import { orRefuse, refuse, type V2Command, type V2Session } from './command.js'
+import { orFail, usageFailure, type V2Command, type V2Session } from './command.js'
 import { connect, debugEndpoints } from './connect.js'
 
 /** With --debug, etcd's auth commands print the endpoints twice. */
@@ -32,9 +32,9 @@ const withName =
   ) =>
   async (session: V2Session): Promise<void> => {
     const [name] = session.args
-    if (name === undefined || session.args.length !== 1) throw refuse(missing)
+    if (name === undefined || session.args.length !== 1) throw usageFailure(missing)
     const client = await connectForAuth(session)
-    session.console.out(await orRefuse(() => work(client, name, session)))
+    session.console.out(await orFail(() => work(client, name, session)))
   }
 
 const forUser = (work: Parameters<typeof withName>[1]) =>
@@ -43,7 +43,7 @@ const forRole = (work: Parameters<typeof withName>[1]) =>
   withName('Please provide a role name', work)
 
 const newPassword = ({ console }: V2Session): Promise<string> =>
-  orRefuse(() => askPassword(console, 'New password: '), 'Error reading password: ')
+  orFail(() => askPassword(console, 'New password: '), 'Error reading password: ')
 
 const addUser = forUser(async (client, given, session) => {
   const colon = given.indexOf(':')
@@ -55,7 +55,7 @@ const addUser = forUser(async (client, given, session) => {
 
 const changeRoles = (isGrant: boolean) => async (session: V2Session) => {
   const roles = session.values.list('roles')
-  if (roles.length === 0) throw refuse('No roles specified; please use `--roles`')
+  if (roles.length === 0) throw usageFailure('No roles specified; please use `--roles`')
   const work = forUser(async (client, user) => {
     await putUser(client, isGrant ? { user, grant: roles } : { user, revoke: roles })
     return `User ${user} updated\n`
@@ -64,15 +64,15 @@ const changeRoles = (isGrant: boolean) => async (session: V2Session) => {
 }
 
 const listAll = (kind: 'users' | 'roles') => async (session: V2Session) => {
-  if (session.args.length > 0) throw refuse('No arguments accepted')
+  if (session.args.length > 0) throw usageFailure('No arguments accepted')
   const client = await connectForAuth(session)
-  const names = await orRefuse(() => listNames(client, kind))
+  const names = await orFail(() => listNames(client, kind))
   session.console.out(names.map((name) => `${name}\n`).join(''))
 }
 
 const addRole = forRole(async (client, role) => {
   const known = await getRole(client, role).catch(() => undefined)
-  if (known !== undefined) throw refuse(`Role ${role} already exists`)
+  if (known !== undefined) throw usageFailure(`Role ${role} already exists`)
   await putRole(client, { role })
   return `Role ${role} created\n`
 })
@@ -87,12 +87,13 @@ const showRole = forRole(async (client, name) => {
 
 function askedPermissions({ values }: V2Session): V2Permissions {
   const path = values.text('path')
-  if (path === '') throw refuse('No path specified; please use `--path`')
+  if (path === '') throw usageFailure('No path specified; please use `--path`')
   const canonical = cleanMuxPath(path)
-  if (canonical !== path) throw refuse(`Not canonical path; please use \`--path=${canonical}\``)
+  if (canonical !== path)
+    throw usageFailure(`Not canonical path; please use \`--path=${canonical}\``)
   const [read, write, both] = ['read', 'write', 'readwrite'].map((name) => values.isOn(name))
   if ([read, write, both].filter((isOn) => isOn === true).length !== 1) {
-    throw refuse('Please specify exactly one of --read, --write or --readwrite')
+    throw usageFailure('Please specify exactly one of --read, --write or --readwrite')
   }
   return { kv: { read: write === true ? null : [path], write: read === true ? null : [path] } }
 }
@@ -111,9 +112,9 @@ const changePermissions = (isGrant: boolean) => async (session: V2Session) => {
 }
 
 const switchAuth = (isOn: boolean) => async (session: V2Session) => {
-  if (session.args.length > 0) throw refuse('No arguments accepted')
+  if (session.args.length > 0) throw usageFailure('No arguments accepted')
   const client = await connectForAuth(session)
-  await orRefuse(() => setAuth(client, isOn))
+  await orFail(() => setAuth(client, isOn))
   session.console.out(`Authentication ${isOn ? 'Enabled' : 'Disabled'}\n`)
 }
 

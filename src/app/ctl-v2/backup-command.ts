@@ -1,5 +1,5 @@
 import { switchFlag, textFlag } from '../command-line/flag.js'
-import { orRefuse, type V2Command, type V2Session } from './command.js'
+import { orFail, type V2Command, type V2Session } from './command.js'
 
 const V2_ONLY =
   'the backup contains only v2 keys; to include v3 keys, stop the member and use --with-v3'
@@ -10,7 +10,7 @@ async function backup({ values, console }: V2Session): Promise<void> {
   const { consoleLog } = await import('../utl/console-log.js')
   const options = backupOptionsOf(values)
   const log = consoleLog((line) => console.err(line))
-  await orRefuse(() => backUp(options, { log }))
+  await orFail(() => backUp(options, { log }))
   if (!values.isGiven('with-v3')) log.warn(V2_ONLY, { 'backup-dir': options.backupDir })
 }
 

@@ -38,14 +38,14 @@ export const V2_EXIT = {
 } as const
 
 /** An error that prints this line and exits with code 1. */
-export const refuse = (text: string): V2Exit => new V2Exit(V2_EXIT.badArguments, `${text}\n`)
+export const usageFailure = (text: string): V2Exit => new V2Exit(V2_EXIT.badArguments, `${text}\n`)
 
 /** Runs a step. An error fails the command with `before` and its message, without `Error:`. */
-export async function orRefuse<T>(step: () => Promise<T>, before = ''): Promise<T> {
+export async function orFail<T>(step: () => Promise<T>, before = ''): Promise<T> {
   try {
     return await step()
   } catch (error) {
     if (error instanceof V2Exit) throw error
-    throw refuse(before + failureText(error))
+    throw usageFailure(before + failureText(error))
   }
 }

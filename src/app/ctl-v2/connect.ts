@@ -1,15 +1,15 @@
 import { failureText } from '../../base/failure-text.js'
 import { tlsDialer } from '../../client/client-tls.js'
-import { ClusterClient, NoReply, type SentRequest } from '../../client/v2/cluster-client.js'
-import { usualRoute } from '../../client/v2/http-route.js'
+import { ClusterClient, type SentRequest, V2Unavailable } from '../../client/v2/cluster-client.js'
+import { defaultRoute } from '../../client/v2/http-route.js'
 import { listMembers } from '../../client/v2/v2-admin.js'
 import { parseCsvList } from '../command-line/csv-list.js'
 import { goQuote } from '../config/go-value.js'
 import { parseGoUrl } from '../config/server-url.js'
 import { discoverEndpoints } from '../ctl/discover-endpoints.js'
 import { askPassword } from '../ctl/password.js'
-import { refuse, V2_EXIT, V2Exit, type V2Session } from './command.js'
-import { cureLine } from './cures.js'
+import { usageFailure, V2_EXIT, V2Exit, type V2Session } from './command.js'
+import { hintLine } from './cures.js'
 
 /** A bare `host:port`, which Go's URL parser rejects. */
 const BARE_ADDRESS = /^(?:\[[^\]]+\]|[^:/[\]]+):\d+$/
@@ -37,7 +37,7 @@ async function discovered(session: V2Session): Promise<readonly string[]> {
   try {
     return await discoverEndpoints({ domain, name, isInsecure }, console)
   } catch (error) {
-    throw refuse(failureText(error))
+    throw usageFailure(failureText(error))
   }
 }
 
@@ -53,7 +53,7 @@ async function endpointsOf(session: V2Session): Promise<readonly string[]> {
   return all.map((endpoint) => {
     if (BARE_ADDRESS.test(endpoint)) return `${isSecure ? 'https' : 'http'}://${endpoint}`
     const url = parseGoUrl(endpoint)
-    if (url.kind === 'refused') throw refuse(url.reason)
+    if (url.kind === 'refused') throw usageFailure(url.reason)
     return endpoint.includes('://') ? endpoint : `http://${endpoint}`
   })
 }
@@ -92,7 +92,7 @@ export async function connectAsGiven(session: V2Session): Promise<ClusterClient>
   try {
     return new ClusterClient({
       endpoints,
-      route: usualRoute(tlsDialer(tlsFilesOf(session)), session.environment),
+      route: defaultRoute(tlsDialer(tlsFilesOf(session)), session.environment),
       timeoutMs: global.number('timeout'),
       totalTimeoutMs: global.number('total-timeout'),
       credentials: await credentialsOf(session),
@@ -101,7 +101,7 @@ export async function connectAsGiven(session: V2Session): Promise<ClusterClient>
         : undefined,
     })
   } catch (error) {
-    throw refuse(failureText(error))
+    throw usageFailure(failureText(error))
   }
 }
 
@@ -142,7 +142,7 @@ async function synchronize(client: ClusterClient, { console }: V2Session): Promi
   } catch (error) {
     if (error instanceof V2Exit) throw error
     // A server that does not list its members may still have keys.
-    if (error instanceof NoReply && error.why === 'connection') {
+    if (error instanceof V2Unavailable && error.why === 'connection') {
       throw new V2Exit(V2_EXIT.badConnection, failureLines(error))
     }
   }
@@ -150,9 +150,9 @@ async function synchronize(client: ClusterClient, { console }: V2Session): Promi
 
 /** Formats an error as most commands print it. */
 export function failureLines(error: unknown): string {
-  const detail = error instanceof NoReply && error.detail !== '' ? `${error.detail}\n` : ''
+  const detail = error instanceof V2Unavailable && error.detail !== '' ? `${error.detail}\n` : ''
   const text = failureText(error)
   // A response body that is not JSON may explain more than the error does.
   const body = error instanceof Error && typeof error.cause === 'string' ? error.cause : ''
-  return `Error:  ${text}\n${detail}${cureLine(text + body)}`
+  return `Error:  ${text}\n${detail}${hintLine(text + body)}`
 }

@@ -17,7 +17,7 @@ const HINTS: readonly (readonly [part: RegExp, hint: string])[] = [
 ]
 
 /** The hint line for an error, or an empty string. */
-export function cureLine(text: string): string {
+export function hintLine(text: string): string {
   const hint = HINTS.find(([part]) => part.test(text))?.[1]
   return hint === undefined ? '' : `${hint}\n`
 }

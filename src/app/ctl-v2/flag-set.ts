@@ -1,16 +1,16 @@
 /** Flag parsing for the v2 etcdctl: Go's `flag` syntax, with one or two dashes. */
 import { type Flag, FlagValues } from '../command-line/flag.js'
-import type { ReadWords } from '../command-line/flag-reader.js'
+import type { ParsedArgs } from '../command-line/flag-reader.js'
 import {
   type FlagSet,
   GO_FLAG,
   readFlagWords,
   splitFlag,
-  UsageMistake,
+  UsageError,
 } from '../command-line/flag-words.js'
 
 /** A flag was given by both its name and its shorthand. */
-export class TwoForms extends UsageMistake {}
+export class DuplicateFlagError extends UsageError {}
 
 export const findFlag = (flags: readonly Flag[], word: string): Flag | undefined =>
   flags.find(({ name, letter }) => word === name || word === letter)
@@ -44,7 +44,7 @@ export function flagsFirst(flags: readonly Flag[], words: readonly string[]): re
 export function readFlags(
   flags: readonly Flag[],
   words: readonly string[],
-): Pick<ReadWords, 'values' | 'args'> {
+): Pick<ParsedArgs, 'values' | 'args'> {
   const values = new FlagValues(flags)
   const typedAs = new Map<Flag, string>()
   const flagSet: FlagSet<Flag> = {
@@ -53,7 +53,9 @@ export function readFlags(
     set(flag, text, name) {
       if (values.setText(flag, text) !== undefined) return 'parse error'
       if ((typedAs.get(flag) ?? name) !== name) {
-        throw new TwoForms(`Cannot use two forms of the same flag: ${flag.letter} ${flag.name}`)
+        throw new DuplicateFlagError(
+          `Cannot use two forms of the same flag: ${flag.letter} ${flag.name}`,
+        )
       }
       typedAs.set(flag, name)
       return undefined

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { failureText } from '../../base/failure-text.js'
-import { askKey, keyPath } from '../../client/v2/v2-keys.js'
+import { keyPath, requestKey } from '../../client/v2/v2-keys.js'
 import type { TreeNode } from '../../core/v2store/node.js'
 import { parseStore } from '../../core/v2store/store-json.js'
 import { numberFlag, textFlag, textsFlag } from '../command-line/flag.js'
-import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { usageFailure, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, failureLines } from './connect.js'
 
 /** Shorter TTLs are raised to this, so that keys outlive the import. */
@@ -13,16 +13,16 @@ const CLIENTS_MAX = 1000
 
 /** Root of the tree in a snapshot of etcd 0.4 or 2.x. */
 function readTree(path: string): TreeNode {
-  if (path === '') throw refuse('no snapshot file provided (use --snap)')
+  if (path === '') throw usageFailure('no snapshot file provided (use --snap)')
   let state: Uint8Array
   try {
     state = readFileSync(path)
   } catch (error) {
-    throw refuse(`cannot read snapshot file ${path}: ${failureText(error)}`)
+    throw usageFailure(`cannot read snapshot file ${path}: ${failureText(error)}`)
   }
   const parsed = parseStore(state)
   if (parsed.kind === 'parsed') return parsed.contents.root
-  throw refuse(`cannot recover the snapshot file: ${parsed.reason}`)
+  throw usageFailure(`cannot recover the snapshot file: ${parsed.reason}`)
 }
 
 interface Entry {
@@ -54,7 +54,7 @@ function entriesBelow(node: TreeNode, nowMs: number): readonly Entry[] {
 function nodeAt(root: TreeNode, path: string): TreeNode {
   let node: TreeNode | undefined = root
   for (const name of path.split('/').filter((part) => part !== '')) node = node?.children?.get(name)
-  if (node === undefined) throw refuse(`the snapshot has no ${path}`)
+  if (node === undefined) throw usageFailure(`the snapshot has no ${path}`)
   return node
 }
 
@@ -73,7 +73,7 @@ async function importSnapshot(session: V2Session): Promise<void> {
   const copy = async (): Promise<void> => {
     for (const { path, value, ttlS } of left) {
       const body = { value, ...(ttlS === undefined ? {} : { ttl: String(ttlS) }) }
-      await askKey(client, { method: 'PUT', path: keyPath(path), body })
+      await requestKey(client, { method: 'PUT', path: keyPath(path), body })
     }
   }
   try {

@@ -1,14 +1,18 @@
 /** Commands that read and write keys. */
-import { type ClusterClient, type V2Ask, V2Refusal } from '../../client/v2/cluster-client.js'
 import {
-  askKey,
+  type ClusterClient,
+  type V2HttpRequest,
+  V2Rejection,
+} from '../../client/v2/cluster-client.js'
+import {
   KEY_NOT_FOUND,
   type KeyNode,
   type KeyResponse,
   keyPath,
+  requestKey,
 } from '../../client/v2/v2-keys.js'
 import { type Flag, numberFlag, switchFlag, textFlag } from '../command-line/flag.js'
-import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { usageFailure, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, connectAsGiven, failureLines, tlsFilesOf } from './connect.js'
 import { responseJson } from './response-json.js'
 
@@ -44,22 +48,22 @@ export function printResponse({ console, global }: V2Session, response: KeyRespo
 
 export function firstArgument({ args }: V2Session): string {
   const [key] = args
-  if (key === undefined) throw refuse('Error:  key required')
+  if (key === undefined) throw usageFailure('Error:  key required')
   return key
 }
 
 async function valueFor({ args, console }: V2Session): Promise<string> {
   const value = args[1] ?? (await console.readAll())
-  if (args[1] === undefined && value === '') throw refuse('Error:  value required')
+  if (args[1] === undefined && value === '') throw usageFailure('Error:  value required')
   return value
 }
 
-async function ask(session: V2Session, what: V2Ask): Promise<KeyResponse> {
+async function ask(session: V2Session, what: V2HttpRequest): Promise<KeyResponse> {
   const client = await connect(session)
   try {
-    return await askKey(client, what)
+    return await requestKey(client, what)
   } catch (error) {
-    const isMissing = error instanceof V2Refusal && error.code === KEY_NOT_FOUND
+    const isMissing = error instanceof V2Rejection && error.code === KEY_NOT_FOUND
     const hint = isMissing && what.method === 'GET' ? await hintFor(session, client) : ''
     throw new V2Exit(V2_EXIT.serverError, failureLines(error) + hint)
   }
@@ -87,7 +91,7 @@ const query = (session: V2Session, isRecursive: boolean) => ({
 async function get(session: V2Session): Promise<void> {
   const path = keyPath(firstArgument(session))
   const response = await ask(session, { method: 'GET', path, query: query(session, false) })
-  if (response.node.dir === true) throw refuse(`${response.node.key}: is a directory`)
+  if (response.node.dir === true) throw usageFailure(`${response.node.key}: is a directory`)
   printResponse(session, response)
 }
 
@@ -159,7 +163,7 @@ const writeDirectory =
 
 async function remove(session: V2Session, conditions: Readonly<Record<string, string>>) {
   const path = keyPath(firstArgument(session))
-  const asked: V2Ask = { method: 'DELETE', path, query: conditions, isOneShot: true }
+  const asked: V2HttpRequest = { method: 'DELETE', path, query: conditions, isOneShot: true }
   const response = await ask(session, asked)
   const isSilent = response.node.dir && session.global.text('output') === 'simple'
   if (!isSilent) printResponse(session, response)

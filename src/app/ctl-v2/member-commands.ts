@@ -13,16 +13,16 @@ import { sleep } from '../../platform/timers.js'
 import { switchFlag } from '../command-line/flag.js'
 import { goQuote } from '../config/go-value.js'
 import { parseServerUrls } from '../config/server-url.js'
-import { orRefuse, refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { orFail, usageFailure, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, connectAsGiven, debugEndpoints, failureLines } from './connect.js'
 
 const HEALTH_PAUSE_MS = 10_000
 
 async function list(session: V2Session): Promise<void> {
-  if (session.args.length > 0) throw refuse('No arguments accepted')
+  if (session.args.length > 0) throw usageFailure('No arguments accepted')
   const client = await connect(session)
-  const members = await orRefuse(() => listMembers(client))
-  const leading = await orRefuse(() => leader(client), 'Failed to get leader:  ')
+  const members = await orFail(() => listMembers(client))
+  const leading = await orFail(() => leader(client), 'Failed to get leader:  ')
   for (const { id, name, peerURLs, clientURLs } of members) {
     const peers = `peerURLs=${peerURLs.join(',')}`
     const isLeader = id === leading.id
@@ -36,20 +36,20 @@ async function list(session: V2Session): Promise<void> {
 
 function checkedUrls(urls: readonly string[]): readonly string[] {
   const parsed = parseServerUrls(urls)
-  if (parsed.kind === 'refused') throw refuse(parsed.reason)
+  if (parsed.kind === 'refused') throw usageFailure(parsed.reason)
   return parsed.value.map(({ text }) => text)
 }
 
 async function add(session: V2Session): Promise<void> {
   const [name, url] = session.args
   if (name === undefined || url === undefined || session.args.length !== 2) {
-    throw refuse('Provide a name and a single member peerURL')
+    throw usageFailure('Provide a name and a single member peerURL')
   }
   const client = await connect(session)
   const [checked = ''] = checkedUrls([url])
-  const added = await orRefuse(() => addMember(client, checked))
+  const added = await orFail(() => addMember(client, checked))
   session.console.out(`Added member named ${name} with ID ${added.id} to cluster\n`)
-  const members = await orRefuse(() => listMembers(client))
+  const members = await orFail(() => listMembers(client))
   const cluster = members.flatMap((member) =>
     member.peerURLs.map((peer) => `${member.id === added.id ? name : member.name}=${peer}`),
   )
@@ -65,10 +65,11 @@ const REMOVE_HELP =
 
 async function remove(session: V2Session): Promise<void> {
   const [id] = session.args
-  if (id === undefined || session.args.length !== 1) throw refuse('Provide a single member ID')
+  if (id === undefined || session.args.length !== 1)
+    throw usageFailure('Provide a single member ID')
   const client = await connect(session)
   const why = 'Error while verifying ID against known members: '
-  const members = await orRefuse(() => listMembers(client), why)
+  const members = await orFail(() => listMembers(client), why)
   for (const named of members.filter(({ name }) => name === id)) {
     session.console.err(
       `Found a member named ${named.name}; if this is correct, please use its ID, eg:\n` +
@@ -76,7 +77,7 @@ async function remove(session: V2Session): Promise<void> {
     )
   }
   if (!members.some((member) => member.id === id)) {
-    throw refuse(`Couldn't find a member in the cluster with an ID of ${id}.`)
+    throw usageFailure(`Couldn't find a member in the cluster with an ID of ${id}.`)
   }
   try {
     await removeMember(client, id)
@@ -90,20 +91,20 @@ async function remove(session: V2Session): Promise<void> {
 async function update(session: V2Session): Promise<void> {
   const [id, urls] = session.args
   if (id === undefined || urls === undefined || session.args.length !== 2) {
-    throw refuse(
+    throw usageFailure(
       'Provide an ID and a list of comma separated peerURL ' +
         '(0xabcd http://example.com,http://example1.com)',
     )
   }
   const client = await connect(session)
   const checked = checkedUrls(urls.split(','))
-  await orRefuse(() => updateMember(client, id, checked))
+  await orFail(() => updateMember(client, id, checked))
   session.console.out(`Updated member with ID ${id} in cluster\n`)
 }
 
 /** Whether the member at this URL reports itself healthy. Rejects if it does not respond. */
 async function healthAt(client: ClusterClient, url: string): Promise<boolean> {
-  const { body } = await client.askAt(url, { method: 'GET', path: '/health', isQuiet: true })
+  const { body } = await client.sendTo(url, { method: 'GET', path: '/health', isQuiet: true })
   const { health } = JSON.parse(body) as { readonly health?: unknown }
   return health === true || health === 'true'
 }

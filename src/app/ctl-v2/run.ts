@@ -3,10 +3,10 @@ import { SERVER_VERSION } from '../../base/version.js'
 import { nameOf } from '../command-line/command.js'
 import { type Console, ProcessConsole } from '../command-line/console.js'
 import type { Flag, FlagValues } from '../command-line/flag.js'
-import { UsageMistake } from '../command-line/flag-words.js'
+import { UsageError } from '../command-line/flag-words.js'
 import type { Environment } from '../ctl/environment.js'
-import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
-import { flagsFirst, readFlags, TwoForms } from './flag-set.js'
+import { usageFailure, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { DuplicateFlagError, flagsFirst, readFlags } from './flag-set.js'
 import { commandHelp, HELP_FLAG, programHelp } from './help-text.js'
 import { etcdctlV2, GLOBAL_FLAGS } from './program.js'
 
@@ -93,14 +93,14 @@ function readOrExplain(
   try {
     return readFlags(asked.flags, asked.words)
   } catch (error) {
-    if (!(error instanceof UsageMistake)) throw error
-    const isPlain = error instanceof TwoForms && asked.isProgram === true
+    if (!(error instanceof UsageError)) throw error
+    const isPlain = error instanceof DuplicateFlagError && asked.isProgram === true
     console.out(
       isPlain
         ? `${error.message}\n${asked.help}`
         : `${asked.before} ${error.message}\n\n${asked.help}`,
     )
-    throw refuse(error.message)
+    throw usageFailure(error.message)
   }
 }
 

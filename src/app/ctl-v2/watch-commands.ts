@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { type KeyResponse, keyPath, nextEvent } from '../../client/v2/v2-keys.js'
 import { type Flag, numberFlag, switchFlag } from '../command-line/flag.js'
-import { refuse, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { usageFailure, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, failureLines } from './connect.js'
 import { firstArgument, printResponse } from './key-commands.js'
 
@@ -46,7 +46,7 @@ async function execWatch(session: V2Session): Promise<void> {
   const [key, ...command] = args
   const [program, ...rest] = command[0] === '--' ? command.slice(1) : command
   if (key === undefined || program === undefined) {
-    throw refuse('Error:  key and command to exec required')
+    throw usageFailure('Error:  key and command to exec required')
   }
   await follow(session, key, ({ action, node }) => {
     if (node.dir === true) {

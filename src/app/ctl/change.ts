@@ -1,7 +1,7 @@
 import type { CalledMethod } from '../../net/grpc/memory-channel.js'
 import type { Codec } from '../../wire/codec.js'
 import type { ResponseHeader } from '../../wire/rpc.js'
-import { messageAnswer } from './answers/answer.js'
+import { messageOutput } from './answers/answer.js'
 import { headerFields } from './answers/texts.js'
 import type { Session } from './session.js'
 
@@ -24,9 +24,9 @@ export async function makeChange<Request, Response extends WithHeader>(
   session: Session,
   { method, codec, request, done, hasFields = true }: Change<Request, Response>,
 ): Promise<void> {
-  const response = await session.ask(method, request)
+  const response = await session.call(method, request)
   session.print(
-    messageAnswer(codec, response, {
+    messageOutput(codec, response, {
       simple: () => `${done}\n`,
       ...(hasFields ? { fields: (isHex: boolean) => headerFields(response.header, isHex) } : {}),
     }),

@@ -62,7 +62,7 @@ function loadOf({ flags }: Session): Load {
 async function prepare(session: Session, count: number, hint: string): Promise<EtcdClient[]> {
   const prefix = session.flags.text('prefix')
   const settings = await session.settings()
-  const { kvs } = await session.ask(
+  const { kvs } = await session.call(
     METHODS.range,
     RangeRequest.create({ ...rangeOf(prefix), limit: 1 }),
   )

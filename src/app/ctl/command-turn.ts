@@ -1,14 +1,14 @@
 import { bytesFromText } from '../../base/byte-text.js'
 import type { EtcdClient } from '../../client/client.js'
 import { Lease } from '../../client/client-lease.js'
-import { Turn } from '../../client/turn.js'
+import { LockOwnership } from '../../client/turn.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import { aborted } from './signals.js'
 
 /** Timeout of a single call. The wait for ownership itself is unlimited. */
 const CALL_MS = 5000
 
-export interface TurnOfCommand {
+export interface OwnershipRequest {
   readonly name: string
   readonly value: string
   readonly ttlSeconds: number
@@ -19,7 +19,7 @@ export interface TurnOfCommand {
 }
 
 /** Ownership of a lock or an election, held while a command runs. */
-export interface HeldTurn {
+export interface HeldOwnership {
   readonly key: Uint8Array
   /** Aborted when the lease expires. Another client may then be the owner. */
   readonly lost: AbortSignal
@@ -29,7 +29,10 @@ export interface HeldTurn {
 }
 
 /** Waits for ownership. A signal cancels the wait and fails the command. */
-export async function holdTurn(client: EtcdClient, wanted: TurnOfCommand): Promise<HeldTurn> {
+export async function acquireOwnership(
+  client: EtcdClient,
+  wanted: OwnershipRequest,
+): Promise<HeldOwnership> {
   const { ttlSeconds, expired, ended } = wanted
   const lease = await Lease.grant(client, ttlSeconds, {})
   const name = bytesFromText(wanted.name)
@@ -37,13 +40,13 @@ export async function holdTurn(client: EtcdClient, wanted: TurnOfCommand): Promi
   const release = (): Promise<void> => lease.revoke({ timeoutMs: CALL_MS })
   try {
     const place = { name, value, callTimeoutMs: CALL_MS }
-    const turn = await Turn.take(client, place, { lease, signal: ended })
+    const turn = await LockOwnership.acquire(client, place, { lease, signal: ended })
     if (turn === undefined) throw new CommandFailure(expired)
     const isLost = async (): Promise<boolean> => {
       await Promise.race([aborted(ended), aborted(lease.lost)])
       return !ended.aborted
     }
-    return { key: turn.place.key, lost: lease.lost, isLost, release }
+    return { key: turn.waiterKey.key, lost: lease.lost, isLost, release }
   } catch (error) {
     const isExpired = lease.lost.aborted
     // If the lease cannot be revoked, it expires.

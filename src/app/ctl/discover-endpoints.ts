@@ -15,9 +15,9 @@ export async function discoverEndpoints(
   console: Console,
 ): Promise<readonly string[]> {
   // Loaded on demand: few invocations need DNS discovery.
-  const { MachineDns } = await import('../discovery/dns-lookups.js')
+  const { SystemDns } = await import('../discovery/dns-lookups.js')
   const { clientEndpoints } = await import('../discovery/client-endpoints.js')
-  const lookup = { domain, serviceName: name, lookups: new MachineDns(), random: Math.random }
+  const lookup = { domain, serviceName: name, lookups: new SystemDns(), random: Math.random }
   const found = (await clientEndpoints(lookup)).map(({ url }) => url)
   if (isInsecure) return found
   return found.filter((url) => {

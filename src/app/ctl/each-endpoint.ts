@@ -3,14 +3,14 @@ import { ClientError } from '../../client/client-error.js'
 import { METHODS } from '../../client/methods.js'
 import type { CalledMethod } from '../../net/grpc/memory-channel.js'
 import { CommandFailure } from '../command-line/command-failure.js'
-import { cureFor, remedyFor } from './hints.js'
+import { blockingErrorHint, errorHint } from './hints.js'
 import type { Session } from './session.js'
 
 /** The given endpoints or, with `--cluster`, the client URLs of all members. */
 export async function endpointsOf(session: Session): Promise<readonly string[]> {
   const { endpoints } = await session.settings()
   if (!session.flags.isOn('cluster')) return endpoints
-  const { members } = await session.ask(
+  const { members } = await session.call(
     METHODS.memberList,
     { linearizable: true },
     { formatMessage: (text) => `failed to fetch endpoints from etcd cluster member list: ${text}` },
@@ -23,7 +23,7 @@ export async function clientOf(session: Session, endpoint: string): Promise<Etcd
   return session.connectTo({ ...(await session.settings()), endpoints: [endpoint] })
 }
 
-export interface EndpointAnswer<Response> {
+export interface EndpointResponse<Response> {
   readonly endpoint: string
   readonly response: Response
 }
@@ -39,12 +39,12 @@ export function failureAt(session: Session, error: unknown): string {
  * Calls each endpoint in sequence. Failures are printed to standard error, formatted by `say`.
  * Returns the responses and the last failure.
  */
-export async function askEach<Request, Response>(
+export async function callEachEndpoint<Request, Response>(
   session: Session,
   { method, request }: { method: CalledMethod<Request, Response>; request: Request },
   say: (endpoint: string, why: string) => string,
-): Promise<{ answers: readonly EndpointAnswer<Response>[]; failure: string | undefined }> {
-  const answers: EndpointAnswer<Response>[] = []
+): Promise<{ answers: readonly EndpointResponse<Response>[]; failure: string | undefined }> {
+  const answers: EndpointResponse<Response>[] = []
   const timeoutMs = session.flags.number('command-timeout')
   let failure: string | undefined
   for (const endpoint of await endpointsOf(session)) {
@@ -60,9 +60,12 @@ export async function askEach<Request, Response>(
 }
 
 /** Fails the command with code 1 if a call failed. The errors are already printed; adds a hint. */
-export function endIfFailed({ console, reached }: Session, failure: string | undefined): void {
+export function failIfAnyFailed(
+  { console, lastAttempt: reached }: Session,
+  failure: string | undefined,
+): void {
   if (failure === undefined) return
-  const hint = (console.isTerminal ? remedyFor : cureFor)(failure, reached)
+  const hint = (console.isTerminal ? errorHint : blockingErrorHint)(failure, reached)
   if (hint !== undefined) console.err(`${hint}\n`)
   throw new CommandFailure('')
 }

@@ -1,7 +1,7 @@
 /** Flags from `ETCDCTL_*` variables. */
 
 import { type Flag, type FlagValue, type FlagValues, parseFlagValue } from '../command-line/flag.js'
-import { unquoted } from '../command-line/unquoted.js'
+import { stripQuotes } from '../command-line/unquoted.js'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -41,7 +41,7 @@ export function applyVariables(
   for (const { name, type } of flags) {
     const variable = variableOf(name)
     const given = environment[variable] ?? ''
-    const text = KEEPS_QUOTES.has(name) ? given : unquoted(given)
+    const text = KEEPS_QUOTES.has(name) ? given : stripQuotes(given)
     if (text === '') continue
     taken.add(variable)
     const parsed = parseFlagValue(type, text)

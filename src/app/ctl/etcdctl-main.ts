@@ -1,8 +1,8 @@
 /** The entry point of `etcdctl`. */
 
 import { ProcessConsole } from '../command-line/console.js'
-import { unquoted } from '../command-line/unquoted.js'
-import { exactWords } from './exact-words.js'
+import { stripQuotes } from '../command-line/unquoted.js'
+import { rawArguments } from './exact-words.js'
 import { runEtcdctl } from './program.js'
 import type { RunOptions } from './run.js'
 
@@ -12,14 +12,14 @@ const runFallback: RunOptions['runFallback'] = async (words, environment) =>
 
 export async function main(words: readonly string[]): Promise<number> {
   const { ETCDCTL_API: given = '', ...environment } = process.env
-  const api = unquoted(given).trim()
+  const api = stripQuotes(given).trim()
   if (api === '2') return (await import('../ctl-v2/run.js')).runV2(words, environment)
   const console = new ProcessConsole()
   if (api !== '' && api !== '3') {
     console.err(`unsupported API version: ${api}\nETCDCTL_API can be 3 (the default) or 2.\n`)
     return 1
   }
-  return runEtcdctl(exactWords(words), {
+  return runEtcdctl(rawArguments(words), {
     console,
     environment,
     endsProcess: true,

@@ -7,7 +7,7 @@ const REPLACEMENT = '\ufffd'
  * The command-line arguments with their original bytes. Node.js replaces invalid UTF-8 with U+FFFD,
  * which could make two keys equal. Without /proc, the arguments are returned unchanged.
  */
-export function exactWords(words: readonly string[]): readonly string[] {
+export function rawArguments(words: readonly string[]): readonly string[] {
   if (!words.some((word) => word.includes(REPLACEMENT))) return words
   let all: Uint8Array
   try {

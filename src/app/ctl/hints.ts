@@ -39,7 +39,7 @@ const TERMINAL_HINTS: Hints = [
 ]
 
 /** The last failed connection attempt, which etcd's error messages omit. */
-export interface Reached {
+export interface LastAttempt {
   readonly attempt: string
   readonly endpoints: readonly string[]
 }
@@ -52,7 +52,7 @@ const withScheme = (scheme: string, endpoints: readonly string[]): string =>
   endpoints.map((one) => `${scheme}://${one.replace(/^[a-z]+:\/\//i, '')}`).join(',')
 
 /** A hint about the connection, if the last attempt shows what is wrong. */
-function connectionHint({ attempt, endpoints }: Reached): string | undefined {
+function connectionHint({ attempt, endpoints }: LastAttempt): string | undefined {
   const where = endpoints.join(', ')
   const refusal = /connection refused|no such file/.exec(attempt)?.[0]
   if (refusal !== undefined) {
@@ -89,12 +89,12 @@ function connectionHint({ attempt, endpoints }: Reached): string | undefined {
 }
 
 /** A hint about an error that blocks every command. Also printed outside a terminal. */
-export const cureFor = (message: string, reached: Reached): string | undefined =>
+export const blockingErrorHint = (message: string, reached: LastAttempt): string | undefined =>
   findHint(BLOCKING_HINTS, message) ?? connectionHint(reached)
 
 /** Any hint about the error, for a terminal. */
-export function remedyFor(message: string, reached: Reached): string | undefined {
-  const known = findHint(TERMINAL_HINTS, message) ?? cureFor(message, reached)
+export function errorHint(message: string, reached: LastAttempt): string | undefined {
+  const known = findHint(TERMINAL_HINTS, message) ?? blockingErrorHint(message, reached)
   if (known !== undefined) return known
   const { attempt, endpoints } = reached
   const where = endpoints.join(', ')

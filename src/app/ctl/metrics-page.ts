@@ -6,13 +6,13 @@ import { readPath } from '../../platform/pem-files.js'
 /** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
 const TEXT_MAX = 32 * 1024 * 1024
 
-export interface PageOptions {
+export interface FetchOptions {
   readonly tls: ClientOptions['tls']
   readonly timeoutMs: number
 }
 
 /** A response from one of a member's HTTP endpoints, and what the connection reveals about it. */
-export interface MemberPage {
+export interface MemberHttpResponse {
   readonly text: string
   readonly status: number
   /** The time in the `Date` header, which has whole seconds; NaN if it is missing. */
@@ -27,11 +27,11 @@ function certificateEnd({ socket }: IncomingMessage): number | undefined {
 }
 
 /** Fetches an HTTP path from the member at `endpoint`. */
-export function memberPage(
+export function fetchFromMember(
   endpoint: string,
   path: string,
-  { tls, timeoutMs }: PageOptions,
-): Promise<MemberPage> {
+  { tls, timeoutMs }: FetchOptions,
+): Promise<MemberHttpResponse> {
   const scheme = tls === undefined ? 'http' : 'https'
   const url = `${/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`}${path}`
   const read = (file = ''): Buffer | undefined => (file === '' ? undefined : readPath(file))
@@ -60,5 +60,5 @@ export function memberPage(
 }
 
 /** Fetches the member's metrics in the Prometheus text format. */
-export const metricsPage = async (endpoint: string, options: PageOptions): Promise<string> =>
-  (await memberPage(endpoint, '/metrics', options)).text
+export const fetchMetrics = async (endpoint: string, options: FetchOptions): Promise<string> =>
+  (await fetchFromMember(endpoint, '/metrics', options)).text

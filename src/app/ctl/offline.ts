@@ -1,13 +1,13 @@
 import { failureText } from '../../base/failure-text.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
-import type { Tools } from '../utl/tools.js'
+import type { CommandContext } from '../utl/tools.js'
 import type { Session } from './session.js'
 
 /** Prints a notice, then runs a command that has moved to etcdutl. Its code is loaded on demand. */
 export async function runOffline(
   { console }: Session,
   notice: string,
-  work: (tools: Tools) => Promise<void>,
+  work: (tools: CommandContext) => Promise<void>,
 ): Promise<void> {
   console.err(`${notice}\n\n`)
   const { consoleLog } = await import('../utl/console-log.js')

@@ -31,7 +31,7 @@ const COMMANDS: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Suggests the correct syntax for a usage error, or returns undefined. */
-export function rightWords(message: string): string | undefined {
+export function syntaxHint(message: string): string | undefined {
   const flag = /^unknown (?:flag: --|shorthand flag: '.' in -)([\w-]+)/.exec(message)?.[1] ?? ''
   const flagHere = FLAGS.get(flag)
   if (flagHere !== undefined) {

@@ -20,7 +20,7 @@ type Wanted = Readonly<{ kind: 'key'; key: string }> | Readonly<{ kind: 'user' |
 async function v2Command(settings: Settings, wanted: Wanted): Promise<string | undefined> {
   const { endpoints, tls, user, password = '' } = settings
   const { ClusterClient } = await import('../../client/v2/cluster-client.js')
-  const { usualRoute } = await import('../../client/v2/http-route.js')
+  const { defaultRoute } = await import('../../client/v2/http-route.js')
   const scheme = tls === undefined ? 'http' : 'https'
   const client = new ClusterClient({
     endpoints: endpoints
@@ -29,15 +29,15 @@ async function v2Command(settings: Settings, wanted: Wanted): Promise<string | u
     timeoutMs: HINT_TIMEOUT_MS,
     totalTimeoutMs: HINT_TIMEOUT_MS,
     credentials: user === undefined ? undefined : { username: user, password },
-    route: usualRoute(tlsDialer(tls ?? {}), process.env),
+    route: defaultRoute(tlsDialer(tls ?? {}), process.env),
   })
   if (wanted.kind !== 'key') {
     const { listNames } = await import('../../client/v2/v2-admin.js')
     const names = await listNames(client, `${wanted.kind}s`)
     return names.length === 0 ? undefined : `${wanted.kind} list`
   }
-  const { askKey, keyPath } = await import('../../client/v2/v2-keys.js')
-  const { node } = await askKey(client, { method: 'GET', path: keyPath(wanted.key) })
+  const { requestKey, keyPath } = await import('../../client/v2/v2-keys.js')
+  const { node } = await requestKey(client, { method: 'GET', path: keyPath(wanted.key) })
   const { key, dir: isDirectory = false, nodes = [] } = node
   if (!isDirectory) return key === undefined ? undefined : `get ${wanted.key}`
   // The root directory always exists.
@@ -56,7 +56,7 @@ export async function hintAtV2(session: Session, wanted: Wanted): Promise<void> 
 }
 
 /** Like `hintAtV2`, for a watch on keys that do not exist in the v3 API. */
-export async function hintBesideWatch(
+export async function hintDuringWatch(
   session: Session,
   { key, rangeEnd }: Readonly<{ key: Uint8Array; rangeEnd: Uint8Array }>,
 ): Promise<void> {

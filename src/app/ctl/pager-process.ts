@@ -11,7 +11,7 @@ const LESS = 'FRX'
 const SHELL_METACHARACTERS = /[|&;<>()$`\\"'*?[#~=%]/
 
 /** The input of a running pager. */
-export interface Reader {
+export interface Pager {
   readonly write: (text: string) => Promise<void>
   /** Whether the pager has exited. */
   readonly hasExited?: () => boolean
@@ -23,7 +23,7 @@ export interface Reader {
 export async function startPager(
   pager: string,
   environment: Environment,
-): Promise<Reader | undefined> {
+): Promise<Pager | undefined> {
   const words = SHELL_METACHARACTERS.test(pager) ? ['sh', '-c', pager] : pager.trim().split(/\s+/)
   const [program = '', ...args] = words
   const child = spawn(program, args, {
@@ -36,7 +36,7 @@ export async function startPager(
   return isStarted ? readerOf(child) : undefined
 }
 
-function readerOf(child: ChildProcess): Reader {
+function readerOf(child: ChildProcess): Pager {
   const { stdin } = child
   const ended = new Promise((resolve) => child.once('close', resolve))
   // Ctrl-C belongs to the pager while it controls the terminal.

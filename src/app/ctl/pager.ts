@@ -1,6 +1,6 @@
 /** In a terminal, long output goes to a pager, following git's rules. */
 import type { Screen } from '../command-line/console.js'
-import type { Reader } from './pager-process.js'
+import type { Pager } from './pager-process.js'
 import type { Session } from './session.js'
 
 const DEFAULT_PAGER = 'less'
@@ -19,7 +19,7 @@ export async function page(
   }
   let held = ''
   let rows = 0
-  let reader: Reader | undefined
+  let reader: Pager | undefined
   try {
     for await (const text of texts) {
       if (reader === undefined) {

@@ -11,7 +11,7 @@ const NO_SUCH_CALL = /^unknown (method|service) /
  * Streams a range in chunks, as etcd 3.7 and this project support. Falls back to a single Range
  * call on older servers. An error fails the command.
  */
-export async function* rangeParts(
+export async function* rangeChunks(
   session: Session,
   request: RangeRequest,
 ): AsyncGenerator<RangeResponse, void, void> {
@@ -29,14 +29,14 @@ export async function* rangeParts(
     }
   } catch (error) {
     if (!NO_SUCH_CALL.test(ClientError.from(error).message)) throw session.failureOf(error)
-    yield await session.ask(METHODS.range, request)
+    yield await session.call(METHODS.range, request)
   } finally {
     stream.cancel()
   }
 }
 
 /** Waits for the first chunk, so that a rejected request fails here. */
-export async function openedParts(
+export async function awaitFirstChunk(
   parts: AsyncGenerator<RangeResponse, void, void>,
 ): Promise<AsyncIterable<RangeResponse>> {
   const first = await parts.next()
@@ -47,7 +47,7 @@ export async function openedParts(
 }
 
 /** Merges all chunks into one response. */
-export async function wholeOf(
+export async function mergeChunks(
   parts: AsyncIterable<RangeResponse> | Iterable<RangeResponse>,
 ): Promise<RangeResponse> {
   const all: RangeResponse['kvs'][number][] = []

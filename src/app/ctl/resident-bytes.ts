@@ -1,5 +1,5 @@
 import { failureText } from '../../base/failure-text.js'
-import { metricsPage } from './metrics-page.js'
+import { fetchMetrics } from './metrics-page.js'
 import type { Settings } from './session.js'
 
 const METRIC = 'process_resident_memory_bytes'
@@ -10,7 +10,7 @@ export async function residentBytes({ endpoints, tls }: Settings): Promise<numbe
   const [endpoint = ''] = endpoints
   let text: string
   try {
-    text = await metricsPage(endpoint, { tls, timeoutMs: TIMEOUT_MS })
+    text = await fetchMetrics(endpoint, { tls, timeoutMs: TIMEOUT_MS })
   } catch (error) {
     return `fetch error: ${failureText(error)}`
   }

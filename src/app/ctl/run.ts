@@ -3,11 +3,11 @@ import { ClientError } from '../../client/client-error.js'
 import { allFlags, type Command, pathOf } from '../command-line/command.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { Console } from '../command-line/console.js'
-import { type Asked, mistakeText, parseCommandLine } from '../command-line/parse.js'
+import { type ParsedCommandLine, parseCommandLine, usageErrorText } from '../command-line/parse.js'
 import { helpText, usageText } from '../command-line/usage.js'
 import type { Environment } from './environment.js'
-import { commandHint, cureFor, flagHint, remedyFor } from './hints.js'
-import { rightWords } from './old-words.js'
+import { blockingErrorHint, commandHint, errorHint, flagHint } from './hints.js'
+import { syntaxHint } from './old-words.js'
 import { type Run, Session, type SessionOptions } from './session.js'
 
 type RunFallback = (
@@ -70,12 +70,12 @@ export async function runCommandLine(
 const isVersionAsked = ([word = '', ...more]: readonly string[]): boolean =>
   more.length === 0 && ['--version', '-version', '-v'].includes(word)
 
-type UsageProblem = Extract<Asked<Run>, { kind: 'mistake' | 'unknown-command' }>
+type UsageProblem = Extract<ParsedCommandLine<Run>, { kind: 'mistake' | 'unknown-command' }>
 
 /** Prints the error and usage as etcd's etcdctl does, with a hint between them. */
 function reportUsageError(asked: UsageProblem, console: Console): void {
-  const hint = rightWords(asked.message)
-  console.err(`${mistakeText(asked)}${hint === undefined ? '' : `${hint}\n`}`)
+  const hint = syntaxHint(asked.message)
+  console.err(`${usageErrorText(asked)}${hint === undefined ? '' : `${hint}\n`}`)
   if (asked.kind === 'mistake') console.err(`${usageText(asked.commandPath)}\n`)
 }
 
@@ -85,7 +85,7 @@ function explainUsageError(
   { console, environment }: RunOptions,
 ): void {
   const hint =
-    rightWords(message) ??
+    syntaxHint(message) ??
     flagHint(message, allFlags(commandPath)) ??
     commandHint(message, commandPath[0])
   const help = `Run '${pathOf(commandPath)} --help' for usage.`
@@ -102,7 +102,7 @@ function errorText(message: string, { NO_COLOR: noColor = '', TERM: term }: Envi
 }
 
 async function runCommand(
-  { commandPath, read, run }: Extract<Asked<Run>, { kind: 'run' }>,
+  { commandPath, read, run }: Extract<ParsedCommandLine<Run>, { kind: 'run' }>,
   options: RunOptions,
 ): Promise<number> {
   const { console, environment } = options
@@ -120,7 +120,7 @@ async function runCommand(
     const exitCode = login === undefined ? error.exitCode : EXIT.badConnection
     const message = login?.goText ?? error.message
     if (message === '') return exitCode
-    const hint = (console.isTerminal ? remedyFor : cureFor)(message, session.reached)
+    const hint = (console.isTerminal ? errorHint : blockingErrorHint)(message, session.lastAttempt)
     const text = hint === undefined ? message : `${message}\n${hint}`
     console.err(console.isTerminal ? errorText(text, environment) : `Error: ${text}\n`)
     return exitCode

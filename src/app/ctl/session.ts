@@ -4,16 +4,16 @@ import { ClientError } from '../../client/client-error.js'
 import type { CalledMethod } from '../../net/grpc/memory-channel.js'
 import { STATUS } from '../../net/grpc/status.js'
 import type { Log, LogFields } from '../../ports/log.js'
-import { type Command, inheritedFlags, type Place } from '../command-line/command.js'
+import { type Command, type CommandPath, inheritedFlags } from '../command-line/command.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import type { Console } from '../command-line/console.js'
 import type { FlagValues } from '../command-line/flag.js'
-import type { ReadWords } from '../command-line/flag-reader.js'
-import { type Form, formOf } from '../command-line/output-forms.js'
+import type { ParsedArgs } from '../command-line/flag-reader.js'
+import { type OutputFormat, outputFormatOf } from '../command-line/output-forms.js'
 import { type Printable, printResult } from '../command-line/printable.js'
 import { clientSettings } from './client-settings.js'
 import { applyVariables, type Environment, variableOf } from './environment.js'
-import type { Reached } from './hints.js'
+import type { LastAttempt } from './hints.js'
 
 export type Settings = Awaited<ReturnType<typeof clientSettings>>
 
@@ -21,15 +21,15 @@ export type Settings = Awaited<ReturnType<typeof clientSettings>>
 export type Run = (session: Session) => Promise<void>
 
 /** How to report a failed call. */
-export interface FailureForm {
+export interface FailureOptions {
   readonly exitCode?: number
   /** Builds the command's error message from the server's. */
   readonly formatMessage?: (text: string) => string
 }
 
 export interface SessionOptions {
-  readonly commandPath: Place<Run>
-  readonly read: ReadWords
+  readonly commandPath: CommandPath<Run>
+  readonly read: ParsedArgs
   readonly console: Console
   readonly environment: Environment
   /** Creates clients. Default: they connect over the network. */
@@ -42,17 +42,17 @@ export interface SessionOptions {
 export class Session {
   readonly flags: FlagValues
   readonly args: readonly string[]
-  readonly words: ReadWords
+  readonly words: ParsedArgs
   readonly console: Console
   readonly environment: Environment
   readonly #options: SessionOptions
-  readonly #commandPath: Place<Run>
+  readonly #commandPath: CommandPath<Run>
   readonly #connect: (options: ClientOptions) => EtcdClient
   readonly #clients: EtcdClient[] = []
   #settings: Promise<Settings> | undefined
   #client: Promise<EtcdClient> | undefined
-  #form: Form = 'simple'
-  #lastAttempt: Reached = { attempt: '', endpoints: [] }
+  #form: OutputFormat = 'simple'
+  #lastAttempt: LastAttempt = { attempt: '', endpoints: [] }
   /** Rejects when a background task fails the command. */
   readonly ended: Promise<never>
   /** Fails the command from a background task. */
@@ -83,7 +83,7 @@ export class Session {
   }
 
   /** A new session with other flags and arguments. */
-  withWords(read: ReadWords): Session {
+  withWords(read: ParsedArgs): Session {
     return new Session({ ...this.#options, read })
   }
 
@@ -111,7 +111,7 @@ export class Session {
     }
     const settings = await clientSettings(this.flags, this.console)
     this.#lastAttempt = { attempt: '', endpoints: settings.endpoints }
-    this.#form = formOf(this.flags)
+    this.#form = outputFormatOf(this.flags)
     return settings
   }
 
@@ -147,15 +147,15 @@ export class Session {
   }
 
   /** The endpoints in use and the error of the last failed attempt. */
-  get reached(): Reached {
+  get lastAttempt(): LastAttempt {
     return this.#lastAttempt
   }
 
   /** Makes a unary call within `--command-timeout`. An error fails the command. */
-  async ask<Request, Response>(
+  async call<Request, Response>(
     method: CalledMethod<Request, Response>,
     request: Request,
-    form: FailureForm = {},
+    form: FailureOptions = {},
   ): Promise<Response> {
     const client = await this.client()
     try {
@@ -168,7 +168,7 @@ export class Session {
   /** Converts the error of a call to a CommandFailure. */
   failureOf(
     error: unknown,
-    { exitCode = EXIT.error, formatMessage = (text) => text }: FailureForm = {},
+    { exitCode = EXIT.error, formatMessage = (text) => text }: FailureOptions = {},
   ): CommandFailure {
     const failure = ClientError.from(error)
     // With a user, a deadline error counts as a login timeout.
@@ -177,7 +177,7 @@ export class Session {
     return new CommandFailure(formatMessage(failure.goText), exitCode, failure)
   }
 
-  get form(): Form {
+  get format(): OutputFormat {
     return this.#form
   }
 

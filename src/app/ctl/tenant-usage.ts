@@ -1,5 +1,5 @@
 import { endpointsOf } from './each-endpoint.js'
-import { metricsPage } from './metrics-page.js'
+import { fetchMetrics } from './metrics-page.js'
 import type { Session } from './session.js'
 
 /** A tenant's usage, from the members' metrics. */
@@ -30,7 +30,7 @@ export async function tenantUsage(session: Session): Promise<ReadonlyMap<string,
   const { tls } = await session.settings()
   const timeoutMs = session.flags.number('command-timeout')
   const pages = (await endpointsOf(session)).map((endpoint) =>
-    metricsPage(endpoint, { tls, timeoutMs }).then(readTenantUse, () => undefined),
+    fetchMetrics(endpoint, { tls, timeoutMs }).then(readTenantUse, () => undefined),
   )
   const all = new Map<string, TenantUse>()
   for (const page of await Promise.all(pages)) {

@@ -2,7 +2,7 @@ import { bytesFromText } from '../../base/byte-text.js'
 import { leaseId, revision } from '../../base/ids.js'
 import { Compare } from '../../wire/rpc.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
-import { asCount } from '../command-line/flag.js'
+import { toSafeInteger } from '../command-line/flag.js'
 import { goQuote } from '../config/go-value.js'
 import { goUnquote } from './go-unquote.js'
 import { parseInBase } from './number-argument.js'
@@ -53,10 +53,10 @@ export function parseCompare(line: string): Compare {
     switch (target) {
       case 'ver':
       case 'version':
-        return Compare.create({ ...about, target: 'VERSION', version: asCount(number(10)) })
+        return Compare.create({ ...about, target: 'VERSION', version: toSafeInteger(number(10)) })
       case 'c':
       case 'create': {
-        const createRevision = revision(asCount(number(10)))
+        const createRevision = revision(toSafeInteger(number(10)))
         return Compare.create({ ...about, target: 'CREATE', createRevision })
       }
       case 'm':
@@ -64,7 +64,7 @@ export function parseCompare(line: string): Compare {
         return Compare.create({
           ...about,
           target: 'MOD',
-          modRevision: revision(asCount(number(10))),
+          modRevision: revision(toSafeInteger(number(10))),
         })
       case 'val':
       case 'value':

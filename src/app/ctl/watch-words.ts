@@ -1,9 +1,9 @@
 import { badArguments } from '../command-line/command-failure.js'
-import type { ReadWords } from '../command-line/flag-reader.js'
+import type { ParsedArgs } from '../command-line/flag-reader.js'
 import type { Environment } from './environment.js'
 
 /** The key or range to watch, and the command to run for each event (empty for none). */
-export interface WatchWords {
+export interface WatchArguments {
   readonly keys: readonly string[]
   readonly command: readonly string[]
 }
@@ -19,7 +19,10 @@ export function watchVariables(environment: Environment): readonly string[] {
 }
 
 /** Parses `[key [end]] [-- command]`. The key may come from the environment instead. */
-export function watchWordsOf(words: ReadWords, variables: readonly string[]): WatchWords {
+export function parseWatchArguments(
+  words: ParsedArgs,
+  variables: readonly string[],
+): WatchArguments {
   const { args, argsBeforeDashes = args.length } = words
   const typed = args.slice(0, argsBeforeDashes)
   const command = args.slice(argsBeforeDashes)

@@ -43,7 +43,7 @@ export function checkV2Content(
  * The same check before the Raft log is applied, for a start that treats the whole log as
  * committed. In the stages that reject v2 content, it copies the v2 store and decodes every entry.
  */
-export function checkV2ContentAhead(
+export function checkV2ContentBeforeApply(
   member: { readonly state: { readonly v2: V2Store }; readonly entries: readonly Entry[] },
   config: PrepareConfig,
   log: Pick<Log, 'info' | 'warn'>,

@@ -18,7 +18,7 @@ interface Dependencies {
  * Exports the expiry time of this member's certificates as a metric, and warns once about each that
  * expires within a day. Renewed files are reloaded automatically.
  */
-export function watchCertificateEnds(
+export function watchCertificateExpiry(
   identities: Identities,
   { metrics, log, every, wallMs }: Dependencies,
 ): void {

@@ -12,15 +12,15 @@ import type { V2Handler } from '../../api/v2/v2-handler.js'
 import { registerV2Routes } from '../../api/v2/v2-routes.js'
 import { createHttpAccess } from '../../base/http-access.js'
 import { isEncrypted, requestedHost } from '../../net/http1/access-control.js'
-import { createFastLane } from '../../net/http1/fast-path/connection.js'
-import type { OpenAnswers } from '../../net/http1/open-answers.js'
+import { createFastPath } from '../../net/http1/fast-path/connection.js'
+import type { OpenResponses } from '../../net/http1/open-answers.js'
 import { MemorySocket } from '../../net/http2/memory-socket.js'
 import type { Log } from '../../ports/log.js'
 import type { ServerConfig } from '../config/server-config.js'
-import { createHttpPages } from './http-pages.js'
-import { webSocketDoor } from './web-socket-door.js'
+import { createHttpApp } from './http-pages.js'
+import { webSocketDispatcher } from './web-socket-door.js'
 
-export interface ClientPagesOptions {
+export interface ClientHttpOptions {
   readonly config: Pick<
     ServerConfig,
     'corsOrigins' | 'hostWhitelist' | 'enableConsole' | 'enablePprof'
@@ -30,11 +30,11 @@ export interface ClientPagesOptions {
   readonly v2: V2Handler | undefined
   /** Undefined if the gateway is disabled. */
   readonly gateway: Gateway | undefined
-  readonly openAnswers: OpenAnswers
+  readonly openAnswers: OpenResponses
   readonly log: Log
 }
 
-export interface ClientPages {
+export interface ClientHttp {
   readonly app: FastifyInstance
   /** Serves an HTTP/1 connection. */
   readonly http1: (socket: Socket) => void
@@ -48,12 +48,12 @@ export interface ClientPages {
  * 3. the other v2 requests, ahead of the router, which would reject some of them;
  * 4. the routes: front page, health, version, metrics, profiles, the gateway and the console.
  */
-export async function createClientPages(options: ClientPagesOptions): Promise<ClientPages> {
+export async function createClientHttp(options: ClientHttpOptions): Promise<ClientHttp> {
   const { config, source, v2, gateway, openAnswers, log } = options
   const rules = { corsOrigins: config.corsOrigins, hostWhitelist: config.hostWhitelist }
   const plainAccess = createHttpAccess({ ...rules, isSecure: false })
   const secureAccess = createHttpAccess({ ...rules, isSecure: true })
-  const app = await createHttpPages({
+  const app = await createHttpApp({
     source,
     access: rules,
     openAnswers,
@@ -79,7 +79,7 @@ export async function createClientPages(options: ClientPagesOptions): Promise<Cl
   const toNode =
     gateway === undefined
       ? serve
-      : webSocketDoor({
+      : webSocketDispatcher({
           server: app.server,
           openAnswers,
           messageBytesMax: gateway.bodyBytesMax,
@@ -88,7 +88,7 @@ export async function createClientPages(options: ClientPagesOptions): Promise<Cl
             return access(requestedHost(request), request.headers.origin)
           },
         })
-  const calls = gateway?.quickCalls
+  const calls = gateway?.fastPathRoutes
   if (v2 === undefined && calls === undefined) return { app, http1: toNode }
   const shared = {
     keys: v2?.keys,
@@ -96,8 +96,8 @@ export async function createClientPages(options: ClientPagesOptions): Promise<Cl
     fallback: toNode,
     createSocketPair: MemorySocket.createPair,
   }
-  const plainLane = createFastLane({ ...shared, access: plainAccess })
-  const secureLane = createFastLane({ ...shared, access: secureAccess })
+  const plainLane = createFastPath({ ...shared, access: plainAccess })
+  const secureLane = createFastPath({ ...shared, access: secureAccess })
   const http1 = (socket: Socket): void =>
     'encrypted' in socket ? secureLane(socket) : plainLane(socket)
   return { app, http1 }

@@ -5,8 +5,8 @@ import type { FastifyInstance } from 'fastify'
 import { Gateway } from '../../api/gateway/json-gateway.js'
 import type { Metrics } from '../../api/ops/metrics.js'
 import { V2Handler } from '../../api/v2/v2-handler.js'
-import { AnswerRoom } from '../../api/v3/answer-room.js'
-import { ClientRequests } from '../../api/v3/client-requests.js'
+import { ResponseMemoryBudget } from '../../api/v3/answer-room.js'
+import { ClientVersionCounts } from '../../api/v3/client-requests.js'
 import type { LeaderGuard } from '../../api/v3/leader-guard.js'
 import type { OverviewSource } from '../../api/v3/overview/overview-service.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
@@ -17,8 +17,8 @@ import type { HealthService } from '../../net/grpc/health.js'
 import { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import { reflectionMethods } from '../../net/grpc/reflection.js'
 import { GrpcServer } from '../../net/grpc/server.js'
-import { OpenAnswers } from '../../net/http1/open-answers.js'
-import { HttpExchanges } from '../../net/http2/http-exchange.js'
+import { OpenResponses } from '../../net/http1/open-answers.js'
+import { Http1Bridge } from '../../net/http2/http-exchange.js'
 import { streamsMaxOf } from '../../net/http2/http2-limits.js'
 import { PasswordThreads } from '../../platform/password-threads.js'
 import type { Clock } from '../../ports/clock.js'
@@ -31,10 +31,10 @@ import type { ClientThreads } from '../threads/client-threads.js'
 import { PROTOCOL } from '../threads/frame-kinds.js'
 import type { AppendTraffic } from './append-traffic.js'
 import type { AuditLog } from './audit-log.js'
-import { type ClientPages, createClientPages } from './client-pages.js'
+import { type ClientHttp, createClientHttp } from './client-pages.js'
 import type { Identities } from './daemon-tls.js'
 import type { ConnectionTargets } from './first-bytes.js'
-import { createHttpPages } from './http-pages.js'
+import { createHttpApp } from './http-pages.js'
 import { warnOfLimits } from './limit-warning.js'
 import type { Services } from './listener.js'
 import { createMemberSource } from './member-v2-source.js'
@@ -46,7 +46,7 @@ import type { ConnectionLimits } from './share-descriptors.js'
 import { createClientThreads, threadService } from './threads-at-port.js'
 import type { Tracing } from './tracing/start-tracing.js'
 import { UrlListeners } from './url-listeners.js'
-import { keyFigures } from './v2-figures.js'
+import { v2RequestMetrics } from './v2-figures.js'
 import { v3Methods } from './v3-methods.js'
 import { verifiedNames } from './verified-names.js'
 
@@ -90,9 +90,9 @@ export class ClientPort {
   readonly #metricsOnly = new UrlListeners()
   readonly #passwords: PasswordThreads
   readonly #apps: FastifyInstance[] = []
-  readonly #openAnswers = new OpenAnswers()
-  readonly #clientRequests = new ClientRequests()
-  #responseBudget = new AnswerRoom(totalmem() * RESPONSE_MEMORY_SHARE)
+  readonly #openAnswers = new OpenResponses()
+  readonly #clientRequests = new ClientVersionCounts()
+  #responseBudget = new ResponseMemoryBudget(totalmem() * RESPONSE_MEMORY_SHARE)
   readonly #onCallError = (error: unknown): void =>
     this.#options.log.error('a call failed', { error: DaemonError.from(error).cause ?? error })
   readonly #startedMs: number
@@ -173,8 +173,11 @@ export class ClientPort {
     this.#member = service.member
     const { memory } = service
     if (memory !== undefined) {
-      const onTraffic = memory.isSmall ? (bytes: number) => memory.turnOver(bytes) : undefined
-      this.#responseBudget = new AnswerRoom(memory.limitBytes * RESPONSE_MEMORY_SHARE, onTraffic)
+      const onTraffic = memory.isSmall ? (bytes: number) => memory.recordTraffic(bytes) : undefined
+      this.#responseBudget = new ResponseMemoryBudget(
+        memory.limitBytes * RESPONSE_MEMORY_SHARE,
+        onTraffic,
+      )
     }
     const { grpc, channel, atThreads, counts } = this.#createGrpc(service)
     await service.beforeServing(channel)
@@ -189,14 +192,14 @@ export class ClientPort {
       counts.include(await threads.serve(threadService(parts), counts.durationBounds))
     }
     const plainGrpc = (socket: Socket, head: Uint8Array): void => {
-      const serveHere = (): void => grpc.handleConnection(socket, head)
-      if (threads === undefined) serveHere()
-      else threads.take({ socket, head, protocol: PROTOCOL.HTTP2, serveHere })
+      const serveOnMainThread = (): void => grpc.handleConnection(socket, head)
+      if (threads === undefined) serveOnMainThread()
+      else threads.take({ socket, initialBytes: head, protocol: PROTOCOL.HTTP2, serveOnMainThread })
     }
     // As in etcd, non-gRPC HTTP/2 requests reach the HTTP handlers over TLS, but not in plaintext.
     const secureHttp2 = (socket: Socket, head: Uint8Array): void => {
       const serve = (duplex: Duplex): boolean => app.server.emit('connection', duplex)
-      const exchanges = new HttpExchanges({ origin: socket, serve })
+      const exchanges = new Http1Bridge({ origin: socket, serve })
       grpc.handleConnection(socket, head, exchanges.begin)
     }
     const both = this.#services(service, { http1, http2: plainGrpc }, { http1, http2: secureHttp2 })
@@ -204,8 +207,8 @@ export class ClientPort {
     const { plain, secure } = isSplit ? grpcOnly : both
     const handOver =
       threads &&
-      ((socket: Socket, head: Uint8Array, serveHere: () => void) =>
-        threads.take({ socket, head, protocol: PROTOCOL.TLS, serveHere }))
+      ((socket: Socket, head: Uint8Array, serveOnMainThread: () => void) =>
+        threads.take({ socket, initialBytes: head, protocol: PROTOCOL.TLS, serveOnMainThread }))
     this.#main.serve({ plain, secure: secure && { ...secure, handOver } })
     this.#httpOnly.serve(this.#services(service, { http1 }))
     this.preparePasswords()
@@ -302,10 +305,10 @@ export class ClientPort {
   }
 
   /** Creates the HTTP endpoints of the main port. */
-  async #createHttp(service: ClientService): Promise<ClientPages> {
+  async #createHttp(service: ClientService): Promise<ClientHttp> {
     const { config, log, metrics } = this.#options
     this.#v2 = config.enableV2 ? this.#createV2(service) : undefined
-    const pages = await createClientPages({
+    const pages = await createClientHttp({
       config,
       log,
       gateway: this.#gateway,
@@ -326,7 +329,7 @@ export class ClientPort {
     if (config.listenMetricsUrls.length === 0) return
     const source = createOpsSource(service.member, metrics, log)
     const none = { access: undefined, addRoutes: () => undefined }
-    const app = await createHttpPages({ source, log, openAnswers: this.#openAnswers, ...none })
+    const app = await createHttpApp({ source, log, openAnswers: this.#openAnswers, ...none })
     this.#apps.push(app)
     const http1 = (socket: Socket): void => {
       app.server.emit('connection', socket)
@@ -350,7 +353,7 @@ export class ClientPort {
       passwords: this.#passwords.withCost(V2_PASSWORD_COST),
       log,
       certificateNames: config.clientTls.certAuth ? verifiedNames : undefined,
-      metrics: keyFigures(metrics),
+      metrics: v2RequestMetrics(metrics),
       audit: audit && {
         level: config.audit.level,
         certificateNames: verifiedNames,
@@ -365,11 +368,11 @@ export class ClientPort {
    * Stops accepting connections and calls, so that clients fail over. Calls in flight continue.
    * Resolves when large responses have been delivered, since some still read from the backend.
    */
-  async sendElsewhere(): Promise<void> {
+  async stopAcceptingCalls(): Promise<void> {
     for (const listeners of this.#all) listeners.stopAccepting()
-    this.#grpc?.refuseNew()
-    this.#threads?.refuseNew()
-    await this.#responseBudget.settle(DELIVERY_GRACE_MS)
+    this.#grpc?.stopAccepting()
+    this.#threads?.stopAccepting()
+    await this.#responseBudget.drain(DELIVERY_GRACE_MS)
   }
 
   /** Ends the calls in flight within `graceMs`. Delivering their responses may take longer. */
@@ -379,7 +382,7 @@ export class ClientPort {
     await Promise.all([
       this.#grpc?.drain(graceMs),
       this.#threads?.drain(graceMs, DELIVERY_GRACE_MS),
-      this.#openAnswers.settle(DELIVERY_GRACE_MS),
+      this.#openAnswers.drain(DELIVERY_GRACE_MS),
     ])
     const all = this.#all.map((listeners) => listeners.finishWriting(DELIVERY_GRACE_MS))
     await Promise.all(all)

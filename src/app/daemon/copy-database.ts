@@ -13,7 +13,7 @@ import type {
 import type { Log } from '../../ports/log.js'
 import { databaseEntries, indexOfDatabase } from '../../store/backend/database-entries.js'
 import { RECEIVING } from '../../store/backend/engine-names.js'
-import type { ReadRows } from '../../store/backend/read-rows.js'
+import type { PreloadedRows } from '../../store/backend/read-rows.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { assertRevisionFits, markedRevision } from './revision-limit.js'
 
@@ -31,14 +31,14 @@ export interface DatabaseCopy {
   /** Receives a warning if the keys in the file are out of order. */
   readonly log?: Log
   /** Collects the rows during the copy, if that saves reading them again. */
-  readonly rows?: ReadRows
+  readonly rows?: PreloadedRows
 }
 
 export interface CopiedDatabase {
   /** Number of entries in the engine. */
   readonly entries: number
   /** `DatabaseCopy.rows`, if it received all rows. */
-  readonly rows: ReadRows | undefined
+  readonly rows: PreloadedRows | undefined
 }
 
 export const engineNames = (engines: KeyValueEngines): Promise<readonly string[]> =>
@@ -130,9 +130,9 @@ async function sortInto(engines: LevelEngines, entries: Iterable<EngineEntry>): 
  */
 async function readRows(
   from: BoltFile,
-  rows: ReadRows,
+  rows: PreloadedRows,
   built: Promise<number>,
-): Promise<ReadRows | undefined> {
+): Promise<PreloadedRows | undefined> {
   let hasFailed = false
   built.catch(() => {
     hasFailed = true

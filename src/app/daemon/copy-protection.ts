@@ -7,7 +7,7 @@ import type { Clock } from '../../ports/clock.js'
 import type { Disk } from '../../ports/disk.js'
 import type { ServerConfig } from '../config/server-config.js'
 import type { Closers } from './closers.js'
-import type { OwnTimers } from './own-timers.js'
+import type { ServerTimers } from './own-timers.js'
 
 /** Interval of the check whether retained WAL and snapshot files can be deleted, ms. */
 const RELEASE_INTERVAL_MS = 30_000
@@ -23,7 +23,7 @@ export interface CopyProtection {
 
 export function createCopyProtection(
   { dataDir, walDir }: Pick<ServerConfig, 'dataDir' | 'walDir'>,
-  parts: { readonly clock: Clock; readonly timers: OwnTimers; readonly closers: Closers },
+  parts: { readonly clock: Clock; readonly timers: ServerTimers; readonly closers: Closers },
 ): CopyProtection {
   const { clock, closers, timers } = parts
   const member = join(dataDir, 'member')

@@ -13,10 +13,10 @@ import type { CorruptionCheckConfig } from '../config/server-config.js'
 import { BootstrapError } from './bootstrap-error.js'
 import { type Suspicion, suspicionsOf } from './hash-comparison.js'
 import { type HashVerdict, judgeHashes } from './hash-verdict.js'
-import type { OwnTimers } from './own-timers.js'
+import type { ServerTimers } from './own-timers.js'
 import {
-  type AskHash,
-  askPeerHashes,
+  type FetchHash,
+  fetchPeerHashes,
   type HashedMember,
   type KnownPeer,
   type PeerHash,
@@ -33,7 +33,7 @@ export interface CorruptionCheckerOptions {
   /** Default: RECHECK_DELAY_MS. */
   readonly recheckDelayMs?: number
   /** Default: over HTTP, with `calls`. */
-  readonly askHash?: AskHash
+  readonly askHash?: FetchHash
   /** Runs `work` after a delay in ms. Default: setTimeout. */
   readonly later?: (delayMs: number, work: () => void) => unknown
 }
@@ -56,7 +56,7 @@ export class CorruptionChecker {
   }
 
   /** Schedules the leader's periodic checks. */
-  run(config: CorruptionCheckConfig, timers: Pick<OwnTimers, 'every'>): void {
+  run(config: CorruptionCheckConfig, timers: Pick<ServerTimers, 'every'>): void {
     const { intervalMs, compactionIntervalMs } = config
     if (intervalMs > 0) {
       this.#log.info('enabled corruption checking', {
@@ -70,7 +70,11 @@ export class CorruptionChecker {
     }
   }
 
-  #repeat(timers: Pick<OwnTimers, 'every'>, intervalMs: number, check: () => Promise<void>): void {
+  #repeat(
+    timers: Pick<ServerTimers, 'every'>,
+    intervalMs: number,
+    check: () => Promise<void>,
+  ): void {
     let checked: HashedMember['store'] | undefined
     timers.every(intervalMs, () => {
       const { store, isLeader } = this.#member
@@ -264,7 +268,7 @@ export class CorruptionChecker {
     revision: number,
     members: readonly KnownPeer[] = this.#member.membership.members(),
   ): Promise<readonly PeerHash[]> {
-    return askPeerHashes(this.#member, revision, { ...this.#options, members })
+    return fetchPeerHashes(this.#member, revision, { ...this.#options, members })
   }
 
   /** The hash of all keys at the current revision. */

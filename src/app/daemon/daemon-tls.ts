@@ -105,7 +105,7 @@ export function peerAdmission(
  * The TLS options for connections to peers; undefined if none are configured. A member without a
  * certificate, as behind a TLS-terminating proxy, still trusts `--peer-trusted-ca-file`.
  */
-export function diallingOf(
+export function peerDialOptions(
   config: ServerConfig,
   peer: TlsIdentity | undefined,
 ): (() => ConnectionOptions) | undefined {

@@ -9,7 +9,7 @@ import { statPath } from '../../platform/stat-path.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { isSetAside } from '../join/set-aside.js'
-import { problemOfHalfMade } from './half-made.js'
+import { incompleteRestoreProblem } from './half-made.js'
 import { STORE_FORMAT_NAME } from './store-format.js'
 
 /** The data directory path cannot be listed. */
@@ -55,7 +55,7 @@ const OLD_LAYOUTS = [
  */
 export function identifyDataDirectory(disk: Disk, path: string, log: Log): DataDirectoryKind {
   const names = listDirectory(disk, path)
-  const problem = problemOfHalfMade(disk, path)
+  const problem = incompleteRestoreProblem(disk, path)
   if (problem !== undefined) throw new Error(problem)
   for (const name of names) {
     if (name !== 'member' && name !== 'proxy' && !isSetAside(name)) {
@@ -127,7 +127,7 @@ export function touchDataDirectory(path: string, log: Log): void {
  * Removes the directories of a member that never started, so that a proxy can use the data
  * directory. Throws if they contain data.
  */
-export function forgetMember(path: string): void {
+export function removeEmptyMemberDirectory(path: string): void {
   rmSync(join(path, 'member', STORE_FORMAT_NAME), { force: true })
   for (const directory of [join('member', 'snap'), 'member']) rmdirSync(join(path, directory))
 }

@@ -61,14 +61,14 @@ async function findByDns(
   { domain, service }: Readonly<{ domain: string; service: string }>,
   log: Log,
 ): Promise<InitialCluster> {
-  const { MachineDns } = await import('../discovery/dns-lookups.js')
+  const { SystemDns } = await import('../discovery/dns-lookups.js')
   const { findSrvCluster } = await import('../discovery/srv-cluster.js')
   const { pairs, failure } = await findSrvCluster({
     domain,
     service,
     name: config.name,
     advertisedUrls: config.initialAdvertisePeerUrls,
-    lookups: new MachineDns(),
+    lookups: new SystemDns(),
     log,
     random: Math.random,
   })

@@ -9,7 +9,7 @@ import { memoryBudget, memoryLimit } from './memory-budget.js'
  * Starts verifying the backend's files in threads while the rest of the program loads, which takes
  * about as long as starting a thread. Returns undefined if threads are not worthwhile.
  */
-export function beginChecks({
+export function verifyBackendEarly({
   dataDir,
   memoryLimitBytes,
 }: Pick<ServerConfig, 'dataDir' | 'memoryLimitBytes'>): TableThreads | undefined {

@@ -46,8 +46,8 @@ export async function main(argv: readonly string[]): Promise<void> {
   }
   if (!outcome.config.runtimeTuning) disableRuntimeTuning()
   // Loaded lazily, so that `--version`, flag errors and subcommands do not pay for the server.
-  const { beginChecks } = await import('./early-checks.js')
-  const checks = beginChecks(outcome.config)
+  const { verifyBackendEarly } = await import('./early-checks.js')
+  const checks = verifyBackendEarly(outcome.config)
   const { runDaemon } = await import('./run-daemon.js')
   await runDaemon(outcome.config, log, checks)
 }

@@ -21,47 +21,47 @@ import { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import { SpareSnapshot } from '../../store/snapshot/spare-snapshot.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { urlTexts } from '../config/server-url.js'
-import { promoteWhenInStep } from '../join/promotion.js'
+import { promoteWhenCaughtUp } from '../join/promotion.js'
 import { AppendTraffic } from './append-traffic.js'
 import { openAuditLog } from './audit-log.js'
 import { createTokens } from './auth-tokens.js'
 import { AutoCompactor } from './auto-compactor.js'
-import { checkV2Content, checkV2ContentAhead, maybeDefragment } from './before-serving.js'
+import { checkV2Content, checkV2ContentBeforeApply, maybeDefragment } from './before-serving.js'
 import { withBoundPorts } from './bound-urls.js'
-import { watchCertificateEnds } from './certificate-ends.js'
+import { watchCertificateExpiry } from './certificate-ends.js'
 import { ClientPort } from './client-port.js'
 import { Closers } from './closers.js'
 import { createCopyProtection } from './copy-protection.js'
 import { CorruptionChecker } from './corruption-checker.js'
 import { createIdentities } from './daemon-tls.js'
 import { touchDataDirectory } from './data-directory.js'
-import { entriesFrom, saveForced } from './force-new-cluster.js'
+import { entriesFrom, persistForcedCluster } from './force-new-cluster.js'
 import { warnOfForeignDirectory } from './foreign-directory.js'
-import { giveBackAtRest } from './give-back.js'
-import { problemOfHalfMade } from './half-made.js'
-import { watchHeap } from './heap-room.js'
+import { releaseMemoryWhenIdle } from './give-back.js'
+import { incompleteRestoreProblem } from './half-made.js'
+import { tuneHeapGrowth } from './heap-room.js'
 import { hasBackend, retireDatabase } from './imported-database.js'
 import {
-  knownByStore,
+  directoryOwnerProblem,
   nameToPublish,
-  refusalOfDirectory,
+  readStoredIdentity,
   warnOfPlainUrls,
 } from './known-identity.js'
-import { withCureForOne } from './lone-member-cure.js'
+import { withSingleMemberHint } from './lone-member-cure.js'
 import { openMemberBackups } from './member-backups.js'
 import { snapshotFileObserver } from './member-figures.js'
-import { type MemberPhases, prepareStore, restoreMember } from './member-phases.js'
+import { prepareBackend, restoreMember, type StartupContext } from './member-phases.js'
 import { MemoryGuard, memoryBudget, memoryLimit } from './memory-budget.js'
-import { checkPlaceOfData } from './misplaced-data.js'
+import { checkForMisplacedData } from './misplaced-data.js'
 import { openData } from './open-data.js'
-import { warnOfOpenV2Keys, withEnabled } from './open-v2-keys.js'
+import { warnOfUnprotectedV2Keys, withEnabledCallback } from './open-v2-keys.js'
 import { MemberOverview } from './overview/member-overview.js'
-import { OwnTimers } from './own-timers.js'
+import { ServerTimers } from './own-timers.js'
 import { PeerPort } from './peer-port.js'
-import { problemOfPlatform } from './platform-problem.js'
+import { platformProblem } from './platform-problem.js'
 import { publishMember } from './publish.js'
-import { closeStore } from './root-password.js'
-import { shareDescriptors } from './share-descriptors.js'
+import { bootstrapRootAuth } from './root-password.js'
+import { allocateDescriptors } from './share-descriptors.js'
 import { memberFields, startingFields } from './starting-line.js'
 import { assertStateCanRun } from './state-checks.js'
 import { checkStoreFormat } from './store-format.js'
@@ -117,7 +117,7 @@ export class EtcdServer {
   readonly #entropy: Entropy
   readonly #health = new HealthService()
   readonly #traffic: AppendTraffic
-  readonly #timers = new OwnTimers(turnScheduler)
+  readonly #timers = new ServerTimers(turnScheduler)
   readonly #closers: Closers
   readonly #clientPort: ClientPort
   readonly #peerPort: PeerPort
@@ -248,7 +248,7 @@ export class EtcdServer {
     const snapshots = this.#prepareDirectories(copyProtection.disk)
     const identities = await createIdentities(config, this.#log)
     this.#peerPort.open(identities.peer)
-    const context: MemberPhases = {
+    const context: StartupContext = {
       config,
       log: this.#log,
       metrics: this.#metrics,
@@ -261,7 +261,7 @@ export class EtcdServer {
       snapshots,
       copyProtection,
       tracer: tracing?.tracer,
-      authObserver: withEnabled(tokens, () => {
+      authObserver: withEnabledCallback(tokens, () => {
         this.#clientPort.preparePasswords()
         this.#maybeWarnOfV2()
       }),
@@ -270,7 +270,7 @@ export class EtcdServer {
       peerCallers: () => this.#peerPort.callers.all,
       ...this.#watchMemory(),
     }
-    const engines = prepareStore(context, earlyVerification)
+    const engines = prepareBackend(context, earlyVerification)
     const { start, store } = await openData(context, engines)
     const backups = await openMemberBackups(context, start)
     const slowRequests = new SlowestRequests(() => this.#clock.monotonicMs())
@@ -278,13 +278,13 @@ export class EtcdServer {
       onEntryApplied: backups?.onEntryApplied,
       slowest: slowRequests,
     }).catch((error: unknown) => {
-      throw withCureForOne(error, start, { disk: nodeDisk, ...config })
+      throw withSingleMemberHint(error, start, { disk: nodeDisk, ...config })
     })
     assertStateCanRun(member, start, config)
-    const known = await knownByStore(member, config)
-    const refusal = start.isNew ? undefined : await refusalOfDirectory(known, config, calls)
+    const known = await readStoredIdentity(member, config)
+    const refusal = start.isNew ? undefined : await directoryOwnerProblem(known, config, calls)
     if (refusal !== undefined) throw new Error(refusal)
-    watchCertificateEnds(identities, {
+    watchCertificateExpiry(identities, {
       metrics: this.#metrics,
       log: this.#log,
       wallMs: () => this.#clock.wallMs(),
@@ -327,7 +327,7 @@ export class EtcdServer {
     }
     await publishMember(publication)
     if (config.join !== undefined) {
-      void promoteWhenInStep({
+      void promoteWhenCaughtUp({
         member,
         log: this.#log,
         isEnding: () => this.#isShuttingDown,
@@ -338,7 +338,7 @@ export class EtcdServer {
     const password = this.#rootPassword
     const beforeServing = async (channel: ClientChannel): Promise<void> => {
       if (password === undefined) return
-      await closeStore({
+      await bootstrapRootAuth({
         channel,
         password,
         isEnabled: () => member.auth.isEnabled,
@@ -349,8 +349,8 @@ export class EtcdServer {
     await this.#clientPort.serve({ ...parts, memory: this.#memory })
     if (member.auth.isEnabled) this.#maybeWarnOfV2()
     if (this.#isAlone) {
-      const heapRoom = this.#memory?.isSmall === true ? undefined : watchHeap()
-      giveBackAtRest({ member, clock: this.#clock, timers: this.#timers, heapRoom })
+      const heapRoom = this.#memory?.isSmall === true ? undefined : tuneHeapGrowth()
+      releaseMemoryWhenIdle({ member, clock: this.#clock, timers: this.#timers, heapRoom })
     }
     this.#health.setStatus('', 'SERVING')
     this.#log.info('ready to serve client requests')
@@ -359,8 +359,13 @@ export class EtcdServer {
   /** The last step of `--force-new-cluster`. Every check that can fail startup comes before it. */
   async #leaveOldCluster({ state }: Member, start: StartPoint): Promise<void> {
     const entries = entriesFrom(start.storage, start.storage.firstIndex())
-    checkV2ContentAhead({ state, entries }, this.#config, this.#log, start.snapshot !== undefined)
-    await saveForced(start, this.#log)
+    checkV2ContentBeforeApply(
+      { state, entries },
+      this.#config,
+      this.#log,
+      start.snapshot !== undefined,
+    )
+    await persistForcedCluster(start, this.#log)
   }
 
   /** Loads the tracing code only if tracing is enabled. */
@@ -376,24 +381,24 @@ export class EtcdServer {
 
   /** Does not warn during WAL replay, when the v2 API is not served yet. */
   #maybeWarnOfV2(): void {
-    if (this.#clientPort.isV2Open) warnOfOpenV2Keys(this.#log)
+    if (this.#clientPort.isV2Open) warnOfUnprotectedV2Keys(this.#log)
   }
 
-  #watchMemory(): Pick<MemberPhases, 'memory' | 'isShortOfMemory' | 'makeRoom'> {
+  #watchMemory(): Pick<StartupContext, 'memory' | 'isShortOfMemory' | 'collectBeforeAllocating'> {
     const limitBytes = memoryLimit(this.#config.memoryLimitBytes)
     if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
     const guard = new MemoryGuard(limitBytes, this.#log)
     this.#memory = guard
-    this.#timers.every(MEMORY_SAMPLE_MS, () => guard.look())
+    this.#timers.every(MEMORY_SAMPLE_MS, () => guard.sample())
     return {
       memory: memoryBudget(limitBytes),
-      isShortOfMemory: (bytes) => guard.refuses(bytes),
-      makeRoom: (bytes) => guard.makeRoom(bytes),
+      isShortOfMemory: (bytes) => guard.shouldReject(bytes),
+      collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
     }
   }
 
   async #bindPorts(): Promise<void> {
-    const limits = shareDescriptors(this.#log)
+    const limits = allocateDescriptors(this.#log)
     this.#closers.add('peer port', () => this.#peerPort.close())
     await this.#peerPort.bind(limits)
     this.#closers.add('client port', async () => {
@@ -406,9 +411,9 @@ export class EtcdServer {
   #prepareDirectories(disk: Disk): SnapshotFiles {
     const { dataDir, walDir } = this.#config
     const directory = join(dataDir, 'member', 'snap')
-    const problem = problemOfPlatform(process.platform) ?? problemOfHalfMade(nodeDisk, dataDir)
+    const problem = platformProblem(process.platform) ?? incompleteRestoreProblem(nodeDisk, dataDir)
     if (problem !== undefined) throw new Error(problem)
-    checkPlaceOfData(nodeDisk, this.#config, this.#log)
+    checkForMisplacedData(nodeDisk, this.#config, this.#log)
     touchDataDirectory(dataDir, this.#log)
     makeDurableDirectory(nodeDisk, join(dataDir, 'member'))
     // Write the format file first: it tells this directory from an interrupted restore.
@@ -436,7 +441,7 @@ export class EtcdServer {
     this.#member = member
     // The member needs its timers and peer connections until it has transferred leadership.
     this.#closers.add('member', async () => {
-      await this.#clientPort.sendElsewhere()
+      await this.#clientPort.stopAcceptingCalls()
       await new Promise<void>((resolve) => member.life.stop(resolve))
     })
     this.#timers.every(settings.tickMs, () => member.life.tick())

@@ -11,7 +11,7 @@ import {
   ZERO_TERM,
 } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import {
   bootstrapEntries,
   compareUrlTexts,
@@ -21,7 +21,7 @@ import { type ClusterMember, parseMembers } from '../../core/membership/cluster-
 import { Membership } from '../../core/membership/membership.js'
 import { MemoryStorage } from '../../core/raft/memory-storage.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
-import { problemWithoutLog } from '../../member/compose/store-fits-log.js'
+import { missingWalProblem } from '../../member/compose/store-fits-log.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
@@ -39,17 +39,17 @@ import {
   type UrlsByName,
 } from '../config/initial-cluster.js'
 import type { JoinConfig, ServerConfig } from '../config/server-config.js'
-import { removeNotes } from '../join/join-note.js'
+import { removeMarkers } from '../join/join-note.js'
 import type { PeerCaller } from '../join/peer-callers.js'
 import { BootstrapError } from './bootstrap-error.js'
 import { joinDiscoveredCluster, type LocatedCluster, locateCluster } from './discover-cluster.js'
 import { forceNewCluster } from './force-new-cluster.js'
-import { mayJoin } from './may-join.js'
-import { type Planned, REPLACE, refusalToFound } from './refuse-founding.js'
+import { isJoinableVersion } from './may-join.js'
+import { bootstrapProblem, type PlannedCluster, REPLACE_ADVICE } from './refuse-founding.js'
 import { reservedPathProblem } from './reserved-paths.js'
 
 /** The location of a member's WAL and snapshot files. */
-export interface LogPlace {
+export interface WalLocation {
   readonly disk: Disk
   readonly walOptions: WalOptions
   readonly snapshots: SnapshotFiles
@@ -58,7 +58,7 @@ export interface LogPlace {
   readonly onOpened?: (wal: Wal) => void
 }
 
-export interface BootstrapOptions extends LogPlace {
+export interface BootstrapOptions extends WalLocation {
   readonly config: ServerConfig
   readonly calls: CallOptions
   readonly resolveHost: ResolveHost
@@ -81,16 +81,16 @@ const urlTextsOf = (members: UrlsByName): ReadonlyMap<string, readonly string[]>
  */
 export async function findStart(options: BootstrapOptions): Promise<StartPoint> {
   const { config, disk, walOptions } = options
-  const known = hasLog(disk, walOptions.directory) ? restart(options) : undefined
+  const known = hasWal(disk, walOptions.directory) ? restart(options) : undefined
   // Once a WAL exists, this member's entry in the member list counts as used.
-  if (known !== undefined) removeNotes(disk, config.dataDir)
+  if (known !== undefined) removeMarkers(disk, config.dataDir)
   const mayBootstrap = config.initialClusterState === 'new' || config.join?.hasFounders === true
   const hasState = known !== undefined && !(isBlank(known) && mayBootstrap)
   if (hasState) {
     return config.forceNewCluster ? forceNewCluster(known, options) : known
   }
   const location = { dataDir: config.dataDir, walDir: walOptions.directory }
-  const problem = reservedPathProblem(location) ?? problemWithoutLog(disk, location)
+  const problem = reservedPathProblem(location) ?? missingWalProblem(disk, location)
   if (problem !== undefined) throw new BootstrapError(problem)
   if (config.join !== undefined) return bootstrapOrJoin(options, config.join, known)
   const located = await locateCluster(config, options.log)
@@ -121,7 +121,7 @@ async function bootstrapOrJoin(
     log,
     publishBootstrapStatus,
     peerCallers,
-    mayJoin: (others: readonly ClusterMember[]) => mayJoin(others, calls, log),
+    mayJoin: (others: readonly ClusterMember[]) => isJoinableVersion(others, calls, log),
   }
   if (join.hasFounders && config.initialCluster.members.has(config.name)) {
     const asNew = { ...config, initialClusterState: 'new' } as const
@@ -136,14 +136,14 @@ async function bootstrapOrJoin(
       const stored = { members: initial.members(), removed: [], version: undefined }
       const agreed = new Membership({ clusterId: agreedId, stored })
       const start = await bootstrap(options, agreed, config.initialClusterToken, blank?.wal)
-      removeNotes(disk, config.dataDir)
+      removeMarkers(disk, config.dataDir)
       return start
     }
   }
   if (blank !== undefined) return blank
   const slot = await startByJoining(joining)
   const start = joinCluster(options, slot)
-  removeNotes(disk, config.dataDir)
+  removeMarkers(disk, config.dataDir)
   return start
 }
 
@@ -194,7 +194,7 @@ function membershipOf(config: ServerConfig, members: UrlsByName, token: string):
 export const isBlank = ({ snapshot, storage }: StartPoint): boolean =>
   snapshot === undefined && storage.lastIndex() === 0 && storage.initialState().hardState.term === 0
 
-export function hasLog(disk: Disk, directory: string): boolean {
+export function hasWal(disk: Disk, directory: string): boolean {
   return (
     disk.stat(directory)?.kind === 'directory' &&
     disk.list(directory).some((name) => name.endsWith('.wal'))
@@ -211,7 +211,7 @@ function ownMember(membership: Membership, name: string): ClusterMember {
   return own
 }
 
-function createWal(options: LogPlace, id: MemberId, cluster: ClusterId): Wal {
+function createWal(options: WalLocation, id: MemberId, cluster: ClusterId): Wal {
   const metadata = WalMetadata.encode({ NodeID: id, ClusterID: cluster })
   const wal = Wal.create({ ...options.walOptions, metadata })
   options.onOpened?.(wal)
@@ -230,14 +230,14 @@ async function bootstrap(
   await assertNotBootstrapped(options, { membership, own, token })
   const text = formatUrlsByName(new Map([[config.name, config.initialAdvertisePeerUrls]]))
   const discovered = await joinDiscoveredCluster(config, { id: own.id, text }, log)
-  if (discovered === undefined) return beginCluster(options, membership, own.id, wal)
+  if (discovered === undefined) return bootstrapCluster(options, membership, own.id, wal)
   const whole = membershipOf(config, discovered, token)
-  return beginCluster(options, whole, ownMember(whole, config.name).id, wal)
+  return bootstrapCluster(options, whole, ownMember(whole, config.name).id, wal)
 }
 
 /** Writes the initial log of a new cluster: one committed configuration change per member. */
-export async function beginCluster(
-  location: LogPlace,
+export async function bootstrapCluster(
+  location: WalLocation,
   membership: Membership,
   own: MemberId,
   blank?: Wal,
@@ -270,7 +270,10 @@ export async function beginCluster(
 }
 
 /** If a peer knows this member as started, its data was lost, and it must not bootstrap again. */
-async function assertNotBootstrapped(options: BootstrapOptions, planned: Planned): Promise<void> {
+async function assertNotBootstrapped(
+  options: BootstrapOptions,
+  planned: PlannedCluster,
+): Promise<void> {
   const { membership, own } = planned
   const urls = membership
     .members()
@@ -280,7 +283,7 @@ async function assertNotBootstrapped(options: BootstrapOptions, planned: Planned
   const timeoutMs = Math.max(1, Math.floor(ALREADY_BOOTSTRAPPED_TIMEOUT_MS / urls.length))
   const remote = await fetchMembers(urls, { ...options.calls, timeoutMs })
   if (remote === undefined) return
-  const refusal = refusalToFound(planned, remote)
+  const refusal = bootstrapProblem(planned, remote)
   if (refusal !== undefined) throw new BootstrapError(refusal)
   if (remote.clusterId === membership.clusterId) return
   options.log.warn('bootstrapping a new cluster although another cluster runs at its peer URLs', {
@@ -328,7 +331,7 @@ async function join(options: BootstrapOptions, local: Membership): Promise<Start
   const others = existing.filter(
     ({ peerUrls }) => !peerUrls.some((url) => own.peerUrls.includes(url)),
   )
-  if (!(await mayJoin(others, calls, log))) {
+  if (!(await isJoinableVersion(others, calls, log))) {
     throw new BootstrapError('incompatible with current running cluster')
   }
   const me = assigned.members.find(({ name }) => name === config.name)
@@ -337,7 +340,7 @@ async function join(options: BootstrapOptions, local: Membership): Promise<Start
   if (existing.some(({ id, clientUrls }) => id === me.id && clientUrls.length > 0)) {
     log.warn('this member ran before and has lost its data, including its vote', {
       'local-member-id': idToHex(me.id),
-      advice: REPLACE,
+      advice: REPLACE_ADVICE,
     })
   }
   return joinCluster(options, {
@@ -349,7 +352,7 @@ async function join(options: BootstrapOptions, local: Membership): Promise<Start
 
 /** Creates the empty WAL of a member that the cluster already knows. The leader fills it. */
 export function joinCluster(
-  location: LogPlace,
+  location: WalLocation,
   joined: Pick<StartPoint, 'id' | 'clusterId' | 'remotes'>,
 ): StartPoint {
   return {
@@ -363,7 +366,7 @@ export function joinCluster(
 }
 
 /** Restarts from the newest snapshot that the WAL records. Bootstrap flags are ignored. */
-export function restart(location: LogPlace): StartPoint {
+export function restart(location: WalLocation): StartPoint {
   const { walOptions, snapshots, log } = location
   const { opened, snapshot } = openAtNewest(walOptions, (accepts) => snapshots.loadNewest(accepts))
   const { wal, metadata, hardState, entries } = opened
@@ -387,7 +390,7 @@ export function restart(location: LogPlace): StartPoint {
     throw new WalError('COMMIT_OUT_OF_RANGE', {
       message:
         `${idToHex(id)} state.commit ${commit} is out of range [${from.index}, ${last}]: ` +
-        `the end of the WAL or a snapshot is missing or corrupt; ${REPLACE_MEMBER}`,
+        `the end of the WAL or a snapshot is missing or corrupt; ${REPLACE_MEMBER_HINT}`,
     })
   }
   log.info('restarting local member', {

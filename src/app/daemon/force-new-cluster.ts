@@ -165,7 +165,7 @@ export function forceNewCluster(
 /**
  * Writes the entries that `forceNewCluster` added. After this, the old cluster cannot be rejoined.
  */
-export async function saveForced(
+export async function persistForcedCluster(
   { storage, wal, forcedAfter }: StartPoint,
   log: Pick<Log, 'info'>,
 ): Promise<void> {

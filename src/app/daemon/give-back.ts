@@ -1,11 +1,11 @@
 import { getHeapStatistics } from 'node:v8'
-import { forgetSpareParts } from '../../base/lent-parts.js'
-import { forgetOutputBuffers } from '../../net/http2/sender.js'
+import { clearBufferPool } from '../../base/lent-parts.js'
+import { releaseOutputBuffers } from '../../net/http2/sender.js'
 import { collectGarbage } from '../../platform/garbage.js'
 import type { Clock } from '../../ports/clock.js'
-import type { HeapRoom } from './heap-room.js'
-import type { OwnTimers } from './own-timers.js'
-import { RestAfterWork } from './rest-after-work.js'
+import type { HeapGrowthTuner } from './heap-room.js'
+import type { ServerTimers } from './own-timers.js'
+import { IdleDetector } from './rest-after-work.js'
 
 const SAMPLE_INTERVAL_MS = 1000
 /**
@@ -14,19 +14,24 @@ const SAMPLE_INTERVAL_MS = 1000
  */
 const COMPACTED_BYTES_MAX = 64 * 1024 ** 2
 
-export interface GiveBackOptions {
-  readonly member: { readonly appliedIndex: number; forgetCached(): void }
+export interface IdleReleaseOptions {
+  readonly member: { readonly appliedIndex: number; dropCaches(): void }
   readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly timers: Pick<OwnTimers, 'every'>
+  readonly timers: Pick<ServerTimers, 'every'>
   /**
    * Undefined if the memory limit is too small for extra garbage, or runtime tuning is disabled.
    */
-  readonly heapRoom: Pick<HeapRoom, 'setWorking'> | undefined
+  readonly heapRoom: Pick<HeapGrowthTuner, 'setWorking'> | undefined
 }
 
 /** Releases memory to the system when a member becomes idle after startup or after a load. */
-export function giveBackAtRest({ member, clock, timers, heapRoom }: GiveBackOptions): void {
-  const detector = new RestAfterWork()
+export function releaseMemoryWhenIdle({
+  member,
+  clock,
+  timers,
+  heapRoom,
+}: IdleReleaseOptions): void {
+  const detector = new IdleDetector()
   let lastMs = clock.monotonicMs()
   let lastUsed = process.cpuUsage()
   let lastIndex = member.appliedIndex
@@ -39,14 +44,14 @@ export function giveBackAtRest({ member, clock, timers, heapRoom }: GiveBackOpti
     lastIndex += entryCount
     lastMs = nowMs
     lastUsed = used
-    const begun = detector.look({ usedMs, entryCount, sinceMs })
+    const begun = detector.sample({ usedMs, entryCount, sinceMs })
     heapRoom?.setWorking(detector.isWorking)
     // V8 shrinks the young generation if little was allocated since the last collection.
     if (begun === 'pause') collectGarbage('minor')
     if (begun !== 'rest') return
-    member.forgetCached()
-    forgetOutputBuffers()
-    forgetSpareParts()
+    member.dropCaches()
+    releaseOutputBuffers()
+    clearBufferPool()
     const { used_heap_size: heapBytes } = getHeapStatistics()
     collectGarbage(heapBytes < COMPACTED_BYTES_MAX ? 'compact' : 'minor')
   })

@@ -10,7 +10,7 @@ const REMEDY = 'run that command again, or remove the directory'
  * Returns an error message if an `etcdutl` command did not finish writing the data directory, and
  * otherwise undefined. Without this check, a member would start there with no data.
  */
-export function problemOfHalfMade(disk: Disk, dataDir: string): string | undefined {
+export function incompleteRestoreProblem(disk: Disk, dataDir: string): string | undefined {
   const member = join(dataDir, 'member')
   const kind = disk.stat(member)?.kind
   if (kind === 'file' || (kind === undefined && disk.stat(join(dataDir, UNFINISHED)))) {

@@ -11,7 +11,7 @@ const GROWTH_PERCENT_MAX = 500
 /** Leaves the choice to V8. */
 const V8_DEFAULT = 0
 
-export interface HeapRoomOptions {
+export interface HeapGrowthTunerOptions {
   readonly heapBytes: () => number
   /** Sets how much the heap may grow between two full collections, in percent of its size. */
   readonly setGrowth: (percent: number) => void
@@ -22,13 +22,13 @@ export interface HeapRoomOptions {
  * have grown by about the size of the heap. With a heap of 15 MB that is every 40 values of 128
  * KiB, and each collection takes 30 ms of CPU time.
  */
-export class HeapRoom {
-  readonly #options: HeapRoomOptions
+export class HeapGrowthTuner {
+  readonly #options: HeapGrowthTunerOptions
   #lastMs = Number.NEGATIVE_INFINITY
   #percent = V8_DEFAULT
   #isWorking = false
 
-  constructor(options: HeapRoomOptions) {
+  constructor(options: HeapGrowthTunerOptions) {
     this.#options = options
   }
 
@@ -58,9 +58,9 @@ export class HeapRoom {
 }
 
 /** Tunes the heap growth of this process from now on, unless runtime tuning is disabled. */
-export function watchHeap(): HeapRoom | undefined {
+export function tuneHeapGrowth(): HeapGrowthTuner | undefined {
   if (!isRuntimeTuningEnabled()) return undefined
-  const tuner = new HeapRoom({
+  const tuner = new HeapGrowthTuner({
     heapBytes: () => getHeapStatistics().used_heap_size,
     setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
   })

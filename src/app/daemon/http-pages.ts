@@ -2,15 +2,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type FastifyInstance, fastify } from 'fastify'
 import { type OpsSource, registerHealthRoutes } from '../../api/ops/ops-routes.js'
 import { registerAccessControl } from '../../net/http1/access-control.js'
-import { answerUnreadable, createGoHttpServer } from '../../net/http1/go-http-server.js'
+import { createGoHttpServer, handleClientError } from '../../net/http1/go-http-server.js'
 import { NO_SCHEMAS } from '../../net/http1/no-schemas.js'
-import type { OpenAnswers } from '../../net/http1/open-answers.js'
+import type { OpenResponses } from '../../net/http1/open-answers.js'
 import { sendRedirect, sendText } from '../../net/http1/page-reply.js'
 import { redirectOfUrl } from '../../net/http1/redirect.js'
 import type { Log } from '../../ports/log.js'
-import { watchSlowRequests } from './slow-requests.js'
+import { enableHttpTimeouts } from './slow-requests.js'
 
-export interface HttpPagesOptions {
+export interface HttpAppOptions {
   readonly source: OpsSource
   /**
    * The CORS and host rules. Undefined allows everyone and adds no headers, as on etcd's metrics
@@ -23,12 +23,12 @@ export interface HttpPagesOptions {
   /** Handles a request before the router does. Returns false if it did not handle it. */
   readonly maybeHandleFirst?: (request: IncomingMessage, response: ServerResponse) => boolean
   /** Tracks the responses in flight. */
-  readonly openAnswers: OpenAnswers
+  readonly openAnswers: OpenResponses
   readonly log: Log
 }
 
 /** Creates the HTTP application of a port. It does not listen: connections are handed to it. */
-export async function createHttpPages(options: HttpPagesOptions): Promise<FastifyInstance> {
+export async function createHttpApp(options: HttpAppOptions): Promise<FastifyInstance> {
   const { source, access, addRoutes, maybeHandleFirst, openAnswers, log } = options
   const app = fastify({
     ...NO_SCHEMAS,
@@ -43,7 +43,7 @@ export async function createHttpPages(options: HttpPagesOptions): Promise<Fastif
         delete request.headers['content-type']
         handle(request, response)
       }),
-    clientErrorHandler: answerUnreadable,
+    clientErrorHandler: handleClientError,
   })
   // No route has fastify parse a body, so none is rejected for its type or size.
   app.removeAllContentTypeParsers()
@@ -51,7 +51,7 @@ export async function createHttpPages(options: HttpPagesOptions): Promise<Fastif
   if (access !== undefined) {
     registerAccessControl(app, {
       ...access,
-      onRefusedHost: (host) =>
+      onRejectedHost: (host) =>
         log.warn('rejecting HTTP request to prevent DNS rebinding attacks', { host }),
     })
   }
@@ -66,6 +66,6 @@ export async function createHttpPages(options: HttpPagesOptions): Promise<Fastif
   registerHealthRoutes(app, source)
   addRoutes(app)
   await app.ready()
-  watchSlowRequests(app.server)
+  enableHttpTimeouts(app.server)
   return app
 }

@@ -14,7 +14,7 @@ import { isSecure, urlTexts } from '../config/server-url.js'
 const OWNER_TIMEOUT_MS = 1000
 
 /** A member's id, and all members recorded in its backend. */
-export interface Known {
+export interface StoredIdentity {
   readonly id: MemberId
   readonly members: readonly ClusterMember[]
 }
@@ -24,10 +24,10 @@ type Flags = Pick<ServerConfig, 'name' | 'dataDir' | 'initialAdvertisePeerUrls'>
  * Reads the members from the backend, as of its last applied entry and before WAL replay. With
  * `--force-new-cluster` the other members are left out.
  */
-export async function knownByStore(
+export async function readStoredIdentity(
   { id, backend }: Pick<Member, 'id' | 'backend'>,
   { forceNewCluster }: Pick<ServerConfig, 'forceNewCluster'>,
-): Promise<Known> {
+): Promise<StoredIdentity> {
   const entries = await new Promise<readonly EngineEntry[]>((resolve) => {
     backend.readBucket('members', resolve)
   })
@@ -43,7 +43,7 @@ const shareUrl = (a: readonly string[], b: readonly string[]): boolean =>
 
 /** Another member whose name and one of whose URLs match the flags; undefined if there is none. */
 export function memberOfFlags(
-  { id, members }: Known,
+  { id, members }: StoredIdentity,
   { name, initialAdvertisePeerUrls }: Flags,
 ): ClusterMember | undefined {
   const urls = urlTexts(initialAdvertisePeerUrls)
@@ -57,8 +57,8 @@ export function memberOfFlags(
  * or is a copy whose owner is running. This process would otherwise act as the owner and overwrite
  * its entry in the member list.
  */
-export async function refusalOfDirectory(
-  known: Known,
+export async function directoryOwnerProblem(
+  known: StoredIdentity,
   config: Flags,
   calls: CallOptions,
 ): Promise<string | undefined> {
@@ -90,7 +90,7 @@ export async function refusalOfDirectory(
  * The name to publish. If another member has the name in the flags, this one keeps its old name.
  */
 export function nameToPublish(
-  { id, members }: Known,
+  { id, members }: StoredIdentity,
   { name }: Pick<ServerConfig, 'name'>,
   log: Pick<Log, 'warn'>,
 ): string {

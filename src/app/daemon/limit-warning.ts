@@ -1,8 +1,8 @@
-import type { LimitEnd } from '../../net/http2/connection.js'
+import type { LimitViolation } from '../../net/http2/connection.js'
 import type { Log } from '../../ports/log.js'
 
 /** Logs which client connection was closed for exceeding which limit. */
-export function warnOfLimits(log: Log): (end: LimitEnd) => void {
+export function warnOfLimits(log: Log): (end: LimitViolation) => void {
   return ({ remoteAddress, limit, count, allowed }) =>
     log.warn('closed a client connection that exceeded a limit', {
       'remote-addr': remoteAddress,

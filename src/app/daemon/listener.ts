@@ -16,7 +16,7 @@ import {
   HANDSHAKE_TIMEOUT_MS,
   TLS_HANDSHAKE,
 } from './first-bytes.js'
-import { isPlainHttp, refusePlainHttp } from './plain-at-tls.js'
+import { isPlainHttp, rejectPlainHttp } from './plain-at-tls.js'
 import { RejectionLog, rejectedCaller } from './rejection-log.js'
 
 const TLS_ON_PLAINTEXT_PORT = 'the client used TLS on a plaintext port: use http://'
@@ -27,9 +27,9 @@ export interface SecureService {
   readonly targets: ConnectionTargets
   /** Checks an accepted TLS client. Returns the reason to reject it, or undefined. */
   readonly admit?: ((socket: TLSSocket) => Promise<string | undefined>) | undefined
-  /** Offers a new TLS connection and its first bytes to a worker thread, or calls `serveHere`. */
+  /** Offers a new TLS connection and its first bytes to a worker thread, or calls `serveOnMainThread`. */
   readonly handOver?:
-    | ((socket: Socket, head: Uint8Array, serveHere: () => void) => void)
+    | ((socket: Socket, head: Uint8Array, serveOnMainThread: () => void) => void)
     | undefined
 }
 
@@ -97,17 +97,17 @@ export class Listener {
       const begin = (socket: Socket, head: Buffer): void => {
         if (plain === undefined && isPlainHttp(head)) {
           reject(socket, NO_TLS)
-          refusePlainHttp(socket, head)
+          rejectPlainHttp(socket, head)
           return
         }
         const isTls = plain === undefined || head[0] === TLS_HANDSHAKE
-        const serveHere = (): void => {
+        const serveOnMainThread = (): void => {
           socket.unshift(head)
           if (isTls) tls.emit('connection', socket)
           else this.#firstBytes.sniff(socket, plain)
         }
-        if (isTls && secure.handOver !== undefined) secure.handOver(socket, head, serveHere)
-        else serveHere()
+        if (isTls && secure.handOver !== undefined) secure.handOver(socket, head, serveOnMainThread)
+        else serveOnMainThread()
       }
       this.#handle = (socket) => {
         const isAny = (): boolean => true

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { type MemberId, nextIndex } from '../../base/ids.js'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import { asConfChangeV2, decodeConfChange } from '../../core/raft/confchange/conf-change.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Disk } from '../../ports/disk.js'
@@ -61,18 +61,18 @@ function hasEveryChange(disk: Disk, directory: string): boolean {
  * single-member cluster has no peer that could remove it or supply its data. If the WAL and the
  * backend merely do not match, the error also says how to rescue the data.
  */
-export function withCureForOne(
+export function withSingleMemberHint(
   error: unknown,
   start: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>,
   location: DataLocation & RescueConfig,
 ): unknown {
   const text = failureText(error)
-  if (!text.includes(REPLACE_MEMBER)) return error
+  if (!text.includes(REPLACE_MEMBER_HINT)) return error
   const hint = MISMATCH_ERROR.test(text) ? `; ${rescueHint(location)}` : ''
   if (!isOnlyVoter(start)) return hint === '' ? error : new Error(text + hint, { cause: error })
   const advice =
     (BACKEND_ERROR.test(text) ? rebuildAdvice(start, location) : undefined) ?? RESTORE_ADVICE
-  return new Error(text.replace(REPLACE_MEMBER, advice) + hint, { cause: error })
+  return new Error(text.replace(REPLACE_MEMBER_HINT, advice) + hint, { cause: error })
 }
 
 /** Advice for rebuilding the backend without data loss; undefined if that is impossible. */

@@ -20,7 +20,7 @@ import type { Log } from '../../ports/log.js'
  * Whether the version of a running cluster allows this member to join. Logs each incompatible
  * member with etcd's message. Returns false if no member responds.
  */
-export async function mayJoin(
+export async function isJoinableVersion(
   others: readonly ClusterMember[],
   calls: CallOptions,
   log: Log,

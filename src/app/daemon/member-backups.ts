@@ -4,11 +4,11 @@ import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/disk.js'
 import type { Entry } from '../../wire/raftpb.js'
 import { backupIdOf } from '../backup/backup-id.js'
-import { Backups, type SavedMember } from '../backup/backups.js'
-import { LogArchive } from '../backup/log-archive.js'
+import { BackupScheduler, type SavedMember } from '../backup/backups.js'
+import { WalArchive } from '../backup/log-archive.js'
 import { missedEntries } from '../backup/missed-entries.js'
 import { openTarget } from '../backup/open-target.js'
-import type { MemberPhases } from './member-phases.js'
+import type { StartupContext } from './member-phases.js'
 
 export interface MemberBackups {
   /** Undefined if the WAL archive is disabled. */
@@ -19,7 +19,7 @@ export interface MemberBackups {
 
 /** Sets up the member's scheduled backups; undefined if they are disabled. */
 export async function openMemberBackups(
-  context: MemberPhases,
+  context: StartupContext,
   start: StartPoint,
 ): Promise<MemberBackups | undefined> {
   const { closers, clock, config, log, metrics, timers } = context
@@ -34,7 +34,7 @@ export async function openMemberBackups(
   const archive =
     logIntervalMs === 0
       ? undefined
-      : new LogArchive({
+      : new WalArchive({
           ...shared,
           clock: { wallMs, steadyMs: () => clock.monotonicMs() },
           clusterId: start.clusterId,
@@ -52,9 +52,9 @@ export async function openMemberBackups(
   return {
     onEntryApplied: archive && ((entry) => archive.append(entry)),
     run: (member) => {
-      const backups = new Backups(schedule, { ...shared, wallMs, member, archive })
+      const backups = new BackupScheduler(schedule, { ...shared, wallMs, member, archive })
       closers.add('backups', () => backups.stop())
-      timers.every(backups.lookMs, () => void backups.look())
+      timers.every(backups.pollIntervalMs, () => void backups.poll())
     },
   }
 }

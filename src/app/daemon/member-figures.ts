@@ -60,7 +60,7 @@ function watchObserver(metrics: Metrics): WatchObserver {
       eventTimes.observe(tookMs / 1000 / events, responses)
     },
     watchAnswered: (tookMs) => controlTimes.observe(tookMs / 1000),
-    progressTold: (tookMs) => progressTimes.observe(tookMs / 1000),
+    progressNotified: (tookMs) => progressTimes.observe(tookMs / 1000),
   }
 }
 

@@ -19,7 +19,7 @@ import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import { LIVE } from '../../store/backend/engine-names.js'
-import type { ReadRows } from '../../store/backend/read-rows.js'
+import type { PreloadedRows } from '../../store/backend/read-rows.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
 import type { Entry } from '../../wire/raftpb.js'
@@ -32,30 +32,30 @@ import { createLeaderCalls } from './ask-leader.js'
 import type { Closers } from './closers.js'
 import { ClusterHistory } from './cluster-history.js'
 import type { CopyProtection } from './copy-protection.js'
-import { diallingOf, type Identities } from './daemon-tls.js'
+import { type Identities, peerDialOptions } from './daemon-tls.js'
 import { findStart } from './find-start.js'
 import { adoptReceivedDatabase, importSource } from './imported-database.js'
 import { memberObserver } from './member-figures.js'
 import type { MemoryBudget } from './memory-budget.js'
 import { peerObserver } from './metrics-feed.js'
-import type { OwnTimers } from './own-timers.js'
+import type { ServerTimers } from './own-timers.js'
 import { databaseStage } from './received-database.js'
 import { type OnEnd, restoreVerified } from './restore-verified.js'
 import { memberSettingsOf } from './settings-for-member.js'
-import { importEtcdDatabase, type TakeOverOptions } from './take-over-db.js'
+import { type ImportOptions, importEtcdDatabase } from './take-over-db.js'
 
 /** Timeout of a call to another member, ms. */
 const PEER_CALL_TIMEOUT_MS = 5000
 
 /** The services that all startup phases share. */
-export interface MemberPhases {
+export interface StartupContext {
   readonly config: ServerConfig
   readonly log: Log
   readonly metrics: Metrics
   readonly clock: Clock
   readonly entropy: Entropy
   readonly traffic: AppendTraffic
-  readonly timers: OwnTimers
+  readonly timers: ServerTimers
   readonly closers: Closers
   readonly identities: Identities
   readonly snapshots: SnapshotFiles
@@ -68,7 +68,7 @@ export interface MemberPhases {
   /** Reduced cache sizes for a small memory limit; undefined means the defaults. */
   readonly memory: MemoryBudget | undefined
   readonly isShortOfMemory: (bytes: number) => boolean
-  readonly makeRoom?: (bytes: number) => void
+  readonly collectBeforeAllocating?: (bytes: number) => void
   /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
   readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
@@ -82,9 +82,9 @@ export interface MemberHooks {
   readonly slowest: MemberObserver['slowest']
 }
 
-function callOptions({ config, identities: { peer } }: MemberPhases, servername?: string) {
+function callOptions({ config, identities: { peer } }: StartupContext, servername?: string) {
   const named = servername === undefined ? {} : { servername }
-  const dialling = diallingOf(config, peer)
+  const dialling = peerDialOptions(config, peer)
   return {
     dialTimeoutMs: 1000 + config.electionTimeoutMs,
     timeoutMs: PEER_CALL_TIMEOUT_MS,
@@ -95,7 +95,7 @@ function callOptions({ config, identities: { peer } }: MemberPhases, servername?
 }
 
 /** Closes a WAL, unless the member that owns it already has. */
-export const closeLog = (wal: Wal): Promise<void> =>
+export const closeWal = (wal: Wal): Promise<void> =>
   new Promise((resolve) => {
     if (wal.isClosing) resolve()
     // Ignore errors: whatever a failed disk did not write is already lost.
@@ -103,7 +103,7 @@ export const closeLog = (wal: Wal): Promise<void> =>
   })
 
 /** Opens or creates the WAL and determines the start point. Closes the WAL on failure. */
-export function openLog(context: MemberPhases): Promise<StartPoint> {
+export function openWal(context: StartupContext): Promise<StartPoint> {
   const { config, log, metrics, clock, closers, snapshots } = context
   const syncTimes = metrics.plainHistogram('etcd_disk_wal_fsync_duration_seconds', {})
   const writeTimes = metrics.plainHistogram('etcd_disk_wal_write_duration_seconds', {})
@@ -135,12 +135,12 @@ export function openLog(context: MemberPhases): Promise<StartPoint> {
     log,
     onOpened: (wal) => {
       opened = wal
-      closers.add('WAL', () => closeLog(wal))
+      closers.add('WAL', () => closeWal(wal))
     },
     calls: callOptions(context),
     resolveHost: dnsResolver(log),
   }).catch(async (error: unknown) => {
-    if (opened !== undefined) await closeLog(opened)
+    if (opened !== undefined) await closeWal(opened)
     throw error
   })
 }
@@ -151,17 +151,20 @@ export const hashSeedOf = (entropy: Entropy): HashSeed => ({
 })
 
 /** The backend's engines, plus its engine and rows if they were already opened and read. */
-export interface OpenedStore {
+export interface OpenedBackend {
   readonly engines: LevelEngines
   readonly engine?: KeyValueEngine
-  readonly rows?: ReadRows | undefined
+  readonly rows?: PreloadedRows | undefined
 }
 
 /**
  * Prepares the backend's engines and starts verifying their files in threads, concurrently with
  * reading the WAL. `begun` are threads that have already started on that.
  */
-export function prepareStore(context: MemberPhases, begun: TableThreads | undefined): LevelEngines {
+export function prepareBackend(
+  context: StartupContext,
+  begun: TableThreads | undefined,
+): LevelEngines {
   const { config, log, metrics, closers } = context
   const commit = 'disk_backend_commit'
   const commitTimes = metrics.plainHistogram(`etcd_${commit}_duration_seconds`, {})
@@ -185,13 +188,13 @@ export function prepareStore(context: MemberPhases, begun: TableThreads | undefi
 
 /** Imports etcd's database file where there is no backend yet. The WAL must be locked. */
 export function importDatabase(
-  { config: { dataDir }, entropy, log }: MemberPhases,
+  { config: { dataDir }, entropy, log }: StartupContext,
   engines: LevelEngines,
   {
     indexMax,
     snapshotIndex,
-  }: Pick<TakeOverOptions, 'indexMax'> & { readonly snapshotIndex: LogIndex },
-): Promise<ReadRows | undefined> {
+  }: Pick<ImportOptions, 'indexMax'> & { readonly snapshotIndex: LogIndex },
+): Promise<PreloadedRows | undefined> {
   const disk = nodeDisk
   adoptReceivedDatabase({ disk, dataDir }, snapshotIndex, log)
   const path = importSource({ disk, dataDir })
@@ -200,9 +203,9 @@ export function importDatabase(
 
 /** Creates the member from its persisted state, without starting it. */
 export async function restoreMember(
-  context: MemberPhases,
+  context: StartupContext,
   start: StartPoint,
-  { engine, engines, rows }: OpenedStore,
+  { engine, engines, rows }: OpenedBackend,
   hooks: MemberHooks,
 ): Promise<{ member: Member; transport: PeerTransport; calls: CallOptions }> {
   const { config, log, metrics, clock, entropy, timers, closers } = context
@@ -224,7 +227,7 @@ export async function restoreMember(
         settings: memberSettingsOf(config, context.memory),
         ports: {
           isShortOfMemory: context.isShortOfMemory,
-          makeRoom: context.makeRoom,
+          collectBeforeAllocating: context.collectBeforeAllocating,
           engines,
           snapshotFiles: context.snapshots,
           clock,

@@ -73,7 +73,7 @@ export function createMemberSource(options: MemberSourceOptions): V2Source {
     raftIndex: () => member.committedIndex,
     term: () => member.term,
     isVersionDecided: () => member.membership.version !== undefined,
-    isAmongItsOwn: () => member.isAmongItsOwn,
+    hasNoEtcdMembers: () => member.hasNoEtcdMembers,
     propose: (operation, done, client) =>
       member.proposeV2(operation, (outcome) => done(v2Outcome(outcome)), client),
     isV3AuthEnabled: () => member.auth.isEnabled,

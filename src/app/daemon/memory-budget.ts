@@ -95,27 +95,27 @@ export class MemoryGuard {
     return this.limitBytes < ENOUGH_BYTES
   }
 
-  get isShort(): boolean {
+  get isUnderPressure(): boolean {
     return this.#isShort
   }
 
   /**
    * Records bytes received or sent. Enough traffic triggers a sample, which may collect garbage.
    */
-  turnOver(bytes: number): void {
+  recordTraffic(bytes: number): void {
     this.#trafficBytes += bytes
-    if (this.#trafficBytes > this.limitBytes * SAMPLE_TRAFFIC_SHARE) this.look()
+    if (this.#trafficBytes > this.limitBytes * SAMPLE_TRAFFIC_SHARE) this.sample()
   }
 
   /** Whether a request that adds `bytes` must be rejected. */
-  refuses(bytes: number): boolean {
-    this.turnOver(bytes)
+  shouldReject(bytes: number): boolean {
+    this.recordTraffic(bytes)
     const neededBytes = this.#lastBytes + bytes * REQUEST_MEMORY_FACTOR
     return this.#isShort || neededBytes > this.limitBytes * PRESSURE_SHARE
   }
 
   /** Call this before a large allocation. Near a small limit, it first collects all garbage. */
-  makeRoom(bytes: number): void {
+  collectBeforeAllocating(bytes: number): void {
     // The allocation soon becomes garbage that only a major collection frees.
     this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
     // The factor 2 allows for the garbage that filling the allocation creates.
@@ -125,7 +125,7 @@ export class MemoryGuard {
     collectGarbage('minor')
   }
 
-  look(): void {
+  sample(): void {
     this.#trafficBytes = 0
     const usedBytes = this.#usedBytes()
     this.#lastBytes = usedBytes

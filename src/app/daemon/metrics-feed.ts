@@ -8,11 +8,11 @@ import { shortVersion } from '../../core/membership/cluster-version.js'
 import type { Member } from '../../member/member.js'
 import type { PeerObserver } from '../../net/peer/peer-context.js'
 import { openFileCount, openFilesMax } from '../../platform/open-files.js'
-import type { CallerPlace, GrpcStatus, RpcMethod, RpcObserver } from '../../ports/rpc.js'
-import type { SharedCounts } from '../threads/shared-counts.js'
+import type { CallOrigin, GrpcStatus, RpcMethod, RpcObserver } from '../../ports/rpc.js'
+import type { SharedCallMetrics } from '../threads/shared-counts.js'
 import type { AppendTraffic } from './append-traffic.js'
-import { tenantFigures } from './tenant-figures.js'
-import { writeV2Figures } from './v2-figures.js'
+import { tenantMetricsWriter } from './tenant-figures.js'
+import { writeV2Metrics } from './v2-figures.js'
 
 interface MethodCounts {
   readonly labels: {
@@ -49,7 +49,7 @@ export class RpcCounts implements RpcObserver {
   #bytesReceived = 0
   #bytesSent = 0
   /** The counters of the client threads. */
-  #threadCounts: readonly SharedCounts[] = []
+  #threadCounts: readonly SharedCallMetrics[] = []
 
   /** If `extensive` is given, it gets a latency histogram for each method. */
   constructor(methods: readonly RpcMethod[], slow: SlowCalls, extensive?: Metrics) {
@@ -80,7 +80,7 @@ export class RpcCounts implements RpcObserver {
     if (counts !== undefined) counts.sent++
   }
 
-  handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallerPlace): void {
+  handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallOrigin): void {
     if (method.kind === 'unary' && tookMs > this.#slowMs) {
       this.#onSlow(method.path, tookMs, call.remoteAddress)
     }
@@ -97,7 +97,7 @@ export class RpcCounts implements RpcObserver {
   }
 
   /** Includes the calls that client threads count. */
-  include(others: readonly SharedCounts[]): void {
+  include(others: readonly SharedCallMetrics[]): void {
     this.#threadCounts = others
   }
 
@@ -218,7 +218,7 @@ export function feedMetrics(
     'etcd_server_quota_backend_bytes',
     Number.isFinite(member.settings.quotaBytes) ? member.settings.quotaBytes : 0,
   )
-  const writeTenants = tenantFigures(metrics)
+  const writeTenants = tenantMetricsWriter(metrics)
   const { settings } = member
   metrics.set('etcd_server_heartbeat_interval_seconds', settings.tickMs / 1000)
   metrics.set('etcd_server_election_timeout_seconds', settings.electionTimeoutMs / 1000)
@@ -276,7 +276,7 @@ export function feedMetrics(
     metrics.set('etcd_debugging_server_lease_expired_total', counts.expiredLeases)
     metrics.set('etcd_server_snapshot_apply_in_progress_total', member.isInstallingSnapshot ? 1 : 0)
     metrics.set('etcd_disk_defrag_inflight', isBusyDefragmenting() ? 1 : 0)
-    writeV2Figures(metrics, member.state.v2.statisticsJson())
+    writeV2Metrics(metrics, member.state.v2.statisticsJson())
     writeKnownPeers(metrics, member)
     writeTenants(member.tenants)
     metrics.set('os_fd_used', openFileCount())

@@ -29,7 +29,7 @@ function holdsData(disk: Disk, directory: string): boolean {
  * Warns if a member starts without data although member data exists one level deeper. Throws
  * instead with `--force-new-cluster`, which needs existing data.
  */
-export function checkPlaceOfData(
+export function checkForMisplacedData(
   disk: Disk,
   { dataDir, walDir, forceNewCluster }: ServerConfig,
   log: Pick<Log, 'warn'>,

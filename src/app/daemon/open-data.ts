@@ -8,13 +8,13 @@ import { nodeDisk } from '../../platform/disk.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import { engineKey } from '../../store/backend/buckets.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
-import { withCureForOne } from './lone-member-cure.js'
+import { withSingleMemberHint } from './lone-member-cure.js'
 import {
-  closeLog,
+  closeWal,
   importDatabase,
-  type MemberPhases,
-  type OpenedStore,
-  openLog,
+  type OpenedBackend,
+  openWal,
+  type StartupContext,
 } from './member-phases.js'
 import { missingSnapshot, rebuildSnapshot } from './rebuild-snapshot.js'
 import { maybeAdvanceWal, maybeRollBackendForward } from './reconcile-backend.js'
@@ -24,21 +24,24 @@ const CONSISTENT_INDEX = engineKey('meta', bytesFromLatin1('consistent_index'))
 
 export interface OpenedData {
   readonly start: StartPoint
-  readonly store: OpenedStore
+  readonly store: OpenedBackend
 }
 
 /** Determines the start point and opens the backend, importing an etcd database file if needed. */
-export async function openData(context: MemberPhases, engines: LevelEngines): Promise<OpenedData> {
+export async function openData(
+  context: StartupContext,
+  engines: LevelEngines,
+): Promise<OpenedData> {
   const { closers, config } = context
-  let start = await openLog(context).catch(async (failure: unknown) => {
+  let start = await openWal(context).catch(async (failure: unknown) => {
     const record = missingSnapshot(context, failure)
     if (record === undefined) throw failure
     await rebuildSnapshot(context, engines, record)
-    return openLog(context)
+    return openWal(context)
   })
   if (await maybeRebuildRestoreSnapshot(context, start)) {
-    await closeLog(start.wal)
-    start = await openLog(context)
+    await closeWal(start.wal)
+    start = await openWal(context)
   }
   // Added after the WAL, so that it is closed before the WAL.
   closers.add('backend', () => engines.close())
@@ -54,14 +57,14 @@ export async function openData(context: MemberPhases, engines: LevelEngines): Pr
       () => error,
       (corruption: unknown) => corruption,
     )
-    throw withCureForOne(cause, start, { disk: nodeDisk, ...config })
+    throw withSingleMemberHint(cause, start, { disk: nodeDisk, ...config })
   })
 }
 
 async function openBackend(
-  context: MemberPhases,
+  context: StartupContext,
   start: StartPoint,
-  store: OpenedStore,
+  store: OpenedBackend,
 ): Promise<OpenedData> {
   const { engines } = store
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
@@ -76,8 +79,8 @@ async function openBackend(
   if (index <= (start.forcedAfter ?? start.storage.lastIndex())) return unchanged
   await engines.verified()
   if (!(await maybeAdvanceWal(context, start, engine))) return unchanged
-  await closeLog(start.wal)
-  const advanced = await openLog(context)
+  await closeWal(start.wal)
+  const advanced = await openWal(context)
   context.closers.add('backend', () => engines.close())
   return { start: advanced, store: { engines } }
 }

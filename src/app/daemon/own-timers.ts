@@ -5,7 +5,7 @@ import type { Scheduler } from '../../ports/clock.js'
  * The timers of one server, which can all be cancelled without exiting the process. Periodic tasks
  * with the same interval share one timer, because each timer that fires costs CPU time.
  */
-export class OwnTimers implements Scheduler {
+export class ServerTimers implements Scheduler {
   readonly #intervals: NodeJS.Timeout[] = []
   /** Periodic tasks by interval, ms. */
   readonly #periodic = new Map<number, (() => void)[]>()

@@ -45,17 +45,17 @@ export function storedMembers({ backend }: Pick<Member, 'backend'>): Promise<rea
 }
 
 /** Fetches the KV hash at `revision` from the member at `url`. */
-export type AskHash = (url: string, revision: number) => Promise<RemoteHash>
+export type FetchHash = (url: string, revision: number) => Promise<RemoteHash>
 
 /** Fetches the KV hash at `revision` from every other member. Never rejects. */
-export function askPeerHashes(
+export function fetchPeerHashes(
   member: HashedMember,
   revision: number,
   options: Readonly<{
     calls: CallOptions
     log: Log
     members: readonly KnownPeer[]
-    askHash?: AskHash
+    askHash?: FetchHash
   }>,
 ): Promise<readonly PeerHash[]> {
   const { calls, log, members } = options

@@ -5,14 +5,19 @@ import { failureText } from '../../base/failure-text.js'
 import type { Member } from '../../member/member.js'
 import type { GrpcServer } from '../../net/grpc/server.js'
 import { isEncrypted } from '../../net/http1/access-control.js'
-import { answerEmpty, JSON_TYPE, lengthOf, writeAnswer } from '../../net/http1/answer.js'
-import { answerUnreadable, HTTP_IDLE_MS } from '../../net/http1/go-http-server.js'
+import {
+  contentLengthHeader,
+  JSON_TYPE,
+  sendEmptyResponse,
+  writeRawResponse,
+} from '../../net/http1/answer.js'
+import { HTTP_IDLE_MS, handleClientError } from '../../net/http1/go-http-server.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import type { TlsIdentity } from '../../platform/tls.js'
 import type { Log } from '../../ports/log.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { type ServerUrl, urlTexts } from '../config/server-url.js'
-import { FOUNDER_PATH } from '../join/founder-note.js'
+import { BOOTSTRAP_STATUS_PATH } from '../join/founder-note.js'
 import { PeerCallers } from '../join/peer-callers.js'
 import { peerAdmission } from './daemon-tls.js'
 import { createOpsSource } from './ops-source.js'
@@ -42,14 +47,20 @@ export class PeerPort {
   constructor(options: PeerPortOptions) {
     this.#options = options
     this.#http = createServer({ keepAliveTimeout: HTTP_IDLE_MS })
-    this.#http.on('clientError', answerUnreadable)
+    this.#http.on('clientError', handleClientError)
     // No timeout: receiving a snapshot can take arbitrarily long.
     this.#http.requestTimeout = 0
     this.#http.on('request', ({ url = '', headers }, response) => {
       this.callers.record(url, headers)
-      const status = url === FOUNDER_PATH ? this.#bootstrapStatus : undefined
-      if (status === undefined) answerEmpty(response, 503)
-      else writeAnswer(response, 200, ['Content-Type', JSON_TYPE, ...lengthOf(status)], status)
+      const status = url === BOOTSTRAP_STATUS_PATH ? this.#bootstrapStatus : undefined
+      if (status === undefined) sendEmptyResponse(response, 503)
+      else
+        writeRawResponse(
+          response,
+          200,
+          ['Content-Type', JSON_TYPE, ...contentLengthHeader(status)],
+          status,
+        )
     })
   }
 
@@ -108,7 +119,7 @@ export class PeerPort {
     const { config, log } = this.#options
     const source = createOpsSource(member, metrics, log)
     const routes = new PeerRoutes(member, source, log, (path, request) =>
-      overview.answerPeer(path, config.peerTls.certAuth && isEncrypted(request)),
+      overview.respondToPeer(path, config.peerTls.certAuth && isEncrypted(request)),
     )
     this.#http.removeAllListeners('request')
     this.#http.on('request', (request, response) => {

@@ -10,7 +10,12 @@ import { encodeMembers, isStarted } from '../../core/membership/cluster-member.j
 import { encodeSilenceReport } from '../../core/membership/dead-members.js'
 import { claimedVersion, hasReachedTarget } from '../../core/membership/downgrade.js'
 import type { Member } from '../../member/member.js'
-import { JSON_TYPE, lengthOf, TEXT_TYPE, writeAnswer } from '../../net/http1/answer.js'
+import {
+  contentLengthHeader,
+  JSON_TYPE,
+  TEXT_TYPE,
+  writeRawResponse,
+} from '../../net/http1/answer.js'
 import {
   LeaseInternalRequest,
   LeaseInternalResponse,
@@ -75,12 +80,12 @@ export class PeerRoutes {
       const { clusterId, id } = this.#member
       const cluster = ['X-Etcd-Cluster-Id', idToHex(clusterId), MEMBER_ID_HEADER, idToHex(id)]
       const headers = [
-        ...['Content-Type', type, ...lengthOf(body)],
+        ...['Content-Type', type, ...contentLengthHeader(body)],
         ...(allow === undefined ? [] : ['Allow', allow]),
         ...(hasClusterHeaders === true ? cluster : []),
         ...(status >= 400 ? ['X-Content-Type-Options', 'nosniff'] : []),
       ]
-      writeAnswer(response, status, headers, body)
+      writeRawResponse(response, status, headers, body)
     })
     responded.catch((error: unknown) => {
       this.#log.error('failed to answer a peer', { error: failureText(error) })

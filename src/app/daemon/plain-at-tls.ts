@@ -1,6 +1,6 @@
 /** Responds to plaintext clients on a TLS port with an error in their own protocol. */
 import type { Socket } from 'node:net'
-import { refuseCalls } from '../../net/grpc/refuse-calls.js'
+import { rejectCalls } from '../../net/grpc/refuse-calls.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { TEXT_TYPE } from '../../net/http1/answer.js'
 import { setTimeout } from '../../platform/timers.js'
@@ -19,11 +19,11 @@ export const isPlainHttp = (head: Buffer): boolean =>
   PLAIN_HTTP.test(head.toString('latin1', 0, HTTP2.length * 2))
 
 /** Sends the error for the protocol that `head` starts, and closes the connection. */
-export function refusePlainHttp(socket: Socket, head: Buffer): void {
+export function rejectPlainHttp(socket: Socket, head: Buffer): void {
   const isHttp2 = head.toString('latin1', 0, HTTP2.length) === HTTP2
   if (isHttp2) {
     const message = 'this port is served over TLS: the client has to use it (https://)'
-    refuseCalls(socket, head, { status: STATUS.FAILED_PRECONDITION, message })
+    rejectCalls(socket, head, { status: STATUS.FAILED_PRECONDITION, message })
   } else {
     socket.end(
       `HTTP/1.1 400 Bad Request\r\nContent-Type: ${TEXT_TYPE}\r\nConnection: close\r\n\r\n${ADVICE}`,

@@ -35,7 +35,7 @@ const isBrokenConnection = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && CONNECTION_CODES.has(String(error.code))
 
 /** Exits on any uncaught error: the state is unreliable, and no write may be acknowledged. */
-export function endOnContradictions(log: ProcessLog): void {
+export function exitOnUncaughtErrors(log: ProcessLog): void {
   const onError = (error: unknown): void => {
     if (isBrokenConnection(error)) {
       // Every user of the socket sees its close event, and the member's state is unaffected.
@@ -62,7 +62,7 @@ type Execve = (file: string, words: readonly string[], env: NodeJS.ProcessEnv) =
  * blocked for half a minute resolving the name of a member that is gone. `execve` ends them at
  * once.
  */
-export function endFirstProcess(): never {
+export function exitAsPid1(): never {
   const { execve } = process as { readonly execve?: Execve }
   if (execve !== undefined && existsSync(TRUE_PROGRAM)) execve(TRUE_PROGRAM, [TRUE_PROGRAM], {})
   return process.exit(0)
@@ -72,8 +72,8 @@ export function endFirstProcess(): never {
  * Lets signals terminate PID 1 during startup. Other processes have a default action for signals,
  * but PID 1 ignores those that it has no handler for.
  */
-export function endOnEarlySignals(pid = process.pid): void {
-  if (pid === 1) for (const signal of SIGNALS) process.once(signal, endFirstProcess)
+export function exitOnEarlySignals(pid = process.pid): void {
+  if (pid === 1) for (const signal of SIGNALS) process.once(signal, exitAsPid1)
 }
 
 /**
@@ -81,14 +81,14 @@ export function endOnEarlySignals(pid = process.pid): void {
  */
 export function stopOnSignals(stop: () => Promise<void>, log: ProcessLog): void {
   for (const signal of SIGNALS) {
-    process.off(signal, endFirstProcess)
+    process.off(signal, exitAsPid1)
     process.once(signal, () => {
       log.info('received signal; shutting down', {
         signal: signal === 'SIGTERM' ? 'terminated' : 'interrupt',
       })
       void stop().then(() => {
         log.flush()
-        if (process.pid === 1) endFirstProcess()
+        if (process.pid === 1) exitAsPid1()
         for (const other of SIGNALS) process.removeAllListeners(other)
         process.kill(process.pid, signal)
       })

@@ -1,7 +1,7 @@
 /** Starts from the backend and the WAL when no snapshot file can be used, as etcd 3.7 does. */
 import { join } from 'node:path'
 import { type MemberId, memberId, NO_MEMBER, term } from '../../base/ids.js'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import { storageVersionOf } from '../../core/membership/cluster-version.js'
 import type { StoredMembership } from '../../core/membership/membership-tree.js'
 import {
@@ -18,7 +18,7 @@ import { type OpenedWal, Wal } from '../../store/wal/wal.js'
 import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
 import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
 import { databaseIndex, etcdDatabasePath } from './imported-database.js'
-import { closeLog, importDatabase, type MemberPhases } from './member-phases.js'
+import { closeWal, importDatabase, type StartupContext } from './member-phases.js'
 import { rescueHint } from './rescue-hint.js'
 import { positionOf, saveStartSnapshot, syncAndClose } from './startup-repair.js'
 
@@ -32,7 +32,7 @@ const SYMPTOMS: readonly WalErrorCode[] = [
 
 /** The WAL's record of the snapshot whose absence caused `failure`; undefined = another cause. */
 export function missingSnapshot(
-  { config, snapshots }: Pick<MemberPhases, 'config' | 'snapshots'>,
+  { config, snapshots }: Pick<StartupContext, 'config' | 'snapshots'>,
   failure: unknown,
 ): WalSnapshot | undefined {
   if (!(failure instanceof WalError) || !SYMPTOMS.includes(failure.code)) return undefined
@@ -48,7 +48,7 @@ export function missingSnapshot(
  * store. Rejects, with the WAL unchanged, where that is unsafe or could drop v2 data unnoticed.
  */
 export async function rebuildSnapshot(
-  context: MemberPhases,
+  context: StartupContext,
   engines: LevelEngines,
   record: WalSnapshot,
 ): Promise<void> {
@@ -73,23 +73,23 @@ export async function rebuildSnapshot(
     }
     await saveStartSnapshot(context, { wal: opened.wal, hardState }, snapshotOfBackend(checked))
   } finally {
-    await closeLog(opened.wal)
+    await closeWal(opened.wal)
   }
 }
 
-const missingText = ({ config }: MemberPhases, { index }: WalSnapshot): string =>
+const missingText = ({ config }: StartupContext, { index }: WalSnapshot): string =>
   `snap: the snapshot file of entry ${index} in ${join(config.dataDir, 'member', 'snap')} is ` +
   'missing or corrupt'
 
 /** The position with the term and the membership that the WAL confirms; throws otherwise. */
 function checkedPosition(
-  context: MemberPhases,
+  context: StartupContext,
   { entries, hardState, metadata, snapshot: record }: OpenedWal,
   position: BackendPosition,
 ): BackendPosition {
   const refusal = (why: string): Error =>
     new Error(
-      `${missingText(context, record)}, and ${why}; ${REPLACE_MEMBER}` +
+      `${missingText(context, record)}, and ${why}; ${REPLACE_MEMBER_HINT}` +
         (position.index > 0 ? `; ${rescueHint(context.config)}` : ', or restore a backup'),
     )
   if (position.index < record.index) throw refusal(`the backend ends at entry ${position.index}`)
@@ -135,11 +135,11 @@ function isWithoutV2(dataDir: string, { index, membership }: BackendPosition): b
 }
 
 function v2Refusal(
-  context: MemberPhases,
+  context: StartupContext,
   record: WalSnapshot,
   { members }: StoredMembership,
 ): Error {
-  const keep = members.length > 1 ? REPLACE_MEMBER : 'restore a backup of the v2 keys'
+  const keep = members.length > 1 ? REPLACE_MEMBER_HINT : 'restore a backup of the v2 keys'
   return new Error(
     `${missingText(context, record)}. The v3 data is complete, but only that file has the v2 ` +
       'keys and v2 users. If the v2 API was never used, or its data may be lost, start once ' +

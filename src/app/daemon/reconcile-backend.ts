@@ -1,6 +1,6 @@
 /**
  * Repairs a backend and a WAL from different points in time, as `cp -r` of a running member
- * produces. What cannot be repaired safely is left to `assertStoreFitsLog`.
+ * produces. What cannot be repaired safely is left to `assertBackendMatchesWal`.
  */
 import { term } from '../../base/ids.js'
 import { snapshotOfBackend } from '../../member/compose/backend-position.js'
@@ -11,7 +11,7 @@ import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import { readWalAfter } from '../../store/wal/entries-after.js'
 import { entriesFrom } from './force-new-cluster.js'
 import { isOnlyVoter } from './lone-member-cure.js'
-import type { MemberPhases } from './member-phases.js'
+import type { StartupContext } from './member-phases.js'
 import { positionOf, replayOffline, saveStartSnapshot } from './startup-repair.js'
 
 /**
@@ -20,7 +20,7 @@ import { positionOf, replayOffline, saveStartSnapshot } from './startup-repair.j
  * engine is closed then.
  */
 export async function maybeRollBackendForward(
-  context: MemberPhases,
+  context: StartupContext,
   { clusterId, hadStore, id, snapshot }: StartPoint,
   engine: KeyValueEngine,
 ): Promise<boolean> {
@@ -59,7 +59,7 @@ export async function maybeRollBackendForward(
  * were acknowledged to a leader and not applied yet.
  */
 export async function maybeAdvanceWal(
-  context: MemberPhases,
+  context: StartupContext,
   start: StartPoint,
   engine: KeyValueEngine,
 ): Promise<boolean> {

@@ -8,7 +8,7 @@ import type { Membership } from '../../core/membership/membership.js'
 import type { RemoteCluster } from '../../net/peer/cluster-discovery.js'
 
 /** Advice for a member that has lost its data. */
-export const REPLACE =
+export const REPLACE_ADVICE =
   'replace it (member remove, then member add, and start it with --initial-cluster-state existing)'
 
 const JOIN_ADVICE = 'start this one with --initial-cluster-state existing'
@@ -17,7 +17,7 @@ const JOIN_ADVICE = 'start this one with --initial-cluster-state existing'
 const DEFAULT_TOKEN = 'etcd-cluster'
 
 /** The cluster that the flags of a member describe. */
-export interface Planned {
+export interface PlannedCluster {
   readonly membership: Membership
   readonly own: ClusterMember
   /** Its `--initial-cluster-token`. */
@@ -30,13 +30,16 @@ export interface Planned {
  * member never finds its peers because they belong to another cluster. With a distinct token, a new
  * cluster may replace a running one member by member.
  */
-export function refusalToFound(planned: Planned, remote: RemoteCluster): string | undefined {
+export function bootstrapProblem(
+  planned: PlannedCluster,
+  remote: RemoteCluster,
+): string | undefined {
   const { membership, own } = planned
   const members = parseMembers(remote.membersJson) ?? []
   const known = members.find(({ id }) => id === own.id)
   if (known !== undefined && known.clientUrls.length > 0) {
     const problem = `member ${idToHex(own.id)} has already been bootstrapped`
-    return `${problem}, but its data is missing: ${REPLACE}`
+    return `${problem}, but its data is missing: ${REPLACE_ADVICE}`
   }
   if (remote.clusterId === membership.clusterId) return undefined
   const here = `the cluster at ${remote.url} is already running`
@@ -56,6 +59,6 @@ export function refusalToFound(planned: Planned, remote: RemoteCluster): string 
 }
 
 /** Whether the token was chosen explicitly and no running member was bootstrapped with it. */
-const hasNewToken = ({ token }: Planned, running: readonly ClusterMember[]): boolean =>
+const hasNewToken = ({ token }: PlannedCluster, running: readonly ClusterMember[]): boolean =>
   token !== DEFAULT_TOKEN &&
   running.every(({ id, peerUrls }) => id !== computeMemberId({ peerUrls, token }))

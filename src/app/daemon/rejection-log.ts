@@ -1,5 +1,5 @@
 import { joinHostPort } from '../../base/host-port.js'
-import { plainAddress } from '../../base/plain-address.js'
+import { unmapIpv4 } from '../../base/plain-address.js'
 import { type CertificateNames, namesOf } from '../../platform/certificate-names.js'
 import { HUNG_UP } from '../../platform/handshake-error.js'
 import type { Rejection } from '../../platform/secure-server.js'
@@ -55,7 +55,7 @@ export class RejectionLog {
       return
     const certificate =
       names === undefined ? {} : { 'ip-addresses': names.ipAddresses, 'dns-names': names.dnsNames }
-    const caller = joinHostPort(plainAddress(address), port)
+    const caller = joinHostPort(unmapIpv4(address), port)
     this.#log[reason === HUNG_UP ? 'debug' : 'warn'](this.#message, {
       'remote-addr': caller,
       'server-name': serverName,

@@ -24,14 +24,14 @@ export interface Activity {
 }
 
 /** Reports once after each period of load, including startup, that a member has become idle. */
-export class RestAfterWork {
+export class IdleDetector {
   #hasWorked = true
   #idleSamples = 0
   /** Whether the last sample saw load. Only this class writes it. */
   isWorking = false
 
   /** Takes a sample. Returns `pause` or `rest` (idle) if that state has just begun. */
-  look({ usedMs, entryCount, sinceMs }: Activity): 'pause' | 'rest' | undefined {
+  sample({ usedMs, entryCount, sinceMs }: Activity): 'pause' | 'rest' | undefined {
     this.isWorking =
       usedMs > sinceMs * IDLE_CPU_SHARE || entryCount > (sinceMs / 1000) * IDLE_ENTRIES_MAX
     if (this.isWorking) {

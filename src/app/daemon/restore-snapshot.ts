@@ -12,7 +12,7 @@ import { ConfState } from '../../wire/raftpb.js'
 import { entriesFrom } from './force-new-cluster.js'
 import { importSource } from './imported-database.js'
 import { RESTORE_TERM } from './lone-member-cure.js'
-import type { MemberPhases } from './member-phases.js'
+import type { StartupContext } from './member-phases.js'
 
 /**
  * Saves that snapshot again if the start found none. Returns whether it did; the caller must then
@@ -22,7 +22,7 @@ import type { MemberPhases } from './member-phases.js'
  * Without the snapshot, a leader would send a new member that log instead of the backend.
  */
 export async function maybeRebuildRestoreSnapshot(
-  { config, log, snapshots }: Pick<MemberPhases, 'config' | 'log' | 'snapshots'>,
+  { config, log, snapshots }: Pick<StartupContext, 'config' | 'log' | 'snapshots'>,
   { clusterId, isNew, snapshot, storage }: StartPoint,
 ): Promise<boolean> {
   const disk = nodeDisk

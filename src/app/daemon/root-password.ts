@@ -37,7 +37,7 @@ export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undef
   )
 }
 
-export interface ClosingOptions {
+export interface RootAuthOptions {
   /** The member's API, before any client can call it. */
   readonly channel: ClientChannel
   readonly password: string
@@ -49,7 +49,7 @@ export interface ClosingOptions {
  * If authentication is disabled, sets the root password and enables it. Rejects with the last error
  * if that fails, so that the member never serves clients unprotected.
  */
-export async function closeStore(options: ClosingOptions): Promise<void> {
+export async function bootstrapRootAuth(options: RootAuthOptions): Promise<void> {
   const { isEnabled, log } = options
   for (let attempt = 1; !isEnabled(); attempt += 1) {
     try {
@@ -63,7 +63,7 @@ export async function closeStore(options: ClosingOptions): Promise<void> {
   }
 }
 
-async function enableAuthentication({ channel, password }: ClosingOptions): Promise<void> {
+async function enableAuthentication({ channel, password }: RootAuthOptions): Promise<void> {
   const { users } = await channel.unary(METHODS.userList, {})
   const user = { name: ROOT, password }
   if (users.includes(ROOT)) await channel.unary(METHODS.userChangePassword, user)

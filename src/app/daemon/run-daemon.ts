@@ -11,16 +11,16 @@ import type { ServerConfig } from '../config/server-config.js'
 import { startOrRejoin } from '../join/rejoin.js'
 import {
   type DataDirectoryKind,
-  forgetMember,
   identifyDataDirectory,
+  removeEmptyMemberDirectory,
   UnlistableDirectoryError,
 } from './data-directory.js'
 import { EtcdServer } from './etcd-server.js'
 import { withHealthSocket } from './health-socket.js'
 import { logNotices } from './open-process-log.js'
-import { endOnContradictions, endOnEarlySignals, stopOnSignals } from './process-life.js'
+import { exitOnEarlySignals, exitOnUncaughtErrors, stopOnSignals } from './process-life.js'
 import { takeRootPassword } from './root-password.js'
-import { isProxyWanted, proxyFallback, startFailure } from './start-failure.js'
+import { proxyFallback, shouldFallBackToProxy, startFailure } from './start-failure.js'
 import { notifySystemd } from './systemd.js'
 
 const FAILED_EXIT_CODE = 1
@@ -36,8 +36,8 @@ export async function runDaemon(
   log: ProcessLog,
   checks?: TableThreads,
 ): Promise<void> {
-  endOnContradictions(log)
-  endOnEarlySignals()
+  exitOnUncaughtErrors(log)
+  exitOnEarlySignals()
   try {
     await installFailpoints(process.env)
   } catch (error) {
@@ -88,9 +88,9 @@ async function serve(
   try {
     await serveAsMember(config, log, checks)
   } catch (error) {
-    if (kind !== 'empty' || !isProxyWanted(error, config)) throw error
+    if (kind !== 'empty' || !shouldFallBackToProxy(error, config)) throw error
     logNotices(log, proxyFallback(error))
-    forgetMember(config.dataDir)
+    removeEmptyMemberDirectory(config.dataDir)
     await serveAsProxy(config, log)
   }
 }

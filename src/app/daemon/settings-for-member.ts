@@ -29,7 +29,7 @@ export function memberSettingsOf(
     replaceDeadAfterMs: config.replaceDeadMembersAfterMs,
     leaseCheckpoints: config.leaseCheckpoint,
     leaseCheckpointsPersist: config.leaseCheckpointPersist,
-    isRenewalPatient: !config.fastLeaseKeepAlive,
+    renewsAfterApply: !config.fastLeaseKeepAlive,
     hasPriorityRequests: config.priorityRequest,
     learnersMax: config.learnersMax,
     preVote: config.preVote,

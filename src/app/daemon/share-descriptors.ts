@@ -22,7 +22,7 @@ export interface ConnectionLimits {
 }
 
 /** Divides the open-file limit among the ports. Throws if the limit is too low to run. */
-export function shareDescriptors(log: Log, filesMax = openFilesMax()): ConnectionLimits {
+export function allocateDescriptors(log: Log, filesMax = openFilesMax()): ConnectionLimits {
   if (filesMax === undefined) return { clients: undefined, metrics: undefined, peers: undefined }
   if (filesMax <= RESERVED) {
     throw new Error(

@@ -5,6 +5,6 @@ import type { Server } from 'node:http'
  * `listening`. These servers are handed their connections and never listen, so the event is emitted
  * here. It has no other effect.
  */
-export function watchSlowRequests(server: Server): void {
+export function enableHttpTimeouts(server: Server): void {
   server.emit('listening')
 }

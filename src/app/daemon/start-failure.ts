@@ -71,7 +71,7 @@ function advice(error: DiscoveryError, config: ServerConfig): readonly Notice[] 
 }
 
 /** Whether the discovered cluster is full and this process should fall back to a proxy. */
-export function isProxyWanted(error: unknown, { discovery }: ServerConfig): boolean {
+export function shouldFallBackToProxy(error: unknown, { discovery }: ServerConfig): boolean {
   const isFull = error instanceof DiscoveryError && error.problem === 'full'
   return isFull && discovery.kind === 'v2' && discovery.fallback === 'proxy'
 }

@@ -16,7 +16,7 @@ import type {
   ServerConfig,
 } from '../config/server-config.js'
 import { urlTexts } from '../config/server-url.js'
-import { hasLog } from './find-start.js'
+import { hasWal } from './find-start.js'
 
 function compactionFields(compaction: AutoCompaction): LogFields {
   const mode = compaction.kind === 'revision' ? 'revision' : 'periodic'
@@ -92,7 +92,7 @@ export function startingFields(config: ServerConfig): LogFields {
     'go-arch': goPlatform.architecture,
     'max-cpu-set': availableParallelism(),
     'max-cpu-available': cpus().length,
-    'member-initialized': hasLog(nodeDisk, config.walDir),
+    'member-initialized': hasWal(nodeDisk, config.walDir),
     name: config.name,
     'data-dir': config.dataDir,
     'wal-dir': isDedicated ? config.walDir : '',

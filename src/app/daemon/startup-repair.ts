@@ -12,7 +12,7 @@ import { UNUSED_RANGE } from '../../store/backend/buckets.js'
 import { rowsOf } from '../../store/backend/database-file.js'
 import type { Wal } from '../../store/wal/wal.js'
 import { ConfState, type Entry, type HardState, type Snapshot } from '../../wire/raftpb.js'
-import { hashSeedOf, type MemberPhases } from './member-phases.js'
+import { hashSeedOf, type StartupContext } from './member-phases.js'
 import { memberSettingsOf } from './settings-for-member.js'
 
 export async function positionOf(engine: KeyValueEngine): Promise<BackendPosition> {
@@ -34,7 +34,7 @@ export interface OfflineReplay extends Pick<StartPoint, 'clusterId' | 'snapshot'
 
 /** Applies entries without a member, then syncs and closes the engine. */
 export async function replayOffline(
-  { clock, config, entropy, log, memory, timers }: MemberPhases,
+  { clock, config, entropy, log, memory, timers }: StartupContext,
   { clusterId, engine, entries, finish, snapshot }: OfflineReplay,
 ): Promise<ReplicatedState> {
   const state = await restoreState({
@@ -66,7 +66,7 @@ export async function replayOffline(
  * the repair is repeated.
  */
 export async function saveStartSnapshot(
-  { snapshots }: Pick<MemberPhases, 'snapshots'>,
+  { snapshots }: Pick<StartupContext, 'snapshots'>,
   { wal, hardState }: { readonly wal: Wal; readonly hardState: HardState },
   snapshot: Snapshot,
 ): Promise<void> {

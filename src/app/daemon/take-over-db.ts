@@ -4,11 +4,11 @@ import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { INSTALLING, LIVE } from '../../store/backend/engine-names.js'
-import { ReadRows } from '../../store/backend/read-rows.js'
+import { PreloadedRows } from '../../store/backend/read-rows.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 import { copyDatabase, engineNames } from './copy-database.js'
 
-export interface TakeOverOptions {
+export interface ImportOptions {
   readonly disk: Disk
   readonly engines: LevelEngines
   /** etcd's database file, `member/snap/db`. */
@@ -28,7 +28,9 @@ export interface TakeOverOptions {
  * backend yet. The WAL must be locked, which ensures that no etcd is running. Returns the rows if
  * they could be read during the import. Throws a BoltFileError if the file cannot be read.
  */
-export async function importEtcdDatabase(options: TakeOverOptions): Promise<ReadRows | undefined> {
+export async function importEtcdDatabase(
+  options: ImportOptions,
+): Promise<PreloadedRows | undefined> {
   const { disk, engines, path, log, indexMax } = options
   const stat = disk.stat(path)
   const existing = await engineNames(engines)
@@ -40,7 +42,7 @@ export async function importEtcdDatabase(options: TakeOverOptions): Promise<Read
     engines,
     to: INSTALLING,
     log,
-    rows: new ReadRows(options.hashSeed),
+    rows: new PreloadedRows(options.hashSeed),
     indexOf: (found) => (indexMax !== undefined && found > indexMax ? indexMax : found),
   }).catch((error) => {
     if (!(error instanceof BoltFileError)) throw error

@@ -1,6 +1,6 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import { TENANT_LIMITS, type TenantLimit } from '../../core/auth/tenant-role.js'
-import type { TenantFigures } from '../../member/tenants/tenants.js'
+import type { TenantMetrics } from '../../member/tenants/tenants.js'
 
 const FAMILIES = [
   ...['etcd_server_tenant_bytes', 'etcd_server_tenant_keys', 'etcd_server_tenant_watches'],
@@ -16,7 +16,7 @@ const LIMITED: Readonly<Record<TenantLimit, string>> = {
 }
 
 /** Returns a function that exports the tenants' usage and limits, and drops removed tenants. */
-export function tenantFigures(metrics: Metrics): (tenants: readonly TenantFigures[]) => void {
+export function tenantMetricsWriter(metrics: Metrics): (tenants: readonly TenantMetrics[]) => void {
   let hasSeries = false
   return (tenants) => {
     if (hasSeries) for (const family of FAMILIES) metrics.clear(family)

@@ -25,7 +25,7 @@ import { warnOfLimits } from './limit-warning.js'
 import { memoryLimit } from './memory-budget.js'
 import { RejectionLog } from './rejection-log.js'
 
-export interface ThreadsAtPort {
+export interface ThreadServiceOptions {
   readonly log: Log
   readonly methods: readonly RpcMethod[]
   readonly identities: Identities
@@ -84,7 +84,7 @@ function threadsThatFit({ memoryLimitBytes }: ServerConfig): number {
   })
 }
 
-export function threadService(port: ThreadsAtPort): ThreadService {
+export function threadService(port: ThreadServiceOptions): ThreadService {
   const { identities, limit, log, methods, onError, pages, receiveBytesMax, slowMs } = port
   const rejections = new RejectionLog(log, 'client')
   const warn = warnOfLimits(log)

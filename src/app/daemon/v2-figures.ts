@@ -1,9 +1,9 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { PlainHistogram } from '../../api/ops/plain-histogram.js'
-import type { KeyFigures } from '../../api/v2/key-figures.js'
+import type { KeyMetrics } from '../../api/v2/key-figures.js'
 
 /** Feeds etcd's HTTP metrics of v2 key requests. Counts are plain numbers until a scrape. */
-export function keyFigures(metrics: Metrics): KeyFigures {
+export function v2RequestMetrics(metrics: Metrics): KeyMetrics {
   const received = new Map<string, number>()
   const durations = new Map<string, PlainHistogram>()
   let waitCount = 0
@@ -56,7 +56,7 @@ function writeAction(
 }
 
 /** Updates the metrics of the v2 store. Its counters survive a restart. */
-export function writeV2Figures(metrics: Metrics, statisticsJson: string): void {
+export function writeV2Metrics(metrics: Metrics, statisticsJson: string): void {
   const counts = JSON.parse(statisticsJson) as Counts
   const outcomeOf = (name: string): { successes: number; failures: number } => ({
     successes: counts[`${name}Success`] ?? 0,

@@ -1,18 +1,18 @@
 /** Assembles the v3 API methods, with access control, capture and auditing. */
 import type { Metrics } from '../../api/ops/metrics.js'
-import type { AnswerRoom } from '../../api/v3/answer-room.js'
+import type { ResponseMemoryBudget } from '../../api/v3/answer-room.js'
 import { auditedMethods } from '../../api/v3/audit/audited-methods.js'
 import { captureMethod } from '../../api/v3/capture/capture-service.js'
 import { CaptureTap } from '../../api/v3/capture/capture-tap.js'
-import type { ClientRequests } from '../../api/v3/client-requests.js'
+import type { ClientVersionCounts } from '../../api/v3/client-requests.js'
 import { accessByIdentity } from '../../api/v3/identity.js'
 import type { LeaderGuard } from '../../api/v3/leader-guard.js'
-import { LoginDelays } from '../../api/v3/login-delays.js'
+import { LoginThrottle } from '../../api/v3/login-delays.js'
 import type { ServiceContext } from '../../api/v3/method.js'
 import { type OverviewSource, overviewMethods } from '../../api/v3/overview/overview-service.js'
 import { serviceMethods } from '../../api/v3/services.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
-import { askWatchRefusal } from '../../api/v3/watch-rights.js'
+import { checkWatchPermission } from '../../api/v3/watch-rights.js'
 import type { Member } from '../../member/member.js'
 import type { HealthService } from '../../net/grpc/health.js'
 import type { Clock } from '../../ports/clock.js'
@@ -29,8 +29,8 @@ export interface V3Parts {
   readonly guard: LeaderGuard
   readonly tokens: TokenProvider
   readonly passwords: Passwords
-  readonly clientRequests: ClientRequests
-  readonly answers: AnswerRoom
+  readonly clientRequests: ClientVersionCounts
+  readonly answers: ResponseMemoryBudget
   readonly health: HealthService
   readonly log: Log
   readonly metrics: Metrics
@@ -44,7 +44,7 @@ export interface V3Parts {
 export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
   const { config, member, guard, tokens, health, log, metrics, clock } = parts
   const nowMs = (): number => clock.monotonicMs()
-  const logins = new LoginDelays(config.authFailureDelayMs, nowMs, (user, address) =>
+  const logins = new LoginThrottle(config.authFailureDelayMs, nowMs, (user, address) =>
     log.warn('invalid authentication was requested', {
       user,
       error: 'auth: authentication failed, invalid user ID or password',
@@ -80,7 +80,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     ...overviewMethods(context, parts.overview),
     captureMethod(context, tap),
   ]
-  return tap.over(maybeAudited(methods, context, { ...parts, nowMs }))
+  return tap.wrap(maybeAudited(methods, context, { ...parts, nowMs }))
 }
 
 function maybeAudited(
@@ -95,6 +95,7 @@ function maybeAudited(
     nowMs,
     write: (entry) => audit.write(entry),
     isBlocked: () => audit.isBlocked,
-    askWatchRefusal: (call, request, done) => askWatchRefusal(context, call, request, done),
+    checkWatchPermission: (call, request, done) =>
+      checkWatchPermission(context, call, request, done),
   })
 }

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream'
 import { isGatewayPath, serveWebSocket } from '../../api/gateway/web-sockets.js'
 import type { HeaderList } from '../../net/http1/answer.js'
 import { createGoHttpServer } from '../../net/http1/go-http-server.js'
-import type { OpenAnswers } from '../../net/http1/open-answers.js'
+import type { OpenResponses } from '../../net/http1/open-answers.js'
 import { setTimeout } from '../../platform/timers.js'
 
 const ASKS_FOR_WEB_SOCKET = /\r\nupgrade: *websocket *\r\n/i
@@ -14,10 +14,10 @@ const MAY_ASK = /^GET \/v3/
 const HEAD_BYTES_MAX = 16 * 1024
 const HEAD_WAIT_MS = 10_000
 
-export interface WebSocketDoorOptions {
+export interface WebSocketDispatcherOptions {
   /** Serves all other connections, and the calls that WebSockets carry. */
   readonly server: Server
-  readonly openAnswers: OpenAnswers
+  readonly openAnswers: OpenResponses
   readonly messageBytesMax: number
   /** The CORS headers for a request; undefined if its host is not allowed. */
   readonly accessOf: (request: IncomingMessage) => HeaderList | undefined
@@ -28,7 +28,7 @@ export interface WebSocketDoorOptions {
  * to a separate one. A server that listens for upgrades does not read the body of a request that
  * merely offers one, as every request of Java's HTTP client does.
  */
-export function webSocketDoor(options: WebSocketDoorOptions): (socket: Duplex) => void {
+export function webSocketDispatcher(options: WebSocketDispatcherOptions): (socket: Duplex) => void {
   const { server, openAnswers, messageBytesMax, accessOf } = options
   const serve = (socket: Duplex): boolean => server.emit('connection', socket)
   const upgrading = createGoHttpServer((request, response) => {

@@ -10,7 +10,7 @@ import type { Log } from '../../ports/log.js'
 import { INT64, parseInteger } from '../config/go-value.js'
 import { type KeysUpstream, UpstreamUnavailable } from './keys-upstream.js'
 import { parseRegistryKey, REGISTRY } from './registry-key.js'
-import { type CountedPage, ServiceFigures } from './service-figures.js'
+import { type CountedEndpoint, ServiceMetrics } from './service-figures.js'
 
 export interface DiscoveryServiceOptions {
   readonly upstream: KeysUpstream
@@ -163,7 +163,7 @@ class DiscoveryService {
 }
 
 /** `undefined` = requests of this route are not counted. */
-function countedEndpoint(route: string | undefined): CountedPage | undefined {
+function countedEndpoint(route: string | undefined): CountedEndpoint | undefined {
   if (route === '/new') return 'new'
   if (route === '/health') return 'health'
   return route?.startsWith('/:token') === true ? 'token' : undefined
@@ -194,10 +194,10 @@ export function createDiscoveryService(options: DiscoveryServiceOptions): Fastif
     return isKnown ? reply.code(405).send() : sendError(reply, 404, NOT_FOUND)
   })
   const token = '/:token(^[a-f0-9]{32}$)'
-  const metrics = new ServiceFigures()
+  const metrics = new ServiceMetrics()
   app.addHook('onResponse', async (request, reply) => {
     const endpoint = countedEndpoint(request.routeOptions.url)
-    if (endpoint !== undefined) metrics.answered(endpoint, reply.statusCode, request.method)
+    if (endpoint !== undefined) metrics.countResponse(endpoint, reply.statusCode, request.method)
   })
   app.get('/metrics', async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.text()),

@@ -32,12 +32,12 @@ export interface Registered {
 export interface Registry {
   /** The key under which this member registers. */
   readonly ownKey: string
-  look(): Promise<Registered>
+  read(): Promise<Registered>
   register(config: string): Promise<void>
   /** Waits for further registrations, and adds them until the cluster is complete. */
   gather(registered: Registered): Promise<void>
   /** Whether a retry may succeed. */
-  isPassing(error: unknown): boolean
+  isTransient(error: unknown): boolean
   logRetry(reason: string, backoff: string): void
   /** The error for a registration that is not a valid URL. */
   readonly badUrl: () => DiscoveryError
@@ -108,7 +108,7 @@ export class Discovery {
    */
   async #readState(isJoining: boolean): Promise<Registered & { readonly isFull: boolean }> {
     const { size, index, members } = await this.#retry('cluster status check', () =>
-      this.#registry.look(),
+      this.#registry.read(),
     )
     const all = inOrder(members)
     const at = all.findIndex(({ key }) => key === this.#registry.ownKey)
@@ -142,7 +142,7 @@ export class Discovery {
 
   /** Waits 2 s, 4 s and so on up to 256 s. Rejects if the error is permanent. */
   async #backOff(error: unknown, reason: string): Promise<void> {
-    if (error instanceof DiscoveryError || !this.#registry.isPassing(error)) throw error
+    if (error instanceof DiscoveryError || !this.#registry.isTransient(error)) throw error
     if (this.#retries >= RETRIES_MAX) throw tooManyRetries()
     this.#retries += 1
     const pauseMs = 1000 * 2 ** Math.min(this.#retries, GROWING_RETRIES_MAX)

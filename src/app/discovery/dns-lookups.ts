@@ -73,7 +73,7 @@ export interface DnsOptions {
 }
 
 /** DNS lookups with the system's configuration. */
-export class MachineDns implements DnsLookups {
+export class SystemDns implements DnsLookups {
   readonly #resolver = new dns.Resolver({ timeout: QUERY_TIMEOUT_MS, tries: QUERY_ATTEMPTS })
   readonly #search: SearchDomains
   readonly #lookupHost: (host: string) => Promise<readonly LookupAddress[]>

@@ -1,20 +1,20 @@
 import { Counter, Registry } from 'prom-client'
 import { registryText } from '../../api/ops/metrics-text.js'
-import { collectProcessFigures } from '../../api/ops/process-figures.js'
+import { collectProcessMetrics } from '../../api/ops/process-figures.js'
 
 /** The HTTP endpoints that have a request counter. */
-export type CountedPage = 'health' | 'new' | 'token'
+export type CountedEndpoint = 'health' | 'new' | 'token'
 
 /**
  * The metrics of the discovery service, with etcd's names: responses by endpoint, code and method.
  */
-export class ServiceFigures {
+export class ServiceMetrics {
   readonly #registry = new Registry()
-  readonly #counters: Readonly<Record<CountedPage, Counter<'code' | 'method'>>>
+  readonly #counters: Readonly<Record<CountedEndpoint, Counter<'code' | 'method'>>>
 
   constructor() {
-    collectProcessFigures(this.#registry)
-    const counter = (endpoint: CountedPage): Counter<'code' | 'method'> =>
+    collectProcessMetrics(this.#registry)
+    const counter = (endpoint: CountedEndpoint): Counter<'code' | 'method'> =>
       new Counter({
         name: `endpoint_${endpoint}_requests_total`,
         help:
@@ -26,7 +26,7 @@ export class ServiceFigures {
     this.#counters = { health: counter('health'), new: counter('new'), token: counter('token') }
   }
 
-  answered(endpoint: CountedPage, code: number, method: string): void {
+  countResponse(endpoint: CountedEndpoint, code: number, method: string): void {
     this.#counters[endpoint].inc({ code: String(code), method })
   }
 

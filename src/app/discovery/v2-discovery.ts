@@ -1,8 +1,8 @@
 /** Discovery through the keys of a v2 API. */
 import { basename } from 'node:path/posix'
 import { quoteGo } from '../../base/go-json.js'
-import { ClusterClient, NoReply, V2Refusal } from '../../client/v2/cluster-client.js'
-import { askKey, KEY_EXISTS, type KeyNode, nextEvent } from '../../client/v2/v2-keys.js'
+import { ClusterClient, V2Rejection, V2Unavailable } from '../../client/v2/cluster-client.js'
+import { KEY_EXISTS, type KeyNode, nextEvent, requestKey } from '../../client/v2/v2-keys.js'
 import { cleanPath } from '../../core/v2store/node-path.js'
 import { parseTarget } from '../../net/http1/go-path.js'
 import type { Log, LogFields } from '../../ports/log.js'
@@ -46,7 +46,7 @@ const registrantOf = ({ key = '', value = '', createdIndex = 0 }: KeyNode): Regi
 
 /** A response that is not JSON does not come from a discovery service. */
 function rethrowAsBadEndpoint(error: unknown): never {
-  throw error instanceof V2Refusal && error.code === undefined ? badEndpoint() : error
+  throw error instanceof V2Rejection && error.code === undefined ? badEndpoint() : error
 }
 
 class V2Registry implements Registry {
@@ -81,11 +81,11 @@ class V2Registry implements Registry {
       endpoints: [this.#endpoint],
       route,
       totalTimeoutMs: REQUEST_TIMEOUT_MS,
-      answerBytesMax: RESPONSE_BYTES_MAX,
+      responseBytesMax: RESPONSE_BYTES_MAX,
     })
   }
 
-  async look(): Promise<Registered> {
+  async read(): Promise<Registered> {
     const sizePath = this.#path(`${CONFIG}/size`)
     const { value = '' } = (await this.#get(sizePath).catch(rethrowAsBadEndpoint)).node
     const size = parseSize(value)
@@ -127,8 +127,8 @@ class V2Registry implements Registry {
   /**
    * Only an unavailable service is transient. A rejection, or a write of unknown outcome, is final.
    */
-  isPassing(error: unknown): boolean {
-    return error instanceof NoReply && error.detail !== ''
+  isTransient(error: unknown): boolean {
+    return error instanceof V2Unavailable && error.detail !== ''
   }
 
   logRetry(reason: string, backoff: string): void {
@@ -143,9 +143,9 @@ class V2Registry implements Registry {
     return cleanPath(`${this.#token}/${name}`)
   }
 
-  #get(path: string): ReturnType<typeof askKey> {
+  #get(path: string): ReturnType<typeof requestKey> {
     const query = { quorum: 'false', recursive: 'false', sorted: 'false' }
-    const response = askKey(this.#client, { method: 'GET', path, query })
+    const response = requestKey(this.#client, { method: 'GET', path, query })
     return this.#orWarn('failed to get from discovery server', { path }, response)
   }
 
@@ -153,16 +153,16 @@ class V2Registry implements Registry {
     const query = { prevExist: 'false' }
     const ask = { method: 'PUT', path, query, body: { value }, isOneShot: true } as const
     try {
-      return (await askKey(this.#client, ask)).node.createdIndex ?? 0
+      return (await requestKey(this.#client, ask)).node.createdIndex ?? 0
     } catch (error) {
-      throw error instanceof V2Refusal && error.code === KEY_EXISTS ? duplicateId() : error
+      throw error instanceof V2Rejection && error.code === KEY_EXISTS ? duplicateId() : error
     }
   }
 
   /** Logs a failure that will be retried. */
   #orWarn<Result>(message: string, fields: LogFields, call: Promise<Result>): Promise<Result> {
     return call.catch((error: unknown) => {
-      if (error instanceof NoReply && this.isPassing(error)) {
+      if (error instanceof V2Unavailable && this.isTransient(error)) {
         const why = { error: error.message, 'err-detail': error.detail }
         this.#log.warn(message, { 'discovery-url': this.#endpoint, ...fields, ...why })
       }

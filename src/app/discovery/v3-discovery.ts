@@ -57,7 +57,7 @@ class V3Registry implements Registry {
     this.ownKey = `${this.#membersPrefix}/${memberId}`
   }
 
-  async look(): Promise<Registered> {
+  async read(): Promise<Registered> {
     const [clusterSizeKey, membersKeyPrefix] = [this.#sizeKey, this.#membersPrefix]
     const sizes = await this.#orWarn(
       'failed to get cluster size from discovery service',
@@ -116,7 +116,7 @@ class V3Registry implements Registry {
     report('found all needed peers from discovery service')
   }
 
-  isPassing(): boolean {
+  isTransient(): boolean {
     return true
   }
 

@@ -5,10 +5,16 @@ import { exhaustive } from '../../base/invariant.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { Log } from '../../ports/log.js'
 import { JoinFailure } from './join-failure.js'
-import { type ClusterView, type Joiner, ownPlace, planJoin, rivalsOf } from './join-plan.js'
+import {
+  type ClusterView,
+  conflictingMembers,
+  findUnusedSlot,
+  type Joiner,
+  planJoin,
+} from './join-plan.js'
 
 /** An entry in the member list that no process has used yet. */
-export interface Place {
+export interface MemberSlot {
   readonly id: MemberId
   readonly clusterId: ClusterId
   /** The other members. */
@@ -28,11 +34,11 @@ export interface ClusterCalls {
   isAlive(member: ClusterMember): Promise<boolean>
   /** Why the cluster is incompatible with this member; undefined if it is compatible. */
   incompatibility(others: readonly ClusterMember[]): Promise<string | undefined>
-  add(peerUrls: readonly string[]): Promise<Place>
+  add(peerUrls: readonly string[]): Promise<MemberSlot>
   remove(member: ClusterMember): Promise<void>
 }
 
-export interface EnterOptions {
+export interface JoinOptions {
   readonly joiner: Joiner
   readonly cluster: ClusterCalls
   /** The cluster's peer URLs that an earlier attempt saved before MemberAdd; undefined if none. */
@@ -59,7 +65,7 @@ const peerUrlsOf = (members: readonly ClusterMember[]): readonly string[] =>
  * Removes the member that this one replaces, if any, and adds this one as a learner. Makes one
  * change at a time, each based on a fresh member list. Rejects with a JoinFailure.
  */
-export async function enterCluster(options: EnterOptions): Promise<Place> {
+export async function joinAsLearner(options: JoinOptions): Promise<MemberSlot> {
   const joining = new JoinAttempt(options)
   let attempts = 0
   for (;;) {
@@ -86,21 +92,21 @@ export async function enterCluster(options: EnterOptions): Promise<Place> {
 }
 
 class JoinAttempt {
-  readonly #options: EnterOptions
+  readonly #options: JoinOptions
   #savedPeerUrls: readonly string[] | undefined
 
-  constructor(options: EnterOptions) {
+  constructor(options: JoinOptions) {
     this.#options = options
     this.#savedPeerUrls = options.savedPeerUrls
   }
 
   /** Performs one step. Returns the slot once this member has one. */
-  async advance(): Promise<Place | undefined> {
+  async advance(): Promise<MemberSlot | undefined> {
     const { joiner, cluster, log } = this.#options
     const made = await this.#unusedSlot()
     if (made !== undefined) return made
     const view = await cluster.view()
-    const alive = await this.#aliveOf(rivalsOf(joiner, view.members))
+    const alive = await this.#aliveOf(conflictingMembers(joiner, view.members))
     const step = planJoin(joiner, view, alive)
     switch (step.kind) {
       case 'refuse':
@@ -120,7 +126,7 @@ class JoinAttempt {
     }
   }
 
-  async #add({ members }: RunningCluster): Promise<Place> {
+  async #add({ members }: RunningCluster): Promise<MemberSlot> {
     const { joiner, cluster, log, savePeerUrls } = this.#options
     const problem = await cluster.incompatibility(members)
     if (problem !== undefined) throw new JoinFailure('refuse', problem)
@@ -137,11 +143,11 @@ class JoinAttempt {
   }
 
   /** The slot from an earlier attempt that lost its response or was interrupted. */
-  async #unusedSlot(): Promise<Place | undefined> {
+  async #unusedSlot(): Promise<MemberSlot | undefined> {
     const { joiner, cluster, log } = this.#options
     if (this.#savedPeerUrls === undefined) return undefined
     const view = await cluster.viewOfPeers(this.#savedPeerUrls)
-    const own = view && ownPlace(joiner, view.members)
+    const own = view && findUnusedSlot(joiner, view.members)
     if (view === undefined || own === undefined || (await cluster.isAlive(own))) return undefined
     log.info('reusing the member that an earlier join attempt added to the cluster', {
       'cluster-id': idToHex(view.clusterId),

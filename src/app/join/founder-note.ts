@@ -5,19 +5,23 @@ import { type ClusterId, clusterId, idToHex, parseHexId } from '../../base/ids.j
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery.js'
 import { callPeer } from '../../net/peer/peer-request.js'
-import type { FounderNote, FounderState } from './founders.js'
+import type { BootstrapStatus, InitialMemberState } from './founders.js'
 
 /** The path of the status. A member that has state does not serve it. */
-export const FOUNDER_PATH = '/founder'
+export const BOOTSTRAP_STATUS_PATH = '/founder'
 const STATUS_BYTES_MAX = 64 * 1024
 /** Timeout of a probe, ms. A waiting member responds immediately. */
 const PROBE_TIMEOUT_MS = 2000
 
 /** The status of a member that has no data and is not an initial member. */
-export const JOINER_NOTE_TEXT = '{"isReady":false}\n'
+export const JOINER_STATUS_TEXT = '{"isReady":false}\n'
 
 /** Releases up to 0.8.1 read `clusterId` and `isReady`, and write nothing else. */
-export function founderNoteText({ plannedId, agreedId, clientUrls }: FounderNote): string {
+export function encodeBootstrapStatus({
+  plannedId,
+  agreedId,
+  clientUrls,
+}: BootstrapStatus): string {
   const ready = agreedId === undefined ? {} : { agreedId: idToHex(agreedId) }
   const isReady = agreedId !== undefined
   return `${JSON.stringify({ clusterId: idToHex(plannedId), isReady, ...ready, clientUrls })}\n`
@@ -31,7 +35,7 @@ function idIn(json: StatusJson, field: string): ClusterId | undefined {
   return id === undefined ? undefined : clusterId(id)
 }
 
-function parseStatus(json: StatusJson): FounderNote | undefined {
+function parseStatus(json: StatusJson): BootstrapStatus | undefined {
   const plannedId = idIn(json, 'clusterId')
   if (plannedId === undefined) return undefined
   return {
@@ -47,10 +51,10 @@ async function fetchStatus(url: string, calls: CallOptions): Promise<StatusJson 
     const { status, body } = await callPeer({
       url: new URL(url),
       method: 'GET',
-      path: FOUNDER_PATH,
+      path: BOOTSTRAP_STATUS_PATH,
       agent: calls,
       timeoutMs: PROBE_TIMEOUT_MS,
-      answerBytesMax: STATUS_BYTES_MAX,
+      responseBytesMax: STATUS_BYTES_MAX,
     })
     const json = status === 200 ? (JSON.parse(body.toString('utf8')) as StatusJson) : undefined
     return typeof json?.isReady === 'boolean' ? json : undefined
@@ -60,10 +64,10 @@ async function fetchStatus(url: string, calls: CallOptions): Promise<StatusJson 
 }
 
 /** Checks what responds at the peer URLs of an initial member. Any failure counts as `silent`. */
-export async function lookAtFounder(
+export async function probeInitialMember(
   { peerUrls }: ClusterMember,
   options: CallOptions,
-): Promise<FounderState> {
+): Promise<InitialMemberState> {
   const running = await fetchMembers(peerUrls, { ...options, timeoutMs: PROBE_TIMEOUT_MS })
   if (running !== undefined) return { kind: 'running', clusterId: running.clusterId }
   for (const url of peerUrls) {

@@ -12,7 +12,7 @@ import type { Log } from '../../ports/log.js'
 import type { PeerCaller } from './peer-callers.js'
 
 /** What an initial member without data publishes on its peer port. */
-export interface FounderNote {
+export interface BootstrapStatus {
   /** The id that follows from the flags. Equal ids mean equal `--initial-cluster` and token. */
   readonly plannedId: ClusterId
   /** The id of the cluster that it is ready to bootstrap; undefined = it is not ready. */
@@ -22,8 +22,8 @@ export interface FounderNote {
 }
 
 /** What responds at the peer URLs of an initial member. */
-export type FounderState =
-  | ({ readonly kind: 'waiting' } & FounderNote)
+export type InitialMemberState =
+  | ({ readonly kind: 'waiting' } & BootstrapStatus)
   | { readonly kind: 'running'; readonly clusterId: ClusterId }
   | { readonly kind: 'silent' }
 
@@ -33,7 +33,7 @@ export type JoinProbe =
   /** `unreachable`: URLs that did not confirm that they have no data. */
   | { readonly kind: 'none'; readonly unreachable: readonly string[] }
 
-export interface Founding {
+export interface AgreementOptions {
   readonly plannedId: ClusterId
   readonly clientUrls: readonly string[]
   /** The other initial members. */
@@ -46,8 +46,8 @@ export interface Founding {
   /** Records durably that this member is ready. */
   readonly recordReady: (agreedId: ClusterId) => void
   /** Publishes the status on the peer port. */
-  readonly publishStatus: (status: FounderNote) => void
-  readonly probeMember: (member: ClusterMember) => Promise<FounderState>
+  readonly publishStatus: (status: BootstrapStatus) => void
+  readonly probeMember: (member: ClusterMember) => Promise<InitialMemberState>
   /** Takes the client URLs of the initial members, which do not respond before the bootstrap. */
   readonly probeJoinUrls: (clientUrls: readonly string[]) => Promise<JoinProbe>
   /** Members that have sent Raft requests to this peer port since the process started. */
@@ -57,7 +57,7 @@ export interface Founding {
   readonly nowMs: () => number
 }
 
-export type FoundingOutcome =
+export type AgreementOutcome =
   | { readonly kind: 'bootstrap'; readonly clusterId: ClusterId }
   | { readonly kind: 'join' }
 
@@ -67,9 +67,9 @@ export const LISTEN_MS = 3000
 /** How long an unreachable URL of `--join` delays the bootstrap. It may name a future member. */
 export const UNREACHABLE_WAIT_MS = 30_000
 /** After this time without a decision the start fails. */
-export const FOUNDERS_WAIT_MS = 600_000
+export const AGREEMENT_TIMEOUT_MS = 600_000
 
-const JOIN: FoundingOutcome = { kind: 'join' }
+const JOIN: AgreementOutcome = { kind: 'join' }
 
 /**
  * Waits until this member can either bootstrap the cluster or join a running one.
@@ -79,10 +79,12 @@ const JOIN: FoundingOutcome = { kind: 'join' }
  * killed meanwhile, finds the others ready or running under that id. Joining is always safe: the
  * cluster assigns a new member id.
  */
-export async function awaitFounders(context: Founding): Promise<FoundingOutcome> {
+export async function awaitBootstrapAgreement(
+  context: AgreementOptions,
+): Promise<AgreementOutcome> {
   const { sleep, nowMs } = context
   const agreement = new Agreement(context)
-  const untilMs = nowMs() + FOUNDERS_WAIT_MS
+  const untilMs = nowMs() + AGREEMENT_TIMEOUT_MS
   while (nowMs() < untilMs) {
     const outcome = await agreement.poll()
     if (outcome !== undefined) return outcome
@@ -92,7 +94,7 @@ export async function awaitFounders(context: Founding): Promise<FoundingOutcome>
 }
 
 class Agreement {
-  readonly #context: Founding
+  readonly #context: AgreementOptions
   #agreedId: ClusterId | undefined
   /** Since when all other initial members have been waiting without interruption. */
   #completeSinceMs: number | undefined
@@ -101,13 +103,13 @@ class Agreement {
   /** Why the last poll did not bootstrap. */
   obstacle = ''
 
-  constructor(context: Founding) {
+  constructor(context: AgreementOptions) {
     this.#context = context
     this.#agreedId = context.wasReadyFor
     this.#publishStatus()
   }
 
-  async poll(): Promise<FoundingOutcome | undefined> {
+  async poll(): Promise<AgreementOutcome | undefined> {
     const { plannedId, others, probeMember, callers, log } = this.#context
     // A ready member skips the probe: the others may have bootstrapped, counting on its vote.
     const probe = this.#agreedId === undefined ? await this.#probe() : undefined
@@ -164,7 +166,7 @@ class Agreement {
   }
 
   /** Becomes ready for the id that the first initial member has chosen. */
-  #agree(statuses: readonly (FounderNote | undefined)[], unreachable: readonly string[]): void {
+  #agree(statuses: readonly (BootstrapStatus | undefined)[], unreachable: readonly string[]): void {
     const { others, first, recordReady, log } = this.#context
     const id =
       first === undefined ? this.#chooseId(statuses) : statuses[others.indexOf(first)]?.agreedId
@@ -181,7 +183,7 @@ class Agreement {
     this.#publishStatus()
   }
 
-  #chooseId(statuses: readonly (FounderNote | undefined)[]): ClusterId {
+  #chooseId(statuses: readonly (BootstrapStatus | undefined)[]): ClusterId {
     const { plannedId, drawId } = this.#context
     if (statuses.some((status) => status?.clientUrls === undefined)) return plannedId
     // The others remember the id if this member lost its disk after choosing it.

@@ -14,7 +14,7 @@ export class JoinFailure extends Error {
 }
 
 /** The kind of credentials with which the member joins. */
-export type Proof = 'none' | 'invite' | 'user'
+export type CredentialKind = 'none' | 'invite' | 'user'
 
 const textsOf = (...codes: readonly (keyof typeof errors)[]): ReadonlySet<string> =>
   new Set(codes.map((code) => errors[code].message))
@@ -27,7 +27,7 @@ const CREDENTIAL_OPTIONS =
   '--join-token with a token of `etcdctl member invite`, --join-user with a user of the role ' +
   'root, or a client certificate whose common name is such a user'
 
-const UNAUTHORIZED_MESSAGES: Readonly<Record<Proof, string>> = {
+const UNAUTHORIZED_MESSAGES: Readonly<Record<CredentialKind, string>> = {
   none: `authentication is enabled, so joining needs credentials. Give ${CREDENTIAL_OPTIONS}`,
   invite:
     'the members in --join do not accept the invite: it is for another member, or they ' +
@@ -36,7 +36,7 @@ const UNAUTHORIZED_MESSAGES: Readonly<Record<Proof, string>> = {
   user: 'the user of --join-user may not change the cluster: it needs the role root',
 }
 
-const WRONG_LOGIN_MESSAGES: Readonly<Record<Proof, string>> = {
+const WRONG_LOGIN_MESSAGES: Readonly<Record<CredentialKind, string>> = {
   none: 'the cluster does not know this member',
   invite:
     'the cluster does not know the invite of --join-token: it was used, was revoked, or ' +
@@ -64,7 +64,7 @@ const TRANSIENT: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Converts the error of a call to a JoinFailure. */
-export function failureOfCall(error: ClientError, credentialKind: Proof): JoinFailure {
+export function failureOfCall(error: ClientError, credentialKind: CredentialKind): JoinFailure {
   const { message } = error
   if (UNAUTHORIZED.has(message))
     return new JoinFailure('refuse', UNAUTHORIZED_MESSAGES[credentialKind], error)

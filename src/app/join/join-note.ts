@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { type ClusterId, clusterId, idToHex, parseHexId } from '../../base/ids.js'
 import type { Disk } from '../../ports/disk.js'
 
-export interface JoinNote {
+export interface JoinMarker {
   /** Peer URLs of the cluster's members. */
   readonly clusterPeerUrls: readonly string[]
 }
@@ -38,11 +38,11 @@ function write(disk: Disk, dataDir: string, name: string, text: string): void {
   disk.syncDirectory(directory)
 }
 
-export const writeJoinNote = (disk: Disk, dataDir: string, marker: JoinNote): void =>
+export const writeJoinMarker = (disk: Disk, dataDir: string, marker: JoinMarker): void =>
   write(disk, dataDir, JOINING, JSON.stringify(marker))
 
 /** Records that this member is ready to bootstrap the cluster of its flags under `agreedId`. */
-export const writeFoundingNote = (
+export const writeBootstrapMarker = (
   disk: Disk,
   dataDir: string,
   ids: Readonly<{ plannedId: ClusterId; agreedId: ClusterId }>,
@@ -51,7 +51,7 @@ export const writeFoundingNote = (
 /**
  * The agreed id; undefined if the marker is missing, incomplete, or was written for other flags.
  */
-export function readFoundingNote(
+export function readBootstrapMarker(
   disk: Disk,
   dataDir: string,
   plannedId: ClusterId,
@@ -66,7 +66,7 @@ export function readFoundingNote(
 }
 
 /** Undefined if the marker is missing or incomplete, in which case MemberAdd was not called yet. */
-export function readJoinNote(disk: Disk, dataDir: string): JoinNote | undefined {
+export function readJoinMarker(disk: Disk, dataDir: string): JoinMarker | undefined {
   const { path } = markerPath(dataDir, JOINING)
   if (disk.stat(path) === undefined) return undefined
   try {
@@ -80,7 +80,7 @@ export function readJoinNote(disk: Disk, dataDir: string): JoinNote | undefined 
 }
 
 /** Removes the markers, if any. The removal is durable when this returns. */
-export function removeNotes(disk: Disk, dataDir: string): void {
+export function removeMarkers(disk: Disk, dataDir: string): void {
   for (const name of [JOINING, BOOTSTRAPPING]) {
     const { directory, path } = markerPath(dataDir, name)
     if (disk.stat(path) === undefined) continue

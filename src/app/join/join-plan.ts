@@ -24,7 +24,7 @@ export type JoinStep =
 const refuse = (why: string): JoinStep => ({ kind: 'refuse', why })
 
 /** The members that have the joiner's name or one of its peer URLs. */
-export const rivalsOf = (
+export const conflictingMembers = (
   { name, peerUrls }: Joiner,
   members: readonly ClusterMember[],
 ): readonly ClusterMember[] =>
@@ -40,11 +40,11 @@ const hasSameUrls = (member: ClusterMember, { peerUrls }: Joiner): boolean =>
  * The unused entry that an earlier attempt of the joiner added. Call this only if the join marker
  * of that attempt exists: without it, a process may have run under that id and lost its disk.
  */
-export function ownPlace(
+export function findUnusedSlot(
   joiner: Joiner,
   members: readonly ClusterMember[],
 ): ClusterMember | undefined {
-  const [conflict, ...others] = rivalsOf(joiner, members)
+  const [conflict, ...others] = conflictingMembers(joiner, members)
   if (conflict === undefined || others.length > 0 || isStarted(conflict)) return undefined
   return conflict.isLearner && hasSameUrls(conflict, joiner) ? conflict : undefined
 }
@@ -63,7 +63,7 @@ export function planJoin(
   view: ClusterView,
   alive: ReadonlySet<MemberId>,
 ): JoinStep {
-  const conflicts = rivalsOf(joiner, view.members)
+  const conflicts = conflictingMembers(joiner, view.members)
   for (const conflict of conflicts) {
     const problem = problemOf(joiner, conflict, alive.has(conflict.id))
     if (problem !== undefined) return refuse(problem)

@@ -10,8 +10,8 @@ import type { CalledMethod } from '../../net/grpc/client-channel.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery.js'
 import type { Log } from '../../ports/log.js'
 import type { Member, ResponseHeader } from '../../wire/rpc.js'
-import type { ClusterCalls, Place, RunningCluster } from './enter-cluster.js'
-import { failureOfCall, JoinFailure, type Proof } from './join-failure.js'
+import type { ClusterCalls, MemberSlot, RunningCluster } from './enter-cluster.js'
+import { type CredentialKind, failureOfCall, JoinFailure } from './join-failure.js'
 
 /** Timeout of a query to one member, ms. */
 const QUERY_TIMEOUT_MS = 4000
@@ -25,7 +25,7 @@ export interface NetworkClusterOptions {
   readonly urls: readonly string[]
   /** The client URLs of this process, on which it does not respond yet. */
   readonly ownClientUrls: readonly string[]
-  readonly proof: Proof
+  readonly proof: CredentialKind
   readonly login: { readonly user: string; readonly password: string } | undefined
   readonly tls: ClientTls
   /** Options for calls to peer URLs. */
@@ -48,7 +48,7 @@ interface EndpointView extends RunningCluster {
 }
 
 /** Whether another member may accept the request that failed with this error. */
-const isWorthFailover = (error: ClientError, proof: Proof): boolean =>
+const isWorthFailover = (error: ClientError, proof: CredentialKind): boolean =>
   error.isUnsent ||
   error.message === errors.LEARNER_RPC_NOT_SUPPORTED.message ||
   // A member that replaces dead members admits a learner when others do not.
@@ -123,7 +123,7 @@ export class NetworkCluster implements ClusterCalls {
     return isCompatible ? undefined : 'incompatible with current running cluster'
   }
 
-  async add(peerURLs: readonly string[]): Promise<Place> {
+  async add(peerURLs: readonly string[]): Promise<MemberSlot> {
     const { header, member, members } = await this.#change(METHODS.memberAdd, {
       peerURLs,
       isLearner: true,

@@ -40,7 +40,7 @@ async function promote(member: Promotion['member']): Promise<Outcome> {
 }
 
 /** Requests promotion until it succeeds. Resolves when this member is a voter or shuts down. */
-export async function promoteWhenInStep(promotion: Promotion): Promise<void> {
+export async function promoteWhenCaughtUp(promotion: Promotion): Promise<void> {
   const { member, log, isEnding, sleep } = promotion
   let pauseMs = PAUSE_MS_MIN
   let lastCode: ErrorCode | undefined

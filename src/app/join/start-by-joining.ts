@@ -10,11 +10,21 @@ import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { JoinConfig, ServerConfig, TlsConfig } from '../config/server-config.js'
 import { type ServerUrl, urlTexts } from '../config/server-url.js'
-import { enterCluster, type Place } from './enter-cluster.js'
-import { founderNoteText, JOINER_NOTE_TEXT, lookAtFounder, probePeerUrl } from './founder-note.js'
-import { awaitFounders, type JoinProbe } from './founders.js'
-import { JoinFailure, type Proof } from './join-failure.js'
-import { readFoundingNote, readJoinNote, writeFoundingNote, writeJoinNote } from './join-note.js'
+import { joinAsLearner, type MemberSlot } from './enter-cluster.js'
+import {
+  encodeBootstrapStatus,
+  JOINER_STATUS_TEXT,
+  probeInitialMember,
+  probePeerUrl,
+} from './founder-note.js'
+import { awaitBootstrapAgreement, type JoinProbe } from './founders.js'
+import { type CredentialKind, JoinFailure } from './join-failure.js'
+import {
+  readBootstrapMarker,
+  readJoinMarker,
+  writeBootstrapMarker,
+  writeJoinMarker,
+} from './join-note.js'
 import { NetworkCluster, type NetworkClusterOptions } from './network-cluster.js'
 import type { PeerCaller } from './peer-callers.js'
 
@@ -34,22 +44,22 @@ export interface JoiningStart {
  * Adds this member to the running cluster. Nothing is written under its id yet. Rejects with a
  * message for the operator.
  */
-export async function startByJoining(start: JoiningStart): Promise<Place> {
+export async function startByJoining(start: JoiningStart): Promise<MemberSlot> {
   const { config, join, disk, log } = start
   const { name, dataDir } = config
   const peerUrls = urlTexts(config.initialAdvertisePeerUrls)
   const { proof } = credentialsOf(join, name)
   log.info('joining a running cluster', { name, 'peer-urls': peerUrls, join: join.urls, proof })
-  start.publishBootstrapStatus(JOINER_NOTE_TEXT)
+  start.publishBootstrapStatus(JOINER_STATUS_TEXT)
   const cluster = clusterOf(start)
   try {
-    return await enterCluster({
+    return await joinAsLearner({
       joiner: { name, peerUrls },
       cluster,
       log,
       sleep,
-      savedPeerUrls: readJoinNote(disk, dataDir)?.clusterPeerUrls,
-      savePeerUrls: (clusterPeerUrls) => writeJoinNote(disk, dataDir, { clusterPeerUrls }),
+      savedPeerUrls: readJoinMarker(disk, dataDir)?.clusterPeerUrls,
+      savePeerUrls: (clusterPeerUrls) => writeJoinMarker(disk, dataDir, { clusterPeerUrls }),
     })
   } catch (error) {
     if (!(error instanceof JoinFailure)) throw error
@@ -75,16 +85,16 @@ export async function decideBootstrap(
   const plannedId = initial.clusterId
   const members = initial.members()
   const peerUrls = members.flatMap((member) => member.peerUrls)
-  const outcome = await awaitFounders({
+  const outcome = await awaitBootstrapAgreement({
     plannedId,
     clientUrls: urlTexts(config.advertiseClientUrls),
     others: members.filter(({ id }) => id !== own.id),
     first: members[0]?.id === own.id ? undefined : members[0],
     drawId: () => clusterId(randomBytes(8).readBigUInt64BE() | 1n),
-    wasReadyFor: readFoundingNote(disk, config.dataDir, plannedId),
-    recordReady: (agreedId) => writeFoundingNote(disk, config.dataDir, { plannedId, agreedId }),
-    publishStatus: (status) => start.publishBootstrapStatus(founderNoteText(status)),
-    probeMember: (member) => lookAtFounder(member, start.calls),
+    wasReadyFor: readBootstrapMarker(disk, config.dataDir, plannedId),
+    recordReady: (agreedId) => writeBootstrapMarker(disk, config.dataDir, { plannedId, agreedId }),
+    publishStatus: (status) => start.publishBootstrapStatus(encodeBootstrapStatus(status)),
+    probeMember: (member) => probeInitialMember(member, start.calls),
     probeJoinUrls: (clientUrls) => probeJoinUrls(start, { peerUrls, clientUrls }),
     callers: start.peerCallers,
     log: start.log,
@@ -187,7 +197,7 @@ const clientKeyPair = (tls: TlsConfig): Pick<TlsConfig, 'certFile' | 'keyFile'> 
 function credentialsOf(
   { token, user, password }: JoinConfig,
   name: string,
-): { proof: Proof; login: NetworkClusterOptions['login'] } {
+): { proof: CredentialKind; login: NetworkClusterOptions['login'] } {
   if (user !== '') return { proof: 'user', login: { user, password } }
   const login = token === '' ? undefined : readInviteToken(token)
   const invite = login && inviteOf(login.user)

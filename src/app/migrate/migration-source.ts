@@ -1,12 +1,12 @@
 import { tlsDialer } from '../../client/client-tls.js'
 import {
   ClusterClient,
-  NoReply,
-  type V2Ask,
-  V2Refusal,
+  type V2HttpRequest,
+  V2Rejection,
   type V2Reply,
+  V2Unavailable,
 } from '../../client/v2/cluster-client.js'
-import { usualRoute } from '../../client/v2/http-route.js'
+import { defaultRoute } from '../../client/v2/http-route.js'
 import {
   KEY_NOT_FOUND,
   type KeyNode,
@@ -44,7 +44,7 @@ export class V2Source {
       endpoints: urls,
       totalTimeoutMs: READ_TIMEOUT_MS,
       credentials: user && { username: user.name, password: user.password },
-      route: usualRoute(tlsDialer(tls), process.env),
+      route: defaultRoute(tlsDialer(tls), process.env),
     })
   }
 
@@ -58,7 +58,7 @@ export class V2Source {
       if (found !== undefined)
         return { root: found.node, index: reply.index, clusterId: reply.clusterId, readAtMs }
     } catch (thrown) {
-      if (thrown instanceof V2Refusal && thrown.code === KEY_NOT_FOUND)
+      if (thrown instanceof V2Rejection && thrown.code === KEY_NOT_FOUND)
         throw new Error(`the source has no ${this.#prefix}`)
     }
     throw refusalOf(reply)
@@ -83,17 +83,17 @@ export class V2Source {
     const wait = waitRequest({ path: keyPath(this.#prefix), index: index + 1, recursive: true })
     const ending = AbortSignal.any([signal, AbortSignal.timeout(withinMs)])
     // On any failure (member down, history cleared, timeout), the next read finds the changes.
-    const reply = await this.#client.ask({ ...wait, signal: ending }).catch(() => undefined)
+    const reply = await this.#client.send({ ...wait, signal: ending }).catch(() => undefined)
     if (reply?.status !== 200) await pause(Math.min(ROUND_PAUSE_MS, untilMs - Date.now()), signal)
   }
 
   /** Retries a request for several seconds until a member responds. */
-  async #request(ask: V2Ask): Promise<V2Reply> {
+  async #request(ask: V2HttpRequest): Promise<V2Reply> {
     for (let round = 1; ; round += 1) {
       try {
-        return await this.#client.ask(ask)
+        return await this.#client.send(ask)
       } catch (thrown) {
-        const mayHelp = thrown instanceof NoReply && thrown.why !== 'tls'
+        const mayHelp = thrown instanceof V2Unavailable && thrown.why !== 'tls'
         if (!mayHelp || round === ROUNDS_MAX) throw thrown
       }
       await pause(ROUND_PAUSE_MS)

@@ -51,7 +51,7 @@ export class RingWriter extends RingEnd {
   }
 
   /** Whether the reader is asleep and the caller must wake it. True once per sleep. */
-  takeSleeper(): boolean {
+  shouldWakeReader(): boolean {
     return (
       Atomics.load(this.control, IS_ASLEEP) === 1 &&
       Atomics.exchange(this.control, IS_ASLEEP, 0) === 1
@@ -61,7 +61,7 @@ export class RingWriter extends RingEnd {
   /**
    * Asks the reader for a wakeup when it has freed space. Returns false if there is space already.
    */
-  askForRoom(): boolean {
+  waitForSpace(): boolean {
     Atomics.store(this.control, NEEDS_SPACE, 1)
     return this.usedBytes === this.bytes.length
   }
@@ -70,7 +70,7 @@ export class RingWriter extends RingEnd {
 /** The consumer's end of a ring buffer. */
 export class RingReader extends RingEnd {
   /** Reads a copy of at most `bytesMax` bytes; undefined if the ring is empty. */
-  take(bytesMax: number): Uint8Array | undefined {
+  read(bytesMax: number): Uint8Array | undefined {
     const { control, bytes } = this
     const count = Math.min(this.usedBytes, bytesMax)
     if (count === 0) return undefined
@@ -95,7 +95,7 @@ export class RingReader extends RingEnd {
   }
 
   /** Whether the writer waits for space and the caller must wake it. True once per wait. */
-  takeWaiter(): boolean {
+  shouldWakeWriter(): boolean {
     return (
       Atomics.load(this.control, NEEDS_SPACE) === 1 &&
       Atomics.exchange(this.control, NEEDS_SPACE, 0) === 1

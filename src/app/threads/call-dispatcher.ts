@@ -2,15 +2,15 @@ import { invariant } from '../../base/invariant.js'
 import { CANCELLED } from '../../net/grpc/call-failures.js'
 import { DEFAULT_GRPC_LIMITS } from '../../net/grpc/grpc-limits.js'
 import type { RpcMethod } from '../../ports/rpc.js'
-import { DistantCall, type DistantCallHost } from './distant-call.js'
-import { DistantCaller } from './distant-caller.js'
-import { type CallerText, HAS_DEADLINE, sharedClockOffsetMs, TO_MEMBER } from './frame-kinds.js'
-import type { FrameHead, FrameLink } from './frame-link.js'
+import { WorkerCall, type WorkerCallHost } from './distant-call.js'
+import { WorkerCaller } from './distant-caller.js'
+import { type CallerIdentity, HAS_DEADLINE, sharedClockOffsetMs, TO_MAIN } from './frame-kinds.js'
+import type { FrameHeader, FrameLink } from './frame-link.js'
 
 const DEADLINE_BYTES = 8
 
 /** Runs on the main thread, and dispatches the calls of one worker thread to their handlers. */
-export class CallDispatcher implements DistantCallHost {
+export class CallDispatcher implements WorkerCallHost {
   readonly limits = DEFAULT_GRPC_LIMITS
   // The worker thread records the metrics and enforces the deadlines.
   readonly observer = undefined
@@ -19,8 +19,8 @@ export class CallDispatcher implements DistantCallHost {
   readonly link: FrameLink
   readonly onError: (error: unknown) => void
   readonly #methods: readonly RpcMethod[]
-  readonly #callers: (DistantCaller | undefined)[] = []
-  readonly #calls: (DistantCall | undefined)[] = []
+  readonly #callers: (WorkerCaller | undefined)[] = []
+  readonly #calls: (WorkerCall | undefined)[] = []
   readonly #clockOffsetMs = sharedClockOffsetMs()
 
   constructor(
@@ -37,35 +37,35 @@ export class CallDispatcher implements DistantCallHost {
   }
 
   /** Handles a call frame. Returns false for any other kind. */
-  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
+  onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): boolean {
     const { kind, id } = header
     switch (kind) {
-      case TO_MEMBER.CALL: {
+      case TO_MAIN.CALL: {
         const from = header.flags === HAS_DEADLINE ? start + DEADLINE_BYTES : start
         this.#begin(header, bytes, start).onRequest(bytes, from, end)
         return true
       }
-      case TO_MEMBER.OPEN:
+      case TO_MAIN.OPEN:
         this.#begin(header, bytes, start)
         return true
-      case TO_MEMBER.REQUEST:
+      case TO_MAIN.REQUEST:
         this.#calls[id]?.onRequest(bytes, start, end)
         return true
-      case TO_MEMBER.REQUESTS_END:
+      case TO_MAIN.REQUESTS_END:
         this.#calls[id]?.onHalfClose()
         return true
-      case TO_MEMBER.CANCEL:
+      case TO_MAIN.CANCEL:
         this.#calls[id]?.abort(CANCELLED)
         return true
-      case TO_MEMBER.SYNCED:
+      case TO_MAIN.SYNCED:
         this.#calls[id]?.onSynced()
         return true
-      case TO_MEMBER.CALLER: {
+      case TO_MAIN.CALLER: {
         const json = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString()
-        this.#callers[id] = new DistantCaller(JSON.parse(json) as CallerText)
+        this.#callers[id] = new WorkerCaller(JSON.parse(json) as CallerIdentity)
         return true
       }
-      case TO_MEMBER.FORGET_CALLER:
+      case TO_MAIN.RELEASE_CALLER:
         this.#callers[id] = undefined
         return true
       default:
@@ -82,7 +82,7 @@ export class CallDispatcher implements DistantCallHost {
     for (const call of this.#calls.slice()) call?.abort(CANCELLED)
   }
 
-  #begin(header: FrameHead, bytes: Uint8Array, start: number): DistantCall {
+  #begin(header: FrameHeader, bytes: Uint8Array, start: number): WorkerCall {
     const { id: slot, tag, flags, number } = header
     const method = this.#methods[tag]
     const caller = this.#callers[number]
@@ -93,7 +93,7 @@ export class CallDispatcher implements DistantCallHost {
       const view = new DataView(bytes.buffer, bytes.byteOffset + start, DEADLINE_BYTES)
       deadlineMs = view.getFloat64(0) - this.#clockOffsetMs
     }
-    const call = new DistantCall(this, method, caller, slot, deadlineMs)
+    const call = new WorkerCall(this, method, caller, slot, deadlineMs)
     this.#calls[slot] = call
     call.start()
     return call

@@ -7,10 +7,10 @@ import type { GrpcStatus, RequestListener, RpcFailure, RpcMethod } from '../../p
 import type { Codec } from '../../wire/codec.js'
 import type { Reader } from '../../wire/reader.js'
 import type { Writer } from '../../wire/writer.js'
-import { CallerNumbers } from './caller-numbers.js'
-import { HAS_DEADLINE, sharedClockOffsetMs, TO_MEMBER, TO_THREAD } from './frame-kinds.js'
-import { FRAME_HEAD_BYTES, type FrameHead, type FrameLink } from './frame-link.js'
-import { RelayedPieces } from './relayed-pieces.js'
+import { CallerIds } from './caller-numbers.js'
+import { HAS_DEADLINE, sharedClockOffsetMs, TO_MAIN, TO_WORKER } from './frame-kinds.js'
+import { FRAME_HEADER_BYTES, type FrameHeader, type FrameLink } from './frame-link.js'
+import { RelayedChunks } from './relayed-pieces.js'
 
 /** Request bytes that may wait for the main thread. Beyond it, new calls are rejected. */
 export const WAITING_BYTES_MAX = 64 << 20
@@ -43,7 +43,7 @@ const BYTES = {
 /** A call that was passed to the main thread. It keeps its slot until the main thread ends it. */
 interface RelayedCall {
   readonly call: Http2Call
-  chunks: RelayedPieces | undefined
+  chunks: RelayedChunks | undefined
 }
 
 /** A call with one request that waits for space in the ring. */
@@ -57,7 +57,7 @@ interface QueuedCall {
 export class CallRelay {
   readonly methods: readonly RpcMethod[]
   readonly #link: FrameLink
-  readonly #callers: CallerNumbers
+  readonly #callers: CallerIds
   readonly #calls: (RelayedCall | undefined)[] = []
   readonly #free: number[] = []
   /** Oldest first. Unlike bytes in the link, a call here can be dropped when it is cancelled. */
@@ -67,23 +67,23 @@ export class CallRelay {
 
   constructor(link: FrameLink, methods: readonly RelayedMethod[]) {
     this.#link = link
-    this.#callers = new CallerNumbers(link)
+    this.#callers = new CallerIds(link)
     this.methods = methods.map(({ path, kind }, tag) => this.#methodOf(path, kind, tag))
     link.onDrain(() => this.#sendQueued())
   }
 
   /** Drops the callers of a closed connection. */
-  forget(socket: Duplex): void {
-    this.#callers.forget(socket)
+  onConnectionClosed(socket: Duplex): void {
+    this.#callers.release(socket)
   }
 
   /** Handles a call frame. Returns false for any other kind. */
-  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
+  onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): boolean {
     switch (header.kind) {
-      case TO_THREAD.REPLY:
+      case TO_WORKER.REPLY:
         this.#release(header.id).call.reply(bytes.subarray(start, end))
         return true
-      case TO_THREAD.SEND: {
+      case TO_WORKER.SEND: {
         const contentEnd = start + header.number
         const parts = [bytes.subarray(start, contentEnd)]
         const view = new DataView(bytes.buffer, bytes.byteOffset)
@@ -92,13 +92,13 @@ export class CallRelay {
         }
         return true
       }
-      case TO_THREAD.END: {
+      case TO_WORKER.END: {
         const { call, chunks } = this.#release(header.id)
         if (chunks === undefined) call.end()
         else chunks.end(undefined)
         return true
       }
-      case TO_THREAD.FAIL: {
+      case TO_WORKER.FAIL: {
         const { call, chunks } = this.#release(header.id)
         const message = Buffer.from(bytes.subarray(start, end)).toString()
         const failure: RpcFailure = { status: header.tag as GrpcStatus, message }
@@ -106,16 +106,16 @@ export class CallRelay {
         else chunks.end(failure)
         return true
       }
-      case TO_THREAD.SYNC:
+      case TO_WORKER.SYNC:
         this.#sync(header.id)
         return true
-      case TO_THREAD.PIECES: {
+      case TO_WORKER.CHUNKED_REPLY: {
         const relayed = this.#at(header.id)
-        relayed.chunks = new RelayedPieces(header.number, () => this.#cancel(relayed, header.id))
+        relayed.chunks = new RelayedChunks(header.number, () => this.#cancel(relayed, header.id))
         relayed.call.reply(relayed.chunks)
         return true
       }
-      case TO_THREAD.PIECE:
+      case TO_WORKER.CHUNK:
         this.#at(header.id).chunks?.add(bytes.subarray(start, end))
         return true
       default:
@@ -138,19 +138,19 @@ export class CallRelay {
       kind,
       inParts: (response) =>
         (response as Uint8Array).length > COPIED_BYTES_MAX ? [response as Uint8Array] : undefined,
-      inPieces: (response) => (response instanceof RelayedPieces ? response : undefined),
+      inChunks: (response) => (response instanceof RelayedChunks ? response : undefined),
       handle: (_request, call, bytes) => this.#call(tag, call as unknown as Http2Call, bytes),
     }
   }
 
   #call(tag: number, call: Http2Call, request: Uint8Array): void {
     if (this.#link.waitingBytes === 0 && this.#queued.size === 0)
-      this.#begin(TO_MEMBER.CALL, tag, call, request)
+      this.#begin(TO_MAIN.CALL, tag, call, request)
     else if (this.#isFull) call.fail(TOO_MANY)
     else {
       const queued = { tag, call, request: new Uint8Array(request) }
       this.#queued.add(queued)
-      this.#queuedBytes += FRAME_HEAD_BYTES + request.length
+      this.#queuedBytes += FRAME_HEADER_BYTES + request.length
       call.onCancel(() => this.#dequeue(queued))
       this.#sendQueued()
     }
@@ -161,12 +161,12 @@ export class CallRelay {
     for (const queued of this.#queued) {
       if (this.#link.waitingBytes > 0) return
       this.#dequeue(queued)
-      this.#begin(TO_MEMBER.CALL, queued.tag, queued.call, queued.request)
+      this.#begin(TO_MAIN.CALL, queued.tag, queued.call, queued.request)
     }
   }
 
   #dequeue(queued: QueuedCall): void {
-    if (this.#queued.delete(queued)) this.#queuedBytes -= FRAME_HEAD_BYTES + queued.request.length
+    if (this.#queued.delete(queued)) this.#queuedBytes -= FRAME_HEADER_BYTES + queued.request.length
   }
 
   get #isFull(): boolean {
@@ -178,21 +178,21 @@ export class CallRelay {
       call.fail(TOO_MANY)
       return { onRequest: () => undefined, onRequestsEnd: () => undefined }
     }
-    const slot = this.#begin(TO_MEMBER.OPEN, tag, call, undefined)
+    const slot = this.#begin(TO_MAIN.OPEN, tag, call, undefined)
     const relayed = this.#at(slot)
     const isOpen = (): boolean => this.#calls[slot] === relayed
     return {
       onRequest: (request) => {
         if (!isOpen()) return
         if (!this.#isFull) {
-          this.#link.send(TO_MEMBER.REQUEST, slot, request as Uint8Array)
+          this.#link.send(TO_MAIN.REQUEST, slot, request as Uint8Array)
           return
         }
         this.#cancel(relayed, slot)
         call.fail(TOO_MANY)
       },
       onRequestsEnd: () => {
-        if (isOpen()) this.#link.send(TO_MEMBER.REQUESTS_END, slot)
+        if (isOpen()) this.#link.send(TO_MAIN.REQUESTS_END, slot)
       },
     }
   }
@@ -221,7 +221,7 @@ export class CallRelay {
 
   /** Reports a cancellation. The slot stays in use until the main thread ends the call. */
   #cancel(relayed: RelayedCall, slot: number): void {
-    if (this.#calls[slot] === relayed) this.#link.send(TO_MEMBER.CANCEL, slot)
+    if (this.#calls[slot] === relayed) this.#link.send(TO_MAIN.CANCEL, slot)
   }
 
   /** Acknowledges `SYNC` once the call's send queue is within its limit. */
@@ -229,7 +229,7 @@ export class CallRelay {
     const relayed = this.#at(slot)
     const { call, chunks } = relayed
     const acknowledge = (): void => {
-      if (this.#calls[slot] === relayed) this.#link.send(TO_MEMBER.SYNCED, slot)
+      if (this.#calls[slot] === relayed) this.#link.send(TO_MAIN.SYNCED, slot)
     }
     if (chunks !== undefined) chunks.whenRead(acknowledge)
     else if (call.queuedBytes <= DEFAULT_GRPC_LIMITS.sendQueueBytesMax) acknowledge()

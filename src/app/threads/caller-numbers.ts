@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { Http2Call } from '../../net/grpc/call.js'
-import type { RequestHead } from '../../net/grpc/request-head.js'
-import { type CallerText, TO_MEMBER } from './frame-kinds.js'
+import type { RequestHeaders } from '../../net/grpc/request-head.js'
+import { type CallerIdentity, TO_MAIN } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
 
 /** Caller ids per connection. At this limit all are released, and assigned again on demand. */
@@ -13,7 +13,7 @@ const utf8 = new TextEncoder()
 
 /** The caller ids of one connection, by parsed headers and by serialized identity. */
 interface ConnectionCallers {
-  byHeaders: WeakMap<RequestHead, number>
+  byHeaders: WeakMap<RequestHeaders, number>
   readonly byIdentity: Map<string, number>
 }
 
@@ -21,7 +21,7 @@ interface ConnectionCallers {
  * Assigns an id to each caller (metadata, address and certificate), so that these are sent to the
  * main thread only once.
  */
-export class CallerNumbers {
+export class CallerIds {
   readonly #link: FrameLink
   readonly #connections = new Map<Duplex, ConnectionCallers>()
   readonly #free: number[] = []
@@ -49,7 +49,7 @@ export class CallerNumbers {
   }
 
   /** Releases the ids of a closed connection. Its calls must have been reported as cancelled. */
-  forget(socket: Duplex): void {
+  release(socket: Duplex): void {
     const callers = this.#connections.get(socket)
     this.#connections.delete(socket)
     if (callers !== undefined) this.#releaseAll(callers)
@@ -59,13 +59,13 @@ export class CallerNumbers {
     if (callers.byIdentity.size >= CALLERS_MAX) this.#releaseAll(callers)
     const id = this.#free.pop() ?? this.#count++
     callers.byIdentity.set(identity, id)
-    this.#link.send(TO_MEMBER.CALLER, id, utf8.encode(identity))
+    this.#link.send(TO_MAIN.CALLER, id, utf8.encode(identity))
     return id
   }
 
   #releaseAll(callers: ConnectionCallers): void {
     for (const id of callers.byIdentity.values()) {
-      this.#link.send(TO_MEMBER.FORGET_CALLER, id)
+      this.#link.send(TO_MAIN.RELEASE_CALLER, id)
       this.#free.push(id)
     }
     callers.byIdentity.clear()
@@ -79,7 +79,7 @@ function serializeIdentity({ headers, remoteAddress, peerCertificate }: Http2Cal
     const name = headers.fields[at] ?? ''
     if (!IGNORED_FIELDS.has(name)) fields.push(name, headers.fields[at + 1] ?? '')
   }
-  const identity: CallerText = {
+  const identity: CallerIdentity = {
     fields,
     address: remoteAddress,
     commonName: peerCertificate?.commonName,

@@ -4,17 +4,17 @@ import { holdSocket, SocketLine } from '../../platform/socket-line.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { RingReader, RingWriter, ringMemory } from './byte-ring.js'
 import { CallDispatcher } from './call-dispatcher.js'
-import { TO_MEMBER, TO_THREAD } from './frame-kinds.js'
+import { TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import { FrameLink } from './frame-link.js'
-import type { SharedCountsOptions } from './shared-counts.js'
+import type { SharedCallMetricsOptions } from './shared-counts.js'
 import {
   type FromThread,
-  portBell,
-  type ThreadPlaces,
+  portWakeup,
+  type ThreadChannels,
   type ThreadSettings,
   type ToThread,
 } from './thread-messages.js'
-import type { TunnelEnd, TunnelText } from './tunnel-end.js'
+import type { TunnelEnd, TunnelInfo } from './tunnel-end.js'
 import { Tunnels } from './tunnels.js'
 
 /** Ring size in each direction. Frames that do not fit are queued by the writer. */
@@ -32,20 +32,20 @@ export interface ThreadService {
   /** In the order of `settings.methods`. */
   readonly methods: readonly RpcMethod[]
   readonly limit: ConnectionCounter | undefined
-  readonly onTunnel: (end: TunnelEnd, info: TunnelText) => void
+  readonly onTunnel: (end: TunnelEnd, info: TunnelInfo) => void
   readonly onReport: (message: FromThread) => void
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
   readonly onError: (error: unknown) => void
 }
 
 /** A new connection whose first bytes have been read. */
-export interface Arrival {
+export interface NewConnection {
   readonly socket: Socket
-  readonly head: Uint8Array
+  readonly initialBytes: Uint8Array
   /** One of PROTOCOL. */
   readonly protocol: number
   /** Serves the connection on the main thread. */
-  readonly serveHere: () => void
+  readonly serveOnMainThread: () => void
 }
 
 /** Notified of the failures of one client thread. */
@@ -79,7 +79,7 @@ export class ClientThreadHandle {
    * Connections that arrived while the thread is starting, each with a function that resumes
    * reading.
    */
-  readonly #held: Readonly<{ connection: Arrival; resume: () => void }>[] = []
+  readonly #held: Readonly<{ connection: NewConnection; resume: () => void }>[] = []
   #drained: (() => void) | undefined
 
   /** Throws if the thread cannot be created. */
@@ -101,7 +101,12 @@ export class ClientThreadHandle {
       (error) => this.#end(error),
     )
     const { port2: wakeupPort } = this.#wakeup
-    const channels: ThreadPlaces = { toMain, toWorker, wakeupPort, sockets: this.#sockets.address }
+    const channels: ThreadChannels = {
+      toMain,
+      toWorker,
+      wakeupPort,
+      sockets: this.#sockets.address,
+    }
     try {
       this.#worker = new Worker(program, { workerData: channels, transferList: [wakeupPort] })
     } catch (error) {
@@ -131,19 +136,19 @@ export class ClientThreadHandle {
   }
 
   /** Starts serving. The thread records its metrics in `counts`, which no other thread writes. */
-  serve(service: ThreadService, counts: SharedCountsOptions): void {
+  serve(service: ThreadService, counts: SharedCallMetricsOptions): void {
     if (this.#state === 'ended') return
     const { methods, onError, onTunnel } = service
     this.#service = service
     const link = new FrameLink({
       incoming: this.#incoming,
       outgoing: this.#outgoing,
-      wakeup: portBell(this.#wakeup.port1),
+      wakeup: portWakeup(this.#wakeup.port1),
       onFrame: (header, bytes, start, end) => {
         if (dispatcher.onFrame(header, bytes, start, end)) return
-        if (header.kind === TO_MEMBER.CLOSED) this.#onClosed()
-        else if (header.kind === TO_MEMBER.LOST) this.#onLost('no free file descriptor')
-        else if (header.kind === TO_MEMBER.SLOW) {
+        if (header.kind === TO_MAIN.CLOSED) this.#onClosed()
+        else if (header.kind === TO_MAIN.LOST) this.#onLost('no free file descriptor')
+        else if (header.kind === TO_MAIN.SLOW) {
           const address = Buffer.from(bytes.subarray(start, end)).toString()
           service.onSlow(methods[header.tag]?.path ?? '', header.number, address)
         } else tunnels.onFrame(header, bytes, start, end)
@@ -161,14 +166,14 @@ export class ClientThreadHandle {
   /**
    * Passes a connection to the thread once it has started, or to the main thread if it fails to.
    */
-  take(connection: Arrival): void {
+  take(connection: NewConnection): void {
     const { socket } = connection
     if (this.#state === 'starting') this.#held.push({ connection, resume: holdSocket(socket) })
-    else if (this.#state === 'ended') connection.serveHere()
+    else if (this.#state === 'ended') connection.serveOnMainThread()
     else this.#handOver(connection)
   }
 
-  refuseNew(): void {
+  stopAccepting(): void {
     this.#post({ kind: 'refuse-new' })
   }
 
@@ -191,13 +196,13 @@ export class ClientThreadHandle {
     this.#worker.postMessage(message)
   }
 
-  #handOver(connection: Arrival): void {
+  #handOver(connection: NewConnection): void {
     const { socket, protocol } = connection
     const id = this.#takenCount++ >>> 0
     const onSent = (error: Error | undefined): void => {
       if (this.#state === 'ended') return
       if (error === undefined)
-        this.#link?.send(TO_THREAD.CONNECTION, id, connection.head, 0, protocol)
+        this.#link?.send(TO_WORKER.CONNECTION, id, connection.initialBytes, 0, protocol)
       else this.#onLost(error.message)
     }
     if (!this.#sockets.send(socket, id, onSent)) {

@@ -4,19 +4,24 @@ import { invariant } from '../../base/invariant.js'
 import { receiveSockets } from '../../platform/socket-line.js'
 import { RingReader, RingWriter } from './byte-ring.js'
 import { FrameLink } from './frame-link.js'
-import { type FromThread, portBell, type ThreadPlaces, type ToThread } from './thread-messages.js'
+import {
+  type FromThread,
+  portWakeup,
+  type ThreadChannels,
+  type ToThread,
+} from './thread-messages.js'
 import { ThreadServer } from './thread-server.js'
 
 const port = parentPort
 invariant(port !== null, 'a client thread has a parent')
-const channels = workerData as ThreadPlaces
+const channels = workerData as ThreadChannels
 const report = (message: FromThread): void => port.postMessage(message)
 
 let server: ThreadServer | undefined
 const link = new FrameLink({
   incoming: new RingReader(channels.toWorker),
   outgoing: new RingWriter(channels.toMain),
-  wakeup: portBell(channels.wakeupPort),
+  wakeup: portWakeup(channels.wakeupPort),
   onFrame: (header, bytes, start, end) => server?.onFrame(header, bytes, start, end),
 })
 
@@ -37,7 +42,7 @@ port.on('message', (message: ToThread) => {
       report({ kind: 'serving' })
       break
     case 'refuse-new':
-      server?.refuseNew()
+      server?.stopAccepting()
       break
     default:
       void server?.drain(message.graceMs, message.writingMs).then(() => report({ kind: 'drained' }))

@@ -2,14 +2,22 @@ import { failureText } from '../../base/failure-text.js'
 import { builtProgram } from '../../platform/built-program.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
-import { type Arrival, ClientThreadHandle, type ThreadService } from './client-thread-handle.js'
-import { countsMemory, SharedCounts, type SharedCountsOptions } from './shared-counts.js'
+import {
+  ClientThreadHandle,
+  type NewConnection,
+  type ThreadService,
+} from './client-thread-handle.js'
+import {
+  allocateMetricsMemory,
+  SharedCallMetrics,
+  type SharedCallMetricsOptions,
+} from './shared-counts.js'
 
 /** Backoff before a failed thread is replaced. It doubles with each further failure. */
 const RESTART_BACKOFF_MS = 1000
 const RESTART_BACKOFF_MS_MAX = 300_000
 /** On demand: connections per thread, the main thread included, before another thread starts. */
-export const CONNECTIONS_EACH = 8
+export const CONNECTIONS_PER_THREAD = 8
 /** On demand: a thread exits after this long without a connection. */
 const IDLE_TIMEOUT_MS = 60_000
 /** Minimum interval between two warnings about lost connections, ms. */
@@ -24,7 +32,7 @@ export interface ClientThreadsOptions {
   /** The worker's entry point. Default: the one from the build. */
   readonly program?: URL
   /** Default IDLE_TIMEOUT_MS. */
-  readonly unusedMs?: number
+  readonly idleTimeoutMs?: number
 }
 
 /** A slot for a thread: free → running → free, or after a failure running → backoff → free. */
@@ -41,7 +49,7 @@ export class ClientThreads {
   readonly #program: URL
   readonly #slots: Slot[]
   #service: ThreadService | undefined
-  #counts: SharedCountsOptions[] = []
+  #counts: SharedCallMetricsOptions[] = []
   /** On demand: open connections that the main thread serves. */
   #mainThreadCount = 0
   #isStopping = false
@@ -68,36 +76,36 @@ export class ClientThreads {
   async serve(
     service: ThreadService,
     buckets: readonly number[],
-  ): Promise<readonly SharedCounts[]> {
+  ): Promise<readonly SharedCallMetrics[]> {
     this.#service = service
     const paths = service.methods.map(({ path }) => path)
     this.#counts = this.#slots.map(() => ({
       paths,
       buckets,
-      memory: countsMemory(paths, buckets),
+      memory: allocateMetricsMemory(paths, buckets),
     }))
     for (const at of this.#slots.keys()) this.#serve(at)
     await Promise.all(this.running.map(({ settled }) => settled))
-    return this.#counts.map((counts) => new SharedCounts(counts))
+    return this.#counts.map((counts) => new SharedCallMetrics(counts))
   }
 
   /** Passes a connection to a worker thread, or serves it on the main thread. */
-  take(connection: Arrival): void {
-    if (this.#options.isOnDemand && this.#mainThreadCount < CONNECTIONS_EACH) {
+  take(connection: NewConnection): void {
+    if (this.#options.isOnDemand && this.#mainThreadCount < CONNECTIONS_PER_THREAD) {
       this.#mainThreadCount++
       connection.socket.once('close', () => this.#mainThreadCount--)
-      connection.serveHere()
+      connection.serveOnMainThread()
       return
     }
     const thread = this.#choose()
-    if (thread === undefined) connection.serveHere()
+    if (thread === undefined) connection.serveOnMainThread()
     else thread.take(connection)
   }
 
   /** Tells clients to make new calls elsewhere. */
-  refuseNew(): void {
+  stopAccepting(): void {
     this.#isStopping = true
-    for (const thread of this.running) thread.refuseNew()
+    for (const thread of this.running) thread.stopAccepting()
   }
 
   /** Resolves when the calls in flight have finished and their responses have been written. */
@@ -116,7 +124,7 @@ export class ClientThreads {
     for (const thread of this.running) {
       if (chosen === undefined || thread.connectionCount < chosen.connectionCount) chosen = thread
     }
-    if (chosen !== undefined && chosen.connectionCount < CONNECTIONS_EACH) return chosen
+    if (chosen !== undefined && chosen.connectionCount < CONNECTIONS_PER_THREAD) return chosen
     const free = this.#slots.indexOf('free')
     return (free < 0 ? undefined : this.#start(free)) ?? chosen
   }
@@ -156,7 +164,7 @@ export class ClientThreads {
       this.#slots[at] = 'free'
       void thread.close()
     }
-    setTimeout(check, this.#options.unusedMs ?? IDLE_TIMEOUT_MS).unref()
+    setTimeout(check, this.#options.idleTimeoutMs ?? IDLE_TIMEOUT_MS).unref()
   }
 
   #onLost(reason: string): void {

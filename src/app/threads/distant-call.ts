@@ -1,8 +1,8 @@
 import type { CallHost } from '../../net/grpc/call-host.js'
 import { ServerCall } from '../../net/grpc/server-call.js'
-import type { PeerCertificate, PiecedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import type { DistantCaller } from './distant-caller.js'
-import { TO_THREAD } from './frame-kinds.js'
+import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import type { WorkerCaller } from './distant-caller.js'
+import { TO_WORKER } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
 
 /** With more unacknowledged response bytes than this, a call sends `SYNC` to its worker. */
@@ -13,7 +13,7 @@ const LENGTH_MAX = 0xffff_ffff
 const utf8 = new TextEncoder()
 
 /** What the calls of one worker thread share. */
-export interface DistantCallHost extends CallHost {
+export interface WorkerCallHost extends CallHost {
   readonly link: FrameLink
   /** The call in this slot has finished. */
   release(slot: number): void
@@ -23,9 +23,9 @@ export interface DistantCallHost extends CallHost {
  * The main thread's side of a call that a worker thread relays. The worker enforces the deadline
  * and the size limits, records the metrics, and reports when the call is cancelled.
  */
-export class DistantCall extends ServerCall {
-  protected declare readonly host: DistantCallHost
-  readonly #caller: DistantCaller
+export class WorkerCall extends ServerCall {
+  protected declare readonly host: WorkerCallHost
+  readonly #caller: WorkerCaller
   readonly #slot: number
   /** Response bytes that the worker has not acknowledged with `SYNCED`. */
   #unacknowledgedBytes = 0
@@ -35,9 +35,9 @@ export class DistantCall extends ServerCall {
   #hasReplied = false
 
   constructor(
-    host: DistantCallHost,
+    host: WorkerCallHost,
     method: RpcMethod,
-    caller: DistantCaller,
+    caller: WorkerCaller,
     slot: number,
     deadlineMs: number,
   ) {
@@ -73,7 +73,7 @@ export class DistantCall extends ServerCall {
   protected override writeReply(response: unknown): void {
     const parts = this.partsOf(response)
     const { link } = this.host
-    const writer = link.begin(TO_THREAD.REPLY, 0, this.#slot)
+    const writer = link.begin(TO_WORKER.REPLY, 0, this.#slot)
     if (parts !== undefined) for (const part of parts) writer.raw(part)
     else {
       try {
@@ -89,16 +89,16 @@ export class DistantCall extends ServerCall {
   }
 
   protected writeEncoded(parts: readonly Uint8Array[]): void {
-    this.#unacknowledgedBytes += this.host.link.sendShared(TO_THREAD.SEND, this.#slot, parts)
+    this.#unacknowledgedBytes += this.host.link.sendShared(TO_WORKER.SEND, this.#slot, parts)
     this.#syncIfDue()
   }
 
-  protected writeChunkedReply(chunks: PiecedResponse): void {
+  protected writeChunkedReply(chunks: ChunkedResponse): void {
     const { link } = this.host
-    link.send(TO_THREAD.PIECES, this.#slot, undefined, Math.min(chunks.length, LENGTH_MAX))
+    link.send(TO_WORKER.CHUNKED_REPLY, this.#slot, undefined, Math.min(chunks.length, LENGTH_MAX))
     this.streamChunks(chunks, (parts) => {
       for (const part of parts) {
-        link.send(TO_THREAD.PIECE, this.#slot, part)
+        link.send(TO_WORKER.CHUNK, this.#slot, part)
         this.#unacknowledgedBytes += part.length
       }
       this.#syncIfDue()
@@ -108,8 +108,8 @@ export class DistantCall extends ServerCall {
   protected writeStatus(failure: RpcFailure | undefined): void {
     const { link } = this.host
     if (failure !== undefined) {
-      link.send(TO_THREAD.FAIL, this.#slot, utf8.encode(failure.message), 0, failure.status)
-    } else if (!this.#hasReplied) link.send(TO_THREAD.END, this.#slot)
+      link.send(TO_WORKER.FAIL, this.#slot, utf8.encode(failure.message), 0, failure.status)
+    } else if (!this.#hasReplied) link.send(TO_WORKER.END, this.#slot)
     this.host.release(this.#slot)
   }
 
@@ -117,6 +117,6 @@ export class DistantCall extends ServerCall {
   #syncIfDue(): void {
     if (this.#unacknowledgedBytes <= SYNC_BYTES || this.#syncingBytes > 0) return
     this.#syncingBytes = this.#unacknowledgedBytes
-    this.host.link.send(TO_THREAD.SYNC, this.#slot)
+    this.host.link.send(TO_WORKER.SYNC, this.#slot)
   }
 }

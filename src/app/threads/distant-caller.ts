@@ -1,15 +1,15 @@
 import { metadataOf } from '../../net/grpc/request-head.js'
 import type { PeerCertificate } from '../../ports/rpc.js'
-import type { CallerText } from './frame-kinds.js'
+import type { CallerIdentity } from './frame-kinds.js'
 
 /** The identity of a worker thread's client. Shared by its calls with the same metadata. */
-export class DistantCaller {
+export class WorkerCaller {
   readonly address: string
   readonly certificate: PeerCertificate | undefined
   readonly #fields: readonly string[]
   readonly #cache = new Map<string, string | undefined>()
 
-  constructor({ fields, address, commonName }: CallerText) {
+  constructor({ fields, address, commonName }: CallerIdentity) {
     this.#fields = fields
     this.address = address
     this.certificate = commonName === undefined ? undefined : { commonName }

@@ -5,10 +5,10 @@
  */
 
 /** Frames from a worker thread to the main thread. */
-export const TO_MEMBER = {
+export const TO_MAIN = {
   /** Registers caller `id`. The payload is its `CallerIdentity` as JSON. */
   CALLER: 1,
-  FORGET_CALLER: 2,
+  RELEASE_CALLER: 2,
   /** A call with one request. `tag` is the method, `number` the caller. */
   CALL: 3,
   /** Like `CALL`, for a method with a request stream. The requests follow. */
@@ -32,7 +32,7 @@ export const TO_MEMBER = {
 } as const
 
 /** Frames from the main thread to a worker thread. */
-export const TO_THREAD = {
+export const TO_WORKER = {
   /** One response and the end of the call. */
   REPLY: 1,
   /** One response for several calls. `number` is its length, and the calls' slots follow it. */
@@ -43,8 +43,8 @@ export const TO_THREAD = {
   /** Flow control for responses: asks the worker for `SYNCED`. */
   SYNC: 5,
   /** Starts a chunked response of `number` bytes. `CHUNK` frames and `END` follow. */
-  PIECES: 6,
-  PIECE: 7,
+  CHUNKED_REPLY: 6,
+  CHUNK: 7,
   /** Socket `id` is on the socket line. `tag` is its protocol, the payload its first bytes. */
   CONNECTION: 8,
 } as const
@@ -67,7 +67,7 @@ export const HAS_DEADLINE = 1
 export const PROTOCOL = { HTTP2: 0, TLS: 1 } as const
 
 /** A caller, as a worker thread reports it. */
-export interface CallerText {
+export interface CallerIdentity {
   /** Request metadata, flat: name, value... */
   readonly fields: readonly string[]
   readonly address: string

@@ -6,7 +6,7 @@ import type { RingReader, RingWriter } from './byte-ring.js'
  * The frame header, little-endian: payload length (4 bytes), kind (1), tag (1), flags (2), id (4)
  * and number (4).
  */
-export const FRAME_HEAD_BYTES = 16
+export const FRAME_HEADER_BYTES = 16
 /** This much buffered output is flushed immediately. */
 const FLUSH_BYTES = 65_536
 /** Bytes read from the ring at once, and per event-loop iteration. */
@@ -14,7 +14,7 @@ const READ_BYTES_MAX = 65_536
 const QUANTUM_BYTES = 262_144
 
 /** A frame header. The object is reused for all frames, so copy any value that you keep. */
-export interface FrameHead {
+export interface FrameHeader {
   readonly kind: number
   /** A method index or a status, depending on the kind. */
   readonly tag: number
@@ -26,22 +26,22 @@ export interface FrameHead {
 
 /** Receives each frame in order. It may keep `bytes`, which are never overwritten. */
 export type FrameReceiver = (
-  header: FrameHead,
+  header: FrameHeader,
   bytes: Uint8Array,
   start: number,
   end: number,
 ) => void
 
 /** Wakes the thread at the other end, and is woken by it. */
-export interface Bell {
-  ring(): void
-  onRing(listener: () => void): void
+export interface Wakeup {
+  wake(): void
+  onWake(listener: () => void): void
 }
 
 export interface FrameLinkOptions {
   readonly incoming: RingReader
   readonly outgoing: RingWriter
-  readonly wakeup: Bell
+  readonly wakeup: Wakeup
   readonly onFrame: FrameReceiver
 }
 
@@ -55,7 +55,7 @@ const resolved = Promise.resolve()
 export class FrameLink {
   readonly #incoming: RingReader
   readonly #outgoing: RingWriter
-  readonly #wakeup: Bell
+  readonly #wakeup: Wakeup
   readonly #onFrame: FrameReceiver
   readonly #writer = new Writer(2 * FLUSH_BYTES)
   readonly #header = { kind: 0, tag: 0, flags: 0, id: 0, number: 0 }
@@ -84,7 +84,7 @@ export class FrameLink {
     this.#outgoing = outgoing
     this.#wakeup = wakeup
     this.#onFrame = onFrame
-    wakeup.onRing(() => this.#onWakeup())
+    wakeup.onWake(() => this.#onWakeup())
   }
 
   /** Bytes queued because the ring is full. */
@@ -119,7 +119,8 @@ export class FrameLink {
       void resolved.then(this.#flushScheduled)
     }
     const writer = this.#writer
-    if (writer.position + FRAME_HEAD_BYTES > writer.buffer.length) writer.reserve(FRAME_HEAD_BYTES)
+    if (writer.position + FRAME_HEADER_BYTES > writer.buffer.length)
+      writer.reserve(FRAME_HEADER_BYTES)
     const { buffer, position: start } = writer
     this.#start = start
     buffer[start + 4] = kind
@@ -128,14 +129,14 @@ export class FrameLink {
     buffer[start + 7] = 0
     writeUint32(buffer, start + 8, id)
     writeUint32(buffer, start + 12, number)
-    writer.position = start + FRAME_HEAD_BYTES
+    writer.position = start + FRAME_HEADER_BYTES
     return writer
   }
 
   end(): void {
     const writer = this.#writer
     const start = this.#start
-    writeUint32(writer.buffer, start, writer.position - start - FRAME_HEAD_BYTES)
+    writeUint32(writer.buffer, start, writer.position - start - FRAME_HEADER_BYTES)
     this.#start = -1
     if (writer.position >= FLUSH_BYTES) this.flush()
   }
@@ -201,7 +202,7 @@ export class FrameLink {
       writer.position = 0
       this.#sendWaiting()
     }
-    if (this.#outgoing.takeSleeper()) this.#wakeup.ring()
+    if (this.#outgoing.shouldWakeReader()) this.#wakeup.wake()
   }
 
   #sendWaiting(): void {
@@ -216,7 +217,7 @@ export class FrameLink {
         continue
       }
       this.#waiting[at] = bytes.subarray(sent)
-      if (sent === 0 && this.#outgoing.askForRoom()) break
+      if (sent === 0 && this.#outgoing.waitForSpace()) break
     }
     if (at > 0) this.#waiting = this.#waiting.slice(at)
   }
@@ -224,17 +225,17 @@ export class FrameLink {
   #onWakeup(): void {
     if (this.#waiting.length > 0) {
       this.#sendWaiting()
-      if (this.#outgoing.takeSleeper()) this.#wakeup.ring()
+      if (this.#outgoing.shouldWakeReader()) this.#wakeup.wake()
     }
     if (this.#waiting.length === 0) this.#drainListener?.()
     let receivedBytes = 0
     while (!this.#isClosed) {
-      const bytes = this.#incoming.take(READ_BYTES_MAX)
+      const bytes = this.#incoming.read(READ_BYTES_MAX)
       if (bytes === undefined) {
         if (this.#incoming.sleep()) return
         continue
       }
-      if (this.#incoming.takeWaiter()) this.#wakeup.ring()
+      if (this.#incoming.shouldWakeWriter()) this.#wakeup.wake()
       this.#receive(bytes)
       receivedBytes += bytes.length
       if (receivedBytes < QUANTUM_BYTES) continue
@@ -250,8 +251,8 @@ export class FrameLink {
       at = this.#continuePartial(bytes)
       if (at < 0) return
     }
-    while (at + FRAME_HEAD_BYTES <= bytes.length) {
-      const end = at + FRAME_HEAD_BYTES + readNumber(bytes, at)
+    while (at + FRAME_HEADER_BYTES <= bytes.length) {
+      const end = at + FRAME_HEADER_BYTES + readUint32(bytes, at)
       if (end > bytes.length) break
       this.#deliver(bytes, at, end)
       at = end
@@ -261,8 +262,8 @@ export class FrameLink {
 
   /** Stores the start of a frame, in a buffer for the whole frame once its length is known. */
   #storePartial(rest: Uint8Array): void {
-    const isKnown = rest.length >= FRAME_HEAD_BYTES
-    const length = FRAME_HEAD_BYTES + (isKnown ? readNumber(rest, 0) : 0)
+    const isKnown = rest.length >= FRAME_HEADER_BYTES
+    const length = FRAME_HEADER_BYTES + (isKnown ? readUint32(rest, 0) : 0)
     this.#partial = new Uint8Array(length)
     this.#partial.set(rest)
     this.#partialBytes = rest.length
@@ -281,7 +282,7 @@ export class FrameLink {
       this.#partialBytes += count
       at += count
       if (this.#partialBytes < partial.length) return -1
-      const length = FRAME_HEAD_BYTES + readNumber(partial, 0)
+      const length = FRAME_HEADER_BYTES + readUint32(partial, 0)
       if (length > partial.length) {
         this.#storePartial(partial)
         continue
@@ -297,14 +298,14 @@ export class FrameLink {
     header.kind = bytes[at + 4] as number
     header.tag = bytes[at + 5] as number
     header.flags = bytes[at + 6] as number
-    header.id = readNumber(bytes, at + 8)
-    header.number = readNumber(bytes, at + 12)
-    this.#onFrame(header, bytes, at + FRAME_HEAD_BYTES, end)
+    header.id = readUint32(bytes, at + 8)
+    header.number = readUint32(bytes, at + 12)
+    this.#onFrame(header, bytes, at + FRAME_HEADER_BYTES, end)
   }
 }
 
 /** Reads an unsigned 32-bit little-endian number. */
-export function readNumber(bytes: Uint8Array, at: number): number {
+export function readUint32(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) |
       ((bytes[at + 1] as number) << 8) |

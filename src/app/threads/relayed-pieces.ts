@@ -1,9 +1,9 @@
-import type { PiecedResponse, RpcFailure } from '../../ports/rpc.js'
+import type { ChunkedResponse, RpcFailure } from '../../ports/rpc.js'
 
 type Next = (parts: readonly Uint8Array[] | RpcFailure) => void
 
 /** A chunked response that a worker thread receives from the main thread. */
-export class RelayedPieces implements PiecedResponse {
+export class RelayedChunks implements ChunkedResponse {
   readonly length: number
   readonly #onClose: () => void
   #chunks: Uint8Array[] = []

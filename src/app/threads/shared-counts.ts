@@ -1,4 +1,4 @@
-import type { CallerPlace, GrpcStatus, RpcMethod, RpcObserver } from '../../ports/rpc.js'
+import type { CallOrigin, GrpcStatus, RpcMethod, RpcObserver } from '../../ports/rpc.js'
 
 /** Offsets of the counters of one method. Its duration histogram comes last. */
 const STARTED = 0
@@ -13,7 +13,7 @@ const BYTES_SENT = 1
 const TOTALS = 2
 
 /** The increase of one method's counters since the last `take`. */
-export interface MethodFigures {
+export interface MethodMetrics {
   readonly path: string
   readonly started: number
   readonly received: number
@@ -25,7 +25,7 @@ export interface MethodFigures {
   readonly durationSeconds: number
 }
 
-export interface SharedCountsOptions {
+export interface SharedCallMetricsOptions {
   /** The method paths, in the same order on all threads. */
   readonly paths: readonly string[]
   /** Upper bounds of the duration buckets, in seconds. If empty, durations are not recorded. */
@@ -36,7 +36,7 @@ export interface SharedCountsOptions {
 const countersPerMethod = (buckets: readonly number[]): number =>
   DURATIONS + (buckets.length === 0 ? 0 : buckets.length + 2)
 
-export const countsMemory = (
+export const allocateMetricsMemory = (
   paths: readonly string[],
   buckets: readonly number[],
 ): SharedArrayBuffer =>
@@ -46,17 +46,17 @@ export const countsMemory = (
  * Call metrics in shared memory. One worker thread writes them, and the main thread reads values
  * that may be slightly stale.
  */
-export class SharedCounts implements RpcObserver {
-  readonly #options: SharedCountsOptions
+export class SharedCallMetrics implements RpcObserver {
+  readonly #options: SharedCallMetricsOptions
   readonly #counters: Float64Array
   readonly #offsets = new Map<string, number>()
-  readonly #onHandled: (method: RpcMethod, tookMs: number, call: CallerPlace) => void
+  readonly #onHandled: (method: RpcMethod, tookMs: number, call: CallOrigin) => void
   /** The counter values at the last `take`. */
   #taken: Float64Array | undefined
 
   constructor(
-    options: SharedCountsOptions,
-    onHandled: (method: RpcMethod, tookMs: number, call: CallerPlace) => void = () => undefined,
+    options: SharedCallMetricsOptions,
+    onHandled: (method: RpcMethod, tookMs: number, call: CallOrigin) => void = () => undefined,
   ) {
     this.#options = options
     this.#onHandled = onHandled
@@ -81,7 +81,7 @@ export class SharedCounts implements RpcObserver {
     this.#add(this.#offsetOf(method) + SENT, 1)
   }
 
-  handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallerPlace): void {
+  handled(method: RpcMethod, status: GrpcStatus, tookMs: number, call: CallOrigin): void {
     const offset = this.#offsetOf(method)
     this.#add(offset + HANDLED + status, 1)
     this.#onHandled(method, tookMs, call)
@@ -96,7 +96,7 @@ export class SharedCounts implements RpcObserver {
 
   /** Returns the increase of all counters since the last call. For the main thread. */
   take(): {
-    readonly methods: readonly MethodFigures[]
+    readonly methods: readonly MethodMetrics[]
     readonly bytesReceived: number
     readonly bytesSent: number
   } {

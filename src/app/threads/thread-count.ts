@@ -18,7 +18,7 @@ const FILES_PER_THREAD = 1024
 export const THREAD_DESCRIPTORS = 10
 
 /** The resources available to the process. */
-export interface Allowance {
+export interface ProcessResources {
   readonly processors: number
   readonly memoryBytes: number
   /** The open-file limit; undefined if unknown. */
@@ -30,7 +30,7 @@ export const threadCountWithin = (connectionsMax: number): number =>
   Math.floor(connectionsMax / 2 / THREAD_DESCRIPTORS)
 
 /** The maximum number of worker threads, unless `--client-threads` sets a number. */
-export function automaticThreadCount({ processors, memoryBytes, files }: Allowance): number {
+export function automaticThreadCount({ processors, memoryBytes, files }: ProcessResources): number {
   if (processors < CPU_CORES_MIN) return 0
   const byFiles = files === undefined ? AUTOMATIC_MAX : files / FILES_PER_THREAD
   const byMemory = memoryBytes / MEMORY_BYTES_PER_THREAD

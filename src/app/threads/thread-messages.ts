@@ -1,16 +1,16 @@
 import type { MessagePort } from 'node:worker_threads'
-import type { LimitEnd } from '../../net/http2/connection.js'
+import type { LimitViolation } from '../../net/http2/connection.js'
 import type { Http2Limits } from '../../net/http2/http2-limits.js'
 import type { SocketLineAddress } from '../../platform/socket-line.js'
 import type { TlsOptions } from '../../platform/tls.js'
 import type { LogFields } from '../../ports/log.js'
 import type { RejectedCaller } from '../daemon/rejection-log.js'
 import type { RelayedMethod } from './call-relay.js'
-import type { Bell } from './frame-link.js'
-import type { SharedCountsOptions } from './shared-counts.js'
+import type { Wakeup } from './frame-link.js'
+import type { SharedCallMetricsOptions } from './shared-counts.js'
 
 /** The `workerData` of a worker thread: its channels to the main thread. */
-export interface ThreadPlaces {
+export interface ThreadChannels {
   /** The frame rings, to and from the main thread. */
   readonly toMain: SharedArrayBuffer
   readonly toWorker: SharedArrayBuffer
@@ -27,7 +27,7 @@ export interface ThreadSettings {
   readonly tls: Omit<TlsOptions, 'log'> | undefined
   /** Whether TLS connections may also use the HTTP endpoints. */
   readonly hasPages: boolean
-  readonly counts: SharedCountsOptions
+  readonly counts: SharedCallMetricsOptions
   /** Unary calls that take longer are reported. */
   readonly slowMs: number
 }
@@ -49,12 +49,12 @@ export type FromThread =
       readonly fields: LogFields | undefined
     }
   | { readonly kind: 'rejected'; readonly caller: RejectedCaller }
-  | { readonly kind: 'limit'; readonly end: LimitEnd }
+  | { readonly kind: 'limit'; readonly end: LimitViolation }
 
 /** A Wakeup that uses a MessagePort. */
-export function portBell(port: MessagePort): Bell {
+export function portWakeup(port: MessagePort): Wakeup {
   return {
-    ring: () => port.postMessage(null),
-    onRing: (listener) => void port.on('message', listener),
+    wake: () => port.postMessage(null),
+    onWake: (listener) => void port.on('message', listener),
   }
 }

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream'
 import type { Server } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import { GrpcServer } from '../../net/grpc/server.js'
-import { HttpExchanges } from '../../net/http2/http-exchange.js'
+import { Http1Bridge } from '../../net/http2/http-exchange.js'
 import type { SocketOrigin } from '../../net/http2/memory-socket.js'
 import { finishWriting } from '../../platform/finish-writing.js'
 import { createSecureServer } from '../../platform/secure-server.js'
@@ -13,9 +13,9 @@ import { type ConnectionTargets, FirstBytes, HANDSHAKE_TIMEOUT_MS } from '../dae
 import { rejectedCaller } from '../daemon/rejection-log.js'
 import { verifiedNames } from '../daemon/verified-names.js'
 import { CallRelay } from './call-relay.js'
-import { PROTOCOL, TO_MEMBER, TO_THREAD } from './frame-kinds.js'
-import type { FrameHead, FrameLink } from './frame-link.js'
-import { SharedCounts } from './shared-counts.js'
+import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
+import type { FrameHeader, FrameLink } from './frame-link.js'
+import { SharedCallMetrics } from './shared-counts.js'
 import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
 import type { FromThread, ThreadSettings } from './thread-messages.js'
 import { Tunnels } from './tunnels.js'
@@ -45,10 +45,10 @@ export class ThreadServer {
     const { counts, slowMs, receiveBytesMax, http2Limits } = settings
     this.#grpc = new GrpcServer({
       methods: this.#relay.methods,
-      observer: new SharedCounts(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
+      observer: new SharedCallMetrics(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
         if (kind !== 'unary' || tookMs <= slowMs) return
         const address = Buffer.from(remoteAddress)
-        link.send(TO_MEMBER.SLOW, 0, address, Math.round(tookMs), counts.paths.indexOf(path))
+        link.send(TO_MAIN.SLOW, 0, address, Math.round(tookMs), counts.paths.indexOf(path))
       }),
       limits: { receiveBytesMax },
       http2Limits,
@@ -59,9 +59,9 @@ export class ThreadServer {
       settings.tls && this.#createTls(new TlsIdentity({ ...settings.tls, log: this.#log }))
   }
 
-  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): void {
+  onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): void {
     if (this.#relay.onFrame(header, bytes, start, end)) return
-    if (header.kind === TO_THREAD.CONNECTION) {
+    if (header.kind === TO_WORKER.CONNECTION) {
       const { id, tag: protocol } = header
       this.#handoffs.onMetadata({ id, protocol, initialBytes: bytes.subarray(start, end) })
     } else this.#tunnels.onFrame(header, bytes, start, end)
@@ -72,8 +72,8 @@ export class ThreadServer {
     this.#handoffs.onSocket(id, socket)
   }
 
-  refuseNew(): void {
-    this.#grpc.refuseNew()
+  stopAccepting(): void {
+    this.#grpc.stopAccepting()
   }
 
   /**
@@ -94,11 +94,11 @@ export class ThreadServer {
 
   #serve({ id, protocol, initialBytes }: Handoff, socket: Socket | undefined): void {
     if (socket === undefined) {
-      this.#link.send(TO_MEMBER.LOST, id)
+      this.#link.send(TO_MAIN.LOST, id)
       return
     }
     this.#track(socket)
-    socket.once('close', () => this.#link.send(TO_MEMBER.CLOSED, id))
+    socket.once('close', () => this.#link.send(TO_MAIN.CLOSED, id))
     if (protocol === PROTOCOL.HTTP2) this.#serveGrpc(socket, initialBytes)
     else {
       socket.unshift(Buffer.from(initialBytes))
@@ -111,11 +111,11 @@ export class ThreadServer {
     const isEncrypted = (socket as SocketOrigin).encrypted === true
     const exchanges =
       isEncrypted && this.#settings.hasPages
-        ? new HttpExchanges({ origin: socket, serve: (duplex) => this.#tunnel(duplex, true) })
+        ? new Http1Bridge({ origin: socket, serve: (duplex) => this.#tunnel(duplex, true) })
         : undefined
     this.#grpc.handleConnection(socket, initialBytes, exchanges?.begin)
     // Registered last, so that the connection's calls are reported as cancelled first.
-    socket.once('close', () => this.#relay.forget(socket))
+    socket.once('close', () => this.#relay.onConnectionClosed(socket))
   }
 
   #createTls(identity: TlsIdentity): Server {

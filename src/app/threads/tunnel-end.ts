@@ -7,7 +7,7 @@ import type { FrameLink } from './frame-link.js'
 export const TUNNEL_WINDOW_BYTES = 65_536
 
 /** Describes the client of a tunnel to the main thread. */
-export interface TunnelText extends SocketOrigin {
+export interface TunnelInfo extends SocketOrigin {
   /** The common names of the verified certificate chain, the client's first. */
   readonly certificateNames: readonly string[]
   /** The tunnel carries one HTTP/2 request, converted for Node's HTTP server. */
@@ -17,7 +17,7 @@ export interface TunnelText extends SocketOrigin {
 export interface TunnelEndOptions {
   readonly link: FrameLink
   readonly id: number
-  readonly info: TunnelText
+  readonly info: TunnelInfo
   /**
    * Whether this is the client's end. If it is destroyed, the other end is destroyed immediately.
    */

@@ -1,27 +1,27 @@
 import type { Duplex } from 'node:stream'
-import { TO_MEMBER, TUNNEL } from './frame-kinds.js'
-import type { FrameHead, FrameLink } from './frame-link.js'
-import { TunnelEnd, type TunnelText } from './tunnel-end.js'
+import { TO_MAIN, TUNNEL } from './frame-kinds.js'
+import type { FrameHeader, FrameLink } from './frame-link.js'
+import { TunnelEnd, type TunnelInfo } from './tunnel-end.js'
 
 const utf8 = new TextEncoder()
 
 /** The tunnels between one worker thread and the main thread. Each side has an instance. */
 export class Tunnels {
   readonly #link: FrameLink
-  readonly #onTunnel: ((end: TunnelEnd, info: TunnelText) => void) | undefined
+  readonly #onTunnel: ((end: TunnelEnd, info: TunnelInfo) => void) | undefined
   readonly #ends: (TunnelEnd | undefined)[] = []
   readonly #free: number[] = []
 
   /** `onTunnel` receives the tunnels that the other side opens. */
-  constructor(link: FrameLink, onTunnel?: (end: TunnelEnd, info: TunnelText) => void) {
+  constructor(link: FrameLink, onTunnel?: (end: TunnelEnd, info: TunnelInfo) => void) {
     this.#link = link
     this.#onTunnel = onTunnel
   }
 
   /** Pipes a client's connection through a new tunnel. */
-  open(client: Duplex & { destroySoon?(): void }, info: TunnelText): void {
+  open(client: Duplex & { destroySoon?(): void }, info: TunnelInfo): void {
     const id = this.#free.pop() ?? this.#ends.length
-    this.#link.send(TO_MEMBER.TUNNEL, id, utf8.encode(JSON.stringify(info)))
+    this.#link.send(TO_MAIN.TUNNEL, id, utf8.encode(JSON.stringify(info)))
     const end = this.#createEnd(id, info, true)
     client.on('error', () => client.destroy())
     client.once('close', () => end.destroy())
@@ -34,7 +34,7 @@ export class Tunnels {
   }
 
   /** Handles a tunnel frame. Returns false for any other kind. */
-  onFrame(header: FrameHead, bytes: Uint8Array, start: number, end: number): boolean {
+  onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): boolean {
     const { id } = header
     switch (header.kind) {
       case TUNNEL.DATA:
@@ -49,10 +49,10 @@ export class Tunnels {
       case TUNNEL.CREDIT:
         this.#ends[id]?.onCredit(header.number)
         return true
-      case TO_MEMBER.TUNNEL: {
+      case TO_MAIN.TUNNEL: {
         if (this.#onTunnel === undefined) return false
         const json = Buffer.from(bytes.subarray(start, end)).toString()
-        const parsed = JSON.parse(json) as TunnelText
+        const parsed = JSON.parse(json) as TunnelInfo
         this.#onTunnel(this.#createEnd(id, parsed, false), parsed)
         return true
       }
@@ -66,7 +66,7 @@ export class Tunnels {
     for (const end of this.#ends.slice()) end?.onPeerGone()
   }
 
-  #createEnd(id: number, info: TunnelText, isClient: boolean): TunnelEnd {
+  #createEnd(id: number, info: TunnelInfo, isClient: boolean): TunnelEnd {
     const onGone = (): void => {
       this.#ends[id] = undefined
       if (isClient) this.#free.push(id)

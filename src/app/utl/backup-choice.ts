@@ -1,8 +1,8 @@
 import { type ArchivedEntry, decodeLogFile } from '../backup/archived-log.js'
-import { backupsAmong, type SharedName, sharedName } from '../backup/backup-names.js'
+import { formatNamePrefix, groupBackupFiles, type NamePrefix } from '../backup/backup-names.js'
 import type { BackupTarget } from '../backup/backup-target.js'
-import { type Line, linesAmong, type Seen } from '../backup/lines.js'
-import { DamagedBackup, readSummed } from '../backup/summed.js'
+import { type ChainEnds, findTimelines, type Timeline } from '../backup/lines.js'
+import { CorruptBackupError, readVerified } from '../backup/summed.js'
 import { CommandFailure } from '../command-line/command-failure.js'
 
 async function entriesOf(
@@ -10,12 +10,12 @@ async function entriesOf(
   name: string,
 ): Promise<ReadonlyMap<number, ArchivedEntry['entry']>> {
   try {
-    const content = await readSummed(target.read(name), name)
+    const content = await readVerified(target.read(name), name)
     const { entries } = decodeLogFile(content, { name, cluster: undefined })
     return new Map(entries.map(({ entry }) => [entry.index, entry]))
   } catch (error) {
     // A corrupt file proves nothing here. If the restore needs it, the restore reports it.
-    if (error instanceof DamagedBackup) return new Map()
+    if (error instanceof CorruptBackupError) return new Map()
     throw error
   }
 }
@@ -25,7 +25,11 @@ async function entriesOf(
  * ids cannot prove that, because they are derived from names and URLs. Each request has a unique
  * id, so an entry in both archives is proof. False if the archives do not overlap.
  */
-async function shareEntries(target: BackupTarget, one: Line, other: Line): Promise<boolean> {
+async function shareEntries(
+  target: BackupTarget,
+  one: Timeline,
+  other: Timeline,
+): Promise<boolean> {
   for (const ours of one.logs.toReversed()) {
     const theirs = other.logs.findLast((log) => log.first <= ours.last && log.last >= ours.first)
     if (theirs === undefined) continue
@@ -43,15 +47,15 @@ async function shareEntries(target: BackupTarget, one: Line, other: Line): Promi
 }
 
 /** Appends the file name prefix of a member or chain to `location`. */
-function pathOf(location: string, shared: SharedName): string {
+function pathOf(location: string, shared: NamePrefix): string {
   const [address = '', query] = location.startsWith('s3://') ? location.split('?', 2) : [location]
-  const path = `${address.replace(/\/+$/, '')}/${sharedName(shared)}`
+  const path = `${address.replace(/\/+$/, '')}/${formatNamePrefix(shared)}`
   return query === undefined ? path : `${path}?${query}`
 }
 
 /** Lists the paths that select each timeline, one per line, newest first. */
-function choicesAmong(timelines: readonly Line[], location: string): string {
-  const newest = timelines.flatMap(({ member, chain, places }) => {
+function choicesAmong(timelines: readonly Timeline[], location: string): string {
+  const newest = timelines.flatMap(({ member, chain, positions: places }) => {
     const last = places.at(-1)
     const isAlone = timelines.every(
       (timeline) => timeline.chain === chain || timeline.member !== member,
@@ -74,21 +78,21 @@ function choicesAmong(timelines: readonly Line[], location: string): string {
  * may be from several clusters or the history has forked, because a restore could then pick the
  * wrong state. The error lists the paths to use instead of `location`.
  */
-export async function chooseLines(
+export async function chooseTimelines(
   target: BackupTarget,
   names: readonly string[],
-  { location, only }: { readonly location: string; readonly only: SharedName | undefined },
-): Promise<readonly Line[]> {
-  const files = backupsAmong(names)
-  const seen = new Map<string, Seen>()
+  { location, only }: { readonly location: string; readonly only: NamePrefix | undefined },
+): Promise<readonly Timeline[]> {
+  const files = groupBackupFiles(names)
+  const seen = new Map<string, ChainEnds>()
   for (const { name } of files.starts) {
-    const content = await readSummed(target.read(name), name)
-    seen.set(name, (JSON.parse(content.toString()) as { readonly seen: Seen }).seen)
+    const content = await readVerified(target.read(name), name)
+    seen.set(name, (JSON.parse(content.toString()) as { readonly seen: ChainEnds }).seen)
   }
-  const timelines = linesAmong(files, seen, only)
-  const clusters: Line[][] = []
+  const timelines = findTimelines(files, seen, only)
+  const clusters: Timeline[][] = []
   for (const timeline of timelines) {
-    let own: Line[] | undefined
+    let own: Timeline[] | undefined
     for (const cluster of clusters) {
       for (const other of cluster) {
         if (own === undefined && (await shareEntries(target, timeline, other))) own = cluster

@@ -15,8 +15,8 @@ import { CommandFailure } from '../command-line/command-failure.js'
 import type { FlagValues } from '../command-line/flag.js'
 import type { StoreAccess } from './file-guard.js'
 import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
-import { assertOutputNamed, removeHalfMade } from './new-directory.js'
-import { hasOwnStore, openStoreOf, snapPath, walPath } from './open-store.js'
+import { assertOutputNamed, removeIncomplete } from './new-directory.js'
+import { hasLevelDbBackend, openBackendOf, snapPath, walPath } from './open-store.js'
 import {
   type BucketChange,
   changedBuckets,
@@ -114,7 +114,7 @@ function storeChanges(member: ClusterMember): Map<string, BucketChange> {
 
 /** Removes empty `member` directories from the output directory. Throws if one has content. */
 function clearOutput(backupDir: string): void {
-  removeHalfMade(backupDir)
+  removeIncomplete(backupDir)
   for (const directory of [snapPath(backupDir), walPath(backupDir), join(backupDir, 'member')]) {
     if (nodeDisk.stat(directory) === undefined) continue
     if (readdirSync(directory).length > 0) {
@@ -130,7 +130,7 @@ function clearOutput(backupDir: string): void {
  * have been acknowledged.
  */
 const committedWithoutStore = (dataDir: string): number =>
-  hasOwnStore(dataDir) ? Number.MAX_SAFE_INTEGER : 0
+  hasLevelDbBackend(dataDir) ? Number.MAX_SAFE_INTEGER : 0
 
 /**
  * Copies a member's data to a directory for `etcd --force-new-cluster`. A LevelDB backend is
@@ -141,7 +141,7 @@ export async function backUp(options: BackupOptions, access: StoreAccess): Promi
   const { dataDir, backupDir, backupWalDir, withV3 } = options
   const { log } = access
   assertOutputNamed(backupDir, 'backup-dir')
-  const store = withV3 ? await openStoreOf(dataDir, access) : undefined
+  const store = withV3 ? await openBackendOf(dataDir, access) : undefined
   try {
     const snapDir = snapPath(dataDir)
     const read = readMemberLog({ snapDir, walDir: options.walDir, log })

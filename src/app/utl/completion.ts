@@ -5,12 +5,12 @@ import {
   completeCommands,
   completionCommand,
 } from '../command-line/completion-commands.js'
-import { FORMS } from '../command-line/output-forms.js'
+import { OUTPUT_FORMATS } from '../command-line/output-forms.js'
 import { ETCD_VERSIONS } from './etcd-versions.js'
 import type { Run } from './tools.js'
 
 const values = {
-  'write-out': FORMS,
+  'write-out': OUTPUT_FORMATS,
   'etcd-version': ETCD_VERSIONS,
   // 3.5 is the lowest migration target.
   'target-version': ETCD_VERSIONS.slice(1),

@@ -16,14 +16,20 @@ import type { Log } from '../../ports/log.js'
 import { WHOLE_RANGE } from '../../store/backend/buckets.js'
 import { LIVE } from '../../store/backend/engine-names.js'
 import { lockDatabase, type StoreAccess } from './file-guard.js'
-import { databasePath, hasOwnStore, openDatabase, openOwnStore, snapPath } from './open-store.js'
+import {
+  databasePath,
+  hasLevelDbBackend,
+  openDatabase,
+  openLevelDbBackend,
+  snapPath,
+} from './open-store.js'
 import { type BucketChange, changedBuckets } from './stored-rows.js'
 import { writeDatabase } from './write-files.js'
 
 /** Frees the disk space of deleted rows. The member must be stopped. */
 export async function defragment(dataDir: string, access: StoreAccess): Promise<void> {
   const { log } = access
-  const isOwn = hasOwnStore(dataDir)
+  const isOwn = hasLevelDbBackend(dataDir)
   const path = isOwn ? join(dataDir, 'member', LIVE) : databasePath(dataDir)
   log.info('defragmenting', { path, ...sizeOf(path) })
   if (isOwn) await compactOwn(dataDir, log)
@@ -40,7 +46,7 @@ function sizeOf(path: string): Readonly<Record<string, unknown>> {
 }
 
 async function compactOwn(dataDir: string, log: Log): Promise<void> {
-  const store = await openOwnStore(dataDir, log)
+  const store = await openLevelDbBackend(dataDir, log)
   try {
     await promisedVoid((done) => store.engine.compactRange(WHOLE_RANGE, done))
   } finally {

@@ -1,9 +1,9 @@
 import { failureText } from '../../base/failure-text.js'
-import { commandAt, type Place } from '../command-line/command.js'
+import { type CommandPath, commandAt } from '../command-line/command.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
 import { ProcessConsole } from '../command-line/console.js'
-import { UsageMistake } from '../command-line/flag-words.js'
-import { mistakeText, parseCommandLine, withHelp } from '../command-line/parse.js'
+import { UsageError } from '../command-line/flag-words.js'
+import { parseCommandLine, usageErrorText, withHelp } from '../command-line/parse.js'
 import { usageText } from '../command-line/usage.js'
 import { etcdutl } from './commands.js'
 import { consoleLog } from './console-log.js'
@@ -29,7 +29,7 @@ export async function runUtl(
       terminal.err(usageText(asked.commandPath).replace(/^ {2}-h, --help .*\n/m, ''))
       return EXIT.ok
     case 'unknown-command':
-      terminal.err(`${mistakeText(asked)}Error: ${asked.message}\n`)
+      terminal.err(`${usageErrorText(asked)}Error: ${asked.message}\n`)
       return EXIT.error
     case 'mistake':
       return explain(asked, terminal)
@@ -42,8 +42,7 @@ export async function runUtl(
     await asked.run(asked.read, { terminal, log, lockTimeoutMs })
     return EXIT.ok
   } catch (error) {
-    if (error instanceof UsageMistake)
-      return explain({ ...asked, message: error.message }, terminal)
+    if (error instanceof UsageError) return explain({ ...asked, message: error.message }, terminal)
     terminal.err(`Error: ${failureText(error)}\n`)
     return error instanceof CommandFailure ? error.exitCode : EXIT.error
   }
@@ -51,7 +50,7 @@ export async function runUtl(
 
 /** Reports wrong arguments with the usage of the command, as etcd's tool does. */
 function explain(
-  { commandPath, message }: { readonly commandPath: Place<Run>; readonly message: string },
+  { commandPath, message }: { readonly commandPath: CommandPath<Run>; readonly message: string },
   terminal: Terminal,
 ): number {
   terminal.err(`Error: ${message}\n${usageText(commandPath)}\nError: ${message}\n`)

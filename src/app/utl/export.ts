@@ -15,8 +15,8 @@ import { checkV2Content } from './check-v2store.js'
 import type { EtcdVersion } from './etcd-versions.js'
 import { LoweredLog } from './lower-version.js'
 import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
-import { assertOutputNamed, removeHalfMade } from './new-directory.js'
-import { databasePath, hasOwnStore, openOwnStore, snapPath } from './open-store.js'
+import { assertOutputNamed, removeIncomplete } from './new-directory.js'
+import { databasePath, hasLevelDbBackend, openLevelDbBackend, snapPath } from './open-store.js'
 import { statusOf } from './status.js'
 import { storageVersionChange } from './storage-version.js'
 import {
@@ -77,16 +77,16 @@ async function changesFor(
 export async function exportDirectory(options: ExportOptions, log: Log): Promise<Exported> {
   const { dataDir, walDir, to, version } = options
   assertOutputNamed(to, 'to')
-  if (!hasOwnStore(dataDir)) {
+  if (!hasLevelDbBackend(dataDir)) {
     if (!existsSync(databasePath(dataDir))) throw goFailure('stat', dataDir, { code: 'ENOENT' })
     throw new CommandFailure(`${dataDir} is already in etcd's format and needs no export`)
   }
-  removeHalfMade(to)
+  removeIncomplete(to)
   assertFree(to)
   assertFree(options.toWalDir)
   const snapDir = snapPath(dataDir)
   if (version === '3.6' || version === '3.7') checkV2Content({ snapDir, walDir, log })
-  const store = await openOwnStore(dataDir, log)
+  const store = await openLevelDbBackend(dataDir, log)
   try {
     const read = readMemberLog({ snapDir, walDir, log })
     const applied = counterOf(await valueAt(store, 'meta', 'consistent_index'))

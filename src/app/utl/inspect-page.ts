@@ -50,7 +50,7 @@ export interface PageOptions {
   readonly growth: readonly Growth[] | undefined
 }
 
-export function inspectPage(use: StoreUse, { name, top, growth }: PageOptions): string {
+export function htmlReport(use: StoreUse, { name, top, growth }: PageOptions): string {
   const facts = factsOf(use).map(([what, text]) => `<dt>${what}</dt><dd>${escaped(text)}</dd>\n`)
   const sections = [
     ...(growth === undefined ? [] : [growthSection(growth, top)]),

@@ -1,7 +1,7 @@
 /** The default `--etcd-prefix` of the Kubernetes API server. */
 const ROOT = '/registry/'
 
-export interface KubernetesPlace {
+export interface KubernetesKey {
   /** `pods`, `services/specs`, or with a group: `monitoring.coreos.com/prometheuses`. */
   readonly resource: string
   /** Undefined for cluster-scoped objects, such as nodes. */
@@ -9,7 +9,7 @@ export interface KubernetesPlace {
 }
 
 /** Extracts resource and namespace from a key. Returns undefined if it is not a Kubernetes key. */
-export function kubernetesPlace(key: string): KubernetesPlace | undefined {
+export function parseKubernetesKey(key: string): KubernetesKey | undefined {
   if (!key.startsWith(ROOT)) return undefined
   const parts = key.slice(ROOT.length).split('/')
   const [first = ''] = parts

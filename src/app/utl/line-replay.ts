@@ -1,10 +1,10 @@
 import { failureText } from '../../base/failure-text.js'
 import type { ClusterId } from '../../base/ids.js'
 import { type ArchivedEntry, decodeLogFile } from '../backup/archived-log.js'
-import { type PlaceName, storeName } from '../backup/backup-names.js'
+import { type PositionName, storeName } from '../backup/backup-names.js'
 import type { BackupTarget } from '../backup/backup-target.js'
-import type { Line } from '../backup/lines.js'
-import { readSummed } from '../backup/summed.js'
+import type { Timeline } from '../backup/lines.js'
+import { readVerified } from '../backup/summed.js'
 import { CommandFailure } from '../command-line/command-failure.js'
 import { progressLine } from '../ctl/progress-line.js'
 import type { ReplayedStore } from './replayed-store.js'
@@ -13,7 +13,7 @@ import type { ReplayedStore } from './replayed-store.js'
 const TOLERATED_MS = 1000
 
 /** The target of a restore. With neither field set, the latest state. */
-export interface Goal {
+export interface RestoreTarget {
   /** 0 = none. */
   readonly toRevision: number
   readonly toTimeMs?: number | undefined
@@ -27,14 +27,14 @@ export interface Readings {
 
 export function readingsOf(
   { timeMs, setMs }: { readonly timeMs: number; readonly setMs: number },
-  line: Pick<Line, 'setMs'>,
+  line: Pick<Timeline, 'setMs'>,
 ): Readings {
   const correctedMs = timeMs + line.setMs - setMs
   return { earliestMs: Math.min(timeMs, correctedMs), latestMs: Math.max(timeMs, correctedMs) }
 }
 
 /** How far the WAL archive was replayed, and why the replay stopped. */
-export interface Reached {
+export interface ReplayResult {
   readonly isAtGoal: boolean
   readonly lastTimeMs: number | undefined
   /** When the first excluded entry was originally applied. */
@@ -52,7 +52,7 @@ const missing = (first: number, last: number, before: string): string =>
 /** The entries of a timeline after an index, in order. Throws at corrupt or missing entries. */
 async function* entriesAfter(
   target: BackupTarget,
-  line: Line,
+  line: Timeline,
   after: number,
 ): AsyncGenerator<TimedEntry> {
   const progress = progressLine('reading the WAL archive', String)
@@ -67,7 +67,7 @@ async function* entriesAfter(
 
 async function* entriesOf(
   target: BackupTarget,
-  line: Line,
+  line: Timeline,
   after: number,
   onEntry: (index: number) => void,
 ): AsyncGenerator<TimedEntry> {
@@ -76,7 +76,7 @@ async function* entriesOf(
   for (const { name, first, last, to, setMs } of line.logs) {
     if (Math.min(last, to) <= index) continue
     if (first > index + 1) throw new Error(missing(index + 1, first - 1, name))
-    const read = decodeLogFile(await readSummed(target.read(name), name), { name, cluster })
+    const read = decodeLogFile(await readVerified(target.read(name), name), { name, cluster })
     cluster = read.cluster
     for (const { entry, timeMs } of read.entries) {
       if (entry.index <= index || entry.index > to) continue
@@ -86,7 +86,7 @@ async function* entriesOf(
     }
   }
   // A later backup shows that entries are missing, and some may precede the target.
-  const next = line.places.find((place) => place.index > index)
+  const next = line.positions.find((place) => place.index > index)
   if (next === undefined) return
   throw new Error(missing(index + 1, next.index, storeName(next.member, next.timeMs)))
 }
@@ -94,7 +94,7 @@ async function* entriesOf(
 /** The last entry that may predate `toTimeMs` although an earlier entry has a later timestamp. */
 async function lastBefore(
   target: BackupTarget,
-  line: Line,
+  line: Timeline,
   from: { readonly after: number; readonly latestMs: number; readonly toTimeMs: number },
 ): Promise<number | undefined> {
   let found: number | undefined
@@ -108,20 +108,20 @@ async function lastBefore(
 
 export interface ReplayBase {
   readonly target: BackupTarget
-  readonly line: Line
+  readonly line: Timeline
   /** The backup that the replay starts from. */
-  readonly place: PlaceName
+  readonly place: PositionName
 }
 
 /** Replays the WAL archive up to the target, or up to the first gap or corruption. */
 export async function replay(
   store: ReplayedStore,
   { target, line, place }: ReplayBase,
-  { toRevision, toTimeMs }: Goal,
-): Promise<Reached> {
+  { toRevision, toTimeMs }: RestoreTarget,
+): Promise<ReplayResult> {
   let lastTimeMs: number | undefined
   const isAtRevision = (): boolean => toRevision > 0 && store.revision >= toRevision
-  const done = (): Reached => ({ isAtGoal: true, lastTimeMs, problem: undefined })
+  const done = (): ReplayResult => ({ isAtGoal: true, lastTimeMs, problem: undefined })
   if (isAtRevision()) return done()
   const entries = entriesAfter(target, line, place.index)
   try {
@@ -130,7 +130,7 @@ export async function replay(
     await entries.return(undefined)
   }
 
-  async function follow(): Promise<Reached> {
+  async function follow(): Promise<ReplayResult> {
     for (;;) {
       let next: IteratorResult<TimedEntry>
       try {
@@ -160,7 +160,7 @@ export async function replay(
  * Rejects a target time that is before or after the oldest backup, depending on which clock setting
  * it refers to.
  */
-export async function refuseUnsure(
+export async function rejectAmbiguousTime(
   store: ReplayedStore,
   { target, line, place }: ReplayBase,
   toTimeMs: number,

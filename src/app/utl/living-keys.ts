@@ -2,7 +2,7 @@
 const SETS = 64
 
 /** Counts the keys that are live after all rows of a backend are read. Keeps them all in memory. */
-export class LivingKeys {
+export class LiveKeys {
   readonly #sets = Array.from({ length: SETS }, () => new Set<string>())
 
   put(key: string): void {

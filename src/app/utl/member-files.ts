@@ -7,7 +7,7 @@ import { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import { snapshotName } from '../../store/snapshot/snapshot-name.js'
 import { SpareSnapshot } from '../../store/snapshot/spare-snapshot.js'
 import { readWal, type WalContents, type WalPosition } from '../../store/wal/replay.js'
-import { isBacked, validSnapshots } from '../../store/wal/valid-snapshots.js'
+import { hasSnapshotRecord, validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { WalError } from '../../store/wal/wal-error.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { CommandFailure } from '../command-line/command-failure.js'
@@ -90,7 +90,8 @@ function newestSnapshot(paths: {
   for (const name of [...names].sort().reverse()) {
     try {
       const snapshot = spare !== undefined && name === spareName ? spare : files.read(name)
-      if (isBacked({ disk: nodeDisk, directory: walDir }, snapshot.metadata)) return snapshot
+      if (hasSnapshotRecord({ disk: nodeDisk, directory: walDir }, snapshot.metadata))
+        return snapshot
     } catch (error) {
       if (!(error instanceof SnapshotError)) throw error
       log.warn('failed to read a snap file', { path: `${snapDir}/${name}`, error: error.message })

@@ -20,7 +20,7 @@ import {
 import {
   type OpenedDatabase,
   type OpenedEngine,
-  openStoreOf,
+  openBackendOf,
   snapPath,
   walPath,
 } from './open-store.js'
@@ -41,7 +41,7 @@ export interface MigrateOptions {
 export async function migrate(options: MigrateOptions, access: StoreAccess): Promise<void> {
   const { dataDir, target } = options
   const { log } = access
-  const store = await openStoreOf(dataDir, access)
+  const store = await openBackendOf(dataDir, access)
   const isOwn = 'engine' in store
   let notes: readonly MigrationNote[] | undefined
   try {

@@ -8,7 +8,7 @@ import { UNFINISHED } from '../daemon/half-made.js'
 import { reservedPathProblem } from '../daemon/reserved-paths.js'
 
 /** The directories of a member. */
-export interface DataPlace {
+export interface DataPaths {
   readonly dataDir: string
   readonly walDir: string
 }
@@ -53,7 +53,7 @@ function isRunning({ process: id }: Marker): boolean {
 }
 
 /** Removes the remains of a killed run. Throws if that run is still alive. */
-export function removeHalfMade(dataDir: string): void {
+export function removeIncomplete(dataDir: string): void {
   const marker = readMarker(dataDir)
   if (marker === undefined) {
     // The run was killed between removing the marker and renaming the directory.
@@ -82,7 +82,7 @@ export function assertOutputNamed(path: string, flag: string): void {
 const namesIn = (directory: string): readonly string[] =>
   statPath(directory)?.isDirectory() === true ? readdirSync(directory) : []
 
-function assertUsable(paths: DataPlace): void {
+function assertUsable(paths: DataPaths): void {
   const { dataDir, walDir } = paths
   const problem = reservedPathProblem(paths)
   if (problem !== undefined) throw new CommandFailure(problem, EXIT.badArguments)
@@ -107,8 +107,8 @@ function assertUsable(paths: DataPlace): void {
  * all changes are undone.
  */
 export async function makeDataDirectory<Result>(
-  { dataDir, walDir }: DataPlace,
-  fill: (paths: DataPlace) => Promise<Result>,
+  { dataDir, walDir }: DataPaths,
+  fill: (paths: DataPaths) => Promise<Result>,
 ): Promise<Result> {
   assertUsable({ dataDir, walDir })
   const isNew = !existsSync(dataDir)

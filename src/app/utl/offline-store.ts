@@ -90,7 +90,7 @@ function restoreEntry(keys: MvccStore, entry: BoltEntry): void {
   try {
     keys.restoreRow(row)
   } catch (error) {
-    throw damagedRow(row.main, error)
+    throw corruptRowError(row.main, error)
   }
 }
 
@@ -98,7 +98,7 @@ function restoreEntry(keys: MvccStore, entry: BoltEntry): void {
  * The error for a corrupt row of bucket `key`. Corruption may also surface as an invariant
  * violation.
  */
-export function damagedRow(revision: number, error: unknown): CommandFailure {
+export function corruptRowError(revision: number, error: unknown): CommandFailure {
   const why = error instanceof Error ? error.message : String(error)
   return new CommandFailure(
     `the database is corrupt, use another copy: revision ${revision}: ${why}`,

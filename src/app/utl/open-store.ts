@@ -27,7 +27,7 @@ export const snapPath = (dataDir: string): string => join(dataDir, 'member', 'sn
 export const walPath = (dataDir: string): string => join(dataDir, 'member', 'wal')
 
 /** Throws Go's `stat` error if the path does not exist. */
-export function assertThere(path: string): void {
+export function assertExists(path: string): void {
   try {
     statSync(path)
   } catch (error) {
@@ -69,7 +69,7 @@ function openFile(path: string): number {
 }
 
 /** Whether a data directory has a LevelDB backend. etcd's bbolt file may still exist next to it. */
-export function hasOwnStore(dataDir: string): boolean {
+export function hasLevelDbBackend(dataDir: string): boolean {
   return [LIVE, INSTALLING].some(
     (name) => statPath(join(dataDir, 'member', name))?.isDirectory() === true,
   )
@@ -84,7 +84,7 @@ export interface OpenedEngine extends StoredRows {
 }
 
 /** Opens the LevelDB backend of a stopped member. */
-export async function openOwnStore(dataDir: string, log: Log): Promise<OpenedEngine> {
+export async function openLevelDbBackend(dataDir: string, log: Log): Promise<OpenedEngine> {
   const directory = join(dataDir, 'member')
   const engines = new LevelEngines(directory, log)
   const opened = await promised<{ readonly engine: KeyValueEngine }>((done) =>
@@ -125,20 +125,20 @@ const directoryBytes = (directory: string): number =>
   readdirSync(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
 
 /** Opens the backend of a data directory, in either format. */
-export function openStoreOf(
+export function openBackendOf(
   dataDir: string,
   access: StoreAccess,
 ): Promise<OpenedDatabase | OpenedEngine> {
-  return hasOwnStore(dataDir)
-    ? openOwnStore(dataDir, access.log)
+  return hasLevelDbBackend(dataDir)
+    ? openLevelDbBackend(dataDir, access.log)
     : openDatabase(databasePath(dataDir), access)
 }
 
 /** Opens a path argument: a bbolt file or a data directory. */
-export function openGiven(
+export function openBackendAt(
   path: string,
   access: StoreAccess,
 ): Promise<OpenedDatabase | OpenedEngine> {
   const isDirectory = statPath(path)?.isDirectory() === true
-  return isDirectory ? openStoreOf(path, access) : openDatabase(path, access)
+  return isDirectory ? openBackendOf(path, access) : openDatabase(path, access)
 }

@@ -1,6 +1,6 @@
 import type { LeaseId } from '../../base/ids.js'
 import { leaseRowKey, leaseRowValue } from '../../core/lease/lease-row.js'
-import { readStoredHead } from '../../core/mvcc/stored-key-value.js'
+import { readStoredMetadata } from '../../core/mvcc/stored-key-value.js'
 import type { Log } from '../../ports/log.js'
 import { CommandFailure } from '../command-line/command-failure.js'
 import { rowOf } from './offline-store.js'
@@ -24,7 +24,7 @@ async function leasesAt(store: StoredRows, revision: number): Promise<ReadonlySe
     if (row === undefined) continue
     latest = row.main
     if (row.main > revision) continue
-    const { key, lease } = readStoredHead(row.value)
+    const { key, lease } = readStoredMetadata(row.value)
     if (row.isTombstone || lease === 0n) leaseOf.delete(key)
     else leaseOf.set(key, lease)
   }

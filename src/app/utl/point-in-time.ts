@@ -6,22 +6,28 @@ import type { Log } from '../../ports/log.js'
 import { decodeSnapshotFile } from '../../store/snapshot/snapshot-file.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import {
-  backupsAmong,
-  type PlaceName,
+  groupBackupFiles,
+  type NamePrefix,
+  type PositionName,
   parseBackupName,
-  parseSharedName,
-  type SharedName,
+  parseNamePrefix,
   storeName,
 } from '../backup/backup-names.js'
 import type { BackupTarget } from '../backup/backup-target.js'
-import type { Line } from '../backup/lines.js'
+import type { Timeline } from '../backup/lines.js'
 import { isObjectStore, openTarget } from '../backup/open-target.js'
-import { readSummed, summedContent } from '../backup/summed.js'
+import { readVerified, verifiedContent } from '../backup/summed.js'
 import { CommandFailure } from '../command-line/command-failure.js'
-import { chooseLines } from './backup-choice.js'
+import { chooseTimelines } from './backup-choice.js'
 import type { StoreAccess } from './file-guard.js'
-import { type Reached, type ReplayBase, readingsOf, refuseUnsure, replay } from './line-replay.js'
-import { openDatabase, openOwnStore } from './open-store.js'
+import {
+  type ReplayBase,
+  type ReplayResult,
+  readingsOf,
+  rejectAmbiguousTime,
+  replay,
+} from './line-replay.js'
+import { openDatabase, openLevelDbBackend } from './open-store.js'
 import { ReplayedStore } from './replayed-store.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'
 import { afterClose } from './stored-rows.js'
@@ -31,9 +37,9 @@ type Goal = Pick<RestoreOptions, 'path' | 'toRevision' | 'toTimeMs'>
 const isDirectory = (path: string): boolean => statPath(path)?.isDirectory() === true
 
 /** Whether the restore needs a member's automatic backups, as opposed to a single snapshot file. */
-export async function isOfBackups({ path, toRevision, toTimeMs }: Goal): Promise<boolean> {
+export async function needsBackupSet({ path, toRevision, toTimeMs }: Goal): Promise<boolean> {
   if (isObjectStore(path) || isDirectory(path) || toTimeMs !== undefined) return true
-  if (parseSharedName(basename(path)) !== undefined && !existsSync(path)) return true
+  if (parseNamePrefix(basename(path)) !== undefined && !existsSync(path)) return true
   if (toRevision === 0 || parseBackupName(basename(path)) === undefined) return false
   const names = await (await openTarget(dirname(path))).list()
   return isTargetAfter(basename(path), names, { toRevision, toTimeMs })
@@ -45,11 +51,11 @@ function isTargetAfter(
   names: readonly string[],
   { toRevision, toTimeMs }: Omit<Goal, 'path'>,
 ): boolean {
-  const place = backupsAmong(names).places.find((one) => storeOf(one) === store)
+  const place = groupBackupFiles(names).positions.find((one) => storeOf(one) === store)
   return toTimeMs !== undefined || (place !== undefined && place.revision < toRevision)
 }
 
-const storeOf = ({ member, timeMs }: PlaceName): string => storeName(member, timeMs)
+const storeOf = ({ member, timeMs }: PositionName): string => storeName(member, timeMs)
 
 interface BackupSelection {
   /** The backup directory or object store prefix. */
@@ -57,7 +63,7 @@ interface BackupSelection {
   /** The backup file, if the path names one. */
   readonly store?: string
   /** The member or chain, if the path ends in their file name prefix. */
-  readonly only?: SharedName | undefined
+  readonly only?: NamePrefix | undefined
 }
 
 /** Splits a path into the backup location and the selection within it. */
@@ -65,7 +71,7 @@ export function splitPath(path: string): BackupSelection {
   const [address = '', query] = isObjectStore(path) ? path.split('?', 2) : [path]
   const name = basename(address)
   const isStore = parseBackupName(name)?.kind === 'store'
-  const only = parseSharedName(name)
+  const only = parseNamePrefix(name)
   if ((!isStore && only === undefined) || isDirectory(path)) return { location: path }
   const directory = dirname(address)
   const location = query === undefined ? directory : `${directory}?${query}`
@@ -73,8 +79,8 @@ export function splitPath(path: string): BackupSelection {
 }
 
 interface Chosen {
-  readonly line: Line
-  readonly place: PlaceName
+  readonly line: Timeline
+  readonly place: PositionName
   /**
    * Whether the backup is at or before the target. `unsure` if a clock step makes that ambiguous.
    */
@@ -82,20 +88,22 @@ interface Chosen {
 }
 
 /** The newest backup of a timeline that is not after the target, or else its oldest. */
-function chooseOn(line: Line, { toRevision, toTimeMs }: Goal): Chosen | undefined {
-  const [oldest] = line.places
+function chooseOn(line: Timeline, { toRevision, toTimeMs }: Goal): Chosen | undefined {
+  const [oldest] = line.positions
   if (oldest === undefined) return undefined
   if (toTimeMs === undefined) {
-    const place = line.places.findLast(({ revision }) => toRevision === 0 || revision <= toRevision)
+    const place = line.positions.findLast(
+      ({ revision }) => toRevision === 0 || revision <= toRevision,
+    )
     return { line, place: place ?? oldest, isBefore: place !== undefined }
   }
-  const settings = [...line.logs, ...line.places].map(({ setMs }) => setMs)
+  const settings = [...line.logs, ...line.positions].map(({ setMs }) => setMs)
   const [least, most] = settings.reduce(
     ([low, high], setMs) => [Math.min(low, setMs), Math.max(high, setMs)],
     [line.setMs, line.setMs],
   )
   // After a clock step, an entry before a backup can have a later timestamp than the backup.
-  const place = line.places.findLast(
+  const place = line.positions.findLast(
     (one) => readingsOf(one, line).latestMs + most - least <= toTimeMs,
   )
   if (place !== undefined) return { line, place, isBefore: true }
@@ -105,7 +113,7 @@ function chooseOn(line: Line, { toRevision, toTimeMs }: Goal): Chosen | undefine
 }
 
 /** Among the timelines of several members, picks the newest suitable backup. */
-function choose(timelines: readonly Line[], goal: Goal): Chosen {
+function choose(timelines: readonly Timeline[], goal: Goal): Chosen {
   const { path, toTimeMs } = goal
   const found = timelines
     .flatMap((line) => chooseOn(line, goal) ?? [])
@@ -124,7 +132,7 @@ function choose(timelines: readonly Line[], goal: Goal): Chosen {
   throw new CommandFailure(`the oldest backup in ${path} is from ${first}`)
 }
 
-function assertReached(reached: Reached, revision: number, { toRevision }: Goal): void {
+function assertReached(reached: ReplayResult, revision: number, { toRevision }: Goal): void {
   if (reached.isAtGoal) return
   const end = `the backups end at revision ${revision}`
   const time =
@@ -138,10 +146,10 @@ async function timelinesContaining(
   named: string | undefined,
   target: BackupTarget,
   names: readonly string[],
-  asked: Parameters<typeof chooseLines>[2],
-): Promise<readonly Line[]> {
-  if (named === undefined) return chooseLines(target, names, asked)
-  const found = backupsAmong(names).places.find((place) => storeOf(place) === named)
+  asked: Parameters<typeof chooseTimelines>[2],
+): Promise<readonly Timeline[]> {
+  if (named === undefined) return chooseTimelines(target, names, asked)
+  const found = groupBackupFiles(names).positions.find((place) => storeOf(place) === named)
   if (found === undefined) return []
   const { member, chain } = found
   // Fall back to the backup's own chain if it was abandoned and no later chain continues it.
@@ -149,8 +157,8 @@ async function timelinesContaining(
     { member, chain: undefined },
     { member, chain },
   ]) {
-    const timelines = (await chooseLines(target, names, { ...asked, only })).flatMap((line) => {
-      const places = line.places.filter((place) => storeOf(place) === named)
+    const timelines = (await chooseTimelines(target, names, { ...asked, only })).flatMap((line) => {
+      const places = line.positions.filter((place) => storeOf(place) === named)
       return places.length === 0 ? [] : { ...line, places }
     })
     if (timelines.length > 0) return timelines
@@ -162,7 +170,7 @@ async function timelinesContaining(
 async function storeFile(target: BackupTarget, name: string, directory: string): Promise<string> {
   const path = join(directory, 'store.db')
   // Work on the verified copy, so that the bytes used are the bytes checked.
-  await writeFile(path, summedContent(target.read(name), name), { mode: 0o600 })
+  await writeFile(path, verifiedContent(target.read(name), name), { mode: 0o600 })
   return path
 }
 
@@ -199,10 +207,10 @@ export async function openPointInTime(
       revision: place.revision,
       'log-files': line.logs.length,
     })
-    const snapshot = decodeSnapshotFile(await readSummed(target.read(place.name), place.name))
+    const snapshot = decodeSnapshotFile(await readVerified(target.read(place.name), place.name))
     const base = { ...chosen, target, snapshot }
     const v2State = await replayInto(directory, base, options, log)
-    const store = await openOwnStore(directory, log)
+    const store = await openLevelDbBackend(directory, log)
     // If all backups are newer than the target, their MVCC history may still reach back to it.
     return {
       store: afterClose(store, remove),
@@ -230,7 +238,7 @@ async function replayInto(
   const store = await ReplayedStore.open(member, { path, snapshot }, log)
   try {
     if (base.isBefore === 'unsure' && options.toTimeMs !== undefined) {
-      await refuseUnsure(store, base, options.toTimeMs)
+      await rejectAmbiguousTime(store, base, options.toTimeMs)
     }
     const reached = await replay(store, base, options)
     assertReached(reached, store.revision, options)

@@ -21,7 +21,7 @@ import {
   markedRevision,
 } from '../daemon/revision-limit.js'
 import type { StoreAccess } from './file-guard.js'
-import { makeDataDirectory, removeHalfMade } from './new-directory.js'
+import { makeDataDirectory, removeIncomplete } from './new-directory.js'
 import { databasePath, openDatabase, snapPath } from './open-store.js'
 import { type Changes, changesBackTo } from './past-revision.js'
 import { verifySnapshotSum } from './snapshot-file.js'
@@ -86,7 +86,7 @@ async function membershipOf(options: RestoreOptions, log: Log): Promise<Membersh
 }
 
 function assertFree({ dataDir, walDir }: RestoreOptions): void {
-  removeHalfMade(dataDir)
+  removeIncomplete(dataDir)
   let isFree = !existsSync(dataDir)
   try {
     // A freshly formatted volume contains `lost+found`.

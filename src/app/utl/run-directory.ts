@@ -1,6 +1,6 @@
 /** Handlers for the commands that work on the data directory of a stopped member. */
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
-import type { ReadWords } from '../command-line/flag-reader.js'
+import type { ParsedArgs } from '../command-line/flag-reader.js'
 import { backUp, backupOptionsOf } from './backup.js'
 import { checkV2Content } from './check-v2store.js'
 import { defragment } from './defragment.js'
@@ -8,16 +8,16 @@ import { ETCD_VERSIONS } from './etcd-versions.js'
 import { exportDirectory } from './export.js'
 import { migrate } from './migrate.js'
 import { parseTarget } from './migration-plan.js'
-import { assertThere, databasePath, hasOwnStore, snapPath, walPath } from './open-store.js'
-import type { Tools } from './tools.js'
+import { assertExists, databasePath, hasLevelDbBackend, snapPath, walPath } from './open-store.js'
+import type { CommandContext } from './tools.js'
 import { verifyDirectory } from './verify.js'
 
 /** Throws etcd's error if the directory has no backend. */
 export function assertStore(dataDir: string): void {
-  if (!hasOwnStore(dataDir)) assertThere(databasePath(dataDir))
+  if (!hasLevelDbBackend(dataDir)) assertExists(databasePath(dataDir))
 }
 
-export async function defrag({ values }: ReadWords, tools: Tools): Promise<void> {
+export async function defrag({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
   const dataDir = values.text('data-dir')
   try {
     assertStore(dataDir)
@@ -28,13 +28,16 @@ export async function defrag({ values }: ReadWords, tools: Tools): Promise<void>
   }
 }
 
-export async function backup({ values }: ReadWords, tools: Tools): Promise<void> {
+export async function backup({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
   const options = backupOptionsOf(values)
   assertStore(options.dataDir)
   await backUp(options, tools)
 }
 
-export async function checkV2Store({ values }: ReadWords, { terminal, log }: Tools): Promise<void> {
+export async function checkV2Store(
+  { values }: ParsedArgs,
+  { terminal, log }: CommandContext,
+): Promise<void> {
   const dataDir = values.text('data-dir')
   const walDir = values.text('wal-dir') || walPath(dataDir)
   checkV2Content({ snapDir: snapPath(dataDir), walDir, log })
@@ -42,8 +45,8 @@ export async function checkV2Store({ values }: ReadWords, { terminal, log }: Too
 }
 
 export async function exportTo(
-  { args, values }: ReadWords,
-  { terminal, log }: Tools,
+  { args, values }: ParsedArgs,
+  { terminal, log }: CommandContext,
 ): Promise<void> {
   const [dataDir] = args
   if (dataDir === undefined || args.length !== 1) {
@@ -74,14 +77,14 @@ export async function exportTo(
   )
 }
 
-export async function migrateTo({ values }: ReadWords, tools: Tools): Promise<void> {
+export async function migrateTo({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
   const dataDir = values.text('data-dir')
   const target = parseTarget(values.text('target-version'))
   assertStore(dataDir)
   await migrate({ dataDir, target, isForced: values.isOn('force') }, tools)
 }
 
-export async function verify({ values }: ReadWords, tools: Tools): Promise<void> {
+export async function verify({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
   const dataDir = values.text('data-dir')
   assertStore(dataDir)
   const walDir = values.text('wal-dir') || walPath(dataDir)

@@ -4,17 +4,21 @@ import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { writeWholeFile } from '../../platform/whole-file.js'
 import { CommandFailure, EXIT, goFailure } from '../command-line/command-failure.js'
-import type { ReadWords } from '../command-line/flag-reader.js'
-import { formOf, unsupported } from '../command-line/output-forms.js'
-import { inspectPage } from './inspect-page.js'
+import type { ParsedArgs } from '../command-line/flag-reader.js'
+import { outputFormatOf, unsupportedFormat } from '../command-line/output-forms.js'
+import { htmlReport } from './inspect-page.js'
 import { growthBetween, growthText, usageText } from './inspect-report.js'
-import { openGiven } from './open-store.js'
-import type { Tools } from './tools.js'
+import { openBackendAt } from './open-store.js'
+import type { CommandContext } from './tools.js'
 import { measureStore, type StoreUse, type UsageOptions } from './usage.js'
 
-async function measure(path: string, options: UsageOptions, tools: Tools): Promise<StoreUse> {
+async function measure(
+  path: string,
+  options: UsageOptions,
+  tools: CommandContext,
+): Promise<StoreUse> {
   if (!existsSync(path)) throw goFailure('stat', path, { code: 'ENOENT' })
-  const store = await openGiven(path, tools)
+  const store = await openBackendAt(path, tools)
   try {
     return await measureStore(store, options)
   } finally {
@@ -22,13 +26,13 @@ async function measure(path: string, options: UsageOptions, tools: Tools): Promi
   }
 }
 
-export async function inspect({ args, values }: ReadWords, tools: Tools): Promise<void> {
+export async function inspect({ args, values }: ParsedArgs, tools: CommandContext): Promise<void> {
   const [path] = args
   if (path === undefined || args.length !== 1) {
     throw new CommandFailure('inspect requires exactly one argument', EXIT.badArguments)
   }
-  const format = formOf(values)
-  if (format === 'protobuf' || format === 'fields') throw unsupported(format)
+  const format = outputFormatOf(values)
+  if (format === 'protobuf' || format === 'fields') throw unsupportedFormat(format)
   const file = values.text('html')
   if (file !== '' && values.isGiven('write-out')) {
     throw new CommandFailure('--html and --write-out are mutually exclusive', EXIT.badArguments)
@@ -42,7 +46,7 @@ export async function inspect({ args, values }: ReadWords, tools: Tools): Promis
   if (file !== '') {
     const name = basename(resolve(path))
     try {
-      writeWholeFile(file, inspectPage(use, { name, top, growth }))
+      writeWholeFile(file, htmlReport(use, { name, top, growth }))
     } catch (error) {
       throw goFailure('open', file, error as NodeJS.ErrnoException)
     }

@@ -5,21 +5,21 @@ import type { HashKvResult } from '../../core/mvcc/mvcc-store.js'
 import { statPath } from '../../platform/stat-path.js'
 import type { Log } from '../../ports/log.js'
 import { isObjectStore, openTarget } from '../backup/open-target.js'
-import { noteRestore } from '../backup/restore-note.js'
+import { writeRestoreMarker } from '../backup/restore-note.js'
 import { CommandFailure, EXIT } from '../command-line/command-failure.js'
-import type { ReadWords } from '../command-line/flag-reader.js'
-import { UsageMistake } from '../command-line/flag-words.js'
-import { formOf } from '../command-line/output-forms.js'
+import type { ParsedArgs } from '../command-line/flag-reader.js'
+import { UsageError } from '../command-line/flag-words.js'
+import { outputFormatOf } from '../command-line/output-forms.js'
 import { fieldLine, type Printable, printResult } from '../command-line/printable.js'
 import { hashOfKeys } from './offline-store.js'
-import { assertThere, openGiven, walPath } from './open-store.js'
-import { isOfBackups, openPointInTime, splitPath } from './point-in-time.js'
+import { assertExists, openBackendAt, walPath } from './open-store.js'
+import { needsBackupSet, openPointInTime, splitPath } from './point-in-time.js'
 import { restoreSnapshot } from './restore.js'
-import { assertSound, type Status, statusOf } from './status.js'
-import type { Tools } from './tools.js'
-import { wantedTime } from './wanted-time.js'
+import { assertIntact, type Status, statusOf } from './status.js'
+import type { CommandContext } from './tools.js'
+import { parseTargetTime } from './wanted-time.js'
 
-function onlyArgument({ args }: ReadWords, command: string): string {
+function onlyArgument({ args }: ParsedArgs, command: string): string {
   const [path] = args
   if (path === undefined || args.length !== 1) {
     throw new CommandFailure(`${command} requires exactly one argument`, EXIT.badArguments)
@@ -75,13 +75,13 @@ const hashOutput = ({ hash, revision, compactRevision }: HashKvResult): Printabl
     { hash, hashRevision: revision, compactRevision },
   )
 
-export async function status(read: ReadWords, tools: Tools): Promise<void> {
+export async function status(read: ParsedArgs, tools: CommandContext): Promise<void> {
   const path = onlyArgument(read, 'snapshot status')
-  assertThere(path)
-  const form = formOf(read.values)
-  const store = await openGiven(path, tools)
+  assertExists(path)
+  const form = outputFormatOf(read.values)
+  const store = await openBackendAt(path, tools)
   try {
-    if ('file' in store) assertSound(store)
+    if ('file' in store) assertIntact(store)
     printResult(tools.terminal, statusOutput(await statusOf(store)), form)
   } finally {
     await store.close()
@@ -97,13 +97,13 @@ export interface RestoreLimit {
 
 function timeOf({ revision, time }: RestoreLimit, log: Log): number | undefined {
   if (time === '') return undefined
-  if (revision === 0) return wantedTime(time, Date.now(), log)
+  if (revision === 0) return parseTargetTime(time, Date.now(), log)
   throw new CommandFailure('--to-revision and --to-time are mutually exclusive', EXIT.badArguments)
 }
 
 export async function restore(
-  read: ReadWords,
-  tools: Tools,
+  read: ParsedArgs,
+  tools: CommandContext,
   upTo: RestoreLimit = { revision: 0, time: '' },
 ): Promise<void> {
   const path = onlyArgument(read, 'snapshot restore')
@@ -117,7 +117,7 @@ export async function restore(
   const dataDir = values.text('data-dir') || `${name}.etcd`
   const toTimeMs = timeOf(upTo, tools.log)
   const toRevision = upTo.revision
-  const needsLog = await isOfBackups({ path, toRevision, toTimeMs })
+  const needsLog = await needsBackupSet({ path, toRevision, toTimeMs })
   await restoreSnapshot(
     {
       path,
@@ -147,7 +147,7 @@ async function recordRestore(path: string, log: Log): Promise<void> {
   try {
     const target = await openTarget(location)
     try {
-      await noteRestore(target, Date.now())
+      await writeRestoreMarker(target, Date.now())
     } finally {
       target.close()
     }
@@ -157,14 +157,14 @@ async function recordRestore(path: string, log: Log): Promise<void> {
   }
 }
 
-export async function hashKv(read: ReadWords, tools: Tools): Promise<void> {
+export async function hashKv(read: ParsedArgs, tools: CommandContext): Promise<void> {
   const [path] = read.args
   if (path === undefined || read.args.length !== 1) {
-    throw new UsageMistake(`accepts 1 arg(s), received ${read.args.length}`)
+    throw new UsageError(`accepts 1 arg(s), received ${read.args.length}`)
   }
-  const form = formOf(read.values)
-  assertThere(path)
-  const store = await openGiven(path, tools)
+  const form = outputFormatOf(read.values)
+  assertExists(path)
+  const store = await openBackendAt(path, tools)
   try {
     const found = await hashOfKeys(store, read.values.number('rev'))
     printResult(tools.terminal, hashOutput(found), form)

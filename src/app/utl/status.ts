@@ -5,8 +5,8 @@ import { readStoredKey } from '../../core/mvcc/stored-key-value.js'
 import { checkDatabase } from '../../store/bolt/bolt-check.js'
 import type { BoltEntry } from '../../store/bolt/bolt-file.js'
 import { CommandFailure } from '../command-line/command-failure.js'
-import { LivingKeys } from './living-keys.js'
-import { damagedRow } from './offline-store.js'
+import { LiveKeys } from './living-keys.js'
+import { corruptRowError } from './offline-store.js'
 import type { OpenedDatabase } from './open-store.js'
 import { ReadProgress } from './read-progress.js'
 import { storageVersionIn } from './storage-version.js'
@@ -40,7 +40,7 @@ async function statusOfRows(store: StoredRows): Promise<Status> {
   let hash = 0
   let lastRevision: Uint8Array = new Uint8Array(0)
   let rows = 0
-  const liveKeys = new LivingKeys()
+  const liveKeys = new LiveKeys()
   const encoder = new TextEncoder()
   for (const bucket of store.buckets) {
     const name = encoder.encode(bucket)
@@ -71,7 +71,7 @@ function keyIn({ key, value }: BoltEntry): string {
   try {
     return readStoredKey(value)
   } catch (error) {
-    throw damagedRow(counterOf(key), error)
+    throw corruptRowError(counterOf(key), error)
   }
 }
 
@@ -79,7 +79,7 @@ function keyIn({ key, value }: BoltEntry): string {
 const PROBLEMS_SHOWN_MAX = 20
 
 /** Throws for a corrupt bbolt file, listing the problems as etcd does. */
-export function assertSound({ file }: OpenedDatabase): void {
+export function assertIntact({ file }: OpenedDatabase): void {
   const problems = checkDatabase(file)
   if (problems.length === 0) return
   const shown = problems.slice(0, PROBLEMS_SHOWN_MAX)

@@ -1,14 +1,14 @@
 import type { Console } from '../command-line/console.js'
-import type { ReadWords } from '../command-line/flag-reader.js'
+import type { ParsedArgs } from '../command-line/flag-reader.js'
 import type { StoreAccess } from './file-guard.js'
 
 /** Where a command writes. */
 export type Terminal = Pick<Console, 'out' | 'err'>
 
 /** The context of a running command. */
-export interface Tools extends StoreAccess {
+export interface CommandContext extends StoreAccess {
   readonly terminal: Terminal
 }
 
 /** A command handler. It resolves on success and rejects with a CommandFailure. */
-export type Run = (read: ReadWords, tools: Tools) => Promise<void>
+export type Run = (read: ParsedArgs, tools: CommandContext) => Promise<void>

@@ -2,8 +2,8 @@ import { textFromBytes } from '../../base/byte-text.js'
 import { bytesFromLatin1 } from '../../base/latin1.js'
 import { pathPrefix } from '../../base/path-prefix.js'
 import { parseLeaseRow } from '../../core/lease/lease-row.js'
-import { readStoredHead } from '../../core/mvcc/stored-key-value.js'
-import { kubernetesPlace } from './kubernetes-place.js'
+import { readStoredMetadata } from '../../core/mvcc/stored-key-value.js'
+import { parseKubernetesKey } from './kubernetes-place.js'
 import { rowOf } from './offline-store.js'
 import { counterOf, type StoredRows, valueAt } from './stored-rows.js'
 
@@ -90,7 +90,7 @@ export async function measureStore(store: StoredRows, options: UsageOptions): Pr
   for await (const entry of store.rows('key')) {
     const row = rowOf(entry)
     if (row === undefined) continue
-    const { key, lease } = readStoredHead(row.value)
+    const { key, lease } = readStoredMetadata(row.value)
     const rowBytes = entry.key.length + entry.value.length
     const use = seen.get(key) ?? { revisions: 0, bytes: 0, currentBytes: 0, lease: 0n }
     use.revisions += 1
@@ -117,8 +117,8 @@ export async function measureStore(store: StoredRows, options: UsageOptions): Pr
     currentBytes: sum(live.map(({ currentBytes }) => currentBytes)),
     prefixes: groupsIn(uses, (key) => pathPrefix(key, options.depth)),
     kubernetes: {
-      resources: groupsIn(uses, (key) => kubernetesPlace(key)?.resource),
-      namespaces: groupsIn(uses, (key) => kubernetesPlace(key)?.namespace),
+      resources: groupsIn(uses, (key) => parseKubernetesKey(key)?.resource),
+      namespaces: groupsIn(uses, (key) => parseKubernetesKey(key)?.namespace),
     },
     sizes: sizesIn(live),
     largest: topOf(uses, options.top, ({ currentBytes }) => currentBytes),

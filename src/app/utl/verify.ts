@@ -3,8 +3,8 @@ import { validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { CommandFailure } from '../command-line/command-failure.js'
 import type { StoreAccess } from './file-guard.js'
 import { provenState, readMemberLog } from './member-files.js'
-import { openStoreOf, snapPath } from './open-store.js'
-import { assertSound, statusOf } from './status.js'
+import { openBackendOf, snapPath } from './open-store.js'
+import { assertIntact, statusOf } from './status.js'
 import { counterOf, valueAt } from './stored-rows.js'
 
 /** Summary of a data directory that passed verification. */
@@ -34,9 +34,9 @@ export async function verifyDirectory(
   if (found < newest) {
     throw new CommandFailure(`${snapDir}: the snapshot of entry ${newest} is missing or corrupt`)
   }
-  const store = await openStoreOf(dataDir, access)
+  const store = await openBackendOf(dataDir, access)
   try {
-    if ('file' in store) assertSound(store)
+    if ('file' in store) assertIntact(store)
     const { revision, rows } = await statusOf(store)
     const index = counterOf(await valueAt(store, 'meta', 'consistent_index'))
     const { commit } = provenState(read, index)

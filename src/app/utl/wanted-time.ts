@@ -14,7 +14,7 @@ const refuse = (reason: string): CommandFailure => new CommandFailure(reason, EX
  * after the bad write. So a future time is rejected, and the log shows the time in the local zone
  * and how long ago it was.
  */
-export function wantedTime(text: string, nowMs: number, log: Log): number {
+export function parseTargetTime(text: string, nowMs: number, log: Log): number {
   const timeMs = RFC_3339.test(text) ? Date.parse(text) : Number.NaN
   if (Number.isNaN(timeMs)) {
     throw refuse(

@@ -10,7 +10,7 @@ import { Wal } from '../../store/wal/wal.js'
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { progressLine } from '../ctl/progress-line.js'
-import { type DataPlace, makeDataDirectory } from './new-directory.js'
+import { type DataPaths, makeDataDirectory } from './new-directory.js'
 import { databasePath, snapPath } from './open-store.js'
 
 /** Writes a database file that must not exist yet; resolves when it is durable. */
@@ -78,7 +78,7 @@ export async function writeMemberLog(
  * the database file is written: a run that fails there converts and logs no entry.
  */
 export function writeDataDirectory(
-  { log, ...target }: DataPlace & { readonly log: Log },
+  { log, ...target }: DataPaths & { readonly log: Log },
   buckets: readonly BucketSource[],
   logContent: () => MemberLogContent,
 ): Promise<void> {

@@ -7,7 +7,7 @@ import { setTimeout } from '../../platform/timers.js'
 import { callErrorText, isTlsFailure, type Route } from './http-route.js'
 
 /** One request to any endpoint of the cluster. */
-export interface V2Ask {
+export interface V2HttpRequest {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
   /** Appended to the endpoint's path. Not yet escaped. */
   readonly path: string
@@ -36,7 +36,7 @@ export interface V2Reply {
 }
 
 /** The server rejected the request. The message is the server's, or that of etcd's client. */
-export class V2Refusal extends Error {
+export class V2Rejection extends Error {
   override readonly name = 'V2Rejection'
   /** The error code of a keys response. Undefined if there is none, or the server is not etcd. */
   readonly code: number | undefined
@@ -48,23 +48,23 @@ export class V2Refusal extends Error {
 }
 
 /** A request that got no response. */
-export class NoReply extends Error {
+export class V2Unavailable extends Error {
   override readonly name = 'V2Unavailable'
   /** A failed or timed-out connection, a failed TLS handshake, or a member that is unavailable. */
   readonly why: 'connection' | 'tls' | 'member'
   /** The causes, one per line, if every endpoint was tried; otherwise ''. */
   readonly detail: string
 
-  constructor(why: NoReply['why'], message: string, detail = '') {
+  constructor(why: V2Unavailable['why'], message: string, detail = '') {
     super(message)
     this.why = why
     this.detail = detail
   }
 
-  static from(error: NodeJS.ErrnoException): NoReply {
+  static from(error: NodeJS.ErrnoException): V2Unavailable {
     const isNetwork = ['connect', 'read', 'getaddrinfo'].includes(error.syscall ?? '')
     const why = isTlsFailure(error) ? 'tls' : isNetwork ? 'connection' : 'member'
-    return new NoReply(why, callErrorText(error))
+    return new V2Unavailable(why, callErrorText(error))
   }
 }
 
@@ -77,7 +77,7 @@ export interface ClusterClientOptions {
   readonly credentials?: { readonly username: string; readonly password: string } | undefined
   readonly route: Route
   /** Default: RESPONSE_BYTES_MAX. */
-  readonly answerBytesMax?: number
+  readonly responseBytesMax?: number
   /** Called before each request is sent. */
   readonly onRequest?: ((request: SentRequest) => void) | undefined
 }
@@ -101,10 +101,10 @@ function encodeForm(fields: Readonly<Record<string, string>>): string {
   return form.toString().replaceAll('*', '%2A').replaceAll('%7E', '~')
 }
 
-function urlOf(endpoint: string, { path, query }: V2Ask): URL {
+function urlOf(endpoint: string, { path, query }: V2HttpRequest): URL {
   const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(endpoint)?.[1] ?? ''
   if (!/^(?:https?|unixs?)$/i.test(scheme)) {
-    throw new NoReply('member', `unsupported protocol scheme ${JSON.stringify(scheme)}`)
+    throw new V2Unavailable('member', `unsupported protocol scheme ${JSON.stringify(scheme)}`)
   }
   const url = new URL(endpoint)
   url.pathname = url.pathname.replace(/\/$/, '') + escapePath(path)
@@ -113,9 +113,9 @@ function urlOf(endpoint: string, { path, query }: V2Ask): URL {
 }
 
 function redirectOf({ location }: IncomingHttpHeaders, from: URL): URL {
-  if (location === undefined) throw new NoReply('member', 'location header not set')
+  if (location === undefined) throw new V2Unavailable('member', 'location header not set')
   if (URL.canParse(location, from.href)) return new URL(location, from)
-  throw new NoReply('member', `location header not valid URL: ${location}`)
+  throw new V2Unavailable('member', `location header not valid URL: ${location}`)
 }
 
 export class ClusterClient {
@@ -149,14 +149,14 @@ export class ClusterClient {
    * Throws a V2Unavailable if no endpoint responds. A write fails over only while no connection was
    * established: after a timeout, a reset or a 5xx status it may have been applied.
    */
-  async ask(ask: V2Ask): Promise<V2Reply> {
+  async send(ask: V2HttpRequest): Promise<V2Reply> {
     const { totalTimeoutMs } = this.#options
     const isLimited = ask.isWait !== true && totalTimeoutMs > 0
     const limitMs = Math.min(Math.ceil(totalTimeoutMs), TIMEOUT_MS_MAX)
     const signal = isLimited ? AbortSignal.timeout(limitMs) : ask.signal
     const endpoints = this.#endpoints
     const first = this.#first
-    const failures: NoReply[] = []
+    const failures: V2Unavailable[] = []
     let mayResend = true
     const onConnected = (): void => {
       mayResend = isReadMethod(ask.method)
@@ -164,13 +164,14 @@ export class ClusterClient {
     const tracked = { ...ask, onConnected }
     for (let at = first; at < first + endpoints.length && mayResend; at += 1) {
       try {
-        const reply = await this.askAt(endpoints[at % endpoints.length] ?? '', tracked, signal)
+        const reply = await this.sendTo(endpoints[at % endpoints.length] ?? '', tracked, signal)
         this.#first = at
         return reply
       } catch (error) {
         this.#first = at + 1
-        if (signal?.aborted === true) throw new NoReply('connection', 'context deadline exceeded')
-        if (ask.isOneShot === true || !(error instanceof NoReply)) throw error
+        if (signal?.aborted === true)
+          throw new V2Unavailable('connection', 'context deadline exceeded')
+        if (ask.isOneShot === true || !(error instanceof V2Unavailable)) throw error
         failures.push(error)
       }
     }
@@ -178,31 +179,31 @@ export class ClusterClient {
     const message = 'client: etcd cluster is unavailable or misconfigured'
     const reasons = failures.map(({ why }) => why)
     const why = (['tls', 'member'] as const).find((one) => reasons.includes(one)) ?? 'connection'
-    throw new NoReply(why, [message, ...lines].join('; '), lines.join(''))
+    throw new V2Unavailable(why, [message, ...lines].join('; '), lines.join(''))
   }
 
   /** Sends the request to this endpoint only. Throws a V2Unavailable if it does not respond. */
-  async askAt(endpoint: string, ask: V2Ask, signal = ask.signal): Promise<V2Reply> {
+  async sendTo(endpoint: string, ask: V2HttpRequest, signal = ask.signal): Promise<V2Reply> {
     let url = urlOf(endpoint, ask)
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects += 1) {
       const { status, headers, body } = await this.#send(url, endpoint, { ...ask, signal })
-      if (status >= 500) throw new NoReply('member', serverErrorText(endpoint, status))
+      if (status >= 500) throw new V2Unavailable('member', serverErrorText(endpoint, status))
       if (status < 300 || status >= 400) {
         const clusterId = String(headers['x-etcd-cluster-id'] ?? '')
         return { status, body, index: Number(headers['x-etcd-index'] ?? 0), clusterId }
       }
       url = redirectOf(headers, url)
     }
-    throw new NoReply('member', 'client: too many redirects')
+    throw new V2Unavailable('member', 'client: too many redirects')
   }
 
   /** Resolves to the complete response. Rejects with a V2Unavailable. */
   #send(
     url: URL,
     endpoint: string,
-    { method, body: given, isWait, isQuiet, signal, onConnected }: V2Ask,
+    { method, body: given, isWait, isQuiet, signal, onConnected }: V2HttpRequest,
   ): Promise<{ status: number; headers: IncomingHttpHeaders; body: string }> {
-    const { answerBytesMax = RESPONSE_BYTES_MAX, credentials, timeoutMs = 0 } = this.#options
+    const { responseBytesMax = RESPONSE_BYTES_MAX, credentials, timeoutMs = 0 } = this.#options
     const isForm = typeof given === 'object'
     const body = isForm ? encodeForm(given) : given
     const type = isForm ? 'application/x-www-form-urlencoded' : 'application/json'
@@ -224,14 +225,14 @@ export class ClusterClient {
       const timer = isLimited ? setTimeout(end, timeoutMs) : undefined
       const fail = (error: Error): void => {
         clearTimeout(timer)
-        reject(NoReply.from(error))
+        reject(V2Unavailable.from(error))
         sent.destroy()
       }
       sent.on('error', fail)
       sent.on('response', (response) => {
         clearTimeout(timer)
         const { statusCode: status = 0, headers } = response
-        readWhole(response, answerBytesMax).then(
+        readWhole(response, responseBytesMax).then(
           (bytes) => resolve({ status, headers, body: bytes.toString() }),
           fail,
         )

@@ -74,7 +74,7 @@ export function proxyRoute(proxy: URL, connectTls: TlsDialer): Route {
 const VARIABLES = { 'http:': 'HTTP_PROXY', 'https:': 'HTTPS_PROXY' } as const
 
 /** Connects directly, or through the proxy that the environment names, as Go does. */
-export function usualRoute(connectTls: TlsDialer, environment: Environment): Route {
+export function defaultRoute(connectTls: TlsDialer, environment: Environment): Route {
   const direct = directRoute(connectTls)
   return (url) => {
     const by = VARIABLES[url.protocol as keyof typeof VARIABLES]

@@ -1,5 +1,5 @@
 /** Members, users and roles of the v2 API. A rejected request throws a V2Rejection. */
-import { type ClusterClient, type V2Ask, V2Refusal } from './cluster-client.js'
+import { type ClusterClient, type V2HttpRequest, V2Rejection } from './cluster-client.js'
 
 export interface V2Member {
   readonly id: string
@@ -41,15 +41,15 @@ interface Expected {
 /** Sends one request, and returns the response body. */
 async function send(
   client: ClusterClient,
-  method: V2Ask['method'],
+  method: V2HttpRequest['method'],
   path: string,
   { change, done = [200, 201], refused }: Expected = {},
 ): Promise<string> {
   const content = change && { body: JSON.stringify(change) }
-  const { status, body } = await client.ask({ method, path, ...content })
+  const { status, body } = await client.send({ method, path, ...content })
   if (done.includes(status)) return body
   if (refused?.includes(status) === false) throw new Error(`unexpected status code ${status}`)
-  throw new V2Refusal((JSON.parse(body) as { readonly message?: string }).message ?? '')
+  throw new V2Rejection((JSON.parse(body) as { readonly message?: string }).message ?? '')
 }
 
 const memberIn = (json: Partial<V2Member> | null): V2Member => ({

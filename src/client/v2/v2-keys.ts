@@ -1,7 +1,12 @@
 /** Key requests and responses of the v2 API. */
 import { cleanMuxPath } from '../../net/http1/go-path.js'
 import { sleep } from '../../platform/timers.js'
-import { type ClusterClient, type V2Ask, V2Refusal, type V2Reply } from './cluster-client.js'
+import {
+  type ClusterClient,
+  type V2HttpRequest,
+  V2Rejection,
+  type V2Reply,
+} from './cluster-client.js'
 
 /** A node as the API encodes it in JSON. Empty, zero and false fields are omitted. */
 export interface KeyNode {
@@ -63,9 +68,9 @@ function isNode(json: unknown): json is KeyNode {
   )
 }
 
-function notJson(body: string): V2Refusal {
+function notJson(body: string): V2Rejection {
   const why = 'The endpoint is probably not valid etcd cluster endpoint'
-  return new V2Refusal(`client: response is invalid json. ${why}`, undefined, { cause: body })
+  return new V2Rejection(`client: response is invalid json. ${why}`, undefined, { cause: body })
 }
 
 function parse(body: string): Json {
@@ -85,7 +90,7 @@ export function readKeys({ status, body, index }: V2Reply): KeyResponse | undefi
   const json = parse(body)
   if (!isDone) {
     const { errorCode = 0, message = '', cause = '', index: at = 0 } = json
-    throw new V2Refusal(`${errorCode}: ${message} (${cause}) [${at}]`, Number(errorCode))
+    throw new V2Rejection(`${errorCode}: ${message} (${cause}) [${at}]`, Number(errorCode))
   }
   const node = json.node ?? {}
   const prevNode = json.prevNode ?? undefined
@@ -94,9 +99,9 @@ export function readKeys({ status, body, index }: V2Reply): KeyResponse | undefi
 }
 
 /** Sends one key request. Throws a V2Rejection for an error response. */
-export async function askKey(client: ClusterClient, ask: V2Ask): Promise<KeyResponse> {
-  const response = readKeys(await client.ask(ask))
-  if (response === undefined) throw new V2Refusal('client: response body is empty', 0)
+export async function requestKey(client: ClusterClient, ask: V2HttpRequest): Promise<KeyResponse> {
+  const response = readKeys(await client.send(ask))
+  if (response === undefined) throw new V2Rejection('client: response body is empty', 0)
   return response
 }
 
@@ -111,7 +116,7 @@ export interface KeyWait {
 }
 
 /** The request that waits for one event. */
-export function waitRequest({ path, index, recursive }: KeyWait): V2Ask {
+export function waitRequest({ path, index, recursive }: KeyWait): V2HttpRequest {
   const query = { wait: 'true', waitIndex: String(index), recursive: String(recursive) }
   return { method: 'GET', path, query, isWait: true }
 }
@@ -119,7 +124,7 @@ export function waitRequest({ path, index, recursive }: KeyWait): V2Ask {
 /** The next event of a key. Polls again if the server ends a long poll without an event. */
 export async function nextEvent(client: ClusterClient, wait: KeyWait): Promise<KeyResponse> {
   for (;;) {
-    const event = readKeys(await client.ask(waitRequest(wait)))
+    const event = readKeys(await client.send(waitRequest(wait)))
     if (event !== undefined) return event
     // Without an index, events during a delay would be missed.
     if (wait.index > 0) await sleep(EMPTY_WAIT_PAUSE_MS)

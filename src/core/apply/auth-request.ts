@@ -11,7 +11,7 @@ const EVERYTHING = Permission.create({ permType: 'READWRITE', rangeEnd: Uint8Arr
 export type AuthRequest = Extract<OperationRequest, { readonly operation: `auth${string}` }>
 
 /** An error code, or the response without its header. */
-export type AuthAnswer = ErrorCode | object
+export type AuthResult = ErrorCode | object
 
 /**
  * Applies an auth request. `tokenIndex` returns the suffix of the token for an `Authenticate`:
@@ -21,7 +21,7 @@ export function applyAuthRequest(
   auth: V3AuthState,
   entry: AuthRequest,
   tokenIndex: () => number,
-): AuthAnswer {
+): AuthResult {
   switch (entry.operation) {
     case 'authEnable':
       return auth.enable() ?? {}

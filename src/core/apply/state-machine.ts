@@ -42,7 +42,7 @@ export interface StateMachineParts {
   /** Whether lease checkpoints are persisted. They are always applied in memory. */
   readonly persistsCheckpoints: boolean
   /** Whether the backend quota allows this many more bytes. */
-  readonly hasRoomFor: (bytes: number) => boolean
+  readonly hasCapacityFor: (bytes: number) => boolean
   /** The index that a new simple token carries. */
   readonly tokenIndex: () => number
 }
@@ -116,14 +116,14 @@ export class StateMachine {
     const { store } = this.#parts
     switch (entry.operation) {
       case 'put': {
-        const isOverQuota = !this.#parts.hasRoomFor(putCost(entry.request))
+        const isOverQuota = !this.#parts.hasCapacityFor(putCost(entry.request))
         return withQuota(fromWrite(applyPut(store, entry.request, this.#leaseExists)), isOverQuota)
       }
       case 'deleteRange':
         return fromWrite(applyDeleteRange(store, entry.request))
       case 'txn': {
         const cost = txnCost(entry.request)
-        const isOverQuota = cost > 0 && !this.#parts.hasRoomFor(cost)
+        const isOverQuota = cost > 0 && !this.#parts.hasCapacityFor(cost)
         return withQuota(fromWrite(applyTxn(store, entry.request, this.#leaseExists)), isOverQuota)
       }
       case 'range':
@@ -131,7 +131,7 @@ export class StateMachine {
       case 'compaction':
         return this.#compact(entry.request)
       case 'leaseGrant': {
-        const isOverQuota = !this.#parts.hasRoomFor(LEASE_COST_BYTES)
+        const isOverQuota = !this.#parts.hasCapacityFor(LEASE_COST_BYTES)
         return withQuota(this.#grant(entry.request, nowMs), isOverQuota)
       }
       case 'leaseRevoke':

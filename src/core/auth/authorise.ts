@@ -10,13 +10,13 @@ import type { OperationRequest, V3Request } from '../../wire/raft-envelope.js'
 import type { RequestHeader } from '../../wire/raft-request.js'
 import type { PutRequest, RequestOp, TxnRequest, WatchCreateRequest } from '../../wire/rpc.js'
 import { keyRange } from './key-ranges.js'
-import type { KeyRight } from './permissions.js'
+import type { AccessType } from './permissions.js'
 import type { V3AuthState } from './v3-auth-state.js'
 
 /** The caller's identity, as in an entry's header. Revision 0 = unauthenticated. */
 export type Caller = Pick<RequestHeader, 'username' | 'authRevision'>
 
-export const NOBODY: Caller = { username: '', authRevision: 0 }
+export const ANONYMOUS: Caller = { username: '', authRevision: 0 }
 
 /** The state that authorization reads. Keys of leases are latin1 strings. */
 export interface GuardedState {
@@ -127,7 +127,7 @@ export function authorise(
  */
 export function authoriseEntry(state: GuardedState, entry: V3Request): ErrorCode | undefined {
   if (!state.auth.isEnabled) return undefined
-  const caller = entry.header ?? NOBODY
+  const caller = entry.header ?? ANONYMOUS
   switch (entry.operation) {
     case 'alarm':
     case 'clusterMemberAttrSet':
@@ -165,7 +165,7 @@ function checkKeys(
   auth: V3AuthState,
   caller: Caller,
   { key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
-  access: KeyRight,
+  access: AccessType,
 ): ErrorCode | undefined {
   if (rangeEnd.length === 0) return checkKey(auth, caller, key, access)
   const range = { key: latin1FromBytes(key), end: latin1FromBytes(rangeEnd) }
@@ -176,7 +176,7 @@ function checkRange(
   auth: V3AuthState,
   caller: Caller,
   { key, end }: { readonly key: string; readonly end: string },
-  access: KeyRight,
+  access: AccessType,
 ): ErrorCode | undefined {
   const error = checkIdentity(auth, caller)
   if (error !== undefined) return error
@@ -193,7 +193,7 @@ function checkKey(
   auth: V3AuthState,
   caller: Caller,
   key: Uint8Array,
-  access: KeyRight,
+  access: AccessType,
 ): ErrorCode | undefined {
   const error = checkIdentity(auth, caller)
   if (error !== undefined) return error
@@ -207,7 +207,7 @@ function checkLease(
   { auth, lessor }: GuardedState,
   caller: Caller,
   id: LeaseId,
-  access: KeyRight,
+  access: AccessType,
 ): ErrorCode | undefined {
   if (auth.isAdmin(caller.username)) return undefined
   const span = lessor.keySpan(id)

@@ -2,7 +2,7 @@
 import { invariant } from '../../base/invariant.js'
 
 /** Sorts after all keys, because no byte is this large. */
-export const BEHIND_ALL = '\u0100'
+export const AFTER_ALL_KEYS = '\u0100'
 
 /** The half-open range [start, end). */
 export interface KeyRange {
@@ -16,7 +16,7 @@ export interface KeyRange {
  */
 export function keyRange(key: string, end: string): KeyRange {
   if (end === '') return { start: key, end: `${key}\0` }
-  return { start: key, end: end === '\0' ? BEHIND_ALL : end }
+  return { start: key, end: end === '\0' ? AFTER_ALL_KEYS : end }
 }
 
 export class KeyRanges {

@@ -4,11 +4,11 @@ import type { Permission } from '../../wire/mvccpb.js'
 import { KeyRanges, keyRange } from './key-ranges.js'
 
 /** A type of access to keys. */
-export type KeyRight = 'read' | 'write'
-export type KeyRights = Readonly<Record<KeyRight, KeyRanges>>
+export type AccessType = 'read' | 'write'
+export type AllowedKeys = Readonly<Record<AccessType, KeyRanges>>
 
 /** The readable and the writable keys under the combined permissions of a user's roles. */
-export function keyRightsOf(permissions: readonly Permission[]): KeyRights {
+export function allowedKeysOf(permissions: readonly Permission[]): AllowedKeys {
   const rangesOf = (other: Permission['permType']): KeyRanges =>
     new KeyRanges(
       permissions

@@ -3,7 +3,7 @@
  * for a role.
  */
 import { compareGo, quoteGo, quoteGoList } from '../../base/go-json.js'
-import { refuseV2Auth, type V2AuthRefusal } from '../../base/v2-auth-errors.js'
+import { createV2AuthError, type V2AuthError } from '../../base/v2-auth-errors.js'
 
 /** The role that may do everything; it is not in the tree. */
 export const ROOT_ROLE_NAME = 'root'
@@ -72,7 +72,7 @@ export function encodeRole({ role, permissions, grant, revoke }: V2Role): string
 
 export type RoleOutcome =
   | { readonly kind: 'role'; readonly role: V2Role }
-  | { readonly kind: 'refused'; readonly refusal: V2AuthRefusal }
+  | { readonly kind: 'refused'; readonly refusal: V2AuthError }
 
 const sorted = (set: ReadonlySet<string>): readonly string[] => [...set].sort(compareGo)
 
@@ -101,11 +101,11 @@ export function updateRole(role: V2Role, change: V2Role): RoleOutcome {
   if (change.grant !== undefined) {
     const read = granted(permissions.read, change.grant.read)
     if (typeof read === 'string') {
-      return { kind: 'refused', refusal: refuseV2Auth('READ_GRANTED', read) }
+      return { kind: 'refused', refusal: createV2AuthError('READ_GRANTED', read) }
     }
     const write = granted(permissions.write, change.grant.write)
     if (typeof write === 'string') {
-      return { kind: 'refused', refusal: refuseV2Auth('WRITE_GRANTED', write) }
+      return { kind: 'refused', refusal: createV2AuthError('WRITE_GRANTED', write) }
     }
     permissions = { read: sorted(read), write: sorted(write) }
   }
@@ -117,7 +117,7 @@ export function updateRole(role: V2Role, change: V2Role): RoleOutcome {
   }
   const updated: V2Role = { role: role.role, permissions }
   if (sameRole(role, updated)) {
-    return { kind: 'refused', refusal: refuseV2Auth('ROLE_NOT_UPDATED') }
+    return { kind: 'refused', refusal: createV2AuthError('ROLE_NOT_UPDATED') }
   }
   return { kind: 'role', role: updated }
 }

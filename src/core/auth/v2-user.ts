@@ -1,6 +1,6 @@
 /** Users of the v2 API: a password's hash and the names of roles. */
 import { compareGo, quoteGo } from '../../base/go-json.js'
-import { refuseV2Auth, type V2AuthRefusal } from '../../base/v2-auth-errors.js'
+import { createV2AuthError, type V2AuthError } from '../../base/v2-auth-errors.js'
 import { encodeStrings, type GoStrings, ROOT_ROLE_NAME, sameStrings } from './v2-role.js'
 
 /** Authentication cannot be enabled without this user, which always has the root role. */
@@ -37,9 +37,9 @@ export function withRootRole<User extends V2User>(user: User): User {
 
 export type UserOutcome =
   | { readonly kind: 'user'; readonly user: V2User }
-  | { readonly kind: 'refused'; readonly refusal: V2AuthRefusal }
+  | { readonly kind: 'refused'; readonly refusal: V2AuthError }
 
-const refused = (refusal: V2AuthRefusal): UserOutcome => ({ kind: 'refused', refusal })
+const refused = (refusal: V2AuthError): UserOutcome => ({ kind: 'refused', refusal })
 
 /**
  * Applies the grants and then the revocations of `change`, sorts the roles, and sets `passwordHash`
@@ -53,15 +53,15 @@ export function updateUser(
 ): UserOutcome {
   const roles = new Set(user.roles)
   for (const role of change.grant ?? []) {
-    if (roles.has(role)) return refused(refuseV2Auth('ROLE_GRANTED', role, change.user))
+    if (roles.has(role)) return refused(createV2AuthError('ROLE_GRANTED', role, change.user))
     roles.add(role)
   }
   for (const role of change.revoke ?? []) {
-    if (!roles.has(role)) return refused(refuseV2Auth('ROLE_NOT_GRANTED', role, change.user))
+    if (!roles.has(role)) return refused(createV2AuthError('ROLE_NOT_GRANTED', role, change.user))
     roles.delete(role)
   }
   const password = passwordHash ?? user.password
   const updated = { user: user.user, password, roles: [...roles].sort(compareGo) }
   const isSame = password === user.password && sameStrings(user.roles, updated.roles)
-  return isSame ? refused(refuseV2Auth('USER_NOT_UPDATED')) : { kind: 'user', user: updated }
+  return isSame ? refused(createV2AuthError('USER_NOT_UPDATED')) : { kind: 'user', user: updated }
 }

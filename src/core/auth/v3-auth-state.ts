@@ -13,11 +13,11 @@ import type {
 } from '../../wire/rpc.js'
 import type { KeyRange } from './key-ranges.js'
 import {
+  type AccessType,
+  type AllowedKeys,
+  allowedKeysOf,
   isRange,
   isSameRange,
-  type KeyRight,
-  type KeyRights,
-  keyRightsOf,
   withPermission,
 } from './permissions.js'
 import {
@@ -72,7 +72,7 @@ interface Account {
   readonly user: User
   readonly isAdmin: boolean
   /** Computed on first use, and cached until a role changes. */
-  allowedKeys: KeyRights | undefined
+  allowedKeys: AllowedKeys | undefined
 }
 
 const NO_PASSWORD = new Uint8Array(0)
@@ -140,7 +140,7 @@ export class V3AuthState implements AuthView {
    * Whether an authentication at `authRevision` is still valid: since then the user was not
    * deleted, its password did not change, and authentication was not disabled.
    */
-  isStill(name: string, authRevision: number): boolean {
+  isAuthenticationValid(name: string, authRevision: number): boolean {
     const account = this.#accounts.get(name)
     return account !== undefined && authRevision >= Math.max(account.since, this.#disabledAt)
   }
@@ -164,12 +164,12 @@ export class V3AuthState implements AuthView {
   }
 
   /** Whether a non-admin user has this access to a key. */
-  mayTouchKey(name: string, key: string, access: KeyRight): boolean {
+  mayTouchKey(name: string, key: string, access: AccessType): boolean {
     return this.#allowedKeysOf(name)?.[access].hasKey(key) ?? false
   }
 
   /** Whether a non-admin user has this access to all keys of a range. */
-  mayTouchRange(name: string, range: KeyRange, access: KeyRight): boolean {
+  mayTouchRange(name: string, range: KeyRange, access: AccessType): boolean {
     return this.#allowedKeysOf(name)?.[access].covers(range) ?? false
   }
 
@@ -292,10 +292,10 @@ export class V3AuthState implements AuthView {
     return undefined
   }
 
-  #allowedKeysOf(name: string): KeyRights | undefined {
+  #allowedKeysOf(name: string): AllowedKeys | undefined {
     const account = this.#accounts.get(name)
     if (account === undefined) return undefined
-    account.allowedKeys ??= keyRightsOf(
+    account.allowedKeys ??= allowedKeysOf(
       account.user.roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []),
     )
     return account.allowedKeys

@@ -63,7 +63,7 @@ export class LeaseDeadlines {
   }
 
   /** Restarts the lease's full TTL. Cost: O(1) if that postpones its expiry, otherwise O(log n). */
-  fill(lease: Lease, nowMs: number): void {
+  refresh(lease: Lease, nowMs: number): void {
     lease.expiryMs = nowMs + lease.ttl * 1_000
     // Update the heap only if its due time is too late. `expired` detects postponed expiries.
     if (lease.expiryHeapIndex >= 0 && lease.expiryDueMs <= lease.expiryMs) return

@@ -44,7 +44,10 @@ export type Replacement =
  * Combines all reports about a member. If any reporter has heard from it, the most recent contact
  * counts; otherwise the longest silence does. Undefined if no report mentions it.
  */
-export function jointSilence(id: MemberId, reports: readonly SilenceReport[]): Silence | undefined {
+export function combineSilences(
+  id: MemberId,
+  reports: readonly SilenceReport[],
+): Silence | undefined {
   const known = reports.flatMap(({ silences }) => silences.get(id) ?? [])
   const heard = known.filter(({ wasHeard }) => wasHeard)
   const [first, ...others] = heard.length > 0 ? heard : known
@@ -72,7 +75,7 @@ export function planReplacement(view: ReplacementView): Replacement {
   const { members, deadAfterMs, reports, isHealthy } = view
   const dead = members
     .flatMap((member): readonly Dead[] => {
-      const silence = jointSilence(member.id, reports)
+      const silence = combineSilences(member.id, reports)
       const isDead = silence !== undefined && silence.silentMs >= deadAfterMs
       return isDead && !isHealthy(member.id) ? [{ member, silence }] : []
     })

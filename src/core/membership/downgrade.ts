@@ -43,7 +43,7 @@ export function hasReachedTarget(cluster: ClusterState): boolean {
 const FIRST_SURVIVING_DOWNGRADE: Version = { major: 3, minor: 6, patch: 0, preRelease: '' }
 
 /** The cluster version that the leader should propose now for a downgrade, if any. */
-export function nextStepDown(
+export function nextDowngradeVersion(
   cluster: ClusterState,
   others: readonly OtherServer[],
 ): Version | undefined {
@@ -73,7 +73,7 @@ export function isDowngraded(cluster: ClusterState, others: readonly OtherServer
 }
 
 /** Why the cluster cannot be downgraded to `target` now; undefined if it can. */
-export function refusalToDowngrade(
+export function checkDowngrade(
   cluster: ClusterState,
   target: Version,
   others: readonly OtherServer[],

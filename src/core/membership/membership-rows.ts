@@ -61,7 +61,7 @@ function readDowngrade(text: string): DowngradeInfo | undefined {
   return { targetVersion: target, isEnabled: json.get('enabled') === true }
 }
 
-export type ReadRows =
+export type ReadRowsResult =
   | {
       readonly kind: 'read'
       readonly stored: StoredMembership
@@ -70,7 +70,7 @@ export type ReadRows =
   | { readonly kind: 'unreadable'; readonly reason: string }
 
 /** Reads the membership from its buckets. */
-export function readMembershipRows(source: MembershipRowSource): ReadRows {
+export function readMembershipRows(source: MembershipRowSource): ReadRowsResult {
   const members: ClusterMember[] = []
   for (const [key, value] of source.rows('members')) {
     const member = parseMember(toText(value))

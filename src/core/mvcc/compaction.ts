@@ -127,7 +127,7 @@ export class Compaction {
    * Processes about `rowsMax` rows, counting kept rows too, as etcd does. 'waiting' means that
    * readers below the revision or the hash must finish first; call again later.
    */
-  some(rowsMax: number): 'more' | 'done' | 'waiting' {
+  runBatch(rowsMax: number): 'more' | 'done' | 'waiting' {
     if (this.#work === undefined) {
       if (this.#nextMain === 0) return this.#hashing.length > 0 ? 'waiting' : 'done'
       if (this.#state.isPinnedBelow(this.#nextMain)) return 'waiting'

@@ -67,7 +67,7 @@ function isVisible(state: StoreState, row: Row, revision: number): boolean {
   if (row.isTombstone) return false
   const { index } = state
   const slot = index.slotOf(readStoredKey(row.value))
-  const link = slot === NO_SLOT ? 0 : index.seenAt(slot, revision)
+  const link = slot === NO_SLOT ? 0 : index.visibleAt(slot, revision)
   // Link 0, the null link, has revision 0.
   return index.chains.main(link) === row.main && index.chains.sub(link) === row.sub
 }
@@ -89,7 +89,7 @@ function hasTombstoneAt({ index }: StoreState, revision: number): boolean {
 export function hasLiveKey(state: StoreState, revision: number): boolean {
   let isFound = false
   for (let slot = 0; slot < state.index.slotEnd && !isFound; slot++) {
-    isFound = state.index.seenAt(slot, revision) !== 0
+    isFound = state.index.visibleAt(slot, revision) !== 0
   }
   return isFound
 }

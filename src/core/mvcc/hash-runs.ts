@@ -7,7 +7,7 @@ type Done = (hash: KeyValueHash) => void
  * Deduplicates concurrent HashKV requests. The hash of a revision never changes, so a request for
  * one that is being computed waits for that result.
  */
-export class HashRuns {
+export class InflightHashes {
   readonly #state: StoreState
   /** Waiting callbacks, by revision and compacted revision. */
   readonly #waiting = new Map<string, Done[]>()
@@ -16,7 +16,7 @@ export class HashRuns {
     this.#state = state
   }
 
-  ask(bounds: Readonly<{ revision: number; compactRevision: number }>, done: Done): void {
+  request(bounds: Readonly<{ revision: number; compactRevision: number }>, done: Done): void {
     const name = `${bounds.revision} ${bounds.compactRevision}`
     const others = this.#waiting.get(name)
     if (others !== undefined) {

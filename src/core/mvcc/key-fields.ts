@@ -32,14 +32,14 @@ const leases = new Writer(1024)
  * itself costs as much again. So all keys are concatenated into one string, with gaps for the other
  * fields, and copied in a single call.
  */
-export function keyFields(
+export function encodeKeysField(
   state: StoreState,
   { slots, links }: FoundKeys,
   bytesMax: number,
 ): Uint8Array | undefined {
   invariant(slots.length === links.length, 'each key has one revision that is read')
   const { index, attachments } = state
-  const { created, versions } = index.livesOf(slots)
+  const { created, versions } = index.metadataOf(slots)
   const { mains } = index.chains.revisionsOf(links)
   const keyBytes = new Array<number>(slots.length)
   const sizes = new Array<number>(slots.length)

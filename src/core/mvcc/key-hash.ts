@@ -7,7 +7,10 @@ const SHARED_BYTES_MAX = 1024
 const HASHES_MIN = 1024
 
 /** The initial hash state. */
-export const startOf = ({ low, high }: Readonly<{ low: number; high: number }>): Int32Array =>
+export const initialHashState = ({
+  low,
+  high,
+}: Readonly<{ low: number; high: number }>): Int32Array =>
   Int32Array.of(low, high, 0x6c79_6765 ^ low, 0x7465_6462 ^ high)
 
 /**
@@ -66,7 +69,7 @@ export function hashOf(key: string, states: Int32Array, knownWords: number): num
  * Hashes a sequence of keys. The prefix that a key shares with the previous one, which for sorted
  * keys is most of it, is not hashed again.
  */
-export class GatheredHashes {
+export class KeyHashList {
   /** The intermediate hash states of the last key. */
   readonly #states = new Int32Array((SHARED_BYTES_MAX / 4 + 1) * STATE_WORDS)
   #hashes = new Int32Array(HASHES_MIN)

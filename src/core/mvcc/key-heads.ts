@@ -30,7 +30,7 @@ export const isIndexed = (
  * Encodes KeyValues without values, from the index alone; undefined for those that it lacks. Stops
  * after the first key that exceeds `bytesMax`.
  */
-export function keyHeads(
+export function encodeKeysOnly(
   state: StoreState,
   { slots, links }: FoundKeys,
   bytesMax = Number.POSITIVE_INFINITY,

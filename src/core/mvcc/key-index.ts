@@ -1,8 +1,8 @@
 import { invariant } from '../../base/invariant.js'
 import { CounterColumn, WordColumn } from './columns.js'
-import type { GatheredHashes } from './key-hash.js'
-import { KeysInOrder } from './keys-in-order.js'
-import { OrderedKeys } from './ordered-keys.js'
+import type { KeyHashList } from './key-hash.js'
+import { KeyTreeBuilder } from './keys-in-order.js'
+import { KeyTree } from './ordered-keys.js'
 import { RevisionChains } from './revision-chains.js'
 import { type HashSeed, SlotTable } from './slot-table.js'
 import { sortedSlots } from './sorted-slots.js'
@@ -17,7 +17,7 @@ export interface FoundKeys {
 }
 
 /** A key of a persisted index, whose revisions have already been pushed onto the chains. */
-export interface KeptKey {
+export interface PersistedKey {
   readonly key: string
   /** The key shares at least this many leading bytes with the previous key. */
   readonly sharedBytes: number
@@ -30,8 +30,8 @@ export interface KeptKey {
  * Keys that are not in the list, the hash table and the tree yet, because bulk loading is faster.
  */
 interface GatheredKeys {
-  readonly keys: KeysInOrder
-  readonly hashes: GatheredHashes
+  readonly keys: KeyTreeBuilder
+  readonly hashes: KeyHashList
 }
 
 /**
@@ -48,7 +48,7 @@ export class KeyIndex {
   /** Create revision and version of a live key; 0 if its newest revision is a tombstone. */
   readonly #created = new CounterColumn()
   readonly #version = new CounterColumn()
-  readonly #ordered = new OrderedKeys((slot) => this.#version.get(slot) !== 0)
+  readonly #ordered = new KeyTree((slot) => this.#version.get(slot) !== 0)
   readonly #freeSlots: number[] = []
   /** Keys of a persisted index, while it is being restored. */
   #gathered: GatheredKeys | undefined
@@ -107,7 +107,7 @@ export class KeyIndex {
   }
 
   /** The link of the revision that is visible at `main`; 0 if the key is not live there. */
-  seenAt(slot: number, main: number): number {
+  visibleAt(slot: number, main: number): number {
     const link = this.chains.find(this.#head.get(slot), main)
     return link === 0 || this.chains.isTombstone(link) ? 0 : link
   }
@@ -160,8 +160,8 @@ export class KeyIndex {
    * false otherwise. The key can be looked up once the first row is restored, or after
    * `endRestore`.
    */
-  restoreKey({ key, sharedBytes, head, createRevision, version }: KeptKey): boolean {
-    this.#gathered ??= { keys: new KeysInOrder(), hashes: this.#slots.gather() }
+  restoreKey({ key, sharedBytes, head, createRevision, version }: PersistedKey): boolean {
+    this.#gathered ??= { keys: new KeyTreeBuilder(), hashes: this.#slots.gather() }
     const { keys, hashes } = this.#gathered
     const slot = keys.count
     if (!keys.maybeAppend(key, slot, version !== 0)) return false
@@ -191,7 +191,7 @@ export class KeyIndex {
     const isNew = found === NO_SLOT
     if (!isNew && !this.chains.isBefore(this.#head.get(found), row.main, row.sub)) return false
     const slot = isNew ? this.#takeSlot(key) : found
-    if (isNew) this.#slots.addSought(slot)
+    if (isNew) this.#slots.addLastLookup(slot)
     else this.noteRewrite(row.main)
     const isTombstone = row.version === 0
     const wasLive = !isNew && this.#version.get(slot) !== 0
@@ -212,7 +212,7 @@ export class KeyIndex {
   endRestore(): void {
     if (this.#gathered !== undefined) this.#endGathering(this.#gathered)
     if (!this.#isUnordered) return
-    const keys = new KeysInOrder()
+    const keys = new KeyTreeBuilder()
     for (const slot of sortedSlots(this.#keys)) {
       keys.append(this.keyOf(slot), slot, this.#version.get(slot) !== 0)
     }
@@ -226,7 +226,7 @@ export class KeyIndex {
     this.#order(keys)
   }
 
-  #order(keys: KeysInOrder): void {
+  #order(keys: KeyTreeBuilder): void {
     this.#ordered.build(keys)
     this.#isUnordered = false
   }
@@ -243,7 +243,10 @@ export class KeyIndex {
   }
 
   /** Create revisions and versions of live keys. */
-  livesOf(slots: readonly number[]): { readonly created: number[]; readonly versions: number[] } {
+  metadataOf(slots: readonly number[]): {
+    readonly created: number[]
+    readonly versions: number[]
+  } {
     return { created: this.#created.getAll(slots), versions: this.#version.getAll(slots) }
   }
 
@@ -288,7 +291,7 @@ export class KeyIndex {
 
   #add(key: string, main: number, sub: number): number {
     const slot = this.#takeSlot(key)
-    this.#slots.addSought(slot)
+    this.#slots.addLastLookup(slot)
     this.#head.set(slot, this.chains.push(0, main, sub, false))
     this.#created.set(slot, main)
     this.#version.set(slot, 1)

@@ -3,7 +3,7 @@ import { invariant } from '../../base/invariant.js'
 /** Width of bulk-loaded nodes, which leaves some capacity for later inserts. */
 const BUILT_WIDTH = 56
 
-/** A leaf of the B+ tree of OrderedKeys. */
+/** A leaf of the B+ tree of KeyTree. */
 export interface Leaf {
   readonly kind: 'leaf'
   keys: string[]
@@ -31,7 +31,7 @@ interface Bounded {
 }
 
 /** Bulk-loads a B+ tree from sorted keys. Only neighbouring keys are compared. */
-export class KeysInOrder {
+export class KeyTreeBuilder {
   readonly #leaves: Leaf[] = []
   /** The contents of the next leaf. Leaves get copies, which have no spare capacity. */
   readonly #keys: string[] = []

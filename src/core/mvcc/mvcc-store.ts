@@ -3,7 +3,7 @@ import { invariant } from '../../base/invariant.js'
 import { Compaction, compactionMeta } from './compaction.js'
 import { type EventsOutcome, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
-import { HashRuns } from './hash-runs.js'
+import { InflightHashes } from './hash-runs.js'
 import { IndexPartReader, IndexPartWriter } from './index-parts.js'
 import { NO_SLOT } from './key-index.js'
 import type { LeaseAttachments } from './lease-attachments.js'
@@ -18,7 +18,7 @@ import {
   readKeysPage,
   readRange,
 } from './range-query.js'
-import { type PreloadedIndex, readRow } from './read-index.js'
+import { addRowToIndex, type PreloadedIndex } from './read-index.js'
 import type { IndexedRows, IndexParts, RestoreTarget } from './restore-target.js'
 import { readMain } from './row-key.js'
 import type { Row, RowStore } from './rows.js'
@@ -64,7 +64,7 @@ export interface HashKvResult extends KeyValueHash {
 export class MvccStore implements RestoreTarget {
   readonly #state: StoreState
   readonly #compaction: Compaction
-  readonly #hashes: HashRuns
+  readonly #hashes: InflightHashes
   /** Sizes of live keys. */
   readonly liveBytes: LiveBytes
   #transaction: WriteTransaction | undefined
@@ -75,7 +75,7 @@ export class MvccStore implements RestoreTarget {
 
   constructor(options: MvccStoreOptions) {
     this.#state = new StoreState(options)
-    this.#hashes = new HashRuns(this.#state)
+    this.#hashes = new InflightHashes(this.#state)
     this.liveBytes = new LiveBytes(this.#state)
     this.#compaction = new Compaction(this.#state, {
       keepsTombstoneAtRevision: options.keepsTombstoneAtRevision ?? true,
@@ -131,7 +131,7 @@ export class MvccStore implements RestoreTarget {
    * Returns false if the persisted index already had the row.
    */
   restoreRow(row: Row): boolean {
-    return readRow(this.#state, this.#restoredLeases, row)
+    return addRowToIndex(this.#state, this.#restoredLeases, row)
   }
 
   /** Adopts an index that was built from all rows, instead of restoring the rows. */
@@ -148,8 +148,8 @@ export class MvccStore implements RestoreTarget {
     return this.#partReader.read(part, rows)
   }
 
-  forgetIndexParts(): void {
-    this.#state.forgetIndex()
+  discardIndexParts(): void {
+    this.#state.resetIndex()
     this.#partReader = undefined
     this.#restoredLeases.clear()
   }
@@ -251,7 +251,7 @@ export class MvccStore implements RestoreTarget {
     const before = event.modRevision - 1
     if (event.isCreate || before < this.#state.compactedRevision) return undefined
     const slot = this.#state.index.slotOf(event.key)
-    const link = slot === NO_SLOT ? 0 : this.#state.index.seenAt(slot, before)
+    const link = slot === NO_SLOT ? 0 : this.#state.index.visibleAt(slot, before)
     if (link === 0) return undefined
     const { chains } = this.#state.index
     return this.#state.rows.getRow(chains.main(link), chains.sub(link))
@@ -300,7 +300,7 @@ export class MvccStore implements RestoreTarget {
    * Frees up to about `rowsMax` rows. On 'waiting', readers must finish first: retry in a few ms.
    */
   compactSome(rowsMax: number): 'more' | 'done' | 'waiting' {
-    return this.#compaction.some(rowsMax)
+    return this.#compaction.runBatch(rowsMax)
   }
 
   /**
@@ -335,7 +335,7 @@ export class MvccStore implements RestoreTarget {
     if (wanted > 0 && wanted < state.compactedRevision) return { kind: 'failed', code: 'COMPACTED' }
     if (wanted > state.currentRevision) return { kind: 'failed', code: 'FUTURE_REVISION' }
     const at = wanted <= 0 ? state.currentRevision : wanted
-    this.#hashes.ask({ revision: at, compactRevision: state.compactedRevision }, (hash) => {
+    this.#hashes.request({ revision: at, compactRevision: state.compactedRevision }, (hash) => {
       done({ kind: 'hash', ...hash, currentRevision })
     })
     return undefined

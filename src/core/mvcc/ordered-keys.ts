@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import type { Inner, KeysInOrder, Leaf, Node } from './keys-in-order.js'
+import type { Inner, KeyTreeBuilder, Leaf, Node } from './keys-in-order.js'
 
 /** Maximum number of keys in a leaf, and of children in an inner node. */
 const WIDTH_MAX = 64
@@ -12,7 +12,7 @@ const MERGED_MAX = 40
  *
  * `isLive` returns whether a key is live. The caller reports each change through `addLive`.
  */
-export class OrderedKeys {
+export class KeyTree {
   readonly #isLive: (slot: number) => boolean
   #root: Node = { kind: 'leaf', keys: [], slots: [], live: 0, next: undefined }
 
@@ -38,7 +38,7 @@ export class OrderedKeys {
   }
 
   /** Replaces the tree with the bulk-loaded keys. Nothing may be added to `keys` afterwards. */
-  build(keys: KeysInOrder): void {
+  build(keys: KeyTreeBuilder): void {
     this.#root = keys.tree()
   }
 

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import { keyHeads } from './key-heads.js'
+import { encodeKeysOnly } from './key-heads.js'
 import { endBound, type RangeQuery } from './range-query.js'
 import { STORE_CLOSED, type StoreClosed } from './store-closed.js'
 import type { Pin, StoreState } from './store-state.js'
@@ -9,7 +9,7 @@ import { withoutValue } from './stored-key-value.js'
 const KEYS_PER_CHUNK = 2000
 
 /** A chunk of a large range. */
-export interface RangeSlice {
+export interface RangeChunk {
   /** Encoded KeyValues in key order; may be empty before the end. */
   readonly kvs: readonly Uint8Array[]
   /** Nothing follows; `count` of the cursor is then final. */
@@ -65,7 +65,7 @@ export class RangeCursor {
    * An open cursor does not keep the backend open, since a slow client would block the installation
    * of a snapshot: any call may fail.
    */
-  next(kvsMax: number, done: (chunk: RangeSlice | StoreClosed) => void): void {
+  next(kvsMax: number, done: (chunk: RangeChunk | StoreClosed) => void): void {
     invariant(!this.#isClosed, 'a closed range cursor is not read')
     if (this.#state.rows.isClosed) {
       this.#readRows([], () => done(STORE_CLOSED))
@@ -100,7 +100,7 @@ export class RangeCursor {
     links: readonly number[],
     done: (indexed: readonly Uint8Array[]) => void,
   ): void {
-    const indexed = keyHeads(this.#state, { slots, links })
+    const indexed = encodeKeysOnly(this.#state, { slots, links })
     this.#readRows(
       links.filter((_, at) => indexed[at] === undefined),
       (values) => {
@@ -134,7 +134,7 @@ export class RangeCursor {
         stoppedAt = key
         return false
       }
-      const link = index.seenAt(slot, this.#at)
+      const link = index.visibleAt(slot, this.#at)
       if (link === 0) return true
       if (!this.#isCounted) this.#count++
       if (this.#returned < this.#limit) {

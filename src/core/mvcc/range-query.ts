@@ -1,5 +1,5 @@
-import { keyFields } from './key-fields.js'
-import { keyHeads } from './key-heads.js'
+import { encodeKeysField } from './key-fields.js'
+import { encodeKeysOnly } from './key-heads.js'
 import { type FoundKeys, NO_SLOT } from './key-index.js'
 import type { StoreClosed } from './store-closed.js'
 import type { StoreState } from './store-state.js'
@@ -84,7 +84,7 @@ function keysOnlyOf(
   found: FoundKeys,
   budget: { bytes: number } | undefined,
 ): readonly Uint8Array[] {
-  const indexed = keyHeads(state, found, budget?.bytes)
+  const indexed = encodeKeysOnly(state, found, budget?.bytes)
   const kvs = indexed.map(
     (kv, at) => kv ?? withoutValue(state.storedValue(found.links[at] as number)),
   )
@@ -132,7 +132,7 @@ export function readKeysPage(
   const limit = query.limit ?? 0
   const linksMax = limit > 0 ? limit : Number.POSITIVE_INFINITY
   const found = collect(state, query, { at, current, linksMax })
-  const fields = keyFields(state, found, bytesMax)
+  const fields = encodeKeysField(state, found, bytesMax)
   if (fields === undefined) return undefined
   const { count, slots } = found
   return { kind: 'keys', fields, returned: slots.length, count, revision: current }
@@ -140,7 +140,7 @@ export function readKeysPage(
 
 function readOne(state: StoreState, query: RangeQuery, at: number, current: number): RangeResult {
   const slot = state.index.slotOf(query.key)
-  const link = slot === NO_SLOT ? 0 : state.index.seenAt(slot, at)
+  const link = slot === NO_SLOT ? 0 : state.index.visibleAt(slot, at)
   if (link === 0) return { kind: 'range', kvs: [], count: 0, revision: current }
   const found = query.isCountOnly === true ? [] : [link]
   const kvs =
@@ -174,7 +174,7 @@ function collect(
   const links: number[] = []
   let count = 0
   index.walk(query.key, end, (_, slot) => {
-    const link = index.seenAt(slot, at)
+    const link = index.visibleAt(slot, at)
     if (link === 0) return true
     count++
     if (links.length < linksMax) {

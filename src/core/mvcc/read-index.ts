@@ -3,10 +3,10 @@ import { invariant } from '../../base/invariant.js'
 import { KeyIndex } from './key-index.js'
 import type { Row } from './rows.js'
 import type { HashSeed } from './slot-table.js'
-import { readStoredHead, readStoredKey } from './stored-key-value.js'
+import { readStoredKey, readStoredMetadata } from './stored-key-value.js'
 
 /** An index that is being built from rows at startup. */
-export interface IndexUnderWay {
+export interface RestoringIndex {
   readonly index: KeyIndex
   /** Main revision of the newest row. */
   currentRevision: number
@@ -16,7 +16,11 @@ export interface IndexUnderWay {
  * Adds a row of bucket `key` to an index, and its lease to `leases`. Rows arrive in revision order.
  * Returns false if the index already had the row.
  */
-export function readRow(into: IndexUnderWay, leases: Map<string, LeaseId>, row: Row): boolean {
+export function addRowToIndex(
+  into: RestoringIndex,
+  leases: Map<string, LeaseId>,
+  row: Row,
+): boolean {
   const { main, sub } = row
   const bytes = row.value.length
   invariant(main >= into.currentRevision || main <= 1, 'rows are restored in revision order')
@@ -28,7 +32,7 @@ export function readRow(into: IndexUnderWay, leases: Map<string, LeaseId>, row: 
     leases.delete(key)
     return true
   }
-  const { key, createRevision, version, lease } = readStoredHead(row.value)
+  const { key, createRevision, version, lease } = readStoredMetadata(row.value)
   // A row without content only raises the revision (etcdutl snapshot restore --bump-revision).
   const seenVersion = Math.max(1, version)
   const fields = { main, sub, createRevision, version: seenVersion, bytes }
@@ -39,7 +43,7 @@ export function readRow(into: IndexUnderWay, leases: Map<string, LeaseId>, row: 
 }
 
 /** A key index that is built before the MVCC store exists. The store then adopts it. */
-export class PreloadedIndex implements IndexUnderWay {
+export class PreloadedIndex implements RestoringIndex {
   readonly index: KeyIndex
   readonly leases = new Map<string, LeaseId>()
   currentRevision = 1
@@ -49,7 +53,7 @@ export class PreloadedIndex implements IndexUnderWay {
   }
 
   add(row: Row): void {
-    readRow(this, this.leases, row)
+    addRowToIndex(this, this.leases, row)
   }
 
   /** Sorts the keys, which is slow. No row may follow. */

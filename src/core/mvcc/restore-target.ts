@@ -29,7 +29,7 @@ export interface RestoreTarget {
    */
   restoreIndexPart(part: Uint8Array, lastMain: number, rows: IndexedRows): boolean
   /** Discards the parts and rows restored so far. All rows follow instead. */
-  forgetIndexParts(): void
+  discardIndexParts(): void
   /**
    * Serializes the index in parts of about `revisionsMax` revisions, each as of the time it is
    * created. Returns undefined if the rows hold information that the index lacks.

@@ -26,7 +26,7 @@ export interface TombstoneRun {
 }
 
 /** Adds many tombstones at once. */
-export interface ManyTombstones {
+export interface BulkTombstones {
   /** Minimum number of keys for which this is worthwhile. */
   readonly keysMin: number
   /**
@@ -58,7 +58,7 @@ export interface RowStore {
   /** Adds a row. Rows come in revision order. */
   appendRow(main: number, sub: number, isTombstone: boolean, value: Uint8Array): void
   /** An optional fast path for many tombstones. */
-  readonly tombstones?: ManyTombstones
+  readonly tombstones?: BulkTombstones
   /** `valueBytes` is the size of the row's value. */
   deleteRow(main: number, sub: number, isTombstone: boolean, valueBytes: number): void
   /** Rows with `fromMain <= main <= toMain`. */

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import { GatheredHashes, hashOf, startOf } from './key-hash.js'
+import { hashOf, initialHashState, KeyHashList } from './key-hash.js'
 
 const SHARDS = 64
 const SHARD_BITS = 6
@@ -41,7 +41,7 @@ export class SlotTable {
   /** `keys[slot]` is the key of a slot, from before it is added until after it is deleted. */
   constructor(keys: readonly string[], seed: HashSeed = DEFAULT_SEED) {
     this.#keys = keys
-    this.#start = startOf(seed)
+    this.#start = initialHashState(seed)
   }
 
   /** The key's slot; -1 when it is absent. */
@@ -54,15 +54,15 @@ export class SlotTable {
   }
 
   /** Starts collecting key hashes for `fill`. */
-  gather(): GatheredHashes {
-    return new GatheredHashes(this.#start)
+  gather(): KeyHashList {
+    return new KeyHashList(this.#start)
   }
 
   /**
    * Bulk-loads the empty table with distinct keys; the slot of each is the index of its hash. No
    * shard grows meanwhile, and the short loop lets the CPU overlap many cache misses.
    */
-  fill(gathered: GatheredHashes): void {
+  fill(gathered: KeyHashList): void {
     const shards = this.#shards
     invariant(
       shards.every(({ used }) => used === 0),
@@ -82,7 +82,7 @@ export class SlotTable {
   }
 
   /** Adds the key that the last `get` did not find. */
-  addSought(slot: number): void {
+  addLastLookup(slot: number): void {
     const shard = this.#shardOf(this.#lastHash)
     if (isOverloaded(shard, shard.used + 1)) grow(shard)
     shard.used++

@@ -1,7 +1,7 @@
 import { type Revision, revision } from '../../base/ids.js'
 import { bytesFromLatin1 } from '../../base/latin1.js'
 import type { Row } from './rows.js'
-import { encodeKeyValue, readStoredHead, readStoredKey } from './stored-key-value.js'
+import { encodeKeyValue, readStoredKey, readStoredMetadata } from './stored-key-value.js'
 
 /** One change of one key. All events of one revision belong together, in the order of `sub`. */
 export interface StoreEvent {
@@ -55,7 +55,7 @@ export function deleteEvent(key: string, at: Readonly<{ main: number; sub: numbe
 /** Reconstructs the event that created a row. */
 export function eventOfRow(row: Row): StoreEvent {
   if (row.isTombstone) return deleteEvent(readStoredKey(row.value), row)
-  const stored = readStoredHead(row.value)
+  const stored = readStoredMetadata(row.value)
   return {
     type: 'PUT',
     key: stored.key,

@@ -1,7 +1,7 @@
 import { invariant } from '../../base/invariant.js'
 import { KeyIndex } from './key-index.js'
 import type { LeaseAttachments } from './lease-attachments.js'
-import type { IndexUnderWay } from './read-index.js'
+import type { RestoringIndex } from './read-index.js'
 import type { RowStore } from './rows.js'
 import type { HashSeed } from './slot-table.js'
 import { StoreCounts } from './store-counts.js'
@@ -74,13 +74,13 @@ export class StoreState {
   }
 
   /** Resets to an empty index. Only during a restore, before the first read. */
-  forgetIndex(): void {
+  resetIndex(): void {
     this.#index = new KeyIndex(this.#seed)
     this.currentRevision = 1
   }
 
   /** Adopts a complete index. Only during a restore, before the first read. */
-  replaceIndex({ index, currentRevision }: IndexUnderWay): void {
+  replaceIndex({ index, currentRevision }: RestoringIndex): void {
     this.#index = index
     this.currentRevision = currentRevision
   }

@@ -2,10 +2,10 @@ import { type LeaseId, leaseId, type Revision, revision } from '../../base/ids.j
 import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
 import { type Encodable, preEncoded } from '../../wire/codec.js'
 import { KeyValue } from '../../wire/mvccpb.js'
-import { PieceWriter } from '../../wire/piece-writer.js'
+import { SlabWriter } from '../../wire/piece-writer.js'
 import { Reader } from '../../wire/reader.js'
 
-const rows = new PieceWriter()
+const rows = new SlabWriter()
 /** Maximum size of the tags, lengths and numbers of a KeyValue. */
 const FIELDS_BYTES_MAX = 64
 
@@ -29,7 +29,7 @@ export function tombstoneBytes({ length }: string): number {
 }
 
 /** All fields of a stored KeyValue except its value. */
-export interface StoredHead {
+export interface StoredMetadata {
   readonly key: string
   readonly createRevision: Revision
   readonly modRevision: Revision
@@ -40,7 +40,7 @@ export interface StoredHead {
 const NONE = leaseId(0n)
 
 /** Decodes everything but the value. Throws WireError if `encoded` is not a KeyValue. */
-export function readStoredHead(encoded: Uint8Array): StoredHead {
+export function readStoredMetadata(encoded: Uint8Array): StoredMetadata {
   const reader = new Reader(encoded)
   const end = encoded.length
   let key = ''

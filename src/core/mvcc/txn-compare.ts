@@ -11,7 +11,10 @@ const ABSENT = KeyValue.create()
  * Whether a comparison holds for the key, or for every key of its range. A missing key compares as
  * zero, except that any comparison of its value fails.
  */
-export function holds(compare: Compare, read: (query: RangeQuery) => RangeOutcome): boolean {
+export function evaluateCompare(
+  compare: Compare,
+  read: (query: RangeQuery) => RangeOutcome,
+): boolean {
   const outcome = read({
     key: latin1FromBytes(compare.key),
     end: latin1FromBytes(compare.rangeEnd),

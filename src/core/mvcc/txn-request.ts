@@ -19,7 +19,7 @@ import type { RangeOutcome, RangeQuery } from './range-query.js'
 import { evaluateRange } from './range-request.js'
 import { STORE_CLOSED, type StoreClosed } from './store-closed.js'
 import { asKeyValue, asKeyValues } from './stored-key-value.js'
-import { holds } from './txn-compare.js'
+import { evaluateCompare } from './txn-compare.js'
 import type { TransactionResult, WriteTransaction } from './write-transaction.js'
 
 /** Why a request was rejected when it was applied. Nothing was changed. */
@@ -133,7 +133,7 @@ type Step = Readonly<{ operation: RequestOp; nested: Plan | undefined }>
 
 /** Evaluates the comparisons of a transaction, and of the nested ones in the branches that run. */
 function planTxn(request: TxnRequest, read: Read): Plan {
-  const succeeded = request.compare.every((compare) => holds(compare, read))
+  const succeeded = request.compare.every((compare) => evaluateCompare(compare, read))
   const branch = succeeded ? request.success : request.failure
   const steps = branch.map((operation) => {
     const { requestTxn } = operation

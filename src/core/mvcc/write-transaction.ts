@@ -4,7 +4,7 @@ import { latin1FromBytes } from '../../base/latin1.js'
 import { ChangeList } from './change-list.js'
 import { NO_SLOT } from './key-index.js'
 import { endBound, type RangeOutcome, type RangeQuery, readRange } from './range-query.js'
-import type { ManyTombstones } from './rows.js'
+import type { BulkTombstones } from './rows.js'
 import { deleteEvent, type StoreEvent, type StoreEvents } from './store-event.js'
 import type { StoreState } from './store-state.js'
 import { encodeKeyValue, encodeTombstone, tombstoneBytes } from './stored-key-value.js'
@@ -115,7 +115,7 @@ export class WriteTransaction {
   }
 
   /** Equivalent to calling `#delete` for each live key. */
-  #deleteMany(tombstones: ManyTombstones, start: string, end: string | undefined): void {
+  #deleteMany(tombstones: BulkTombstones, start: string, end: string | undefined): void {
     const { attachments, index } = this.#state
     const main = this.beginRevision + 1
     const sub = this.changeCount

@@ -3,7 +3,7 @@ import { idToHex, NO_MEMBER } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
 import { describeRole } from './describe.js'
 import { campaign, countVote } from './election.js'
-import { acceptAppend, acceptHeartbeat, acceptSnapshot } from './follower.js'
+import { handleAppendEntries, handleHeartbeat, handleSnapshot } from './follower.js'
 import type { RaftMessage } from './message.js'
 import type { Raft } from './raft.js'
 import { DROPPED, type ProposeResult } from './raft-outcome.js'
@@ -18,15 +18,15 @@ export function stepCandidate(raft: Raft, message: RaftMessage): ProposeResult {
       return DROPPED['no-leader']
     case 'MsgApp':
       raft.becomeFollower(message.term, message.from)
-      acceptAppend(raft, message)
+      handleAppendEntries(raft, message)
       return 'ok'
     case 'MsgHeartbeat':
       raft.becomeFollower(message.term, message.from)
-      acceptHeartbeat(raft, message)
+      handleHeartbeat(raft, message)
       return 'ok'
     case 'MsgSnap':
       raft.becomeFollower(message.term, message.from)
-      acceptSnapshot(raft, message)
+      handleSnapshot(raft, message)
       return 'ok'
     case voteType:
       handleVoteResponse(raft, message)

@@ -85,12 +85,12 @@ export interface RaftConfig {
    * A follower's ReadIndex request counts as its confirmation of the leader, so that three voters
    * need no heartbeat round for it. Default false.
    */
-  readonly askerConfirmsRead?: boolean
+  readonly requesterConfirmsRead?: boolean
   /**
    * Whether a follower responds to an append that only advances the commit index. Default true, as
    * in etcd, although the response repeats the previous one.
    */
-  readonly answersCommitOnly?: boolean
+  readonly respondsToCommitOnly?: boolean
   /** Default: a logger that discards everything. */
   readonly logger?: RaftLogger
   /** Followers drop proposals instead of forwarding them to the leader. Default false. */
@@ -129,8 +129,8 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     joiningChecksMax: config.joiningChecksMax ?? 0,
     preVote: config.preVote ?? false,
     readOnlyOption: config.readOnlyOption ?? 'safe',
-    askerConfirmsRead: config.askerConfirmsRead ?? false,
-    answersCommitOnly: config.answersCommitOnly ?? true,
+    requesterConfirmsRead: config.requesterConfirmsRead ?? false,
+    respondsToCommitOnly: config.respondsToCommitOnly ?? true,
     logger: config.logger ?? silentLogger,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,

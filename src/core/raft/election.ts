@@ -98,7 +98,7 @@ export function countVote(raft: Raft, message: RaftMessage): VoteResult {
  * Whether a vote request must be ignored because the leader's lease has not expired: this member
  * heard from the leader less than an election timeout ago.
  */
-export function isRefusedByLease(raft: Raft, request: RaftMessage): boolean {
+export function isIgnoredDuringLease(raft: Raft, request: RaftMessage): boolean {
   const { electionTicks, checkQuorum } = raft.config
   const isInLease = checkQuorum && raft.lead !== NO_MEMBER && raft.electionElapsed < electionTicks
   if (!isInLease || isCampaignTransfer(request.context)) return false
@@ -116,7 +116,7 @@ function isCampaignTransfer(context: Uint8Array): boolean {
 }
 
 /** Responds to a MsgVote or MsgPreVote of the current term, or to a MsgPreVote of a later one. */
-export function answerVote(raft: Raft, request: RaftMessage): void {
+export function handleVoteRequest(raft: Raft, request: RaftMessage): void {
   const { from, term, logTerm, index } = request
   const isPreVote = request.type === 'MsgPreVote'
   const type = isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp'
@@ -135,11 +135,11 @@ export function answerVote(raft: Raft, request: RaftMessage): void {
     raft.vote = from
     return
   }
-  refuseVote(raft, request)
+  rejectVote(raft, request)
 }
 
 /** Rejects a vote request with this member's own term. */
-export function refuseVote(raft: Raft, request: RaftMessage): void {
+export function rejectVote(raft: Raft, request: RaftMessage): void {
   raft.logger.info(() => describeVote(raft, 'rejected', request))
   const type = request.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp'
   raft.send({ type, to: request.from, term: raft.term, reject: true })

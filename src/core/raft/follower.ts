@@ -19,9 +19,9 @@ export function stepFollower(raft: Raft, message: RaftMessage): ProposeResult {
     case 'MsgSnap':
       raft.electionElapsed = 0
       raft.lead = message.from
-      if (message.type === 'MsgApp') acceptAppend(raft, message)
-      else if (message.type === 'MsgHeartbeat') acceptHeartbeat(raft, message)
-      else acceptSnapshot(raft, message)
+      if (message.type === 'MsgApp') handleAppendEntries(raft, message)
+      else if (message.type === 'MsgHeartbeat') handleHeartbeat(raft, message)
+      else handleSnapshot(raft, message)
       return 'ok'
     case 'MsgTransferLeader':
       if (raft.lead === NO_MEMBER) {
@@ -108,7 +108,7 @@ function forgetLeader(raft: Raft): void {
 }
 
 /** Handles a MsgApp from the current leader, and responds with how far the logs match. */
-export function acceptAppend(raft: Raft, message: RaftMessage): void {
+export function handleAppendEntries(raft: Raft, message: RaftMessage): void {
   const { log } = raft
   const { from, index, logTerm, entries, commit } = message
   if (index < log.committed) {
@@ -122,7 +122,7 @@ export function acceptAppend(raft: Raft, message: RaftMessage): void {
     // To the leader, a skipped response looks like a lost one. If it needs one, it repeats the
     // append after its next heartbeat, and that append no longer advances the commit index.
     const isCommitOnly = entries.length === 0 && log.committed > committedBefore
-    if (isCommitOnly && !raft.config.answersCommitOnly) return
+    if (isCommitOnly && !raft.config.respondsToCommitOnly) return
     raft.send({ type: 'MsgAppResp', to: from, index: last })
     return
   }
@@ -145,13 +145,13 @@ export function acceptAppend(raft: Raft, message: RaftMessage): void {
   })
 }
 
-export function acceptHeartbeat(raft: Raft, message: RaftMessage): void {
+export function handleHeartbeat(raft: Raft, message: RaftMessage): void {
   raft.log.commitTo(message.commit)
   raft.send({ type: 'MsgHeartbeatResp', to: message.from, context: message.context })
 }
 
 /** Handles a MsgSnap from the current leader: restores it, unless the log already covers it. */
-export function acceptSnapshot(raft: Raft, message: RaftMessage): void {
+export function handleSnapshot(raft: Raft, message: RaftMessage): void {
   const { snapshot } = message
   const isRestored = snapshot !== undefined && !isEmptySnapshot(snapshot) && restore(raft, snapshot)
   const { index, term } = snapshot?.metadata ?? { index: 0, term: 0 }

@@ -12,7 +12,7 @@ import { broadcastHeartbeat } from './replication.js'
  * of the term. Even a single voter waits for that commit: entries that it acknowledged before a
  * restart may be above the commit index that it had persisted.
  */
-export function takeRead(raft: Raft, request: RaftMessage): void {
+export function handleReadIndex(raft: Raft, request: RaftMessage): void {
   if (!raft.hasCommittedInTerm()) {
     // Until then, entries of earlier leaders may be committed without this leader knowing it.
     if (raft.postponedReads.length < PENDING_READS_MAX) raft.postponedReads.push(request)
@@ -31,7 +31,7 @@ export function takeRead(raft: Raft, request: RaftMessage): void {
  * own. This is valid only for its own read.
  */
 function isQuorumWithRequester(raft: Raft, { from }: RaftMessage): boolean {
-  if (!raft.config.askerConfirmsRead || from === NO_MEMBER || from === raft.id) return false
+  if (!raft.config.requesterConfirmsRead || from === NO_MEMBER || from === raft.id) return false
   const both = new Map<MemberId, boolean>().set(raft.id, true).set(from, true)
   return jointVoteResult(raft.tracker.config, both) === 'won'
 }
@@ -42,7 +42,7 @@ export function releasePostponedReads(raft: Raft): void {
   invariant(raft.hasCommittedInTerm(), 'postponed reads wait for the first commit of the term')
   const requests = raft.postponedReads
   raft.postponedReads = []
-  for (const request of requests) takeRead(raft, request)
+  for (const request of requests) handleReadIndex(raft, request)
 }
 
 function confirmRead(raft: Raft, request: RaftMessage): void {
@@ -61,7 +61,7 @@ function confirmRead(raft: Raft, request: RaftMessage): void {
 }
 
 /** Handles a follower's response to the heartbeat of a confirmation round. */
-export function takeReadConfirmation(raft: Raft, message: RaftMessage): void {
+export function handleReadConfirmation(raft: Raft, message: RaftMessage): void {
   if (raft.config.readOnlyOption !== 'safe' || message.context.length === 0) return
   const acks = raft.readOnly.acknowledge(message.from, message.context)
   if (acks === undefined || jointVoteResult(raft.tracker.config, acks) !== 'won') return

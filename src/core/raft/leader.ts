@@ -2,7 +2,7 @@
 import { idToHex, type MemberId, NO_MEMBER, ZERO_INDEX } from '../../base/ids.js'
 import { describeProgress } from './describe.js'
 import { proposeAsLeader } from './leader-proposals.js'
-import { releasePostponedReads, takeRead, takeReadConfirmation } from './leader-reads.js'
+import { handleReadConfirmation, handleReadIndex, releasePostponedReads } from './leader-reads.js'
 import type { RaftMessage } from './message.js'
 import type { Raft } from './raft.js'
 import type { ProposeResult } from './raft-outcome.js'
@@ -23,7 +23,7 @@ export function stepLeader(raft: Raft, message: RaftMessage): ProposeResult {
     case 'MsgProp':
       return proposeAsLeader(raft, message.entries)
     case 'MsgReadIndex':
-      takeRead(raft, message)
+      handleReadIndex(raft, message)
       return 'ok'
     case 'MsgForgetLeader':
       return 'ok'
@@ -154,7 +154,7 @@ function onHeartbeatResponse(raft: Raft, progress: Progress, message: RaftMessag
   if (progress.match < raft.log.lastIndex() || progress.state === 'probe') {
     sendAppend(raft, progress)
   }
-  takeReadConfirmation(raft, message)
+  handleReadConfirmation(raft, message)
 }
 
 function onSnapshotReported(raft: Raft, progress: Progress, message: RaftMessage): void {

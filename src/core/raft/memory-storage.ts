@@ -64,7 +64,7 @@ export class MemoryStorage implements RaftStorage {
   }
 
   /** The index up to which to compact so that the remaining payloads take at most `bytesMax`. */
-  cutFor(bytesMax: number): LogIndex {
+  compactionIndexFor(bytesMax: number): LogIndex {
     let bytes = this.#payloadBytes
     let index = this.#compactedIndex
     while (bytes > bytesMax && index < this.lastIndex()) {

@@ -3,7 +3,7 @@ import { exhaustive } from '../../base/invariant.js'
 import type { Entry, Snapshot } from '../../wire/raftpb.js'
 import { stepCandidate } from './candidate.js'
 import { describeConfig } from './describe.js'
-import { answerVote, isRefusedByLease, refuseVote, startElection } from './election.js'
+import { handleVoteRequest, isIgnoredDuringLease, rejectVote, startElection } from './election.js'
 import { entriesSize, payloadsSize } from './entry-size.js'
 import { stepFollower } from './follower.js'
 import { stepLeader } from './leader.js'
@@ -36,7 +36,7 @@ export function step(raft: Raft, message: RaftMessage): ProposeResult {
       return 'ok'
     case 'MsgVote':
     case 'MsgPreVote':
-      answerVote(raft, message)
+      handleVoteRequest(raft, message)
       return 'ok'
     default:
       break
@@ -58,7 +58,7 @@ export function step(raft: Raft, message: RaftMessage): ProposeResult {
 function handleHigherTerm(raft: Raft, message: RaftMessage): boolean {
   const { type, from, term, reject } = message
   const isRequest = type === 'MsgVote' || type === 'MsgPreVote'
-  if (isRequest && isRefusedByLease(raft, message)) return false
+  if (isRequest && isIgnoredDuringLease(raft, message)) return false
   // A pre-vote request and its grant carry a future term that no member is in yet.
   if (type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !reject)) return true
   raft.logger.info(
@@ -82,7 +82,7 @@ function handleLowerTerm(raft: Raft, message: RaftMessage): false {
     raft.send({ type: 'MsgAppResp', to: from })
   } else if (type === 'MsgPreVote') {
     // Without a response, two members with pre-vote on and off could deadlock.
-    refuseVote(raft, message)
+    rejectVote(raft, message)
   } else if (type === 'MsgStorageAppendResp') {
     if (message.index !== 0) {
       // These entries may have been replaced since. A later acknowledgement will settle that.

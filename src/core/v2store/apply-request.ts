@@ -2,7 +2,7 @@
 import type { MemberId } from '../../base/ids.js'
 import { CLUSTER_VERSION_PATH, parseMemberAttributesPath } from '../../base/v2-paths.js'
 import type { V2Operation } from '../../wire/v2-request.js'
-import { spareDirectories } from './directory-update.js'
+import { rejectsDirectoryUpdate } from './directory-update.js'
 import type { V2Event } from './event.js'
 import type { UpdateOptions, V2Result } from './operations.js'
 import type { V2Store } from './store.js'
@@ -46,7 +46,7 @@ export function clusterRequestOf(request: V2Operation): ClusterRequest | undefin
 }
 
 function update(store: V2Store, request: V2Operation, options: UpdateOptions): V2ApplyResult {
-  const failure = spareDirectories(store, request)
+  const failure = rejectsDirectoryUpdate(store, request)
     ? store.failDirectoryUpdate(request.Path)
     : undefined
   return failure === undefined ? store.update(options) : { kind: 'failed', reason: failure }

@@ -16,7 +16,7 @@ const NANOS_PER_MILLI = 1_000_000n
 const AS_ETCD = 1n
 
 /** The request as it must be proposed in a cluster with etcd members. */
-export const proposedAmongEtcd = (operation: V2Operation): V2Operation =>
+export const markForMixedCluster = (operation: V2Operation): V2Operation =>
   operation.PrevExist === true ? { ...operation, Time: AS_ETCD } : operation
 
 /**
@@ -34,5 +34,5 @@ function isSince35(store: V2Store): boolean {
 }
 
 /** Whether this update must fail if its target is a directory, as it does on etcd members. */
-export const spareDirectories = (store: V2Store, request: V2Operation): boolean =>
+export const rejectsDirectoryUpdate = (store: V2Store, request: V2Operation): boolean =>
   request.Val === '' && isAsEtcd(request) && isSince35(store)

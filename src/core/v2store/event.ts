@@ -176,7 +176,7 @@ export function writeFileEvent(event: V2Event, write: WriteText): void {
 }
 
 /** Produces the JSON of `encodeV2Event` in chunks, for events with many nodes. */
-export class V2EventPieces {
+export class V2EventChunks {
   readonly #style: Style
   readonly #rest: (string | V2NodeView)[]
 

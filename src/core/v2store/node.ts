@@ -58,7 +58,7 @@ export class TreeNode {
   }
 
   /** Reuses this node for a newly created file at the same path. The tree sets its expiry. */
-  begin(index: number, value: string): void {
+  recreate(index: number, value: string): void {
     invariant(this.children === undefined, 'only a file is replaced by a file')
     this.createdIndex = index
     this.modifiedIndex = index

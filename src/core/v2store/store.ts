@@ -400,7 +400,7 @@ export class V2Store {
     const prevNode = file.view(nowMs, options.path)
     this.#index++
     this.#noteChange(file.path)
-    file.begin(this.#index, refresh ? file.value : options.value)
+    file.recreate(this.#index, refresh ? file.value : options.value)
     this.#tree.setExpiry(file, toNewNodeExpiry(options.expirationNs))
     return this.#publish({
       action: 'set',

@@ -2,7 +2,7 @@
 import { parseExactJson } from '../../base/go-json.js'
 import { type LogIndex, logIndex, memberId, type Term, term } from '../../base/ids.js'
 import { latin1FromBytes } from '../../base/latin1.js'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import { MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../base/v2-paths.js'
 import { readMembershipRows } from '../../core/membership/membership-rows.js'
 import {
@@ -45,7 +45,7 @@ export async function readBackendPosition(
     buckets.set(bucket, rows)
   }
   const read = readMembershipRows({ rows: (bucket) => buckets.get(bucket) ?? [] })
-  if (read.kind === 'unreadable') throw new Error(`store: ${read.reason}; ${REPLACE_MEMBER}`)
+  if (read.kind === 'unreadable') throw new Error(`store: ${read.reason}; ${REPLACE_MEMBER_HINT}`)
   const meta = buckets.get('meta')
   return {
     index: logIndex(metaCounter(meta?.get('consistent_index'))),

@@ -4,9 +4,9 @@ import { invariant } from '../../base/invariant.js'
 import { RawNode } from '../../core/raft/raw-node.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
-import type { ReadRows } from '../../store/backend/read-rows.js'
+import type { PreloadedRows } from '../../store/backend/read-rows.js'
 import type { Snapshot } from '../../wire/raftpb.js'
-import { HeldLine } from '../held-line.js'
+import { FailpointQueue } from '../held-line.js'
 import { Member } from '../member.js'
 import { raiseCommitToProven } from '../proven-commit.js'
 import type { ReplicatedState } from '../replicated-state.js'
@@ -18,7 +18,7 @@ import { openLive, replaceEngine, stageSnapshot } from './engine-life.js'
 import { logRecovery } from './log-recovery.js'
 import type { MemberComposition } from './member-composition.js'
 import { restoreState } from './restore-state.js'
-import { assertStoreFitsLog, raiseStoreToSnapshot } from './store-fits-log.js'
+import { assertBackendMatchesWal, raiseBackendToSnapshot } from './store-fits-log.js'
 
 /** Interval between purges of old WAL segments and snapshot files, ms. */
 const PURGE_INTERVAL_MS = 30_000
@@ -44,7 +44,7 @@ const JOIN_GRACE_MS = 60_000
  */
 export async function composeMember<Network extends PeerNetwork>(
   options: MemberComposition<Network>,
-  rows?: ReadRows,
+  rows?: PreloadedRows,
   opened?: KeyValueEngine,
 ): Promise<{ readonly member: Member; readonly network: Network }> {
   const { start, settings, ports } = options
@@ -53,12 +53,12 @@ export async function composeMember<Network extends PeerNetwork>(
   const restore = (
     engine: KeyValueEngine,
     snapshot: Snapshot | undefined,
-    read?: ReadRows,
+    read?: PreloadedRows,
   ): Promise<ReplicatedState> => {
     const onBackendFailure = (failure: Error): void =>
       ports.onEnd('failed', 'failed to write the backend', failure)
     // The v2 store needs about as much memory as its JSON, and reading the WAL has left garbage.
-    if (snapshot !== undefined) ports.makeRoom?.(snapshot.data.length)
+    if (snapshot !== undefined) ports.collectBeforeAllocating?.(snapshot.data.length)
     return restoreState(
       {
         engine,
@@ -79,8 +79,8 @@ export async function composeMember<Network extends PeerNetwork>(
     logRecovery({ log, start }, start.snapshot, state)
     start.snapshot = { data: new Uint8Array(0), metadata: start.snapshot.metadata }
   }
-  assertStoreFitsLog(start, { ...state, wasCut: engine.wasCut })
-  raiseStoreToSnapshot(start, state.backend)
+  assertBackendMatchesWal(start, { ...state, wasCut: engine.wasCut })
+  raiseBackendToSnapshot(start, state.backend)
   let member: Member | undefined
   const current = (): Member => {
     invariant(member !== undefined, 'the member exists before anything runs')
@@ -144,7 +144,7 @@ export async function composeMember<Network extends PeerNetwork>(
     tracer: ports.tracer,
     onEntryApplied: ports.onEntryApplied,
     isShortOfMemory: ports.isShortOfMemory,
-    makeRoom: ports.makeRoom,
+    collectBeforeAllocating: ports.collectBeforeAllocating,
     passwords: ports.passwords,
     authObserver: ports.authObserver,
     onRemoved: () =>
@@ -214,7 +214,7 @@ function composeHub(
     if (current().isServing && hub.syncSome(clock.monotonicMs())) scheduler.soon(syncWatchers)
   }
   // One pass serves both the watchers whose streams were blocked and the unsynced watchers.
-  const line = new HeldLine()
+  const line = new FailpointQueue()
   const syncWatchers = (): void => {
     if (line.isHeld) return
     line.pass('beforeMoveVictims', () => line.pass('beforeSyncWatchers', sync))
@@ -240,8 +240,8 @@ function createNode(options: MemberComposition<PeerNetwork>): RawNode {
     checkQuorum: true,
     joiningChecksMax: Math.ceil(JOIN_GRACE_MS / settings.electionTimeoutMs),
     preVote: settings.preVote,
-    askerConfirmsRead: true,
-    answersCommitOnly: false,
+    requesterConfirmsRead: true,
+    respondsToCommitOnly: false,
     maxInflightMessages: INFLIGHT_MESSAGES_MAX,
     maxInflightBytes: INFLIGHT_BYTES_MAX,
     randomBelow: (bound) => ports.entropy.below(bound),

@@ -11,7 +11,7 @@ const PROBE_EVERY_WRITES = 1000
 /**
  * Decides from recent write latencies whether the disk is fast enough to block the main thread on.
  */
-export class DiskPace {
+export class DiskLatency {
   readonly #fastMsMax: number
   readonly #spacedMsMax: number
   #slowShare = 0

@@ -5,8 +5,8 @@ import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
 import { WalError } from '../../store/wal/wal-error.js'
 import type { Snapshot } from '../../wire/raftpb.js'
-import type { Done, MemberLog } from '../member-parts.js'
-import { DiskPace } from './disk-pace.js'
+import type { Done, MemberWal } from '../member-parts.js'
+import { DiskLatency } from './disk-pace.js'
 
 /**
  * Maximum entries of an inline write. A small write is faster inline than through the thread pool.
@@ -26,13 +26,13 @@ const FAST_MS_MAX_SPACED = 1
  */
 const FAST_MS_MAX_CONTENDED = 10
 
-type Write = Parameters<MemberLog['save']>[0]
+type Write = Parameters<MemberWal['save']>[0]
 
 /**
  * The WAL and the snapshot files. A small write is done inline, on the main thread, as long as the
  * disk is fast enough; that saves the round trip through the thread pool.
  */
-export class DurableLog implements MemberLog {
+export class DurableLog implements MemberWal {
   readonly #wal: Wal
   readonly #snapshots: SnapshotFiles
   readonly #clock: Clock
@@ -40,8 +40,8 @@ export class DurableLog implements MemberLog {
   readonly #snapshotFilesMax: number
   readonly #beforeSmallWrite: () => void
   readonly #areThreadsBusy: () => boolean
-  readonly #latency = new DiskPace(FAST_MS_MAX, FAST_MS_MAX_SPACED)
-  readonly #contendedLatency = new DiskPace(FAST_MS_MAX_CONTENDED)
+  readonly #latency = new DiskLatency(FAST_MS_MAX, FAST_MS_MAX_SPACED)
+  readonly #contendedLatency = new DiskLatency(FAST_MS_MAX_CONTENDED)
   readonly #saves: { readonly snapshot: Snapshot; readonly done: Done }[] = []
   /** Index of the newest snapshot that is recorded in the WAL. */
   #recordedSnapshotIndex: LogIndex
@@ -78,8 +78,8 @@ export class DurableLog implements MemberLog {
     return this.#wal.queuedBytes
   }
 
-  forgetBuffers(): void {
-    this.#wal.forgetBuffers()
+  releaseBuffers(): void {
+    this.#wal.releaseBuffers()
   }
 
   save(write: Write, done: Done): void {

@@ -5,7 +5,7 @@ import type { Log } from '../../ports/log.js'
 import type { Backend } from '../../store/backend/backend.js'
 import { discardStaged, installStaged, openEngine } from '../../store/backend/open-engine.js'
 import { SnapshotLoader } from '../../store/backend/snapshot-loader.js'
-import { beginsDatabase, DATABASE_HEAD_BYTES } from '../../store/bolt/bolt-format.js'
+import { beginsDatabase, DATABASE_MAGIC_END } from '../../store/bolt/bolt-format.js'
 import { promised, promisedVoid } from './promised.js'
 
 /**
@@ -77,7 +77,7 @@ export async function stageSnapshot(
 /** Reads enough bytes to detect the format, or the whole body if it is shorter. */
 async function readHeader(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> {
   let header = new Uint8Array(0)
-  while (header.length < DATABASE_HEAD_BYTES) {
+  while (header.length < DATABASE_MAGIC_END) {
     const next = await chunks.next()
     if (next.done === true) break
     const longer = new Uint8Array(header.length + next.value.length)

@@ -11,7 +11,7 @@ import type { BackendOptions } from '../../store/backend/backend.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { MemberObserver } from '../member-observer.js'
-import type { LeaderCalls, MemberLog } from '../member-parts.js'
+import type { LeaderCalls, MemberWal } from '../member-parts.js'
 import type { MemberSettings } from '../member-settings.js'
 import type { StageDatabase } from './engine-life.js'
 import type { StartPoint } from './start-point.js'
@@ -65,7 +65,7 @@ export interface MemberPorts<Network extends PeerNetwork> {
   /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
   /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
-  readonly makeRoom?: ((bytes: number) => void) | undefined
+  readonly collectBeforeAllocating?: ((bytes: number) => void) | undefined
   /** The member failed, or was removed from its cluster. */
   readonly onEnd: (reason: 'failed' | 'removed', message: string, cause: unknown) => void
   readonly observer?: MemberObserver
@@ -78,6 +78,6 @@ export interface MemberPorts<Network extends PeerNetwork> {
   /** Lets the caller wrap the Raft node and the WAL, as the simulator does. */
   readonly adapt?: {
     readonly node?: (node: RawNode) => RawNode
-    readonly log?: (log: MemberLog) => MemberLog
+    readonly log?: (log: MemberWal) => MemberWal
   }
 }

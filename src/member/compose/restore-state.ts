@@ -29,9 +29,9 @@ import { V2Store } from '../../core/v2store/store.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import { Backend } from '../../store/backend/backend.js'
-import type { ReadRows } from '../../store/backend/read-rows.js'
+import type { PreloadedRows } from '../../store/backend/read-rows.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
-import { leavesRoom } from '../quota.js'
+import { fitsQuota } from '../quota.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import type { CompositionSettings } from './member-composition.js'
 import { promisedVoid } from './promised.js'
@@ -173,14 +173,14 @@ function isBefore35({ version }: Membership): boolean {
 export async function restoreState(
   // Closures below retain `options` as long as the state lives, so the large JSON is split off.
   { v2State, ...options }: RestoreOptions,
-  rows?: ReadRows,
+  rows?: PreloadedRows,
 ): Promise<ReplicatedState> {
   const { settings } = options
   const backendOptions = {
     engine: options.engine,
     defer: options.defer,
     onFailure: options.onBackendFailure,
-    onIndexPassedOver: (why: string) =>
+    onIndexIgnored: (why: string) =>
       options.log?.warn('rebuilding the key index from all backend rows; this is slower', {
         'kept-index': why,
       }),
@@ -223,7 +223,7 @@ export async function restoreState(
     get persistsCheckpoints() {
       return settings.leaseCheckpointsPersist || storageVersionOf(membership.version) !== undefined
     },
-    hasRoomFor: (bytes) => leavesRoom(backend, settings, bytes),
+    hasCapacityFor: (bytes) => fitsQuota(backend, settings, bytes),
     tokenIndex: () => backend.consistentIndex - (isBefore35(membership) ? 0 : 1),
   })
   return { backend, membershipRows, store, lessor, alarms, auth, membership, v2, machine }

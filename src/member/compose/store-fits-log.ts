@@ -1,5 +1,5 @@
 import { ZERO_INDEX } from '../../base/ids.js'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import type { Disk } from '../../ports/disk.js'
 import { IMPORTED_DATABASE, LIVE } from '../../store/backend/engine-names.js'
 import { walErrorTexts } from '../../store/wal/wal-error.js'
@@ -19,7 +19,7 @@ interface StoreState {
  * of them was corrupted, removed or swapped, and entries would be lost or applied twice. A cluster
  * of etcd 2.x had no backend. Throws a message for the operator that begins with etcd's text.
  */
-export function assertStoreFitsLog(
+export function assertBackendMatchesWal(
   start: Pick<StartPoint, 'snapshot' | 'storage' | 'hadStore' | 'forcedAfter'>,
   { backend, membership, wasCut = false }: StoreState,
 ): void {
@@ -32,7 +32,7 @@ export function assertStoreFitsLog(
   if (storeIndex < from && !isOfEtcd2) {
     throw new Error(
       `database file (leveldb index ${storeIndex}) does not match with snapshot (index ${from}): ` +
-        `files of the store are missing or damaged; ${REPLACE_MEMBER}`,
+        `files of the store are missing or damaged; ${REPLACE_MEMBER_HINT}`,
     )
   }
   // Forced entries cannot replace lost ones: they would be skipped as already applied.
@@ -41,7 +41,7 @@ export function assertStoreFitsLog(
     throw new Error(
       `wal: the log ends at entry ${last}, but the store has applied entry ` +
         `${storeIndex}: WAL files are missing or corrupt, or this directory was copied while the ` +
-        `member was running; ${REPLACE_MEMBER}`,
+        `member was running; ${REPLACE_MEMBER_HINT}`,
     )
   }
 }
@@ -52,7 +52,7 @@ export function assertStoreFitsLog(
  * leader may have to send its state before it applies any entry. Call this after
  * `assertBackendMatchesWal`.
  */
-export function raiseStoreToSnapshot(
+export function raiseBackendToSnapshot(
   { snapshot }: Pick<StartPoint, 'snapshot'>,
   backend: Pick<ReplicatedState['backend'], 'consistentIndex' | 'setConsistentIndex'>,
 ): void {
@@ -66,7 +66,7 @@ export function raiseStoreToSnapshot(
  * Starting afresh would forget this member's votes and acknowledgements. The same holds for etcd's
  * database file, which an interrupted restore also leaves behind.
  */
-export function problemWithoutLog(
+export function missingWalProblem(
   disk: Disk,
   paths: { readonly dataDir: string; readonly walDir: string },
 ): string | undefined {

@@ -3,11 +3,11 @@ import { invariant } from '../../base/invariant.js'
 import type { Caller } from '../../core/auth/authorise.js'
 import type { Tenant, TenantLimit } from '../../core/auth/tenant-role.js'
 import type { StoreEvents } from '../../core/mvcc/store-event.js'
-import type { CallerPlace } from '../../ports/rpc.js'
+import type { CallOrigin } from '../../ports/rpc.js'
 import { type Operation, openOperation } from '../../wire/raft-envelope.js'
 import type { PutRequest } from '../../wire/rpc.js'
 import type { CurrentState } from '../current-state.js'
-import type { Intake, ProposalDone } from '../intake.js'
+import type { ProposalAdmission, ProposalDone } from '../intake.js'
 import type { MemberOptions } from '../member-options.js'
 import { type TenantAccount, TenantAccounts } from './tenant-accounts.js'
 import { type Demand, type Demands, demandsOf } from './tenant-demands.js'
@@ -25,7 +25,7 @@ const LIMIT_WORDS: Readonly<Record<TenantLimit, string>> = {
 }
 
 /** A tenant's limits and its usage on this member. */
-export interface TenantFigures {
+export interface TenantMetrics {
   readonly tenant: Tenant
   readonly bytes: number
   readonly keys: number
@@ -35,7 +35,7 @@ export interface TenantFigures {
 
 export interface TenantsOptions extends Pick<MemberOptions, 'clock' | 'scheduler'> {
   readonly current: Pick<CurrentState, 'state'>
-  readonly admission: Pick<Intake, 'propose'>
+  readonly admission: Pick<ProposalAdmission, 'propose'>
 }
 
 /**
@@ -55,7 +55,7 @@ export class Tenants {
     if (this.#next() !== undefined) options.scheduler.soon(() => this.#countSome())
   }
 
-  get figures(): readonly TenantFigures[] {
+  get figures(): readonly TenantMetrics[] {
     return this.#accounts.all.map((account) => {
       const { tenant, usage } = account
       const { bytes, watches, refusals } = usage
@@ -74,7 +74,7 @@ export class Tenants {
     encoded: Uint8Array,
     done: ProposalDone,
     caller: Caller,
-    place?: CallerPlace,
+    place?: CallOrigin,
     put?: PutRequest,
   ): void {
     const { admission } = this.#options

@@ -2,7 +2,7 @@ import { buggify, mark } from '../../base/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import { CatchUpBatch } from './catch-up-batch.js'
 import { contentOfFields, type EventDelivery } from './event-delivery.js'
-import type { RightsCheck } from './rights-check.js'
+import type { PermissionRecheck } from './rights-check.js'
 import { SharedEvent } from './shared-event.js'
 import type { EventsOutcome, WatchHistory } from './watch-history.js'
 import {
@@ -14,13 +14,13 @@ import {
   WATCHERS_PER_PASS_MAX,
 } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
-import type { WatcherPlaces } from './watcher-places.js'
+import type { WatcherSets } from './watcher-places.js'
 
 export interface CatchUpOptions {
   readonly history: WatchHistory
-  readonly places: WatcherPlaces
+  readonly watchers: WatcherSets
   readonly delivery: EventDelivery
-  readonly rights: Pick<RightsCheck, 'maySee'>
+  readonly permissions: Pick<PermissionRecheck, 'maySee'>
   /** Maximum number of distinct revisions in one response. */
   readonly revisionsMax: number
   /** The newest revision that was delivered to the synced watchers. */
@@ -37,9 +37,9 @@ export interface CatchUpOptions {
  */
 export class CatchUp {
   readonly #history: WatchHistory
-  readonly #watchers: WatcherPlaces
+  readonly #watchers: WatcherSets
   readonly #delivery: EventDelivery
-  readonly #permissions: Pick<RightsCheck, 'maySee'>
+  readonly #permissions: Pick<PermissionRecheck, 'maySee'>
   readonly #revisionsMax: number
   readonly #revisionNow: () => number
   readonly #waitingBytes: () => number
@@ -50,9 +50,9 @@ export class CatchUp {
 
   constructor(options: CatchUpOptions) {
     this.#history = options.history
-    this.#watchers = options.places
+    this.#watchers = options.watchers
     this.#delivery = options.delivery
-    this.#permissions = options.rights
+    this.#permissions = options.permissions
     this.#revisionsMax = options.revisionsMax
     this.#revisionNow = options.revision
     this.#waitingBytes = options.waitingBytes

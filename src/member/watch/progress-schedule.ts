@@ -72,7 +72,7 @@ export class ProgressSchedule {
 function notifyIdleWatchers(stream: WatcherStream, revision: number): void {
   for (const watcher of stream.watchers()) {
     if (!watcher.settings.wantsProgress) continue
-    if (watcher.isQuiet && watcher.isInStep(revision) && !stream.isBlocked) {
+    if (watcher.isQuiet && watcher.isSyncedAt(revision) && !stream.isBlocked) {
       stream.sendProgress(watcher.id)
     }
     watcher.isQuiet = true

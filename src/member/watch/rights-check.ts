@@ -1,4 +1,4 @@
-import { RIGHTS_PER_PASS_MAX } from './watch-limits.js'
+import { RECHECKS_PER_PASS_MAX } from './watch-limits.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
 /**
@@ -6,7 +6,7 @@ import type { Watcher, WatcherStream } from './watcher.js'
  * batches. Callers must check `maySee` before they send an event, since a watch may not have been
  * reached yet.
  */
-export class RightsCheck {
+export class PermissionRecheck {
   readonly #streams: Iterable<WatcherStream>
   /** Incremented on each revocation. A watcher records the round of its last check. */
   #round = 0
@@ -40,7 +40,7 @@ export class RightsCheck {
 
   /** Checks the next batch of watches, and cancels those that are no longer permitted. */
   pass(): void {
-    for (let count = 0; count < RIGHTS_PER_PASS_MAX && this.#left !== undefined; count++) {
+    for (let count = 0; count < RECHECKS_PER_PASS_MAX && this.#left !== undefined; count++) {
       const { value: watcher } = this.#left.next()
       if (watcher !== undefined) this.maySee(watcher)
       else if (this.#begunRound === this.#round) this.#left = undefined

@@ -6,7 +6,7 @@ import { type EventContent, EventDelivery } from './event-delivery.js'
 import { ProgressSchedule } from './progress-schedule.js'
 import { RecentEvents } from './recent-events.js'
 import { ResponseEncoder, type ResponseOrigin } from './response-encoder.js'
-import { RightsCheck } from './rights-check.js'
+import { PermissionRecheck } from './rights-check.js'
 import { SharedEvent } from './shared-event.js'
 import type { WatchHistory } from './watch-history.js'
 import {
@@ -20,7 +20,7 @@ import {
 import type { WatchObserver } from './watch-observer.js'
 import { type WatchHost, WatchStream, type WatchStreamOptions } from './watch-stream.js'
 import type { Watcher } from './watcher.js'
-import { WatcherPlaces } from './watcher-places.js'
+import { WatcherSets } from './watcher-places.js'
 
 /** Limits the number of watches. */
 export interface WatchLimits {
@@ -68,8 +68,8 @@ export class WatchHub {
   readonly #onWork: () => void
   readonly #progress: ProgressSchedule
   readonly #streams = new Set<WatchStream>()
-  readonly #watchers: WatcherPlaces
-  readonly #permissions = new RightsCheck(this.#streams)
+  readonly #watchers: WatcherSets
+  readonly #permissions = new PermissionRecheck(this.#streams)
   readonly #blocked = new Set<WatchStream>()
   #limits: WatchLimits | undefined = undefined
   /** The newest revision that `notify` was called with. */
@@ -99,7 +99,7 @@ export class WatchHub {
     const revisionsMax = options.revisionsPerResponseMax ?? REVISIONS_PER_RESPONSE_MAX
     this.#onWork = options.onWork ?? (() => {})
     this.#times = options.times
-    this.#watchers = new WatcherPlaces({
+    this.#watchers = new WatcherSets({
       recent: new RecentEvents(revisionsMax),
       onFirstBehind: () => {
         if (!this.#catchUp.isReading) this.#onWork()
@@ -112,9 +112,9 @@ export class WatchHub {
     })
     this.#catchUp = new CatchUp({
       history,
-      places: this.#watchers,
+      watchers: this.#watchers,
       delivery: this.#delivery,
-      rights: this.#permissions,
+      permissions: this.#permissions,
       revisionsMax,
       revision: () => this.#revision,
       waitingBytes: () => {
@@ -222,7 +222,7 @@ export class WatchHub {
     for (const stream of this.#blocked) stream.maybeUnblock()
     const startedMs = this.#nowMs()
     if (this.#progress.run(nowMs, this.#revision)) {
-      this.#times?.observer.progressTold(this.#nowMs() - startedMs)
+      this.#times?.observer.progressNotified(this.#nowMs() - startedMs)
     }
     this.#permissions.pass()
     this.#timeDelivery(() => this.#catchUp.pass())

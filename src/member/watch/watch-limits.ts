@@ -3,7 +3,7 @@
 /** Watchers served by one catch-up pass. */
 export const WATCHERS_PER_PASS_MAX = 512
 /** Watchers whose permissions one pass rechecks after a role has changed. */
-export const RIGHTS_PER_PASS_MAX = 512
+export const RECHECKS_PER_PASS_MAX = 512
 /** Distinct revisions in one response while catching up. */
 export const REVISIONS_PER_RESPONSE_MAX = 1_000
 /**

@@ -5,5 +5,5 @@ export interface WatchObserver {
   /** A create, cancel or progress request was handled. */
   watchAnswered(tookMs: number): void
   /** Idle watchers got a progress notification. */
-  progressTold(tookMs: number): void
+  progressNotified(tookMs: number): void
 }

@@ -304,7 +304,7 @@ export class WatchStream {
     if (this.#watchers.size === 0 || this.unsyncedCount > 0 || this.#isBlocked) return
     if (this.#compactedIds.size > 0) return
     const revision = this.#host.revision()
-    for (const watcher of this.#watchers.values()) if (!watcher.isInStep(revision)) return
+    for (const watcher of this.#watchers.values()) if (!watcher.isSyncedAt(revision)) return
     this.sendProgress(NO_WATCH_ID)
   }
 }

@@ -7,7 +7,7 @@ import type { Watcher, WatcherStream } from './watcher.js'
  * Holds each watcher in the collection for its state: synced, behind or parked. Only this class
  * changes a watcher's state. While any watcher is unsynced, recent events are buffered for it.
  */
-export class WatcherPlaces {
+export class WatcherSets {
   readonly #synced = new IntervalMap<Watcher>()
   readonly #behind = new Set<Watcher>()
   readonly #onFirstBehind: () => void

@@ -90,7 +90,7 @@ export class Watcher {
    * Whether a progress notification may report this revision. Not if the watch starts later: the
    * client would resume from that revision and receive events that it did not ask for.
    */
-  isInStep(revision: number): boolean {
+  isSyncedAt(revision: number): boolean {
     return this.state === 'synced' && revision >= this.startRevision
   }
 

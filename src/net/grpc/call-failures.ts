@@ -15,7 +15,7 @@ export const SECOND_REQUEST: RpcFailure = {
 
 export const CANCELLED: RpcFailure = { status: STATUS.CANCELLED, message: 'context canceled' }
 
-export const DEADLINE_PASSED: RpcFailure = {
+export const DEADLINE_EXCEEDED: RpcFailure = {
   status: STATUS.DEADLINE_EXCEEDED,
   message: 'context deadline exceeded',
 }
@@ -39,7 +39,7 @@ export function messageTooLarge(
   return { status: STATUS.RESOURCE_EXHAUSTED, message }
 }
 
-export const unreadableRequest = (error: Error): RpcFailure => ({
+export const malformedRequest = (error: Error): RpcFailure => ({
   status: STATUS.INTERNAL,
   message: `grpc: error unmarshalling request: ${error.message}`,
 })

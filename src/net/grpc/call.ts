@@ -1,4 +1,4 @@
-import type { PeerCertificate, PiecedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { keepRead, lentRead } from '../http2/socket-reader.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import {
@@ -22,14 +22,14 @@ import {
 } from './length-prefixed-message.js'
 import { PartialMessage } from './partial-message.js'
 import { decompressRequest } from './request-compression.js'
-import { metadataOf, type RequestHead } from './request-head.js'
+import { metadataOf, type RequestHeaders } from './request-head.js'
 import { ServerCall } from './server-call.js'
 
 /** A call on an HTTP/2 stream: message framing, compression, size limits, headers and trailers. */
 export class Http2Call extends ServerCall implements StreamConsumer {
   readonly connection: CallConnection
   /** Shared by the calls of a connection that have the same header fields. */
-  readonly headers: RequestHead
+  readonly headers: RequestHeaders
 
   readonly #stream: Http2Stream
   #hasSentHeaders = false
@@ -41,7 +41,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     method: RpcMethod,
     connection: CallConnection,
     stream: Http2Stream,
-    headers: RequestHead,
+    headers: RequestHeaders,
   ) {
     const nowMs = host.nowMs()
     super(host, method, nowMs, nowMs + headers.timeoutMs)
@@ -97,7 +97,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
   }
 
   override onWritable(): void {
-    this.#stream.releaseReading()
+    this.#stream.resumeReading()
     super.onWritable()
   }
 
@@ -135,7 +135,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     else sendParts(this.#stream, parts, length)
   }
 
-  protected writeChunkedReply(chunks: PiecedResponse): void {
+  protected writeChunkedReply(chunks: ChunkedResponse): void {
     const { length } = chunks
     if (!this.#checkSendLimit(length)) {
       chunks.close()
@@ -210,6 +210,6 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       else this.abort(plain)
     }
     // A client that does not read its responses gets no flow-control window for more requests.
-    if (this.isCongested) this.#stream.holdReading()
+    if (this.isCongested) this.#stream.pauseReading()
   }
 }

@@ -1,7 +1,7 @@
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import { invariant } from '../../base/invariant.js'
-import type { PeerCertificate, PiecedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import { CANCELLED, DEADLINE_PASSED } from './call-failures.js'
+import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import { CANCELLED, DEADLINE_EXCEEDED } from './call-failures.js'
 import type { CallHost } from './call-host.js'
 import type { ClientCallOptions } from './client-channel.js'
 import { concatenate } from './length-prefixed-message.js'
@@ -19,10 +19,10 @@ export interface MemoryCallOptions extends ClientCallOptions {
 }
 
 /** Receives one response, `undefined` after the last response, or the failure of the call. */
-export interface Answered {
+export interface ResponseReceiver {
   resolve(response: Uint8Array | undefined): void
   /** Receives a chunked response and must close it. Without it, `resolve` gets all chunks joined. */
-  resolvePieces?(chunks: PiecedResponse): void
+  resolveChunks?(chunks: ChunkedResponse): void
   reject(error: RpcError): void
 }
 
@@ -42,7 +42,7 @@ export class MemoryCall extends ServerCall {
   readonly #responses: Uint8Array[] = []
   readonly #held: HeldRequest[] = []
   readonly #onAbort = (): void => this.cancel(failureOfAbort(this.#options.signal?.reason))
-  #receiver: Answered | undefined
+  #receiver: ResponseReceiver | undefined
   /** Whether requests are held back until the caller has read all responses. */
   #isPaused = false
   #failure: RpcFailure | undefined
@@ -67,7 +67,7 @@ export class MemoryCall extends ServerCall {
   override start(): void {
     const { signal, timeoutMs } = this.#options
     if (signal?.aborted) super.start(failureOfAbort(signal.reason))
-    else if (timeoutMs !== undefined && timeoutMs <= 0) super.start(DEADLINE_PASSED)
+    else if (timeoutMs !== undefined && timeoutMs <= 0) super.start(DEADLINE_EXCEEDED)
     else {
       signal?.addEventListener('abort', this.#onAbort)
       super.start()
@@ -99,7 +99,7 @@ export class MemoryCall extends ServerCall {
   }
 
   /** Like `read`, with callbacks. No response may be queued. */
-  readWith(receiver: Answered): void {
+  readWith(receiver: ResponseReceiver): void {
     invariant(this.#receiver === undefined, 'at most one read is pending')
     this.#receiver = receiver
     if (this.isFinished) this.#deliverStatus()
@@ -114,7 +114,7 @@ export class MemoryCall extends ServerCall {
   }
 
   override onDeadline(): void {
-    this.cancel(DEADLINE_PASSED)
+    this.cancel(DEADLINE_EXCEEDED)
   }
 
   protected writeEncoded(parts: readonly Uint8Array[]): void {
@@ -130,12 +130,12 @@ export class MemoryCall extends ServerCall {
     }
   }
 
-  protected writeChunkedReply(chunks: PiecedResponse): void {
+  protected writeChunkedReply(chunks: ChunkedResponse): void {
     const receiver = this.#receiver
-    if (receiver?.resolvePieces !== undefined) {
+    if (receiver?.resolveChunks !== undefined) {
       this.host.observer?.sent(this.method, chunks.length)
       this.#receiver = undefined
-      receiver.resolvePieces(chunks)
+      receiver.resolveChunks(chunks)
       this.end()
       return
     }

@@ -4,7 +4,7 @@ import type { CallHost } from './call-host.js'
 import type { CalledMethod, ClientChannel, ClientStream } from './client-channel.js'
 import { DeadlineWheel } from './deadline-wheel.js'
 import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './grpc-limits.js'
-import { type Answered, MemoryCall, type MemoryCallOptions } from './memory-call.js'
+import { MemoryCall, type MemoryCallOptions, type ResponseReceiver } from './memory-call.js'
 import { MethodTable } from './request-head.js'
 import { RpcError } from './rpc-error.js'
 import { STATUS } from './status.js'
@@ -55,7 +55,12 @@ export class MemoryChannel implements ClientChannel {
   }
 
   /** A unary call without promises, for hot paths. Exactly one callback of `receiver` runs. */
-  ask(path: string, request: Uint8Array, options: MemoryCallOptions, receiver: Answered): void {
+  unaryWithCallbacks(
+    path: string,
+    request: Uint8Array,
+    options: MemoryCallOptions,
+    receiver: ResponseReceiver,
+  ): void {
     const call = this.#begin(path, options)
     call.readWith(receiver)
     call.write(request)

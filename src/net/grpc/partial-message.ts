@@ -1,5 +1,5 @@
 import type { RpcFailure } from '../../ports/rpc.js'
-import { bytesWithRoom } from '../../wire/message-room.js'
+import { allocatePadded } from '../../wire/message-room.js'
 import { messageTooLarge, TOO_MANY_UNFINISHED } from './call-failures.js'
 import type { GrpcLimits } from './grpc-limits.js'
 import { messageLength, PREFIX_BYTES } from './length-prefixed-message.js'
@@ -89,7 +89,7 @@ export class PartialMessage {
     const more = grownSize - body.length
     if (this.#budget.assemblingBytes + more > this.#limits.assemblingBytesMax) return false
     this.#budget.assemblingBytes += more
-    this.#body = isWhole ? bytesWithRoom(length) : new Uint8Array(grownSize)
+    this.#body = isWhole ? allocatePadded(length) : new Uint8Array(grownSize)
     this.#body.set(body)
     return true
   }

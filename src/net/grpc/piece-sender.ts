@@ -1,7 +1,7 @@
-import type { PiecedResponse, RpcFailure } from '../../ports/rpc.js'
+import type { ChunkedResponse, RpcFailure } from '../../ports/rpc.js'
 
 /** Receives the chunks of a response. */
-export interface PieceSink {
+export interface ChunkSink {
   /** Returns false for backpressure. The sink must then call `resume` once it has drained. */
   write(parts: readonly Uint8Array[]): boolean
   end(): void
@@ -10,13 +10,13 @@ export interface PieceSink {
 }
 
 /** Copies a chunked response to a sink, one chunk at a time, and respects backpressure. */
-export class PieceSender {
-  readonly #chunks: PiecedResponse
-  readonly #sink: PieceSink
+export class ChunkSender {
+  readonly #chunks: ChunkedResponse
+  readonly #sink: ChunkSink
   #isReading = false
   #isClosed = false
 
-  constructor(chunks: PiecedResponse, sink: PieceSink) {
+  constructor(chunks: ChunkedResponse, sink: ChunkSink) {
     this.#chunks = chunks
     this.#sink = sink
   }

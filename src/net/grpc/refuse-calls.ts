@@ -13,10 +13,10 @@ const IGNORED: StreamConsumer = { onData() {}, onEnd() {}, onReset() {}, onWrita
  * Fails every call on a connection with `failure`. `initialBytes` were already read from the
  * socket. The caller must close the connection eventually.
  */
-export function refuseCalls(socket: Duplex, initialBytes: Uint8Array, failure: RpcFailure): void {
+export function rejectCalls(socket: Duplex, initialBytes: Uint8Array, failure: RpcFailure): void {
   const application: Http2Application<undefined> = {
-    readHead: () => undefined,
-    refuseFields: () => undefined,
+    parseHeaders: () => undefined,
+    rejectOversizedHeaders: () => undefined,
     onRequest: (stream) => {
       stream.sendTrailers(failureTrailersOnly(failure))
       return IGNORED

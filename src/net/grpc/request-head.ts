@@ -7,19 +7,19 @@ import { parseTimeout } from './timeout.js'
 export type MessageEncoding = 'identity' | 'gzip'
 
 /** Why a request is rejected before it reaches a handler. */
-export interface Refusal {
+export interface Rejection {
   readonly httpStatus: number
   readonly failure: RpcFailure
 }
 
 /** The parsed headers of a gRPC request. Shared by all calls with the same header fields. */
-export interface RequestHead {
+export interface RequestHeaders {
   /** Metadata, flat: name, value... */
   readonly fields: readonly string[]
   readonly path: string
   readonly method: RpcMethod | undefined
   /** Present if the call is rejected; `method` is then undefined. */
-  readonly refusal: Refusal | undefined
+  readonly rejection: Rejection | undefined
   /** Present if the content type does not mention gRPC at all: a plain HTTP request. */
   readonly http: RequestFields | undefined
   /** The `grpc-timeout` header; Infinity if there is none. */
@@ -58,7 +58,7 @@ export class MethodTable {
 }
 
 /** Validates the request headers as grpc-go does, in the same order and with the same messages. */
-export function readRequestHead(request: RequestFields, methods: MethodTable): RequestHead {
+export function parseRequestHeaders(request: RequestFields, methods: MethodTable): RequestHeaders {
   const { fields, path } = request
   let contentType = ''
   let encoding = 'identity'
@@ -81,11 +81,11 @@ export function readRequestHead(request: RequestFields, methods: MethodTable): R
     httpStatus: number,
     status: RpcFailure['status'],
     message: string,
-  ): RequestHead => ({
+  ): RequestHeaders => ({
     fields,
     path,
     method: undefined,
-    refusal: { httpStatus, failure: { status, message } },
+    rejection: { httpStatus, failure: { status, message } },
     http: contentType.includes('application/grpc') ? undefined : request,
     timeoutMs,
     encoding: 'identity',
@@ -110,7 +110,7 @@ export function readRequestHead(request: RequestFields, methods: MethodTable): R
     fields,
     path,
     method,
-    refusal: undefined,
+    rejection: undefined,
     http: undefined,
     timeoutMs,
     encoding: encoding === 'gzip' ? 'gzip' : 'identity',

@@ -1,7 +1,7 @@
 import { InvariantViolation } from '../../base/invariant.js'
 import type {
+  ChunkedResponse,
   PeerCertificate,
-  PiecedResponse,
   RequestListener,
   RpcFailure,
   RpcMethod,
@@ -10,15 +10,15 @@ import type {
 } from '../../ports/rpc.js'
 import { Reader } from '../../wire/reader.js'
 import {
-  DEADLINE_PASSED,
+  DEADLINE_EXCEEDED,
   failureOfHandler,
+  malformedRequest,
   NO_REQUEST,
   SECOND_REQUEST,
-  unreadableRequest,
 } from './call-failures.js'
 import type { CallHost } from './call-host.js'
 import type { DeadlineEntry } from './deadline-wheel.js'
-import { PieceSender } from './piece-sender.js'
+import { ChunkSender } from './piece-sender.js'
 import { STATUS } from './status.js'
 
 const reader = new Reader(new Uint8Array(0))
@@ -55,7 +55,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   #requestListener: RequestListener<unknown> | undefined
   #cancelListener: (() => void) | undefined
   #drainListener: (() => void) | undefined
-  #chunkSender: PieceSender | undefined
+  #chunkSender: ChunkSender | undefined
 
   /** Both times are on the clock of `host.nowMs`. Only the observer uses `startedMs`. */
   constructor(host: CallHost, method: RpcMethod, startedMs: number, deadlineMs: number) {
@@ -82,7 +82,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
 
   reply(response: unknown): void {
     const { method } = this
-    const chunks = method.kind === 'unary' ? method.inPieces?.(response) : undefined
+    const chunks = method.kind === 'unary' ? method.inChunks?.(response) : undefined
     if (this.#isFinished) chunks?.close()
     else if (chunks !== undefined) this.writeChunkedReply(chunks)
     else {
@@ -148,7 +148,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
       request = method.request.read(reader, end)
     } catch (error) {
       if (error instanceof InvariantViolation) this.failWithError(error)
-      else this.abort(unreadableRequest(error as Error))
+      else this.abort(malformedRequest(error as Error))
       return
     }
     try {
@@ -179,7 +179,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   }
 
   onDeadline(): void {
-    this.abort(DEADLINE_PASSED)
+    this.abort(DEADLINE_EXCEEDED)
   }
 
   /** Cancels the call, and notifies the handler so that it can release resources such as watches. */
@@ -199,7 +199,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   protected abstract writeEncoded(parts: readonly Uint8Array[]): void
 
   /** Writes the response of a unary call, usually with `streamChunks`, and then ends the call. */
-  protected abstract writeChunkedReply(chunks: PiecedResponse): void
+  protected abstract writeChunkedReply(chunks: ChunkedResponse): void
 
   /** Called once, when the call has finished. `failure` is undefined for status OK. */
   protected abstract writeStatus(failure: RpcFailure | undefined): void
@@ -242,11 +242,11 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
    * runs `onComplete` and ends the call.
    */
   protected streamChunks(
-    chunks: PiecedResponse,
+    chunks: ChunkedResponse,
     write: (parts: readonly Uint8Array[]) => void,
     onComplete?: () => void,
   ): void {
-    const sender = new PieceSender(chunks, {
+    const sender = new ChunkSender(chunks, {
       write: (parts) => {
         write(parts)
         return this.#canSendMore()

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import { InvariantViolation } from '../../base/invariant.js'
 import type { PeerCertificate, RpcMethod, RpcObserver } from '../../ports/rpc.js'
-import { Http2Connection, type LimitEnd } from '../http2/connection.js'
+import { Http2Connection, type LimitViolation } from '../http2/connection.js'
 import { FlushQueue } from '../http2/flush-queue.js'
 import type { Http2Application } from '../http2/http2-application.js'
 import { DEFAULT_HTTP2_LIMITS, type Http2Limits } from '../http2/http2-limits.js'
@@ -13,7 +13,7 @@ import { Http2Call } from './call.js'
 import type { CallConnection, CallHost } from './call-host.js'
 import { DeadlineWheel } from './deadline-wheel.js'
 import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './grpc-limits.js'
-import { isGrpc, MethodTable, type RequestHead, readRequestHead } from './request-head.js'
+import { isGrpc, MethodTable, parseRequestHeaders, type RequestHeaders } from './request-head.js'
 import { STATUS } from './status.js'
 
 /** Interval at which connections check their timeouts. */
@@ -30,7 +30,7 @@ export interface GrpcServerOptions {
    */
   readonly onError?: (error: unknown) => void
   /** A connection is being closed because its client exceeded a limit. */
-  readonly onLimit?: (end: LimitEnd) => void
+  readonly onLimit?: (end: LimitViolation) => void
   /**
    * A queue shared with other servers of the process, so that one `flush` serves all. Default: a
    * new one.
@@ -64,9 +64,9 @@ export class GrpcServer implements CallHost {
   readonly #methods: MethodTable
   readonly #http2Limits: Http2Limits
   readonly #onError: (error: unknown) => void
-  readonly #onLimit: (end: LimitEnd) => void
-  readonly #connections = new Set<Http2Connection<RequestHead>>()
-  readonly #onConnectionClosed = (connection: Http2Connection<RequestHead>): void => {
+  readonly #onLimit: (end: LimitViolation) => void
+  readonly #connections = new Set<Http2Connection<RequestHeaders>>()
+  readonly #onConnectionClosed = (connection: Http2Connection<RequestHeaders>): void => {
     this.#connections.delete(connection)
     if (this.#connections.size > 0) return
     this.#stopTicking()
@@ -102,7 +102,7 @@ export class GrpcServer implements CallHost {
     initialBytes?: Uint8Array,
     onHttpRequest?: HttpRequestHandler,
   ): void {
-    const connection = new Http2Connection<RequestHead>({
+    const connection = new Http2Connection<RequestHeaders>({
       socket,
       application: new GrpcConnection(this, this.#methods, socket, onHttpRequest),
       limits: this.#http2Limits,
@@ -128,7 +128,7 @@ export class GrpcServer implements CallHost {
   }
 
   /** Sends GOAWAY, so that clients make new calls elsewhere. Calls in flight continue. */
-  refuseNew(): void {
+  stopAccepting(): void {
     this.#isDraining = true
     for (const connection of this.#connections) connection.drain()
     this.flush()
@@ -139,7 +139,7 @@ export class GrpcServer implements CallHost {
    * Resolves when all connections are closed.
    */
   async drain(graceMs: number): Promise<void> {
-    this.refuseNew()
+    this.stopAccepting()
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, graceMs)
@@ -175,7 +175,7 @@ export class GrpcServer implements CallHost {
 }
 
 /** What the requests of one connection share. */
-class GrpcConnection implements Http2Application<RequestHead>, CallConnection {
+class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection {
   assemblingBytes = 0
   readonly socket: Duplex
   readonly #server: GrpcServer
@@ -201,24 +201,24 @@ class GrpcConnection implements Http2Application<RequestHead>, CallConnection {
     return this.#certificate
   }
 
-  readHead(request: RequestFields): RequestHead {
-    return readRequestHead(request, this.#methods)
+  parseHeaders(request: RequestFields): RequestHeaders {
+    return parseRequestHeaders(request, this.#methods)
   }
 
-  refuseFields(fields: readonly string[], reason: string): Uint8Array | undefined {
+  rejectOversizedHeaders(fields: readonly string[], reason: string): Uint8Array | undefined {
     const at = fields.findIndex((name, index) => index % 2 === 0 && name === 'content-type')
     if (at < 0 || !isGrpc(fields[at + 1] ?? '')) return undefined
     // Clients read the gRPC status only if the HTTP status is 200.
     return failureTrailersOnly({ status: STATUS.RESOURCE_EXHAUSTED, message: `grpc: ${reason}` })
   }
 
-  onRequest(stream: Http2Stream, headers: RequestHead, endsNow: boolean): StreamConsumer {
+  onRequest(stream: Http2Stream, headers: RequestHeaders, endsNow: boolean): StreamConsumer {
     const { method } = headers
     if (method === undefined) {
       if (headers.http !== undefined && this.#onHttpRequest !== undefined) {
         return this.#onHttpRequest(stream, headers.http, endsNow)
       }
-      const rejection = headers.refusal
+      const rejection = headers.rejection
       if (rejection === undefined)
         throw new InvariantViolation('request headers have a method or a rejection')
       const { headerListBytesMax } = stream

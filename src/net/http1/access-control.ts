@@ -4,7 +4,7 @@ import { createHttpAccess, type HttpAccessOptions, withoutPort } from '../../bas
 import { sendText } from './page-reply.js'
 
 export interface AccessControlOptions extends Omit<HttpAccessOptions, 'isSecure'> {
-  readonly onRefusedHost: (host: string) => void
+  readonly onRejectedHost: (host: string) => void
 }
 
 /** Whether the request arrived over TLS. */
@@ -30,7 +30,7 @@ export function registerAccessControl(app: FastifyInstance, options: AccessContr
     const headers = access(requested, request.headers.origin)
     if (headers === undefined) {
       const host = withoutPort(requested ?? '')
-      options.onRefusedHost(host)
+      options.onRejectedHost(host)
       return sendText(reply, 421, misdirected(host))
     }
     for (let at = 0; at < headers.length; at += 2) {

@@ -13,23 +13,28 @@ export const TEXT_TYPE = 'text/plain; charset=utf-8'
  * Sends a complete response. Like Go's server, it omits the `Connection` header on an HTTP/1.1
  * keep-alive connection. HTTP/1.0 clients get the header.
  */
-export function answer(
+export function sendResponse(
   response: ServerResponse,
   status: number,
   headers: HeaderList,
   body: string | Uint8Array,
 ): void {
-  keepQuietAboutConnection(response)
-  writeAnswer(response, statusFor(status, response), [...headers, ...lengthOf(body)], body)
+  omitKeepAliveHeaders(response)
+  writeRawResponse(
+    response,
+    statusFor(status, response),
+    [...headers, ...contentLengthHeader(body)],
+    body,
+  )
 }
 
-export const lengthOf = (body: string | Uint8Array): HeaderList => [
+export const contentLengthHeader = (body: string | Uint8Array): HeaderList => [
   'Content-Length',
   String(Buffer.byteLength(body)),
 ]
 
 /** Sends a complete response with these headers; Node adds `Date` and `Connection`. */
-export function writeAnswer(
+export function writeRawResponse(
   response: ServerResponse,
   status: number,
   headers: HeaderList,
@@ -40,7 +45,7 @@ export function writeAnswer(
 }
 
 /** Sends a response without a body. */
-export function answerEmpty(
+export function sendEmptyResponse(
   response: ServerResponse,
   status: number,
   headers: HeaderList = [],
@@ -50,19 +55,19 @@ export function answerEmpty(
 }
 
 /** Sends the headers of a response with a streamed body. */
-export function beginAnswer(response: ServerResponse, status: number, headers: HeaderList): void {
-  keepQuietAboutConnection(response)
+export function beginResponse(response: ServerResponse, status: number, headers: HeaderList): void {
+  omitKeepAliveHeaders(response)
   response.writeHead(statusFor(status, response), [...headers])
 }
 
 /** Go's response to a request that it cannot parse. Closes the connection. */
-export function answerBadRequest(response: ServerResponse): void {
-  beginAnswer(response, 400, ['Content-Type', TEXT_TYPE, 'Connection', 'close'])
+export function sendBadRequest(response: ServerResponse): void {
+  beginResponse(response, 400, ['Content-Type', TEXT_TYPE, 'Connection', 'close'])
   response.end('400 Bad Request')
 }
 
 /** Omits `Connection: keep-alive` and `Keep-Alive` where keep-alive is the default. */
-export function keepQuietAboutConnection(response: ServerResponse): void {
+export function omitKeepAliveHeaders(response: ServerResponse): void {
   if (response.shouldKeepAlive && response.req.httpVersionMinor === 1) {
     response.removeHeader('Connection')
     // Without the header, Node would keep the connection open even after the client's FIN.
@@ -71,32 +76,32 @@ export function keepQuietAboutConnection(response: ServerResponse): void {
 }
 
 /** `{"message":"…"}` without a newline, as etcd's httptypes write it. */
-export function answerMessage(
+export function sendMessageResponse(
   response: ServerResponse,
   status: number,
   headers: HeaderList,
   message: string,
 ): void {
   const body = `{"message":${quoteGo(message)}}`
-  answer(response, status, [...headers, 'Content-Type', JSON_TYPE], body)
+  sendResponse(response, status, [...headers, 'Content-Type', JSON_TYPE], body)
 }
 
 /** A line of text as Go's http.Error writes it. */
-export function answerText(
+export function sendTextResponse(
   response: ServerResponse,
   status: number,
   headers: HeaderList,
   text: string,
 ): void {
   const type = ['Content-Type', TEXT_TYPE, 'X-Content-Type-Options', 'nosniff']
-  answer(response, status, [...headers, ...type], `${text}\n`)
+  sendResponse(response, status, [...headers, ...type], `${text}\n`)
 }
 
 /** 405 with the allowed methods. */
-export function answerNotAllowed(
+export function sendMethodNotAllowed(
   response: ServerResponse,
   headers: HeaderList,
   allow: string,
 ): void {
-  answerText(response, 405, [...headers, 'Allow', allow], 'Method Not Allowed')
+  sendTextResponse(response, 405, [...headers, 'Allow', allow], 'Method Not Allowed')
 }

@@ -13,7 +13,7 @@ import {
 } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { allowHalfOpenHttp } from '../../runtime/http-internals.js'
-import { keepQuietAboutConnection } from './answer.js'
+import { omitKeepAliveHeaders } from './answer.js'
 import { canonicalName } from './canonical-name.js'
 
 /**
@@ -23,7 +23,7 @@ import { canonicalName } from './canonical-name.js'
  */
 export const HTTP_IDLE_MS = 5 * 60 * 1000
 /** Largest request header section, bytes, as in Go. Node's default is 1/64 of it. */
-export const HTTP_HEAD_BYTES_MAX = 1024 * 1024
+export const HTTP_HEADER_BYTES_MAX = 1024 * 1024
 
 /** The characters that Go allows in a Host header. */
 const HOST = /^[\w!$%&'()*+,\-.:;=[\]~]*$/
@@ -47,7 +47,7 @@ class GoResponse extends ServerResponse {
     reason?: string | Headers | undefined,
     headers?: Headers | undefined,
   ): this {
-    if (!Array.isArray(headers ?? reason)) keepQuietAboutConnection(this)
+    if (!Array.isArray(headers ?? reason)) omitKeepAliveHeaders(this)
     if (typeof reason === 'string')
       return super.writeHead(status, reason, canonicalHeaders(headers))
     return super.writeHead(status, canonicalHeaders(reason ?? headers))
@@ -71,7 +71,7 @@ const sendUnsupportedEncoding = (socket: Duplex): void =>
   sendBareError(socket, '501 Not Implemented', 'Unsupported transfer encoding')
 
 /** The `clientError` listener of a server: the request could not be parsed. */
-export function answerUnreadable(error: Error, socket: Duplex): void {
+export function handleClientError(error: Error, socket: Duplex): void {
   const { code } = error as NodeJS.ErrnoException
   switch (code) {
     case 'HPE_HEADER_OVERFLOW':
@@ -105,7 +105,7 @@ export type RequestHandler = (request: IncomingMessage, response: ServerResponse
  * Lets a client half-close after its request and still receive the response, as with Go's server. A
  * handler that may block indefinitely must listen for the socket's `end` itself.
  */
-export function answerHalfClosed(server: Server): void {
+export function allowHalfClose(server: Server): void {
   allowHalfOpenHttp(server)
 }
 
@@ -114,7 +114,7 @@ export function createGoHttpServer(handle: RequestHandler): Server {
   const server = createServer(
     {
       keepAliveTimeout: HTTP_IDLE_MS,
-      maxHeaderSize: HTTP_HEAD_BYTES_MAX,
+      maxHeaderSize: HTTP_HEADER_BYTES_MAX,
       requireHostHeader: false,
       IncomingMessage,
       ServerResponse: GoResponse,
@@ -127,7 +127,7 @@ export function createGoHttpServer(handle: RequestHandler): Server {
       else handle(request, response)
     },
   )
-  answerHalfClosed(server)
+  allowHalfClose(server)
   server.on('checkExpectation', (request, response) => {
     // An empty header counts as none.
     if (request.headers.expect === '') server.emit('request', request, response)

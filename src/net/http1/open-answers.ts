@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 import type { Writable } from 'node:stream'
 
 /** Counts in-flight responses, so that a graceful shutdown can wait for them. */
-export class OpenAnswers {
+export class OpenResponses {
   #count = 0
   #isDraining = false
   #onSettled: (() => void) | undefined
@@ -31,7 +31,7 @@ export class OpenAnswers {
    * Resolves when all responses are written, or after `graceMs`. From now on, each connection
    * closes after its next response.
    */
-  async settle(graceMs: number): Promise<void> {
+  async drain(graceMs: number): Promise<void> {
     this.#isDraining = true
     if (this.#count === 0) return
     await new Promise<void>((resolve) => {

@@ -6,14 +6,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 /** In lower case, as Node reports header names. */
-export const OWN_CREDENTIALS = 'etcd-authorization'
+export const ETCD_AUTHORIZATION = 'etcd-authorization'
 
 /**
  * `undefined` means that `Authorization` applies. An empty value means an anonymous caller,
  * regardless of `Authorization`.
  */
-export function ownCredentials({ headers }: IncomingMessage): string | undefined {
-  const given = headers[OWN_CREDENTIALS]
+export function etcdAuthorizationOf({ headers }: IncomingMessage): string | undefined {
+  const given = headers[ETCD_AUTHORIZATION]
   return typeof given === 'string' ? given : undefined
 }
 
@@ -22,4 +22,4 @@ export function ownCredentials({ headers }: IncomingMessage): string | undefined
  * discards the proxy password and prompts for it again.
  */
 export const statusFor = (status: number, { req }: ServerResponse): number =>
-  status === 401 && ownCredentials(req) !== undefined ? 403 : status
+  status === 401 && etcdAuthorizationOf(req) !== undefined ? 403 : status

@@ -1,6 +1,6 @@
 /** The redirect to the clean form of a path, which Go's mux sends before any handler runs. */
 import type { ServerResponse } from 'node:http'
-import { answer, type HeaderList } from './answer.js'
+import { type HeaderList, sendResponse } from './answer.js'
 import { cleanMuxPath, formatTarget, parseTarget, type Target } from './go-path.js'
 
 /** 307 preserves the method and body; 301 would turn a POST into a GET. */
@@ -54,11 +54,11 @@ export function redirectOfUrl(method: string | undefined, url: string): Redirect
   return target === undefined ? undefined : redirectToClean(method, target)
 }
 
-export function answerRedirect(
+export function sendRedirectResponse(
   response: ServerResponse,
   headers: HeaderList,
   { location, contentType, page }: Redirect,
 ): void {
   const type = contentType === undefined ? [] : ['Content-Type', contentType]
-  answer(response, REDIRECT_STATUS, [...headers, ...type, 'Location', location], page)
+  sendResponse(response, REDIRECT_STATUS, [...headers, ...type, 'Location', location], page)
 }

@@ -1,8 +1,8 @@
 /** One interface for responding through Node's ServerResponse or through the fast path. */
 import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { answer, beginAnswer, type HeaderList, JSON_TYPE } from './answer.js'
-import { ownCredentials } from './own-credentials.js'
+import { beginResponse, type HeaderList, JSON_TYPE, sendResponse } from './answer.js'
+import { etcdAuthorizationOf } from './own-credentials.js'
 
 /** The credentials that a request presents, not yet verified. */
 export interface Requester {
@@ -16,7 +16,7 @@ export interface Requester {
 }
 
 /** The values of `X-Etcd-Index`, `X-Raft-Index` and `X-Raft-Term` in a v2 key response. */
-export interface Place {
+export interface IndexHeaders {
   /** The index of the v2 store. */
   readonly etcdIndex: number
   /** The Raft commit index. */
@@ -32,7 +32,7 @@ export interface Body {
 }
 
 /** Callbacks of a chunked response. */
-export interface PieceListener {
+export interface ChunkListener {
   /** The client disconnected: nothing more can be written. */
   onClosed(): void
   /** The write buffer has drained. */
@@ -40,9 +40,9 @@ export interface PieceListener {
 }
 
 /** A response with a chunked body. */
-export interface Pieces {
+export interface ChunkWriter {
   /** Backpressure: while true, wait for `onDrained` before writing more. */
-  readonly mustWait: boolean
+  readonly needsDrain: boolean
   /** Sends the headers now, unless they were sent with a chunk. */
   flush(): void
   write(text: string): void
@@ -61,21 +61,25 @@ export interface Reply extends Requester {
    */
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void
   /** Sends a v2 key response: JSON with index headers. */
-  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, body: Body): void
+  sendWithIndexes(status: number, baseHeaders: HeaderList, indexes: IndexHeaders, body: Body): void
   /**
    * Begins the chunked response of a watch, which ends when the client closes its side. The headers
    * are sent with the first chunk or by `flush`.
    */
-  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces
+  beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter
   /** Begins a finite chunked response, which a client still receives after a half-close. */
-  beginPage(baseHeaders: HeaderList, headers: Place | HeaderList, listener: PieceListener): Pieces
+  beginChunked(
+    baseHeaders: HeaderList,
+    headers: IndexHeaders | HeaderList,
+    listener: ChunkListener,
+  ): ChunkWriter
 }
 
 /** Converts index headers to a header list. */
-export const pageHeaders = (headers: Place | HeaderList): HeaderList =>
+export const toHeaderList = (headers: IndexHeaders | HeaderList): HeaderList =>
   'etcdIndex' in headers ? indexHeaderList(headers) : headers
 
-const indexHeaderList = ({ etcdIndex, raftIndex, term }: Place): HeaderList => [
+const indexHeaderList = ({ etcdIndex, raftIndex, term }: IndexHeaders): HeaderList => [
   ...['Content-Type', JSON_TYPE, 'X-Etcd-Index', String(etcdIndex)],
   ...['X-Raft-Index', String(raftIndex), 'X-Raft-Term', String(term)],
 ]
@@ -84,7 +88,7 @@ const indexHeaderList = ({ etcdIndex, raftIndex, term }: Place): HeaderList => [
 export const KEEP_ALIVE_MS = 30_000
 
 /** A reply through Node's ServerResponse. */
-export class ResponseReply implements Reply, Pieces {
+export class NodeReply implements Reply, ChunkWriter {
   readonly response: ServerResponse
 
   constructor(response: ServerResponse) {
@@ -93,7 +97,7 @@ export class ResponseReply implements Reply, Pieces {
 
   get authorization(): string {
     const { req } = this.response
-    return ownCredentials(req) ?? req.headers.authorization ?? ''
+    return etcdAuthorizationOf(req) ?? req.headers.authorization ?? ''
   }
 
   get socket(): Duplex {
@@ -110,16 +114,21 @@ export class ResponseReply implements Reply, Pieces {
   }
 
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
-    answer(this.response, status, [...baseHeaders, ...more], body)
+    sendResponse(this.response, status, [...baseHeaders, ...more], body)
   }
 
-  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, { body }: Body): void {
+  sendWithIndexes(
+    status: number,
+    baseHeaders: HeaderList,
+    indexes: IndexHeaders,
+    { body }: Body,
+  ): void {
     this.send(status, baseHeaders, indexHeaderList(indexes), body)
   }
 
-  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces {
+  beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {
     const { response } = this
-    beginAnswer(response, 200, [...baseHeaders, ...indexHeaderList(indexes)])
+    beginResponse(response, 200, [...baseHeaders, ...indexHeaderList(indexes)])
     response.socket?.setKeepAlive(true, KEEP_ALIVE_MS)
     // A half-close cancels the watch, although the socket is still open.
     const { socket } = response.req
@@ -136,15 +145,19 @@ export class ResponseReply implements Reply, Pieces {
     return this
   }
 
-  beginPage(baseHeaders: HeaderList, headers: Place | HeaderList, listener: PieceListener): Pieces {
+  beginChunked(
+    baseHeaders: HeaderList,
+    headers: IndexHeaders | HeaderList,
+    listener: ChunkListener,
+  ): ChunkWriter {
     const { response } = this
-    beginAnswer(response, 200, [...baseHeaders, ...pageHeaders(headers)])
+    beginResponse(response, 200, [...baseHeaders, ...toHeaderList(headers)])
     response.once('close', () => listener.onClosed())
     response.on('drain', () => listener.onDrained())
     return this
   }
 
-  get mustWait(): boolean {
+  get needsDrain(): boolean {
     return this.response.writableNeedDrain
   }
 

@@ -1,5 +1,5 @@
 /** Whether an `Accept-Encoding` header lists gzip with a nonzero weight (RFC 9110 12.5.3). */
-export const takesGzip = (header: string | string[] | undefined): boolean =>
+export const acceptsGzip = (header: string | string[] | undefined): boolean =>
   String(header ?? '')
     .toLowerCase()
     .split(',')

@@ -15,7 +15,7 @@ export const PROBED_BYTES_MIN = 16 * 1024
 export class BandwidthProbe {
   readonly #sender: Sender
   /** Whether a ping is unacknowledged. Only this class writes it. */
-  isWaiting = false
+  isPending = false
   #bytesAtAck = 0
 
   constructor(sender: Sender) {
@@ -24,21 +24,21 @@ export class BandwidthProbe {
 
   onPing(): void {
     // Every ping must be acknowledged (RFC 9113 6.7), even if the client did not wait for the last.
-    if (this.isWaiting) this.answer()
-    this.isWaiting = true
-    this.maybeAnswer()
+    if (this.isPending) this.acknowledge()
+    this.isPending = true
+    this.maybeAcknowledge()
   }
 
   /** Acknowledges the pending ping if enough was sent, including buffered output. */
-  maybeAnswer(): void {
+  maybeAcknowledge(): void {
     const { pendingBytes, traffic } = this.#sender
-    if (traffic.bytesSent + pendingBytes - this.#bytesAtAck >= PROBED_BYTES_MIN) this.answer()
+    if (traffic.bytesSent + pendingBytes - this.#bytesAtAck >= PROBED_BYTES_MIN) this.acknowledge()
   }
 
   /** Acknowledges the pending ping. */
-  answer(): void {
+  acknowledge(): void {
     const sender = this.#sender
-    this.isWaiting = false
+    this.isPending = false
     // Output that is flushed with the acknowledgement counts toward the next ping: it may be a
     // large response.
     this.#bytesAtAck = sender.traffic.bytesSent

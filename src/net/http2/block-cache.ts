@@ -14,7 +14,7 @@ interface CachedBlock<Value> {
  * Caches decoded header blocks. A block may be cached only if decoding it did not change the HPACK
  * dynamic table, and an entry is valid only until that table changes.
  */
-export class BlockCache<Value> {
+export class HeaderBlockCache<Value> {
   #slots: (CachedBlock<Value> | undefined)[] | undefined
 
   get(bytes: Uint8Array, start: number, end: number, generation: number): Value | undefined {

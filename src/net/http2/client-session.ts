@@ -21,7 +21,7 @@ import { ResponseBlocks } from './response-blocks.js'
 import { Sender, type SenderOwner } from './sender.js'
 import { readPeerSettings } from './settings-frame.js'
 import { Http2Stream, type StreamHost } from './stream.js'
-import { Traffic } from './traffic.js'
+import { TrafficCounters } from './traffic.js'
 
 export interface ClientSessionOptions {
   /** Connected, and not read from yet. */
@@ -34,7 +34,7 @@ export interface ClientSessionOptions {
   /**
    * The session accepts no new streams; open ones may finish. `reason` is the GOAWAY debug data.
    */
-  readonly onLeaving: (reason: string) => void
+  readonly onDraining: (reason: string) => void
   /** Runs after all streams have closed. `reason` is the server's protocol error, or EOF. */
   readonly onClosed: (reason: string) => void
   /** The id of the first stream; default 1. */
@@ -76,7 +76,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
       socket,
       queue,
       owner: this,
-      traffic: new Traffic(),
+      traffic: new TrafficCounters(),
       outputBacklogBytesMax: Number.POSITIVE_INFINITY,
     })
     this.#sender.begin().raw(PREFACE)
@@ -84,7 +84,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
       [SETTING.ENABLE_PUSH, 0],
       [SETTING.INITIAL_WINDOW_SIZE, streamWindowBytes],
     ])
-    this.#sender.number(FRAME.WINDOW_UPDATE, 0, sessionWindowBytes - INITIAL_WINDOW_BYTES)
+    this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, 0, sessionWindowBytes - INITIAL_WINDOW_BYTES)
     socket.on('data', (chunk: Buffer) => this.#onChunk(chunk))
     socket.on('drain', () => this.#sender.onDrain())
     socket.on('error', () => socket.destroy())
@@ -97,7 +97,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
   }
 
   /** Whether the server has completed a response. */
-  get hasAnswered(): boolean {
+  get hasResponded(): boolean {
     return this.#hasAnswered
   }
 
@@ -145,14 +145,14 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     const { sent } = stream
     if (sent === undefined) this.#pending.delete(stream)
     else {
-      this.#sender.number(FRAME.RST_STREAM, sent.id, code)
+      this.#sender.uint32Frame(FRAME.RST_STREAM, sent.id, code)
       this.#removeStream(sent)
     }
   }
 
   grantStream(stream: Http2Stream): void {
-    if (stream.isReadingHeld || stream.ungranted === 0 || !this.#streams.has(stream.id)) return
-    this.#sender.number(FRAME.WINDOW_UPDATE, stream.id, stream.ungranted)
+    if (stream.isReadingPaused || stream.ungranted === 0 || !this.#streams.has(stream.id)) return
+    this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, stream.id, stream.ungranted)
     stream.ungranted = 0
   }
 
@@ -266,7 +266,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     const { sessionWindowBytes, streamWindowBytes } = this.#options
     this.#ungranted += length
     if (this.#ungranted * 2 >= sessionWindowBytes) {
-      this.#sender.number(FRAME.WINDOW_UPDATE, 0, this.#ungranted)
+      this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, 0, this.#ungranted)
       this.#ungranted = 0
     }
     const stream = this.#streams.get(id)
@@ -288,7 +288,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
 
   #onResponseEnd(stream: ClientStream, sent: Http2Stream): void {
     // The response is complete, so the server needs no more of the request.
-    if (!sent.isLocalClosed) this.#sender.number(FRAME.RST_STREAM, sent.id, ERROR.NO_ERROR)
+    if (!sent.isLocalClosed) this.#sender.uint32Frame(FRAME.RST_STREAM, sent.id, ERROR.NO_ERROR)
     this.#hasAnswered = true
     this.#removeStream(sent)
     stream.close('complete')
@@ -331,7 +331,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
   }
 
   #drain(reason = ''): void {
-    if (this.#state === 'ready') this.#options.onLeaving(reason)
+    if (this.#state === 'ready') this.#options.onDraining(reason)
     this.close()
   }
 
@@ -349,7 +349,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
   #adjustWindow(stream: Http2Stream, change: number): void {
     stream.sendWindow += change
     if (stream.sendWindow > WINDOW_BYTES_MAX) throw windowError()
-    if (change > 0 && stream.queuedBytes > 0) this.#sender.wait(stream)
+    if (change > 0 && stream.queuedBytes > 0) this.#sender.schedule(stream)
   }
 
   #openPending(): void {

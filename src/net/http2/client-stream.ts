@@ -83,12 +83,12 @@ export class ClientStream implements StreamConsumer {
   }
 
   /** Stops sending WINDOW_UPDATE frames for this stream. */
-  holdReading(): void {
-    this.#sent?.holdReading()
+  pauseReading(): void {
+    this.#sent?.pauseReading()
   }
 
-  releaseReading(): void {
-    this.#sent?.releaseReading()
+  resumeReading(): void {
+    this.#sent?.resumeReading()
   }
 
   /** The session has removed the stream. */

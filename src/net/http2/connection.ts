@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import { joinHostPort } from '../../base/host-port.js'
 import { InvariantViolation } from '../../base/invariant.js'
-import { plainAddress } from '../../base/plain-address.js'
+import { unmapIpv4 } from '../../base/plain-address.js'
 import { BandwidthProbe } from './bandwidth-probe.js'
 import { ConnectionClock } from './connection-clock.js'
 import { ControlFrames, DRAIN_PING } from './control-frames.js'
@@ -13,28 +13,28 @@ import type { Http2Application } from './http2-application.js'
 import type { Http2Limits } from './http2-limits.js'
 import {
   ERROR,
+  type ExceededLimit,
   FLAG,
   FRAME,
   Http2ConnectionError,
   Http2LimitError,
   INITIAL_WINDOW_BYTES,
   protocolError,
-  type ReachedLimit,
   sizeError,
   WINDOW_BYTES_MAX,
 } from './protocol.js'
-import { ReadTurns } from './read-turns.js'
+import { ReadQuantum } from './read-turns.js'
 import { RequestFrames } from './request-frames.js'
 import { Sender, type SenderOwner } from './sender.js'
 import { serverSettings } from './settings-frame.js'
 import { readSocket } from './socket-reader.js'
 import type { Http2Stream, StreamHost } from './stream.js'
 import { StreamTable } from './stream-table.js'
-import { TimeLimit } from './time-limit.js'
-import { Traffic } from './traffic.js'
+import { ConditionTimeout } from './time-limit.js'
+import { TrafficCounters } from './traffic.js'
 
 /** The limit for which a connection was closed, for the server log. */
-export interface LimitEnd extends ReachedLimit {
+export interface LimitViolation extends ExceededLimit {
   readonly remoteAddress: string
   /** The configured value of the limit. */
   readonly allowed: number
@@ -50,7 +50,7 @@ export interface Http2ConnectionOptions<Parsed> {
   /** The connection has closed. */
   readonly onClosed: (connection: Http2Connection<Parsed>) => void
   /** The connection is being closed because its client exceeded a limit. */
-  readonly onLimit: (end: LimitEnd) => void
+  readonly onLimit: (end: LimitViolation) => void
   /** An unexpected exception, for which the connection is closed. */
   readonly onError: (error: unknown) => void
 }
@@ -77,17 +77,17 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   readonly #limits: Http2Limits
   readonly #socket: Duplex
   readonly #clock: ConnectionClock
-  readonly #traffic = new Traffic()
+  readonly #traffic = new TrafficCounters()
   readonly #sender: Sender
   readonly #reader: FrameReader
-  readonly #readQuantum: ReadTurns
+  readonly #readQuantum: ReadQuantum
   readonly #flood: FloodGuard
   readonly #streams: StreamTable
   readonly #requests: RequestFrames<Parsed>
   readonly #control: ControlFrames
   readonly #probe: BandwidthProbe
-  readonly #frameTimeout: TimeLimit
-  readonly #stallTimeout: TimeLimit
+  readonly #frameTimeout: ConditionTimeout
+  readonly #stallTimeout: ConditionTimeout
 
   #state: 'reading' | 'draining' | 'closing' | 'closed' = 'reading'
   #lastReadMs: number
@@ -105,8 +105,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#socket = socket
     this.#lastReadMs = nowMs
     this.#idleSinceMs = nowMs
-    this.#frameTimeout = new TimeLimit(limits, 'headersTimeoutMs', nowMs)
-    this.#stallTimeout = new TimeLimit(limits, 'stallTimeoutMs')
+    this.#frameTimeout = new ConditionTimeout(limits, 'headersTimeoutMs', nowMs)
+    this.#stallTimeout = new ConditionTimeout(limits, 'stallTimeoutMs')
     const clock = new ConnectionClock(nowMs)
     const flood = new FloodGuard(limits, this.#traffic, clock)
     const sender = new Sender({
@@ -122,7 +122,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#sender = sender
     this.#streams = streams
     this.#reader = new FrameReader(this)
-    this.#readQuantum = new ReadTurns(socket)
+    this.#readQuantum = new ReadQuantum(socket)
     const { application } = options
     this.#requests = new RequestFrames({ limits, application, sender, streams, flood, host: this })
     this.#probe = new BandwidthProbe(sender)
@@ -146,7 +146,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   start(initialBytes: Uint8Array = NO_BYTES): void {
     this.#sender.settings(serverSettings(this.#limits))
     const more = this.#limits.connectionWindowBytes - INITIAL_WINDOW_BYTES
-    if (more > 0) this.#sender.number(FRAME.WINDOW_UPDATE, 0, more)
+    if (more > 0) this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, 0, more)
     const socket = this.#socket
     readSocket(socket, (chunk) => this.#onChunk(chunk))
     socket.on('drain', () => this.#onDrain())
@@ -172,9 +172,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
         remotePort?: number
       }
       this.#remoteAddress =
-        remoteAddress === undefined
-          ? '@'
-          : joinHostPort(plainAddress(remoteAddress), remotePort ?? 0)
+        remoteAddress === undefined ? '@' : joinHostPort(unmapIpv4(remoteAddress), remotePort ?? 0)
     }
     return this.#remoteAddress
   }
@@ -237,7 +235,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     if (this.#streams.size > 0) this.#idleSinceMs = nowMs
     else if (idleTimeoutMs > 0 && nowMs - this.#idleSinceMs > idleTimeoutMs) this.drain()
     this.#keepAlive(nowMs)
-    if (this.#probe.isWaiting) this.#probe.answer()
+    if (this.#probe.isPending) this.#probe.acknowledge()
   }
 
   onFrame(
@@ -302,8 +300,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   }
 
   beforeFlush(): void {
-    this.#streams.resetAnswered()
-    if (this.#probe.isWaiting) this.#probe.maybeAnswer()
+    this.#streams.resetResponded()
+    if (this.#probe.isPending) this.#probe.maybeAcknowledge()
   }
 
   onBacklog(isOver: boolean): void {
@@ -311,8 +309,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   }
 
   onStreamSent(stream: Http2Stream): void {
-    this.#traffic.answers++
-    this.#streams.onAnswered(stream)
+    this.#traffic.responses++
+    this.#streams.onResponseSent(stream)
   }
 
   onStreamReset(stream: Http2Stream): void {
@@ -343,7 +341,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
 
   #onFailure(error: unknown): void {
     if (error instanceof Http2ConnectionError) {
-      if (error instanceof Http2LimitError) this.#reportLimit(error.reached)
+      if (error instanceof Http2LimitError) this.#reportLimit(error.exceeded)
       this.close(error.code, error.message)
       return
     }
@@ -352,7 +350,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.close(ERROR.INTERNAL_ERROR)
   }
 
-  #reportLimit(reached: ReachedLimit): void {
+  #reportLimit(reached: ExceededLimit): void {
     const { remoteAddress } = this
     this.#options.onLimit({ ...reached, remoteAddress, allowed: this.#limits[reached.limit] })
   }
@@ -380,7 +378,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   /** Sends the final GOAWAY. The client has seen the first one, so the last stream id is known. */
   #finishDrain(): void {
     if (this.#streams.isFinal) return
-    this.#streams.acceptNoMore()
+    this.#streams.stopAccepting()
     this.#sender.goAway(this.#streams.lastId, ERROR.NO_ERROR, NO_BYTES)
     if (this.#streams.size === 0) this.#endDrained()
   }

@@ -20,7 +20,7 @@ import type { Sender } from './sender.js'
 import { readPeerSettings } from './settings-frame.js'
 import type { Http2Stream } from './stream.js'
 import type { StreamTable } from './stream-table.js'
-import type { Traffic } from './traffic.js'
+import type { TrafficCounters } from './traffic.js'
 
 /** Payload of the ping whose acknowledgement shows that the client has seen the first GOAWAY. */
 export const DRAIN_PING = latin1Bytes('draining')
@@ -45,7 +45,7 @@ export class ControlFrames {
   readonly #sender: Sender
   readonly #streams: StreamTable
   readonly #flood: FloodGuard
-  readonly #traffic: Traffic
+  readonly #traffic: TrafficCounters
   readonly #pings: PingPolicy
   /**
    * Whether the client's SETTINGS, its mandatory first frame, has arrived. Only this class writes
@@ -73,7 +73,7 @@ export class ControlFrames {
     const code = isSized ? ERROR.PROTOCOL_ERROR : ERROR.FRAME_SIZE_ERROR
     const stream = this.#streams.get(id)
     if (stream !== undefined) this.#streams.fail(stream, code)
-    else if (id <= this.#streams.lastId) this.#streams.refuse(id, code)
+    else if (id <= this.#streams.lastId) this.#streams.reject(id, code)
     else throw new Http2ConnectionError(code, 'PRIORITY is not valid')
   }
 
@@ -128,7 +128,7 @@ export class ControlFrames {
     for (const stream of this.#streams.all()) {
       stream.sendWindow += change
       if (stream.sendWindow > WINDOW_BYTES_MAX) throw windowError()
-      if (change > 0 && stream.queuedBytes > 0) this.#sender.wait(stream)
+      if (change > 0 && stream.queuedBytes > 0) this.#sender.schedule(stream)
     }
   }
 
@@ -181,7 +181,7 @@ export class ControlFrames {
     stream.sendWindow += increment
     if (stream.sendWindow > WINDOW_BYTES_MAX) this.#streams.fail(stream, ERROR.FLOW_CONTROL_ERROR)
     else if (stream.queuedBytes > 0) {
-      this.#sender.wait(stream)
+      this.#sender.schedule(stream)
       this.#sender.pump()
     }
   }

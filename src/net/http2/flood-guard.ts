@@ -1,7 +1,7 @@
 import type { ConnectionClock } from './connection-clock.js'
 import { FLOOD_WINDOW_MS, type Http2Limits } from './http2-limits.js'
 import { ERROR, Http2LimitError } from './protocol.js'
-import type { Traffic } from './traffic.js'
+import type { TrafficCounters } from './traffic.js'
 
 /** Kinds of frames that are cheap to send and cost the server work. */
 export type FloodKind = 'reset' | 'ping' | 'settings' | 'empty' | 'ignored' | 'window-update'
@@ -11,12 +11,12 @@ interface FloodRule {
   /** Debug data of the GOAWAY. */
   readonly text: string
   /** How many frames of this kind the connection's legitimate traffic justifies. */
-  readonly earned: (traffic: Traffic) => number
+  readonly earned: (traffic: TrafficCounters) => number
 }
 
 const RULES: Readonly<Record<FloodKind, FloodRule>> = {
   // Envoy also tolerates early resets as long as they do not outnumber the completed requests.
-  reset: { limit: 'resetsMax', text: 'too_many_resets', earned: (traffic) => traffic.answers },
+  reset: { limit: 'resetsMax', text: 'too_many_resets', earned: (traffic) => traffic.responses },
   // grpc-go, grpc-java and gRPC's C core send a bandwidth ping when they receive DATA.
   ping: {
     limit: 'pingsMax',
@@ -61,7 +61,7 @@ const noCounts = (): Record<FloodKind, number> => ({
  */
 export class FloodGuard {
   readonly #limits: Http2Limits
-  readonly #traffic: Traffic
+  readonly #traffic: TrafficCounters
   readonly #clock: ConnectionClock
   #windowStartMs = 0
   #counts = noCounts()
@@ -69,7 +69,7 @@ export class FloodGuard {
   readonly #spent = noCounts()
 
   /** `traffic` is read when a limit is reached, so it must be kept up to date. */
-  constructor(limits: Http2Limits, traffic: Traffic, clock: ConnectionClock) {
+  constructor(limits: Http2Limits, traffic: TrafficCounters, clock: ConnectionClock) {
     this.#limits = limits
     this.#traffic = traffic
     this.#clock = clock

@@ -1,4 +1,4 @@
-import { BlockCache } from './block-cache.js'
+import { HeaderBlockCache } from './block-cache.js'
 import { EXPANDED_BYTES_MAX, HpackDecoder } from './hpack-decoder.js'
 import type { Http2Application } from './http2-application.js'
 import type { Http2Limits } from './http2-limits.js'
@@ -6,14 +6,14 @@ import { ERROR, Http2LimitError, protocolError } from './protocol.js'
 import { parseRequestFields } from './request-fields.js'
 
 /** A decoded request header block: the application's parsed form, and what the engine checks. */
-export interface ReadHead<Parsed> {
+export interface DecodedHeaders<Parsed> {
   readonly headers: Parsed
   /** Declared bytes of the body; -1 when not declared. */
   readonly contentLength: number
 }
 
 /** Request headers that exceed a limit. */
-export interface LargeHead {
+export interface OversizedHeaders {
   /** The fields that were decoded before the limit was reached. */
   readonly fields: readonly string[]
   /** An error message for the client that names the limit. */
@@ -36,7 +36,7 @@ export class HeaderBlocks<Parsed> {
   readonly #limits: Http2Limits
   readonly #application: Http2Application<Parsed>
   readonly #decoder: HpackDecoder
-  readonly #cache = new BlockCache<ReadHead<Parsed>>()
+  readonly #cache = new HeaderBlockCache<DecodedHeaders<Parsed>>()
   /** Whether a block has begun and not ended: only its CONTINUATION may follow. */
   isOpen = false
   #open: OpenBlock | undefined
@@ -92,7 +92,11 @@ export class HeaderBlocks<Parsed> {
   }
 
   /** Decodes request headers, or returns the cached result for the same bytes and HPACK table. */
-  head(bytes: Uint8Array, start: number, end: number): ReadHead<Parsed> | LargeHead | 'malformed' {
+  decodeHeaders(
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): DecodedHeaders<Parsed> | OversizedHeaders | 'malformed' {
     const decoder = this.#decoder
     const { generation } = decoder
     const cached = this.#cache.get(bytes, start, end, generation)
@@ -101,7 +105,7 @@ export class HeaderBlocks<Parsed> {
     if (decoder.isTruncated) return { fields: flat, excess: this.#excess() }
     const request = parseRequestFields(flat)
     if (request === undefined) return 'malformed'
-    const headers = this.#application.readHead(request)
+    const headers = this.#application.parseHeaders(request)
     const value = { headers, contentLength: request.contentLength }
     if (decoder.generation === generation) {
       this.#cache.put(bytes, start, end, { generation, value })
@@ -122,7 +126,7 @@ export class HeaderBlocks<Parsed> {
   }
 
   /** Decodes trailers. Every block must be decoded, to keep the HPACK table in sync. */
-  trailers(bytes: Uint8Array, start: number, end: number): readonly string[] {
+  decodeTrailers(bytes: Uint8Array, start: number, end: number): readonly string[] {
     return this.#decoder.decode(bytes, start, end)
   }
 }

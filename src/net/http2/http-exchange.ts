@@ -26,7 +26,7 @@ export const DEFAULT_HTTP_EXCHANGE_LIMITS: HttpExchangeLimits = {
   sendQueueBytesMax: 256 << 10,
 }
 
-export interface HttpExchangesOptions {
+export interface Http1BridgeOptions {
   /** The client that all requests come from. */
   readonly origin: SocketOrigin
   /** Serves an HTTP/1.1 connection with one request: `server.emit('connection', socket)`. */
@@ -38,14 +38,14 @@ export interface HttpExchangesOptions {
  * Serves the plain HTTP requests of one HTTP/2 connection. Each is forwarded as HTTP/1.1 over an
  * in-memory socket to the HTTP/1.1 server, so that one set of handlers serves both protocols.
  */
-export class HttpExchanges {
+export class Http1Bridge {
   readonly limits: HttpExchangeLimits
   /** Request body bytes that handlers have not read. */
   unreadBytes = 0
-  readonly #options: HttpExchangesOptions
+  readonly #options: Http1BridgeOptions
   #count = 0
 
-  constructor(options: HttpExchangesOptions) {
+  constructor(options: Http1BridgeOptions) {
     this.#options = options
     this.limits = { ...DEFAULT_HTTP_EXCHANGE_LIMITS, ...options.limits }
   }
@@ -99,14 +99,14 @@ export class HttpExchanges {
  * response has been passed to the stream, or the stream was reset.
  */
 class HttpExchange implements StreamConsumer {
-  readonly #bridge: HttpExchanges
+  readonly #bridge: Http1Bridge
   readonly #stream: Http2Stream
   readonly #request: ClientRequest
   #response: IncomingMessage | undefined
   #unreadBytes = 0
   #isFinished = false
 
-  constructor(bridge: HttpExchanges, stream: Http2Stream, request: ClientRequest) {
+  constructor(bridge: Http1Bridge, stream: Http2Stream, request: ClientRequest) {
     this.#bridge = bridge
     this.#stream = stream
     this.#request = request
@@ -114,7 +114,7 @@ class HttpExchange implements StreamConsumer {
       if (!this.#isFinished) stream.sendHeaders(CONTINUE)
     })
     request.on('drain', () => {
-      if (!this.#isFinished) stream.releaseReading()
+      if (!this.#isFinished) stream.resumeReading()
     })
     request.on('response', (response) => this.#onResponse(response))
     request.on('error', () => this.#abort())
@@ -147,7 +147,7 @@ class HttpExchange implements StreamConsumer {
       bridge.unreadBytes -= read
       this.#unreadBytes -= read
     })
-    if (!canWriteMore) this.#stream.holdReading()
+    if (!canWriteMore) this.#stream.pauseReading()
   }
 
   onEnd(): void {

@@ -84,7 +84,7 @@ export const windowError = (): Http2ConnectionError =>
   new Http2ConnectionError(ERROR.FLOW_CONTROL_ERROR, 'a window grew beyond 2^31 - 1')
 
 /** A limit of Http2Limits that a connection exceeded. */
-export interface ReachedLimit {
+export interface ExceededLimit {
   readonly limit: keyof Http2Limits
   /** The value that exceeded the limit, in the limit's unit: frames, bytes or milliseconds. */
   readonly count: number
@@ -92,10 +92,10 @@ export interface ReachedLimit {
 
 /** A connection error for one of our own limits, which is reported to the operator. */
 export class Http2LimitError extends Http2ConnectionError {
-  readonly reached: ReachedLimit
+  readonly exceeded: ExceededLimit
 
-  constructor(code: number, message: string, reached: ReachedLimit) {
+  constructor(code: number, message: string, reached: ExceededLimit) {
     super(code, message)
-    this.reached = reached
+    this.exceeded = reached
   }
 }

@@ -7,7 +7,7 @@ const QUANTUM_BYTES = 256 * 1024
  * Pauses a socket until the next event-loop iteration after each quantum. Otherwise Node.js reads
  * up to 2 MiB in a row from a fast sender, and all other clients wait until that is processed.
  */
-export class ReadTurns {
+export class ReadQuantum {
   readonly #socket: Pick<Duplex, 'pause' | 'resume'>
   #bytes = 0
   /** The quantum is used up, and the next one is scheduled. */

@@ -1,6 +1,6 @@
 import type { FloodGuard } from './flood-guard.js'
 import { readStreamId } from './frame-reader.js'
-import { HeaderBlocks, type LargeHead } from './header-blocks.js'
+import { HeaderBlocks, type OversizedHeaders } from './header-blocks.js'
 import type { Http2Application } from './http2-application.js'
 import type { Http2Limits } from './http2-limits.js'
 import { ERROR, FLAG, FRAME, Http2ConnectionError, protocolError } from './protocol.js'
@@ -8,7 +8,7 @@ import { areRegularFields } from './request-fields.js'
 import type { Sender } from './sender.js'
 import { Http2Stream, type StreamConsumer, type StreamHost } from './stream.js'
 import type { StreamTable } from './stream-table.js'
-import type { Traffic } from './traffic.js'
+import type { TrafficCounters } from './traffic.js'
 
 /** The consumer of a stream until the application has returned its own. */
 const NO_CONSUMER: StreamConsumer = {
@@ -41,7 +41,7 @@ export class RequestFrames<Parsed> {
   readonly #sender: Sender
   readonly #streams: StreamTable
   readonly #flood: FloodGuard
-  readonly #traffic: Traffic
+  readonly #traffic: TrafficCounters
   readonly #blocks: HeaderBlocks<Parsed>
   /** Bytes of DATA that the client may still send on the whole connection. */
   #receiveWindow: number
@@ -102,14 +102,14 @@ export class RequestFrames<Parsed> {
     end: number,
   ): void {
     if (id <= this.#streams.lastId) {
-      this.#onTrailers(id, endsStream, this.#blocks.trailers(bytes, start, end))
+      this.#onTrailers(id, endsStream, this.#blocks.decodeTrailers(bytes, start, end))
       return
     }
-    const decoded = this.#blocks.head(bytes, start, end)
+    const decoded = this.#blocks.decodeHeaders(bytes, start, end)
     this.#streams.lastId = id
     if (!this.#streams.isAccepted(id)) return
     if (decoded === 'malformed' || isBad) {
-      this.#streams.refuse(id, ERROR.PROTOCOL_ERROR)
+      this.#streams.reject(id, ERROR.PROTOCOL_ERROR)
       return
     }
     if ('excess' in decoded) {
@@ -120,11 +120,11 @@ export class RequestFrames<Parsed> {
       this.#streams.size >= this.#limits.concurrentStreamsMax ||
       this.#sender.queuedBytes > this.#limits.queuedBytesMax
     ) {
-      this.#streams.refuse(id, ERROR.REFUSED_STREAM)
+      this.#streams.reject(id, ERROR.REFUSED_STREAM)
       return
     }
     if (endsStream && decoded.contentLength > 0) {
-      this.#streams.refuse(id, ERROR.PROTOCOL_ERROR)
+      this.#streams.reject(id, ERROR.PROTOCOL_ERROR)
       return
     }
     const stream = new Http2Stream({
@@ -207,7 +207,7 @@ export class RequestFrames<Parsed> {
     if (stream !== undefined) {
       this.#streams.fail(stream, ERROR.STREAM_CLOSED)
     } else if (this.#streams.endOf(id) === 'ended') {
-      this.#streams.refuse(id, ERROR.STREAM_CLOSED)
+      this.#streams.reject(id, ERROR.STREAM_CLOSED)
     }
     // Otherwise we reset the stream, recently or long ago, and frames in flight are ignored.
   }
@@ -221,7 +221,7 @@ export class RequestFrames<Parsed> {
     this.#ungranted += length
     if (this.#ungranted * 2 < this.#limits.connectionWindowBytes) return
     this.#receiveWindow += this.#ungranted
-    this.#sender.number(FRAME.WINDOW_UPDATE, 0, this.#ungranted)
+    this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, 0, this.#ungranted)
     this.#ungranted = 0
   }
 
@@ -233,17 +233,17 @@ export class RequestFrames<Parsed> {
 
   /** Replenishes the stream's receive window, unless reading is paused for backpressure. */
   grant(stream: Http2Stream): void {
-    if (stream.isReadingHeld || stream.isRemoteClosed || stream.ungranted === 0) return
+    if (stream.isReadingPaused || stream.isRemoteClosed || stream.ungranted === 0) return
     stream.receiveWindow += stream.ungranted
-    this.#sender.number(FRAME.WINDOW_UPDATE, stream.id, stream.ungranted)
+    this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, stream.id, stream.ungranted)
     stream.ungranted = 0
   }
 
   /**
    * Rejects oversized headers with the application's response, or else with 431 (RFC 9113 10.5.1).
    */
-  #rejectOversized(id: number, endsStream: boolean, { fields, excess }: LargeHead): void {
-    const response = this.#options.application.refuseFields(fields, excess)
-    this.#streams.refuseWith(id, response ?? STATUS_431, endsStream)
+  #rejectOversized(id: number, endsStream: boolean, { fields, excess }: OversizedHeaders): void {
+    const response = this.#options.application.rejectOversizedHeaders(fields, excess)
+    this.#streams.rejectWith(id, response ?? STATUS_431, endsStream)
   }
 }

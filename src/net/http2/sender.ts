@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { returnParts } from '../../base/lent-parts.js'
+import { releaseBuffers } from '../../base/lent-parts.js'
 import { Writer } from '../../wire/writer.js'
 import type { Flushable, FlushQueue } from './flush-queue.js'
 import {
@@ -11,8 +11,8 @@ import {
   INITIAL_TABLE_BYTES,
   INITIAL_WINDOW_BYTES,
 } from './protocol.js'
-import type { Traffic } from './traffic.js'
-import { WriteTurns } from './write-turns.js'
+import type { TrafficCounters } from './traffic.js'
+import { WriteQuantum } from './write-turns.js'
 
 /** Size of a pooled output buffer: enough for the responses of a typical event-loop iteration. */
 const OUTPUT_BUFFER_BYTES = 16_384
@@ -30,7 +30,7 @@ const NOTHING = new Uint8Array(0)
 const pool: Uint8Array[] = []
 
 /** Frees the pooled output buffers. They are reallocated on demand. */
-export function forgetOutputBuffers(): void {
+export function releaseOutputBuffers(): void {
   pool.length = 0
 }
 
@@ -48,7 +48,7 @@ export interface SenderOptions {
   readonly owner: SenderOwner
   readonly outputBacklogBytesMax: number
   /** The sender counts its frames here. */
-  readonly traffic: Traffic
+  readonly traffic: TrafficCounters
 }
 
 /** A stream with queued DATA. */
@@ -77,7 +77,7 @@ export class Sender implements Flushable {
   isHeld = false
   /** Bytes queued on all streams. */
   queuedBytes = 0
-  readonly traffic: Traffic
+  readonly traffic: TrafficCounters
 
   /**
    * Our encoder's dynamic table as the peer knows it: 4,096 bytes that we never use, or none after
@@ -101,7 +101,7 @@ export class Sender implements Flushable {
   readonly #isPlainSocket: boolean
   #isDirty = false
   #isOverBacklog = false
-  readonly #writeQuantum = new WriteTurns(() => {
+  readonly #writeQuantum = new WriteQuantum(() => {
     // A full socket emits 'drain' by itself.
     if (!this.#options.socket.writableNeedDrain) this.onDrain()
   })
@@ -198,7 +198,7 @@ export class Sender implements Flushable {
   }
 
   /** Appends a frame of one 32-bit number: RST_STREAM, WINDOW_UPDATE. */
-  number(type: number, streamId: number, value: number): void {
+  uint32Frame(type: number, streamId: number, value: number): void {
     const writer = this.frame(type, 0, streamId, 4)
     writeUint32(writer, value)
   }
@@ -221,12 +221,12 @@ export class Sender implements Flushable {
   }
 
   /** Schedules a stream with queued DATA, to be sent when flow control and the socket allow. */
-  wait(stream: WaitingStream): void {
+  schedule(stream: WaitingStream): void {
     this.#waiting.add(stream)
     if (this.isBlocked) this.#checkBacklog()
   }
 
-  forget(stream: WaitingStream): void {
+  unschedule(stream: WaitingStream): void {
     this.#waiting.delete(stream)
   }
 
@@ -254,7 +254,7 @@ export class Sender implements Flushable {
   }
 
   /** Flushes if so much is buffered that the socket may have to apply backpressure. */
-  relieve(): void {
+  flushIfLarge(): void {
     if (this.pendingBytes >= FLUSH_BYTES) this.flush()
   }
 
@@ -280,7 +280,7 @@ export class Sender implements Flushable {
     if (this.#endedParts !== undefined) this.#returnEnded(socket, this.#endedParts)
     this.traffic.bytesSent += pendingBytes
     this.#writeQuantum.onWritten(pendingBytes)
-    this.isBlocked = this.#writeQuantum.isOver || socket.writableNeedDrain
+    this.isBlocked = this.#writeQuantum.isExhausted || socket.writableNeedDrain
     this.#checkBacklog()
   }
 
@@ -299,7 +299,7 @@ export class Sender implements Flushable {
 
   /** The socket has drained, or the next write quantum has started. */
   onDrain(): void {
-    if (this.#writeQuantum.isOver) return
+    if (this.#writeQuantum.isExhausted) return
     this.isBlocked = false
     if (this.#isOverBacklog) {
       this.#isOverBacklog = false
@@ -310,9 +310,9 @@ export class Sender implements Flushable {
 
   #returnEnded(socket: Duplex, parts: readonly Uint8Array[]): void {
     this.#endedParts = undefined
-    if (socket.writableLength === 0) returnParts(parts)
+    if (socket.writableLength === 0) releaseBuffers(parts)
     // Writes complete in order, so the callback of an empty write covers all earlier ones.
-    else socket.write(NOTHING, () => returnParts(parts))
+    else socket.write(NOTHING, () => releaseBuffers(parts))
   }
 
   #writeParts(socket: Duplex): void {

@@ -40,13 +40,13 @@ export class StreamTable {
     return this.#open.size
   }
 
-  /** Whether `acceptNoMore` was called. */
+  /** Whether `stopAccepting` was called. */
   get isFinal(): boolean {
     return this.#acceptedIdMax !== WINDOW_BYTES_MAX
   }
 
   /** Ignores all streams that the client opens from now on. */
-  acceptNoMore(): void {
+  stopAccepting(): void {
     this.#acceptedIdMax = this.lastId
   }
 
@@ -78,7 +78,7 @@ export class StreamTable {
   }
 
   /** The response has been sent completely. */
-  onAnswered(stream: Http2Stream): void {
+  onResponseSent(stream: Http2Stream): void {
     if (stream.isRemoteClosed) {
       this.remove(stream, false)
       return
@@ -89,13 +89,13 @@ export class StreamTable {
   }
 
   /** Tells the client to stop sending on streams whose response is complete. */
-  resetAnswered(): void {
+  resetResponded(): void {
     if (this.#responded.length === 0) return
     const responded = this.#responded
     this.#responded = []
     for (const stream of responded) {
       if (stream.isRemoteClosed || !this.#open.delete(stream.id)) continue
-      this.#sender.number(FRAME.RST_STREAM, stream.id, ERROR.NO_ERROR)
+      this.#sender.uint32Frame(FRAME.RST_STREAM, stream.id, ERROR.NO_ERROR)
       this.#closed.add(stream.id, true)
     }
     if (this.#open.size === 0) this.#options.onEmpty()
@@ -103,7 +103,7 @@ export class StreamTable {
 
   /** Resets an open stream for a client error. */
   fail(stream: Http2Stream, code: number): void {
-    this.#sender.number(FRAME.RST_STREAM, stream.id, code)
+    this.#sender.uint32Frame(FRAME.RST_STREAM, stream.id, code)
     stream.discard()
     this.remove(stream, true)
     // Provoking a reset is as cheap for a client as sending one.
@@ -112,17 +112,17 @@ export class StreamTable {
   }
 
   /** Resets a stream that is not open. */
-  refuse(id: number, code: number): void {
+  reject(id: number, code: number): void {
     this.#options.flood.count('reset')
-    this.#sender.number(FRAME.RST_STREAM, id, code)
+    this.#sender.uint32Frame(FRAME.RST_STREAM, id, code)
     this.#closed.add(id, true)
   }
 
   /** Rejects a request with a headers-only response, without opening a stream. */
-  refuseWith(id: number, response: Uint8Array, endsStream: boolean): void {
+  rejectWith(id: number, response: Uint8Array, endsStream: boolean): void {
     this.#options.flood.count('reset')
     this.#sender.headers(id, response, true)
-    if (!endsStream) this.#sender.number(FRAME.RST_STREAM, id, ERROR.NO_ERROR)
+    if (!endsStream) this.#sender.uint32Frame(FRAME.RST_STREAM, id, ERROR.NO_ERROR)
     this.#closed.add(id, true)
   }
 

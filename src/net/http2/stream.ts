@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import { LENT_PART_BYTES_MIN } from '../../base/lent-parts.js'
+import { POOLED_BYTES_MIN } from '../../base/lent-parts.js'
 import type { Writer } from '../../wire/writer.js'
 import { ERROR, FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from './protocol.js'
 import { type Sender, writeFrameHeader } from './sender.js'
@@ -25,7 +25,7 @@ export interface StreamHost {
   onStreamSent(stream: Http2Stream): void
   /** The stream was reset from our side. */
   onStreamReset(stream: Http2Stream): void
-  /** Replenishes the stream's receive window after `holdReading`. */
+  /** Replenishes the stream's receive window after `pauseReading`. */
   grantStream(stream: Http2Stream): void
   /** Host and port of the client, or '@' on a unix socket. */
   readonly remoteAddress: string
@@ -62,7 +62,7 @@ export class Http2Stream {
   /** When the stall check first saw the queue without progress; 0 after each frame sent. */
   progressMs = 0
   /** Backpressure: while true, the stream sends no WINDOW_UPDATE. */
-  isReadingHeld = false
+  isReadingPaused = false
 
   readonly #host: StreamHost
   readonly #sender: Sender
@@ -135,7 +135,7 @@ export class Http2Stream {
     if (length <= FRAME_BYTES_MAX && this.#canSend(length)) {
       writeFrameHeader(writer.buffer, start, FRAME.DATA, 0, this.id, length)
       this.#spend(length)
-      this.#sender.relieve()
+      this.#sender.flushIfLarge()
       return
     }
     const copy = writer.buffer.slice(start + FRAME_HEADER_BYTES, writer.position)
@@ -189,19 +189,19 @@ export class Http2Stream {
   /** Resets the stream and drops its queue. The consumer gets no more callbacks. */
   reset(code: number = ERROR.CANCEL): void {
     if (this.isLocalClosed) return
-    this.#sender.number(FRAME.RST_STREAM, this.id, code)
+    this.#sender.uint32Frame(FRAME.RST_STREAM, this.id, code)
     this.discard()
     this.#host.onStreamReset(this)
   }
 
-  /** Applies backpressure: sends no WINDOW_UPDATE until `releaseReading`. */
-  holdReading(): void {
-    this.isReadingHeld = true
+  /** Applies backpressure: sends no WINDOW_UPDATE until `resumeReading`. */
+  pauseReading(): void {
+    this.isReadingPaused = true
   }
 
-  releaseReading(): void {
-    if (!this.isReadingHeld) return
-    this.isReadingHeld = false
+  resumeReading(): void {
+    if (!this.isReadingPaused) return
+    this.isReadingPaused = false
     this.#host.grantStream(this)
   }
 
@@ -212,7 +212,7 @@ export class Http2Stream {
     this.queuedBytes = 0
     this.#parts = NO_PARTS
     this.#partAt = 0
-    this.#sender.forget(this)
+    this.#sender.unschedule(this)
   }
 
   /**
@@ -242,14 +242,14 @@ export class Http2Stream {
       left -= take
       this.#partOffset += take
       if (this.#partOffset < part.length) continue
-      if (part.length >= LENT_PART_BYTES_MIN) this.#sender.returnWhenSent(part)
+      if (part.length >= POOLED_BYTES_MIN) this.#sender.returnWhenSent(part)
       this.#nextPart()
     }
     this.queuedBytes -= length
     this.#sender.queuedBytes -= length
     this.progressMs = 0
     this.#spend(length)
-    this.#sender.relieve()
+    this.#sender.flushIfLarge()
     if (this.queuedBytes > 0) return true
     this.#onQueueEmpty()
     return false
@@ -268,7 +268,7 @@ export class Http2Stream {
   }
 
   #onQueueEmpty(): void {
-    this.#sender.forget(this)
+    this.#sender.unschedule(this)
     const trailers = this.#trailers
     if (trailers === undefined) {
       this.consumer.onWritable()
@@ -310,7 +310,7 @@ export class Http2Stream {
   /** Sends what flow control and the socket allow now, and schedules the rest. */
   #sendNow(): void {
     while (!this.#sender.isBlocked && this.sendQueued(FRAME_BYTES_MAX));
-    if (this.queuedBytes > 0) this.#sender.wait(this)
+    if (this.queuedBytes > 0) this.#sender.schedule(this)
   }
 }
 

@@ -1,8 +1,8 @@
 import type { Http2Limits } from './http2-limits.js'
-import type { ReachedLimit } from './protocol.js'
+import type { ExceededLimit } from './protocol.js'
 
 /** A timeout for a condition that must not last, such as an incomplete header block. */
-export class TimeLimit {
+export class ConditionTimeout {
   readonly #limit: keyof Http2Limits
   readonly #limitMs: number
   /** When the condition began; 0 while it does not hold. */
@@ -20,7 +20,7 @@ export class TimeLimit {
   }
 
   /** Called on each tick. Returns the limit if the condition has held for too long. */
-  check(isActive: boolean, nowMs: number): ReachedLimit | undefined {
+  check(isActive: boolean, nowMs: number): ExceededLimit | undefined {
     if (!isActive) this.#sinceMs = 0
     else if (this.#sinceMs === 0) this.#sinceMs = nowMs
     const count = isActive ? nowMs - this.#sinceMs : 0

@@ -1,9 +1,9 @@
 /** Lifetime counters of a connection. FloodGuard derives its credit for cheap frames from them. */
-export class Traffic {
+export class TrafficCounters {
   /** Requests that the client opened. */
   requests = 0
   /** Responses that we sent completely. */
-  answers = 0
+  responses = 0
   /** DATA frames with data that the client sent. */
   bodyFrames = 0
   /** HEADERS frames that we sent. */

@@ -5,7 +5,7 @@ const QUANTUM_BYTES = 128 * 1024
  * Limits how much is written to one connection per event-loop iteration. Otherwise a fast reader
  * receives megabytes in a row, and all other clients wait until they are copied to its socket.
  */
-export class WriteTurns {
+export class WriteQuantum {
   readonly #onResume: () => void
   #bytes = 0
   #isExhausted = false
@@ -16,7 +16,7 @@ export class WriteTurns {
   }
 
   /** While true, no DATA should be written. */
-  get isOver(): boolean {
+  get isExhausted(): boolean {
     return this.#isExhausted
   }
 

@@ -45,7 +45,7 @@ async function get(url: string, path: string, options: CallOptions): Promise<Pee
     path,
     agent: options,
     timeoutMs,
-    answerBytesMax: ANSWER_BYTES_MAX,
+    responseBytesMax: ANSWER_BYTES_MAX,
   })
   if (answer.status !== 200) throw new Error(`unhandled http status ${answer.status}`)
   return answer

@@ -72,7 +72,7 @@ async function ask(
         body: request.body,
         agent: options,
         timeoutMs: options.timeoutMs,
-        answerBytesMax: ANSWER_BYTES_MAX,
+        responseBytesMax: ANSWER_BYTES_MAX,
       })
     } catch (error) {
       const isTimeout = error instanceof Error && error.message.endsWith('i/o timeout')

@@ -2,13 +2,18 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureText } from '../../base/failure-text.js'
 import { idToHex, type MemberId, memberId, parseHexId } from '../../base/ids.js'
-import { plainAddress } from '../../base/plain-address.js'
+import { unmapIpv4 } from '../../base/plain-address.js'
 import { formatRfc3339Nano } from '../../base/rfc3339.js'
 import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../base/version.js'
 import { Message } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'
-import { answerEmpty, lengthOf, TEXT_TYPE, writeAnswer } from '../http1/answer.js'
-import { answerMemberMessage, answerMemberText, beginMemberStream } from '../http1/member-answer.js'
+import {
+  contentLengthHeader,
+  sendEmptyResponse,
+  TEXT_TYPE,
+  writeRawResponse,
+} from '../http1/answer.js'
+import { beginPeerStream, sendPeerMessage, sendPeerText } from '../http1/member-answer.js'
 import { readWhole } from '../http1/read-body.js'
 import { incompatibility } from './compatibility.js'
 import {
@@ -66,12 +71,12 @@ export class PeerHandler {
   #answerProbe(response: ServerResponse): void {
     const nanos = BigInt(Math.round(this.#context.clock.wallMs() * 1000)) * 1000n
     const body = `{"OK":true,"Now":"${formatRfc3339Nano(nanos)}"}\n`
-    writeAnswer(response, 200, ['Content-Type', TEXT_TYPE, ...lengthOf(body)], body)
+    writeRawResponse(response, 200, ['Content-Type', TEXT_TYPE, ...contentLengthHeader(body)], body)
   }
 
   #refuseMethod(response: ServerResponse, allowed: 'GET' | 'POST'): void {
     response.setHeader('Allow', allowed)
-    answerMemberText(response, 405, 'Method Not Allowed')
+    sendPeerText(response, 405, 'Method Not Allowed')
   }
 
   /** Whether the sender may talk to us; if not, it has been answered. */
@@ -102,7 +107,7 @@ export class PeerHandler {
       'remote-peer-server-minimum-cluster-version': remoteMinVersion ?? '',
       'remote-peer-cluster-id': remoteClusterId ?? '',
     })
-    answerMemberText(response, 412, refusal)
+    sendPeerText(response, 412, refusal)
     return false
   }
 
@@ -111,7 +116,7 @@ export class PeerHandler {
     const { history } = this.#context
     if (history === undefined || !areDifferentHistories(history.id, historyOf(request))) return true
     history.reportMismatch(header(request, 'x-server-from') ?? '', historyOf(request))
-    answerMemberText(response, 412, HISTORY_MISMATCH)
+    sendPeerText(response, 412, HISTORY_MISMATCH)
     return false
   }
 
@@ -134,35 +139,35 @@ export class PeerHandler {
     const slash = path.lastIndexOf('/')
     const kind = STREAM_KINDS.find((name) => STREAM_PATHS[name] === path.slice(0, slash))
     if (kind === undefined) {
-      answerMemberText(response, 404, 'invalid path')
+      sendPeerText(response, 404, 'invalid path')
       return
     }
     const fromText = path.slice(slash + 1)
     const parsed = parseHexId(fromText)
     if (parsed === undefined) {
       log.warn('failed to parse path into ID', { 'local-member-id': idText, path: fromText })
-      answerMemberText(response, 404, 'invalid from')
+      sendPeerText(response, 404, 'invalid from')
       return
     }
     const from = memberId(parsed)
     const ids = { 'local-member-id': idText, 'remote-peer-id-from': idToHex(from) }
     if (events.isRemoved(from)) {
       log.warn('rejected stream from remote peer because it was removed', ids)
-      answerMemberText(response, 410, 'removed member')
+      sendPeerText(response, 410, 'removed member')
       return
     }
     if (!this.#target.hasPeer(from)) {
       this.#noteSender(from, request)
       const cluster = { 'cluster-id': clusterIdText }
       log.warn('failed to find remote peer in cluster', { ...ids, ...cluster })
-      answerMemberText(response, 404, 'error sender not found')
+      sendPeerText(response, 404, 'error sender not found')
       return
     }
     const to = header(request, 'x-raft-to') ?? ''
     if (to !== idText) {
       const seen = { 'remote-peer-id-header': to, 'cluster-id': clusterIdText }
       log.warn('ignored streaming request; ID mismatch', { ...ids, ...seen })
-      answerMemberText(response, 412, 'to field mismatch')
+      sendPeerText(response, 412, 'to field mismatch')
       return
     }
     this.#attach(from, kind, request, response)
@@ -180,7 +185,7 @@ export class PeerHandler {
       request.socket.destroy()
       return
     }
-    beginMemberStream(response)
+    beginPeerStream(response)
     if (!this.#target.attach(from, kind, response, historyOf(request))) request.socket.destroy()
   }
 
@@ -219,8 +224,8 @@ export class PeerHandler {
     const refuse = (line: string, error: unknown, text: string): void => {
       const reason = failureText(error)
       log.warn(line, { 'local-member-id': idText, error: reason })
-      observer?.receiveFailed(plainAddress(request.socket.remoteAddress ?? ''))
-      if (!response.destroyed) answerMemberText(response, 400, text)
+      observer?.receiveFailed(unmapIpv4(request.socket.remoteAddress ?? ''))
+      if (!response.destroyed) sendPeerText(response, 400, text)
       request.resume()
     }
     let body: Uint8Array
@@ -248,10 +253,10 @@ export class PeerHandler {
         // The member that forwards it may not know of the removal yet, and would take a refusal as
         // its own removal.
         if (header(request, 'x-server-from') !== idToHex(message.from)) break
-        answerMemberMessage(response, 403, 'cannot process message from removed member')
+        sendPeerMessage(response, 403, 'cannot process message from removed member')
         return
       case 'other-target':
-        answerMemberMessage(response, 403, 'cannot process message to mismatch member')
+        sendPeerMessage(response, 403, 'cannot process message to mismatch member')
         return
       case 'admitted':
         if (message.type === 'MsgApp') observer?.appendReceived(message.from, body.length)
@@ -260,7 +265,7 @@ export class PeerHandler {
       default:
         break
     }
-    answerEmpty(response, 204)
+    sendEmptyResponse(response, 204)
   }
 }
 

@@ -40,7 +40,7 @@ export interface PeerCall {
   readonly agent: Agent | DialOptions
   /** From now to the end of the answer. */
   readonly timeoutMs: number
-  readonly answerBytesMax: number
+  readonly responseBytesMax: number
   /** Whether the peer may receive the request twice. Default: only a GET may. */
   readonly isIdempotent?: boolean
 }
@@ -75,7 +75,7 @@ export function callPeer(call: PeerCall, isRetry = false): Promise<PeerAnswer> &
       again.then(resolve, reject)
     })
     outgoing.on('response', (response) => {
-      readWhole(response, call.answerBytesMax).then((content) => {
+      readWhole(response, call.responseBytesMax).then((content) => {
         clearTimeout(timer)
         resolve({ status: response.statusCode ?? 0, headers: response.headers, body: content })
       }, fail)

@@ -69,7 +69,7 @@ export class Pipeline {
       body,
       agent,
       timeoutMs: context.timings.pipelineAnswerMs,
-      answerBytesMax: ERROR_BODY_BYTES_MAX,
+      responseBytesMax: ERROR_BODY_BYTES_MAX,
       isIdempotent: !AT_MOST_ONCE.has(message.type),
     })
     const abort = (): void => call.abort()

@@ -78,7 +78,7 @@ export class Prober {
       path: '/raft/probing',
       agent: this.#agent,
       timeoutMs: context.timings.streamIdleMs,
-      answerBytesMax: ANSWER_BYTES_MAX,
+      responseBytesMax: ANSWER_BYTES_MAX,
     })
     this.#abort = () => call.abort()
     call.then(

@@ -3,10 +3,10 @@ import { failureText } from '../../base/failure-text.js'
 import { goDuration } from '../../base/go-duration.js'
 import { humanSize } from '../../base/human-size.js'
 import { idToHex } from '../../base/ids.js'
-import { plainAddress } from '../../base/plain-address.js'
+import { unmapIpv4 } from '../../base/plain-address.js'
 import type { Message } from '../../wire/raftpb.js'
-import { answerEmpty } from '../http1/answer.js'
-import { answerMemberMessage, answerMemberText } from '../http1/member-answer.js'
+import { sendEmptyResponse } from '../http1/answer.js'
+import { sendPeerMessage, sendPeerText } from '../http1/member-answer.js'
 import { readU64, StreamFormatError } from './frame-decoder.js'
 import { decodeMessage } from './message-frames.js'
 import { admit } from './message-gate.js'
@@ -44,8 +44,8 @@ export class SnapshotReceiver {
     const refuse = (status: number, text: string): void => {
       log.warn('refused an incoming snapshot', { 'local-member-id': idText, error: text })
       if (!response.destroyed) {
-        if (status === 403) answerMemberMessage(response, status, text)
-        else answerMemberText(response, status, text)
+        if (status === 403) sendPeerMessage(response, status, text)
+        else sendPeerText(response, status, text)
       }
       this.#discardRest(request)
     }
@@ -57,7 +57,7 @@ export class SnapshotReceiver {
     try {
       const { message, rest } = await this.#readMessage(chunks, request)
       await this.#take(message, rest, chunks)
-      answerEmpty(response, 204)
+      sendEmptyResponse(response, 204)
       this.#discardRest(request)
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
@@ -114,7 +114,7 @@ export class SnapshotReceiver {
       this.#context.observer?.received(message.from, length)
       return { message, rest: bytes.subarray(LENGTH_BYTES + length) }
     } catch (error) {
-      this.#context.observer?.receiveFailed(plainAddress(request.socket.remoteAddress ?? ''))
+      this.#context.observer?.receiveFailed(unmapIpv4(request.socket.remoteAddress ?? ''))
       const text = failureText(error)
       throw new Refusal(400, `failed to decode raft message (${text})`)
     }

@@ -1,5 +1,5 @@
 import { latin1FromBytes } from '../../base/latin1.js'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { checkTable, type Damage, scanLog, sequencesOf } from './level-format.js'
@@ -11,7 +11,7 @@ export class StoreDamaged extends Error {
   override readonly name = 'StoreDamaged'
 
   constructor(path: string, { offset, why }: Damage) {
-    super(`store: ${path} at offset ${offset}: ${why}; ${REPLACE_MEMBER}`)
+    super(`store: ${path} at offset ${offset}: ${why}; ${REPLACE_MEMBER_HINT}`)
   }
 }
 

@@ -183,7 +183,7 @@ export class LevelEngine implements KeyValueEngine {
     }
     return {
       planned: plan(),
-      giveUp: () => {
+      cancel: () => {
         isGivenUp = true
         thread?.close()
       },

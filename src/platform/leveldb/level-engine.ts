@@ -2,7 +2,7 @@ import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { failureText } from '../../base/failure-text.js'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import type {
   Completion,
   CompletionWith,
@@ -230,7 +230,7 @@ export class LevelEngines implements KeyValueEngines {
       // LevelDB's own words, and the file they are about, are in the cause.
       const cause = error instanceof Error ? (error.cause ?? error) : error
       const why = failureText(cause)
-      const cure = why.startsWith('Corruption') ? `; ${REPLACE_MEMBER}` : ''
+      const cure = why.startsWith('Corruption') ? `; ${REPLACE_MEMBER_HINT}` : ''
       throw new Error(`store: cannot open ${directory}: ${why}${cure}`, { cause: error })
     }
     await writeAgain(database, checked.splitKeys)

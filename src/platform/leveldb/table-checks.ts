@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 import { builtProgram } from '../built-program.js'
 import { statPath } from '../stat-path.js'
 import { isTable, type TableFile } from './level-check.js'
@@ -130,7 +130,7 @@ export class TableChecks {
   /** The text of the mark, of which a crash may have left only a part. */
   #markedDamage(): string {
     const text = readFileSync(this.#options.mark, 'utf8').trim() || 'store: a table is damaged'
-    return text.includes(REPLACE_MEMBER) ? text : `${text}; ${REPLACE_MEMBER}`
+    return text.includes(REPLACE_MEMBER_HINT) ? text : `${text}; ${REPLACE_MEMBER_HINT}`
   }
 
   /** Resolves when everything is verified; rejects with what was found. */

@@ -4,14 +4,14 @@ import type { Completion, EngineEntry, KeyValueEngine } from '../../ports/key-va
 import { BatchWriter } from './batch-writer.js'
 import { type Bucket, WHOLE_RANGE } from './buckets.js'
 import { defragment } from './defragment.js'
-import { IndexKeeper } from './index-keeper.js'
+import { IndexPersister } from './index-keeper.js'
 import { ReadGate } from './read-gate.js'
-import type { ReadRows } from './read-rows.js'
+import type { PreloadedRows } from './read-rows.js'
 import { RecentRows } from './recent-rows.js'
 import { RowTotals } from './row-totals.js'
 import { SmallBuckets } from './small-buckets.js'
 import { StoredRows } from './stored-rows.js'
-import { WholeStore } from './whole-store.js'
+import { BackendSnapshots } from './whole-store.js'
 
 export interface BackendOptions {
   readonly engine: KeyValueEngine
@@ -30,9 +30,9 @@ export interface BackendOptions {
   /** Size of the cache of rows read from the engine. Default 32 MiB. */
   readonly cacheBytesMax?: number
   /** Rows that startup may have to read before the key index is persisted. Default 10,000. */
-  readonly unkeptRowsMax?: number
+  readonly unindexedRowsMax?: number
   /** Called with the reason if startup ignores the persisted index, which makes it slower. */
-  readonly onIndexPassedOver?: (why: string) => void
+  readonly onIndexIgnored?: (why: string) => void
 }
 
 /**
@@ -46,13 +46,13 @@ export class Backend {
   /** The key revisions: bucket `key`. */
   readonly rows: StoredRows
   /** Operations on all buckets at once: snapshots, database files and the hash. */
-  readonly whole: WholeStore
+  readonly whole: BackendSnapshots
   readonly #engine: KeyValueEngine
   readonly #options: Required<BackendOptions>
   readonly #small: SmallBuckets
   readonly #totals = new RowTotals()
   readonly #writer: BatchWriter
-  readonly #indexPersister: IndexKeeper
+  readonly #indexPersister: IndexPersister
   /** Keeps the engine open until the reads in flight have finished. */
   readonly #reads: ReadGate
   /** Callbacks of `close`; at most two. */
@@ -68,11 +68,11 @@ export class Backend {
       pendingBytesMax: 64 * 1024 * 1024,
       recentBytesMax: 16 * 1024 * 1024,
       cacheBytesMax: 32 * 1024 * 1024,
-      unkeptRowsMax: 10_000,
-      onIndexPassedOver: () => undefined,
+      unindexedRowsMax: 10_000,
+      onIndexIgnored: () => undefined,
       ...options,
     }
-    const { defer, onFailure, cacheBytesMax, recentBytesMax, unkeptRowsMax } = this.#options
+    const { defer, onFailure, cacheBytesMax, recentBytesMax, unindexedRowsMax } = this.#options
     const small = new SmallBuckets(engine)
     this.#small = small
     const reads = new ReadGate(defer)
@@ -100,14 +100,14 @@ export class Backend {
       cacheBytesMax,
     })
     const fail = (failure: Error): void => writer.fail(failure)
-    this.whole = new WholeStore({ engine, backend: this, defer, reads, onFailure: fail })
-    this.#indexPersister = new IndexKeeper({
+    this.whole = new BackendSnapshots({ engine, backend: this, defer, reads, onFailure: fail })
+    this.#indexPersister = new IndexPersister({
       engine,
       small,
       defer,
-      unkeptRowsMax,
+      unindexedRowsMax,
       totals,
-      onPassedOver: this.#options.onIndexPassedOver,
+      onIgnored: this.#options.onIndexIgnored,
     })
   }
 
@@ -212,7 +212,7 @@ export class Backend {
    * at startup, before the first change. The target's index is persisted from then on. Fails if the
    * rows cannot be read.
    */
-  restoreRows(target: RestoreTarget, done: Completion, read?: ReadRows): void {
+  restoreRows(target: RestoreTarget, done: Completion, read?: PreloadedRows): void {
     this.#indexPersister.restore(target, read, (failure) => {
       if (failure !== undefined) {
         done(failure)
@@ -245,10 +245,10 @@ export class Backend {
   }
 
   /** Drops cached rows. Later reads fetch them from the engine. */
-  forgetCached(): void {
-    this.#writer.forgetWritten()
-    this.rows.forgetRead()
-    if (this.#closeCallbacks.length === 0) this.#writer.emptyEngineBuffer()
+  dropCaches(): void {
+    this.#writer.dropWrittenRows()
+    this.rows.clearCache()
+    if (this.#closeCallbacks.length === 0) this.#writer.flushMemtable()
   }
 
   /** Rewrites the engine's files without dead entries, in the background. */

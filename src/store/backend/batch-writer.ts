@@ -6,7 +6,7 @@ import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
 import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import type { Completion, EngineBatch, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { UNUSED_RANGE } from './buckets.js'
-import { LateRows } from './late-rows.js'
+import { PendingTombstones } from './late-rows.js'
 import type { RecentRows } from './recent-rows.js'
 import type { SmallBuckets } from './small-buckets.js'
 
@@ -58,7 +58,7 @@ export class BatchWriter {
   /** The share of bulk rows in `#rowBytes` and in `#bytesInFlight`. */
   #bulkBytes = 0
   #bulkBytesInFlight = 0
-  readonly #tombstones = new LateRows()
+  readonly #tombstones = new PendingTombstones()
   #bytesInFlight = 0
   /** True from sealing a batch until its callbacks have run. No other batch starts meanwhile. */
   #isWriting = false
@@ -132,7 +132,7 @@ export class BatchWriter {
   /** Whether more bytes are pending than the engine can be expected to keep up with. */
   isOverloaded(pendingBytesMax: number): boolean {
     const allowedBytes =
-      pendingBytesMax + Math.min(this.manyBytes, BULK_ALLOWANCE_FACTOR * pendingBytesMax)
+      pendingBytesMax + Math.min(this.bulkBytes, BULK_ALLOWANCE_FACTOR * pendingBytesMax)
     const isTooMuch = this.pendingBytes > allowedBytes
     return isTooMuch || buggify('backend/overloaded')
   }
@@ -148,7 +148,7 @@ export class BatchWriter {
   }
 
   /** The part of `pendingBytes` that is bulk rows. */
-  get manyBytes(): number {
+  get bulkBytes(): number {
     return this.#bulkBytes + this.#bulkBytesInFlight
   }
 
@@ -175,11 +175,11 @@ export class BatchWriter {
 
   #encodeTombstones(): void {
     if (this.#failure !== undefined) {
-      this.#tombstones.forget()
+      this.#tombstones.clear()
       return
     }
     const batch = this.#changes()
-    this.#tombstones.some((key, value) => batch.put(key, value))
+    this.#tombstones.encodeChunk((key, value) => batch.put(key, value))
     if (!this.#tombstones.isEmpty) this.#options.defer(() => this.#encodeTombstones())
     else if (!this.#isWriting && this.#waiting.length > 0) this.#write()
   }
@@ -205,7 +205,7 @@ export class BatchWriter {
   }
 
   /** Drops written rows from memory, unless a batch is in flight. */
-  forgetWritten(): void {
+  dropWrittenRows(): void {
     if (!this.#isWriting) this.#options.recent.dropOldest(0)
   }
 
@@ -213,7 +213,7 @@ export class BatchWriter {
    * Makes the engine flush a large memtable to its files. LevelDB does this before compacting any
    * range, and a range without keys causes no other work.
    */
-  emptyEngineBuffer(): void {
+  flushMemtable(): void {
     if (this.#bufferedBytes < MEMTABLE_FLUSH_BYTES_MIN || this.#failure !== undefined) return
     this.#bufferedBytes = 0
     // If the engine fails here, the next write fails too and reports it.

@@ -44,9 +44,9 @@ export function bucketRange(bucket: Bucket): {
 }
 
 /** Prefix of the persisted key index. It sorts below all buckets, so bucket scans never see it. */
-export const KEPT_INDEX_BYTE = 0x0e
+export const PERSISTED_INDEX_BYTE = 0x0e
 /** Prefix of the persisted key index of releases 0.2.0 to 0.4.0. */
-export const FORMER_INDEX_BYTE = 0x0f
+export const LEGACY_INDEX_BYTE = 0x0f
 
 /** All engine keys of all buckets. */
 export const WHOLE_RANGE = {

@@ -26,9 +26,9 @@ export function createDatabaseFile(engine: KeyValueEngine): PlannedFile {
   let isCancelled = false
   return {
     planned: planFile({ engine, snapshot, fromWorker, isCancelled: () => isCancelled }),
-    giveUp: () => {
+    cancel: () => {
       isCancelled = true
-      fromWorker?.giveUp()
+      fromWorker?.cancel()
     },
   }
 }

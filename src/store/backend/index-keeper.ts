@@ -12,18 +12,18 @@ import type {
   KeyValueEngine,
 } from '../../ports/key-value-engine.js'
 import { KEY_BUCKET_BYTE } from './buckets.js'
-import { IndexRound } from './index-round.js'
+import { IndexWritePass } from './index-round.js'
 import {
-  deleteHead,
+  deleteHeader,
   deletePart,
-  FORMER,
-  type KeptIndex,
-  PLACES,
-  type Place,
+  INDEX_AREAS,
+  type IndexArea,
+  LEGACY_AREA,
+  type PersistedIndex,
   partsIn,
-  readKeptIndex,
+  readPersistedIndex,
 } from './kept-index.js'
-import type { ReadRows } from './read-rows.js'
+import type { PreloadedRows } from './read-rows.js'
 import { rowOfEntry, rowRange } from './row-cursor.js'
 import type { RowTotals } from './row-totals.js'
 import type { SmallBuckets } from './small-buckets.js'
@@ -41,38 +41,38 @@ const PARTS_PER_BATCH = 64
 
 type Changes = Pick<EngineBatch, 'put' | 'delete'>
 
-export interface IndexKeeperOptions {
+export interface IndexPersisterOptions {
   readonly engine: KeyValueEngine
   readonly small: SmallBuckets
   readonly totals: RowTotals
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
   /** Rows that startup may have to read before the key index is persisted. */
-  readonly unkeptRowsMax: number
+  readonly unindexedRowsMax: number
   /** Called with the reason if startup ignores the persisted index. */
-  readonly onPassedOver: (reason: string) => void
+  readonly onIgnored: (reason: string) => void
 }
 
 /**
  * Restores the key index at startup, and then persists it in the engine part by part, so that the
  * next startup reads only newer rows. The last complete index survives any crash.
  */
-export class IndexKeeper {
-  readonly #options: IndexKeeperOptions
+export class IndexPersister {
+  readonly #options: IndexPersisterOptions
   /** The restored store; undefined before the restore, or if its index cannot be persisted. */
   #target: RestoreTarget | undefined
   /** The last complete index in the engine. */
-  #persisted: KeptIndex | undefined
+  #persisted: PersistedIndex | undefined
   /** `RowTotals.addedCount` when writing that index started. */
   #addedCountAtPersist = 0
   /** The engine has the header of an index that the start rejected. */
   #hasRejectedHeader = false
   /** The pass that is writing a new index. */
-  #pass: IndexRound | undefined
+  #pass: IndexWritePass | undefined
   /** For each area, one more than the highest part number that it may contain. */
-  readonly #ends: Record<Place, number> = { 0: 0, 1: 0, 2: 0 }
+  readonly #ends: Record<IndexArea, number> = { 0: 0, 1: 0, 2: 0 }
 
-  constructor(options: IndexKeeperOptions) {
+  constructor(options: IndexPersisterOptions) {
     this.#options = options
   }
 
@@ -81,7 +81,7 @@ export class IndexKeeper {
    * only the rows after it are read; with `read`, none are. Call this at startup, before the first
    * change.
    */
-  restore(target: RestoreTarget, read: ReadRows | undefined, done: Completion): void {
+  restore(target: RestoreTarget, read: PreloadedRows | undefined, done: Completion): void {
     const { totals, defer } = this.#options
     invariant(this.#target === undefined, 'rows are restored once')
     invariant(totals.rowCount === 0, 'rows are restored before the first change')
@@ -94,13 +94,13 @@ export class IndexKeeper {
       return
     }
     const compactedMain = readStored('how far compactions got', () => this.#compactedMain())
-    this.#findParts([...PLACES], (failure) => {
+    this.#findParts([...INDEX_AREAS], (failure) => {
       if (failure === undefined) this.#readPersisted(target, compactedMain, done)
       else done(failure)
     })
   }
 
-  #findParts([area, ...rest]: readonly Place[], done: Completion): void {
+  #findParts([area, ...rest]: readonly IndexArea[], done: Completion): void {
     if (area === undefined) {
       done(undefined)
       return
@@ -113,8 +113,8 @@ export class IndexKeeper {
   }
 
   #readPersisted(target: RestoreTarget, compactedMain: number, done: Completion): void {
-    const { engine, totals, onPassedOver } = this.#options
-    readKeptIndex(engine, { compactedMain, target }, (failure, outcome) => {
+    const { engine, totals, onIgnored } = this.#options
+    readPersistedIndex(engine, { compactedMain, target }, (failure, outcome) => {
       if (failure !== undefined) {
         done(failure)
         return
@@ -126,7 +126,7 @@ export class IndexKeeper {
       } else if (outcome.reason !== undefined) {
         mark('backend/index-passed-over')
         this.#hasRejectedHeader = true
-        onPassedOver(outcome.reason)
+        onIgnored(outcome.reason)
       }
       this.#readRows(target, done)
     })
@@ -157,8 +157,8 @@ export class IndexKeeper {
       } catch {
         // Fall back to the engine's iterator. It may succeed, and otherwise it reports the error.
         scan?.close()
-        target.forgetIndexParts()
-        totals.forget()
+        target.discardIndexParts()
+        totals.reset()
         this.#iterateRows(target, done)
         return
       }
@@ -221,13 +221,14 @@ export class IndexKeeper {
     if (this.#hasRejectedHeader) {
       // A small store gets no new index, and an earlier release would trust this one again.
       this.#hasRejectedHeader = false
-      deleteHead(changes)
+      deleteHeader(changes)
       return true
     }
     if (this.#pass === undefined) {
-      const { totals, unkeptRowsMax } = this.#options
+      const { totals, unindexedRowsMax } = this.#options
       const unindexed = this.#unindexedRows(target)
-      const isStale = unindexed >= unkeptRowsMax && unindexed * UNINDEXED_DIVISOR >= totals.rowCount
+      const isStale =
+        unindexed >= unindexedRowsMax && unindexed * UNINDEXED_DIVISOR >= totals.rowCount
       const isDue = unindexed > 0 && (isStale || buggify('backend/few-are-many'))
       if (!isDue) return this.#removeSome(changes, REMOVED_PARTS_MAX)
     }
@@ -256,13 +257,13 @@ export class IndexKeeper {
     this.#addedCountAtPersist = pass.addedCount
   }
 
-  #begin(target: RestoreTarget): IndexRound | undefined {
+  #begin(target: RestoreTarget): IndexWritePass | undefined {
     const { totals } = this.#options
     const { addedCount } = totals
     // In data imported from etcd, a compaction may have removed the newest rows. A pass below the
     // compacted revision would be abandoned at each step.
     const lastMain = Math.max(totals.lastMain, target.compactedRevision)
-    const pass = IndexRound.begin(target, {
+    const pass = IndexWritePass.begin(target, {
       area: this.#persisted?.area === 0 ? 1 : 0,
       lastMain,
       addedCount,
@@ -275,8 +276,8 @@ export class IndexKeeper {
   #removeSome(changes: Changes, partsMax: number): boolean {
     const persisted = this.#persisted
     let budget = partsMax
-    for (const area of PLACES) {
-      if (area === FORMER && persisted === undefined) continue
+    for (const area of INDEX_AREAS) {
+      if (area === LEGACY_AREA && persisted === undefined) continue
       const end = area === persisted?.area ? persisted.partCount : 0
       for (; budget > 0 && this.#ends[area] > end; budget--) {
         deletePart(changes, area, --this.#ends[area])
@@ -291,14 +292,14 @@ export class IndexKeeper {
    */
   finish(isUnchanged: () => boolean, done: Completion): void {
     const target = this.#target
-    const { engine, totals, unkeptRowsMax } = this.#options
+    const { engine, totals, unindexedRowsMax } = this.#options
     const unindexed = target === undefined ? 0 : this.#unindexedRows(target)
-    if (target === undefined || unindexed === 0 || unindexed < unkeptRowsMax) {
+    if (target === undefined || unindexed === 0 || unindexed < unindexedRowsMax) {
       done(undefined)
       return
     }
     const rowsSince = totals.addedCount - (this.#pass?.addedCount ?? 0)
-    if (rowsSince > 0 && rowsSince >= unkeptRowsMax) this.#pass = undefined
+    if (rowsSince > 0 && rowsSince >= unindexedRowsMax) this.#pass = undefined
     const writeSome = (failure: Error | undefined): void => {
       if (failure !== undefined || !isUnchanged()) {
         done(failure)

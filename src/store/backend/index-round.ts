@@ -1,13 +1,19 @@
 import { buggify, mark } from '../../base/buggify.js'
 import type { IndexParts, RestoreTarget } from '../../core/mvcc/restore-target.js'
 import type { EngineBatch } from '../../ports/key-value-engine.js'
-import { type KeptIndex, type Place, putHead, putPart, sumOfParts } from './kept-index.js'
+import {
+  type IndexArea,
+  type PersistedIndex,
+  putHeader,
+  putPart,
+  sumOfParts,
+} from './kept-index.js'
 
 /** Revisions per part. A part blocks the event loop for 0.5 ms, or 3 ms before JIT warm-up. */
 const REVISIONS_PER_PART = 500
 
 interface PassStart {
-  readonly area: Place
+  readonly area: IndexArea
   /** Main revision of the newest row. */
   readonly lastMain: number
   /** `RowTotals.addedCount` at the start of the pass. */
@@ -19,8 +25,8 @@ interface PassStart {
  * changing. A key that changes after it was written keeps its old state in the parts. The rows that
  * changed it are above `lastMain`, so startup reads them again.
  */
-export class IndexRound {
-  readonly area: Place
+export class IndexWritePass {
+  readonly area: IndexArea
   readonly lastMain: number
   readonly addedCount: number
   readonly #parts: IndexParts
@@ -28,9 +34,9 @@ export class IndexRound {
   #sum = 0
 
   /** Returns undefined if the target's index cannot be persisted. */
-  static begin(target: RestoreTarget, start: PassStart): IndexRound | undefined {
+  static begin(target: RestoreTarget, start: PassStart): IndexWritePass | undefined {
     const parts = target.indexParts(buggify('backend/one-row-chunk') ? 1 : REVISIONS_PER_PART)
-    return parts && new IndexRound(parts, start)
+    return parts && new IndexWritePass(parts, start)
   }
 
   private constructor(parts: IndexParts, { area, lastMain, addedCount }: PassStart) {
@@ -50,13 +56,13 @@ export class IndexRound {
    * finds the index, and returns the index. 'lost' means that the parts written so far no longer
    * form a consistent index.
    */
-  write(batch: Pick<EngineBatch, 'put'>): KeptIndex | 'more' | 'lost' {
+  write(batch: Pick<EngineBatch, 'put'>): PersistedIndex | 'more' | 'lost' {
     const part = this.#parts.next()
     if (part === 'lost') return 'lost'
     const { area, lastMain } = this
     if (part === undefined) {
       const persisted = { area, lastMain, partCount: this.#partCount }
-      putHead(batch, persisted, this.#sum)
+      putHeader(batch, persisted, this.#sum)
       mark('backend/index-kept')
       return persisted
     }

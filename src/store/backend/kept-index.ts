@@ -6,7 +6,7 @@ import type {
   EngineRange,
   KeyValueEngine,
 } from '../../ports/key-value-engine.js'
-import { FORMER_INDEX_BYTE, KEPT_INDEX_BYTE } from './buckets.js'
+import { LEGACY_INDEX_BYTE, PERSISTED_INDEX_BYTE } from './buckets.js'
 
 /**
  * Version of the header and the parts. An index of any other version is ignored. Version 2 has the
@@ -23,22 +23,26 @@ const HEADER_BYTES = 28
 const SUM_BYTES = 4
 const PARTS_PER_READ = 16
 
-const HEADER_KEY = new Uint8Array([KEPT_INDEX_BYTE])
+const HEADER_KEY = new Uint8Array([PERSISTED_INDEX_BYTE])
 /** Header key of releases 0.2.0 to 0.4.0. Their parts follow it. */
-const LEGACY_HEADER_KEY = new Uint8Array([FORMER_INDEX_BYTE])
+const LEGACY_HEADER_KEY = new Uint8Array([LEGACY_INDEX_BYTE])
 
 /**
  * Key ranges that hold parts. A new index is written to one of the first two areas while the other
  * still holds the previous index. Releases 0.2.0 to 0.4.0 use the last area.
  */
-export const PLACES = [0, 1, 2] as const
-export type Place = (typeof PLACES)[number]
-export const FORMER: Place = 2
-const PREFIXES = [[KEPT_INDEX_BYTE, 1], [KEPT_INDEX_BYTE, 2], [FORMER_INDEX_BYTE]] as const
+export const INDEX_AREAS = [0, 1, 2] as const
+export type IndexArea = (typeof INDEX_AREAS)[number]
+export const LEGACY_AREA: IndexArea = 2
+const PREFIXES = [
+  [PERSISTED_INDEX_BYTE, 1],
+  [PERSISTED_INDEX_BYTE, 2],
+  [LEGACY_INDEX_BYTE],
+] as const
 
 /** Describes a copy of the key index that is stored in the engine to speed up startup. */
-export interface KeptIndex {
-  readonly area: Place
+export interface PersistedIndex {
+  readonly area: IndexArea
   readonly partCount: number
   /** The index covers all rows up to this main revision, and some later ones. */
   readonly lastMain: number
@@ -52,7 +56,7 @@ export const sumOfParts = (part: Uint8Array, before: number): number =>
 export function putPart(
   batch: Pick<EngineBatch, 'put'>,
   part: Uint8Array,
-  { area, number, sum }: Readonly<{ area: Place; number: number; sum: number }>,
+  { area, number, sum }: Readonly<{ area: IndexArea; number: number; sum: number }>,
 ): void {
   const value = new Uint8Array(part.length + SUM_BYTES)
   value.set(part)
@@ -61,9 +65,9 @@ export function putPart(
 }
 
 /** Writes the header, which makes this index the one that startup reads. */
-export function putHead(
+export function putHeader(
   batch: Pick<EngineBatch, 'put'>,
-  { area, partCount, lastMain }: KeptIndex,
+  { area, partCount, lastMain }: PersistedIndex,
   sum: number,
 ): void {
   const bytes = new Uint8Array(HEADER_BYTES)
@@ -78,20 +82,24 @@ export function putHead(
 }
 
 /** Removes the header, so that no release reads the index at startup. */
-export function deleteHead(batch: Pick<EngineBatch, 'delete'>): void {
+export function deleteHeader(batch: Pick<EngineBatch, 'delete'>): void {
   batch.delete(HEADER_KEY)
 }
 
 /** Removes an unused part. The legacy header is removed together with the first legacy part. */
-export function deletePart(batch: Pick<EngineBatch, 'delete'>, area: Place, number: number): void {
+export function deletePart(
+  batch: Pick<EngineBatch, 'delete'>,
+  area: IndexArea,
+  number: number,
+): void {
   batch.delete(keyOfPart(area, number))
-  if (area === FORMER && number === 0) batch.delete(LEGACY_HEADER_KEY)
+  if (area === LEGACY_AREA && number === 0) batch.delete(LEGACY_HEADER_KEY)
 }
 
 /** Finds one more than the highest part number in an area, whether or not its index is valid. */
 export function partsIn(
   engine: KeyValueEngine,
-  area: Place,
+  area: IndexArea,
   done: (failure: Error | undefined, end: number) => void,
 ): void {
   const iterator = engine.iterator(rangeOf(area, 0), { isReverse: true })
@@ -103,7 +111,7 @@ export function partsIn(
 
 /** A usable index, or the reason why there is none. The reason is undefined if none was written. */
 export type ReadOutcome =
-  | Readonly<{ persisted: KeptIndex; rows: IndexedRows }>
+  | Readonly<{ persisted: PersistedIndex; rows: IndexedRows }>
   | Readonly<{ persisted?: never; reason: string | undefined }>
 
 /**
@@ -111,7 +119,7 @@ export type ReadOutcome =
  * not older than a compaction, which may have removed the tombstone of a key that the index lists
  * as live. Otherwise the target discards the parts it has restored. Fails if the engine does.
  */
-export function readKeptIndex(
+export function readPersistedIndex(
   engine: KeyValueEngine,
   { compactedMain, target }: Readonly<{ compactedMain: number; target: RestoreTarget }>,
   done: (failure: Error | undefined, outcome: ReadOutcome) => void,
@@ -137,7 +145,7 @@ export function readKeptIndex(
   }
   const finish = (isComplete: boolean): void => {
     iterator.close()
-    if (!isComplete) target.forgetIndexParts()
+    if (!isComplete) target.discardIndexParts()
     done(undefined, isComplete ? { persisted: header, rows } : { reason: 'corrupt' })
   }
   // Parts are read ahead, so corruption is reported only when the read in flight has finished.
@@ -157,7 +165,7 @@ export function readKeptIndex(
   iterator.next(PARTS_PER_READ, onEntries)
 }
 
-function keyOfPart(area: Place, number: number): Uint8Array {
+function keyOfPart(area: IndexArea, number: number): Uint8Array {
   const prefix = PREFIXES[area]
   const key = new Uint8Array(prefix.length + 4)
   key.set(prefix)
@@ -166,24 +174,24 @@ function keyOfPart(area: Place, number: number): Uint8Array {
 }
 
 /** The part number in a key; -1 if it is not the key of a part. */
-function numberOf(area: Place, key: Uint8Array): number {
+function numberOf(area: IndexArea, key: Uint8Array): number {
   const { length } = PREFIXES[area]
   return key.length === length + 4 ? viewOf(key).getUint32(length) : -1
 }
 
-const rangeOf = (area: Place, from: number, until = 0xffff_ffff): EngineRange => ({
+const rangeOf = (area: IndexArea, from: number, until = 0xffff_ffff): EngineRange => ({
   start: keyOfPart(area, from),
   end: keyOfPart(area, until),
 })
 
 /** Returns the header, or why it cannot be used. */
-function decodeHeader(bytes: Uint8Array): (KeptIndex & { readonly sum: number }) | string {
+function decodeHeader(bytes: Uint8Array): (PersistedIndex & { readonly sum: number }) | string {
   if (bytes.length !== HEADER_BYTES) return 'corrupt'
   const view = viewOf(bytes)
   if (view.getUint32(HEADER_SUM_AT) !== crc32c(bytes, 0, HEADER_SUM_AT)) return 'corrupt'
   if (view.getUint32(VERSION_AT) !== VERSION) return 'written by another release'
-  const area = PLACES.find((each) => each === view.getUint32(AREA_AT))
-  if (area === undefined || area === FORMER) return 'corrupt'
+  const area = INDEX_AREAS.find((each) => each === view.getUint32(AREA_AT))
+  if (area === undefined || area === LEGACY_AREA) return 'corrupt'
   return {
     area,
     partCount: view.getUint32(PARTS_AT),

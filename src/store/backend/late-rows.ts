@@ -16,7 +16,7 @@ interface PendingRun {
  * Tombstones of large deletions that are not in an engine batch yet, because there are too many to
  * encode in one step. They are added in chunks, and the batch is not written until it has all.
  */
-export class LateRows {
+export class PendingTombstones {
   readonly #runs: PendingRun[] = []
   /** Read-only outside this class. */
   isEmpty = true
@@ -27,7 +27,7 @@ export class LateRows {
   }
 
   /** Passes the next chunk of rows to `put`. */
-  some(put: (key: Uint8Array, value: Uint8Array) => void): void {
+  encodeChunk(put: (key: Uint8Array, value: Uint8Array) => void): void {
     const pending = this.#runs[0]
     if (pending === undefined) return
     const { main, sub, keys } = pending.run
@@ -43,7 +43,7 @@ export class LateRows {
   }
 
   /** Drops all rows. Called when nothing will be written any more. */
-  forget(): void {
+  clear(): void {
     this.#runs.length = 0
     this.isEmpty = true
   }

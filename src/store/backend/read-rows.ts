@@ -8,7 +8,7 @@ import { RowTotals } from './row-totals.js'
  * The key index and totals of all rows, built from an import source before the backend is opened.
  * With them, startup need not read the rows again.
  */
-export class ReadRows {
+export class PreloadedRows {
   readonly totals = new RowTotals()
   #index: PreloadedIndex | undefined
 

@@ -39,7 +39,7 @@ export class RowTotals {
   }
 
   /** Resets the totals, so that all rows can be counted again. */
-  forget(): void {
+  reset(): void {
     this.#restore({ rowCount: 0, inUseBytes: 0, lastMain: 0 })
     this.addedCount = 0
   }

@@ -28,6 +28,6 @@ export function getWord(from: Uint8Array, at: number): number {
 }
 
 /** The error for bytes that are not a complete snapshot in this format. */
-export function damaged(reason: string): WireError {
+export function invalidSnapshot(reason: string): WireError {
   return new WireError(`invalid backend snapshot: ${reason}`)
 }

@@ -8,9 +8,9 @@ import type {
 import { bucketOfByte } from './buckets.js'
 import { RECEIVING, stagedName } from './engine-names.js'
 import {
-  damaged,
   END_MARK,
   getWord,
+  invalidSnapshot,
   RECORD_BYTES_MAX,
   RECORD_HEADER_BYTES,
   SNAPSHOT_MAGIC,
@@ -61,7 +61,7 @@ export class SnapshotLoader {
   push(chunk: Uint8Array, done: Completion): void {
     const engine = this.#engine
     if (engine === undefined) {
-      done(damaged('chunk after the end'))
+      done(invalidSnapshot('chunk after the end'))
       return
     }
     const bytes = joined(this.#rest, chunk)
@@ -74,7 +74,7 @@ export class SnapshotLoader {
       })
     } catch (thrown) {
       batch.discard()
-      done(thrown instanceof Error ? thrown : damaged('unreadable'))
+      done(thrown instanceof Error ? thrown : invalidSnapshot('unreadable'))
       return
     }
     this.#rest = bytes.slice(at)
@@ -94,7 +94,7 @@ export class SnapshotLoader {
   finish(done: Completion): void {
     const engine = this.#engine
     if (engine === undefined || !this.#isComplete || this.#rest.length > 0) {
-      done(damaged('truncated'))
+      done(invalidSnapshot('truncated'))
       return
     }
     const staged = stagedName(this.#index)
@@ -142,26 +142,27 @@ export class SnapshotLoader {
     if (!this.#hasHeader) {
       if (bytes.length < SNAPSHOT_MAGIC.length) return 0
       if (SNAPSHOT_MAGIC.some((byte, index) => bytes[index] !== byte))
-        throw damaged('wrong magic number')
+        throw invalidSnapshot('wrong magic number')
       this.#hasHeader = true
       at = SNAPSHOT_MAGIC.length
     }
     while (bytes.length - at >= RECORD_HEADER_BYTES) {
-      if (this.#isComplete) throw damaged('bytes after the end')
+      if (this.#isComplete) throw invalidSnapshot('bytes after the end')
       const keyBytes = getWord(bytes, at)
       if (keyBytes === END_MARK) {
         const crc = crc32c(bytes, 0, at + 4, this.#crc)
-        if (getWord(bytes, at + 4) !== crc) throw damaged('checksum mismatch')
+        if (getWord(bytes, at + 4) !== crc) throw invalidSnapshot('checksum mismatch')
         this.#isComplete = true
         at += RECORD_HEADER_BYTES
         this.#crc = 0
         return this.#endsAt(bytes, at)
       }
       const size = keyBytes + getWord(bytes, at + 4)
-      if (size > RECORD_BYTES_MAX || keyBytes === 0) throw damaged('bad record length')
+      if (size > RECORD_BYTES_MAX || keyBytes === 0) throw invalidSnapshot('bad record length')
       if (bytes.length - at < RECORD_HEADER_BYTES + size) break
       const start = at + RECORD_HEADER_BYTES
-      if (bucketOfByte(bytes[start] as number) === undefined) throw damaged('unknown bucket')
+      if (bucketOfByte(bytes[start] as number) === undefined)
+        throw invalidSnapshot('unknown bucket')
       put(bytes.subarray(start, start + keyBytes), bytes.subarray(start + keyBytes, start + size))
       at = start + size
     }
@@ -170,7 +171,7 @@ export class SnapshotLoader {
   }
 
   #endsAt(bytes: Uint8Array, at: number): number {
-    if (bytes.length > at) throw damaged('bytes after the end')
+    if (bytes.length > at) throw invalidSnapshot('bytes after the end')
     return at
   }
 }

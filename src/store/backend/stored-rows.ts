@@ -1,7 +1,7 @@
 import { buggify } from '../../base/buggify.js'
 import { failpoint } from '../../base/failpoints.js'
 import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
-import type { ManyTombstones, RowCursor, RowStore } from '../../core/mvcc/rows.js'
+import type { BulkTombstones, RowCursor, RowStore } from '../../core/mvcc/rows.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { BatchWriter } from './batch-writer.js'
 import { KEY_BUCKET_BYTE } from './buckets.js'
@@ -45,7 +45,7 @@ export class StoredRows implements RowStore {
   readonly #totals: RowTotals
   readonly #reads: ReadGate
   readonly #cache: ValueCache
-  readonly tombstones: ManyTombstones = {
+  readonly tombstones: BulkTombstones = {
     get keysMin() {
       return buggify('backend/few-are-many') ? 1 : BULK_KEYS_MIN
     },
@@ -151,7 +151,7 @@ export class StoredRows implements RowStore {
   }
 
   /** Clears the read cache. */
-  forgetRead(): void {
+  clearCache(): void {
     this.#cache.clear()
   }
 

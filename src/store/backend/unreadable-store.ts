@@ -1,4 +1,4 @@
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 
 /** The backend's files hold invalid data. The message says which data, and how to recover. */
 export class UnreadableStore extends Error {
@@ -6,7 +6,7 @@ export class UnreadableStore extends Error {
 
   constructor(what: string, cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause)
-    super(`store: ${what} cannot be read: ${reason}; ${REPLACE_MEMBER}`, { cause })
+    super(`store: ${what} cannot be read: ${reason}; ${REPLACE_MEMBER_HINT}`, { cause })
   }
 }
 

@@ -1,6 +1,6 @@
 import type { DaemonError } from '../../base/errors.js'
 import type { LogIndex } from '../../base/ids.js'
-import { SharedRun } from '../../base/shared-run.js'
+import { SingleFlight } from '../../base/shared-run.js'
 import type {
   Completion,
   DatabaseFile,
@@ -12,7 +12,7 @@ import { hashEngine } from './engine-hash.js'
 import type { ReadGate } from './read-gate.js'
 import { createSnapshotBody, type StoreSnapshot } from './snapshot-stream.js'
 
-export interface WholeStoreOptions {
+export interface BackendSnapshotsOptions {
   readonly engine: KeyValueEngine
   /** Holds the changes that are not in the engine yet: see `Backend`. */
   readonly backend: {
@@ -35,11 +35,11 @@ export interface WholeStoreOptions {
  * Nothing starts on a closed backend. An open snapshot or file does not keep the engine open: its
  * next read fails.
  */
-export class WholeStore {
-  readonly #options: WholeStoreOptions
-  readonly #hashes = new SharedRun<number | undefined>((done) => this.#computeHash(done))
+export class BackendSnapshots {
+  readonly #options: BackendSnapshotsOptions
+  readonly #hashes = new SingleFlight<number | undefined>((done) => this.#computeHash(done))
 
-  constructor(options: WholeStoreOptions) {
+  constructor(options: BackendSnapshotsOptions) {
     this.#options = options
   }
 
@@ -101,7 +101,7 @@ export class WholeStore {
     })
     return () => {
       isCancelled = true
-      file?.giveUp()
+      file?.cancel()
     }
   }
 
@@ -118,7 +118,7 @@ export class WholeStore {
     const { reads } = this.#options
     if (reads.isClosed) return reads.rejection()
     const end = reads.begin()
-    this.#hashes.ask((hash) => {
+    this.#hashes.request((hash) => {
       end()
       if (hash !== undefined) done(hash)
     })

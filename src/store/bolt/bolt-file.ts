@@ -1,5 +1,12 @@
 import { invariant } from '../../base/invariant.js'
-import { BUCKET_HEAD_BYTES, fnv1a, HEADER_BYTES, META, NO_FREELIST, viewOf } from './bolt-format.js'
+import {
+  BUCKET_HEADER_BYTES,
+  fnv1a,
+  HEADER_BYTES,
+  META,
+  NO_FREELIST,
+  viewOf,
+} from './bolt-format.js'
 import { BoltFileError, BoltPage, readPageId } from './bolt-page.js'
 
 export { BoltFileError } from './bolt-page.js'
@@ -118,11 +125,11 @@ export class BoltFile {
   /** The root of a bucket: a page id, or for an inline bucket the leaf stored in its value. */
   bucketRoot(page: BoltPage, at: number): number | BoltPage {
     const value = page.value(at)
-    if (value.length < BUCKET_HEAD_BYTES) throw page.damage(`bucket ${at} is truncated`)
+    if (value.length < BUCKET_HEADER_BYTES) throw page.corruption(`bucket ${at} is truncated`)
     const root = readPageId(viewOf(value), 0)
     if (root !== 0) return root
-    const inline = new BoltPage(value.slice(BUCKET_HEAD_BYTES), page.id)
-    if (!inline.isLeaf) throw page.damage(`inline bucket ${at} has page type ${inline.kind}`)
+    const inline = new BoltPage(value.slice(BUCKET_HEADER_BYTES), page.id)
+    if (!inline.isLeaf) throw page.corruption(`inline bucket ${at} has page type ${inline.kind}`)
     return inline
   }
 
@@ -150,9 +157,10 @@ export class BoltFile {
     const path: { readonly page: BoltPage; next: number }[] = []
     let visits = 0
     const enter = (page: BoltPage): void => {
-      if (!page.isNode) throw page.damage('expected a branch or leaf page')
+      if (!page.isNode) throw page.corruption('expected a branch or leaf page')
       // Each page occurs once in one tree, so more visits than pages mean a cycle.
-      if (path.length >= DEPTH_MAX || visits > this.pages) throw page.damage('the tree has a loop')
+      if (path.length >= DEPTH_MAX || visits > this.pages)
+        throw page.corruption('the tree has a loop')
       path.push({ page, next: 0 })
       visits += 1
     }

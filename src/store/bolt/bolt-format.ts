@@ -22,7 +22,7 @@ export const ELEMENT_IS_BUCKET = 0x01
 /**
  * A bucket's value starts with its root page (0 if an inline leaf follows) and a sequence number.
  */
-export const BUCKET_HEAD_BYTES = 16
+export const BUCKET_HEADER_BYTES = 16
 /** The freelist page id of a file that does not store its freelist. */
 export const NO_FREELIST = 0xffff_ffff_ffff_ffffn
 
@@ -39,12 +39,11 @@ export const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 /** Number of leading bytes that `beginsDatabase` needs. */
-export const DATABASE_HEAD_BYTES = HEADER_BYTES + 4
+export const DATABASE_MAGIC_END = HEADER_BYTES + 4
 
 /** Whether these are the first bytes of a bbolt file. */
 export const beginsDatabase = (header: Uint8Array): boolean =>
-  header.length >= DATABASE_HEAD_BYTES &&
-  viewOf(header).getUint32(HEADER_BYTES, true) === META.magic
+  header.length >= DATABASE_MAGIC_END && viewOf(header).getUint32(HEADER_BYTES, true) === META.magic
 
 /** 64-bit FNV-1a, the checksum of a meta page. */
 export function fnv1a(bytes: Uint8Array): bigint {

@@ -53,7 +53,7 @@ export class BoltPage {
     this.count = this.#view.getUint16(10, true)
     this.overflow = this.#view.getUint32(12, true)
     if (this.isNode && HEADER_BYTES + this.count * ELEMENT_BYTES > bytes.length) {
-      throw this.damage(`${this.count} elements do not fit in the page`)
+      throw this.corruption(`${this.count} elements do not fit in the page`)
     }
   }
 
@@ -66,7 +66,7 @@ export class BoltPage {
     return this.isLeaf || this.kind === 'branch'
   }
 
-  damage(reason: string): BoltFileError {
+  corruption(reason: string): BoltFileError {
     return new BoltFileError(`page ${this.id} (${this.kind}): ${reason}`)
   }
 
@@ -100,18 +100,18 @@ export class BoltPage {
   freeIds(): number[] {
     const countOverflow = 0xffff
     const isLong = this.count === countOverflow
-    if (isLong && this.#bytes.length < HEADER_BYTES + 8) throw this.damage('truncated')
+    if (isLong && this.#bytes.length < HEADER_BYTES + 8) throw this.corruption('truncated')
     const count = isLong ? readPageId(this.#view, HEADER_BYTES) : this.count
     const first = HEADER_BYTES + (isLong ? 8 : 0)
     if (first + count * 8 > this.#bytes.length) {
-      throw this.damage(`${count} ids do not fit in the page`)
+      throw this.corruption(`${count} ids do not fit in the page`)
     }
     return Array.from({ length: count }, (_, at) => readPageId(this.#view, first + at * 8))
   }
 
   #slice(at: number, start: number, length: number): Uint8Array {
     const end = start + length
-    if (end > this.#bytes.length) throw this.damage(`element ${at} extends beyond the page`)
+    if (end > this.#bytes.length) throw this.corruption(`element ${at} extends beyond the page`)
     return this.#bytes.subarray(start, end)
   }
 }

@@ -1,5 +1,5 @@
 import {
-  BUCKET_HEAD_BYTES,
+  BUCKET_HEADER_BYTES,
   ELEMENT_BYTES,
   ELEMENT_IS_BUCKET,
   fnv1a,
@@ -67,12 +67,12 @@ export const INLINE_BYTES_MAX = PAGE_BYTES / 4
 /** A bucket's value in the root bucket. A tree must already have its pages assigned. */
 function bucketValue({ content }: PlannedBucket): Uint8Array {
   if (content instanceof BucketPlan) {
-    const value = new Uint8Array(BUCKET_HEAD_BYTES)
+    const value = new Uint8Array(BUCKET_HEADER_BYTES)
     viewOf(value).setBigUint64(0, BigInt(content.rootPage), true)
     return value
   }
-  const value = new Uint8Array(BUCKET_HEAD_BYTES + leafBytes(content))
-  const page = value.subarray(BUCKET_HEAD_BYTES)
+  const value = new Uint8Array(BUCKET_HEADER_BYTES + leafBytes(content))
+  const page = value.subarray(BUCKET_HEADER_BYTES)
   writeHeader(viewOf(page), { page: 0, flags: PAGE_LEAF, count: content.length, pages: 1 })
   writeElements(page, content, 0)
   return value
@@ -82,22 +82,25 @@ function bucketValue({ content }: PlannedBucket): Uint8Array {
  * Assigns consecutive pages to the trees and returns the total number of pages. A tree takes 16
  * bytes in the root bucket wherever it is, so the root's size is known in advance.
  */
-export function placeBuckets(buckets: readonly PlannedBucket[]): number {
+export function assignBucketPages(buckets: readonly PlannedBucket[]): number {
   let page = ROOT_PAGE + listPages(buckets)
-  for (const { content } of buckets) if (content instanceof BucketPlan) page = content.place(page)
+  for (const { content } of buckets)
+    if (content instanceof BucketPlan) page = content.assignPages(page)
   return page
 }
 
 function listPages(buckets: readonly PlannedBucket[]): number {
   const bytes = buckets.reduce((sum, { name, content }) => {
     const inline = content instanceof BucketPlan ? 0 : leafBytes(content)
-    return sum + ELEMENT_BYTES + new TextEncoder().encode(name).length + BUCKET_HEAD_BYTES + inline
+    return (
+      sum + ELEMENT_BYTES + new TextEncoder().encode(name).length + BUCKET_HEADER_BYTES + inline
+    )
   }, HEADER_BYTES)
   return Math.ceil(bytes / PAGE_BYTES)
 }
 
 /** The pages before the first tree. Buckets are in bytewise name order; `pages` is the total. */
-export function headPages(buckets: readonly PlannedBucket[], pages: number): Uint8Array {
+export function headerPages(buckets: readonly PlannedBucket[], pages: number): Uint8Array {
   const rootPages = listPages(buckets)
   const bytes = new Uint8Array((ROOT_PAGE + rootPages) * PAGE_BYTES)
   for (const page of [0, 1]) bytes.set(metaPage(page, pages), page * PAGE_BYTES)

@@ -43,7 +43,7 @@ class Packer {
 }
 
 /** Position and size of a node in the file. */
-export interface NodePlace {
+export interface NodeLayout {
   readonly page: number
   readonly count: number
   readonly pages: number
@@ -65,7 +65,7 @@ export class BucketPlan {
   }
 
   /** After the last entry, assigns pages starting at `firstPage`. Returns the next free page. */
-  place(firstPage: number): number {
+  assignPages(firstPage: number): number {
     let below = this.#leaves.end()
     const levels = [below]
     while (below.length > 1) {
@@ -87,7 +87,7 @@ export class BucketPlan {
   }
 
   /** Entries and pages of each leaf, in order. */
-  *leaves(): Generator<NodePlace, undefined> {
+  *leaves(): Generator<NodeLayout, undefined> {
     const [leaves] = this.#levels
     invariant(leaves !== undefined, 'a plan is placed before it is read')
     let page = this.#firstPage

@@ -1,10 +1,10 @@
 import type { BoltEntry } from './bolt-file.js'
 import {
-  headPages,
+  assignBucketPages,
+  headerPages,
   INLINE_BYTES_MAX,
   leafBytes,
   type PlannedBucket,
-  placeBuckets,
 } from './bolt-pages.js'
 import { BucketPlan, PAGE_BYTES } from './bucket-plan.js'
 import { LeafWriter } from './leaf-writer.js'
@@ -38,11 +38,11 @@ export async function planDatabase(buckets: readonly BucketSource[]): Promise<Pl
   for (const source of buckets) {
     planned.push({ name: source.name, content: await contentOf(source) })
   }
-  const pages = placeBuckets(planned)
+  const pages = assignBucketPages(planned)
   return {
     bytes: pages * PAGE_BYTES,
     async *parts() {
-      yield headPages(planned, pages)
+      yield headerPages(planned, pages)
       for (const [at, { content }] of planned.entries()) {
         const source = buckets[at]
         if (source === undefined || !(content instanceof BucketPlan)) continue

@@ -10,7 +10,7 @@ const INITIAL_BYTES = 16 * 1024
 export interface Batch {
   readonly out: Writer
   /** Completion callbacks of the saves in this batch, in order. */
-  readonly dones: WalDone[]
+  readonly callbacks: WalDone[]
   /** The new segment that this batch starts; undefined if it continues the current segment. */
   startsSegment: SegmentName | undefined
   /** Whether a save is waiting for this batch. If not, it stays in memory until one is. */
@@ -29,7 +29,7 @@ export class BatchPool {
 
   take(): Batch {
     const out = this.#spare.pop() ?? new Writer(INITIAL_BYTES)
-    return { out, dones: [], startsSegment: undefined, mustWrite: false }
+    return { out, callbacks: [], startsSegment: undefined, mustWrite: false }
   }
 
   release(batch: Batch): void {

@@ -14,7 +14,7 @@ interface LockedSegment {
  * The segments that the WAL still needs. Each is open and locked, which keeps other processes,
  * including etcd's tools, out of the directory. Released segments may be purged.
  */
-export class HeldSegments {
+export class LockedSegments {
   readonly #segments: LockedSegment[] = []
   readonly #log: Log | undefined
   #isLockUnsupported = false

@@ -3,7 +3,7 @@ import { logIndex } from '../../base/ids.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
 import { WalSnapshot } from '../../wire/disk-messages.js'
 import { Writer } from '../../wire/writer.js'
-import { HeldSegments } from './held-segments.js'
+import { LockedSegments } from './held-segments.js'
 import { SEGMENT_BYTES } from './record.js'
 import { RecordEncoder } from './record-encoder.js'
 import {
@@ -17,12 +17,12 @@ import {
 import { type SegmentName, segmentName, segmentsAmong, segmentsFrom } from './segment-name.js'
 import { WalError } from './wal-error.js'
 import type { WalOptions } from './wal-options.js'
-import { roomLimit, ZERO_STEPS_BYTES } from './zero-ahead.js'
+import { alignPreallocation, PREALLOCATION_STEPS_BYTES } from './zero-ahead.js'
 
 /** A WAL that is locked, verified and ready for appending. */
-export interface OpenedLog {
+export interface WalFiles {
   readonly contents: WalContents
-  readonly held: HeldSegments
+  readonly segments: LockedSegments
   /** Offset after the last record of the tail segment. */
   readonly offset: number
   /** Running checksum at `offset`. */
@@ -41,7 +41,7 @@ const parentOf = (path: string): string => {
  * `<directory>.tmp` is renamed. An existing directory may be a mount point, which cannot be renamed
  * and may contain other files, so in that case only the segment is renamed.
  */
-export function createLog(options: WalOptions & { readonly metadata: Uint8Array }): OpenedLog {
+export function createWalFiles(options: WalOptions & { readonly metadata: Uint8Array }): WalFiles {
   const { disk, directory, metadata, log } = options
   const isPresent = disk.stat(directory) !== undefined
   if (isPresent && segmentsAmong(disk.list(directory)).length > 0) throw new WalError('EXISTS')
@@ -50,7 +50,7 @@ export function createLog(options: WalOptions & { readonly metadata: Uint8Array 
     disk.removeTree(buildDirectory)
     disk.makeDirectory(buildDirectory)
   }
-  const held = new HeldSegments(log)
+  const held = new LockedSegments(log)
   try {
     const first = segmentName(0, logIndex(0))
     const path = `${buildDirectory}/${first.name}`
@@ -62,8 +62,8 @@ export function createLog(options: WalOptions & { readonly metadata: Uint8Array 
     encoder.metadata(out, metadata)
     encoder.snapshot(out, WalSnapshot.create())
     const preallocated = Math.min(
-      ZERO_STEPS_BYTES[0],
-      roomLimit(options.segmentBytes ?? SEGMENT_BYTES),
+      PREALLOCATION_STEPS_BYTES[0],
+      alignPreallocation(options.segmentBytes ?? SEGMENT_BYTES),
     )
     const content = new Uint8Array(Math.max(preallocated, out.position))
     content.set(out.view())
@@ -82,25 +82,33 @@ export function createLog(options: WalOptions & { readonly metadata: Uint8Array 
       isSnapshotFound: true,
       isTorn: false,
     }
-    return { contents, held, offset: out.position, crc: encoder.crc, tailHasMetadata: true }
+    return {
+      contents,
+      segments: held,
+      offset: out.position,
+      crc: encoder.crc,
+      tailHasMetadata: true,
+    }
   } catch (error) {
     held.close()
     throw error
   }
 }
 
-export interface OpenLogOptions extends WalOptions {
+export interface OpenWalOptions extends WalOptions {
   readonly from: WalPosition
   /** If true, a snapshot counts as not found unless the WAL's commit index has reached it. */
   readonly mustBeCommitted?: boolean
 }
 
 /** Locks and reads a WAL, and repairs its tail if needed. `snapshot` is its record of `from`. */
-export function openLog(options: OpenLogOptions): OpenedLog & { readonly snapshot: WalSnapshot } {
+export function openWalFiles(
+  options: OpenWalOptions,
+): WalFiles & { readonly snapshot: WalSnapshot } {
   const { disk, directory, from, log } = options
   const segments = segmentsFrom(listSegments(disk, directory), from.index)
   if (segments === undefined) throw notFound(directory, from.index)
-  const held = new HeldSegments(log)
+  const held = new LockedSegments(log)
   try {
     for (const [at, segment] of segments.entries()) {
       const isTail = at === segments.length - 1
@@ -113,7 +121,7 @@ export function openLog(options: OpenLogOptions): OpenedLog & { readonly snapsho
     if (snapshot === undefined || isUncommitted) throw new WalError('SNAPSHOT_NOT_FOUND')
     if (contents.metadata === undefined) throw new WalError('METADATA_MISSING')
     cleanTail(options, held.tail.segment, held.tail.file, replayed)
-    return { contents, held, offset: end.offset, crc: end.crc, tailHasMetadata, snapshot }
+    return { contents, segments: held, offset: end.offset, crc: end.crc, tailHasMetadata, snapshot }
   } catch (error) {
     held.close()
     throw error

@@ -1,6 +1,6 @@
 import { ZERO_INDEX, ZERO_TERM } from '../../base/ids.js'
 import type { WalPosition } from './replay.js'
-import { isBacked } from './valid-snapshots.js'
+import { hasSnapshotRecord } from './valid-snapshots.js'
 import { type OpenedWal, Wal } from './wal.js'
 import { WalError } from './wal-error.js'
 import type { WalOptions } from './wal-options.js'
@@ -32,7 +32,7 @@ function maybeOpen(options: WalOptions, from: WalPosition): OpenedWal | undefine
   try {
     return Wal.open({ ...options, from, mustBeCommitted: true })
   } catch (error) {
-    if (error instanceof WalError && !isBacked(options, from)) return undefined
+    if (error instanceof WalError && !hasSnapshotRecord(options, from)) return undefined
     throw error
   }
 }

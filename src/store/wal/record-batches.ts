@@ -5,7 +5,7 @@ import { entrySize } from '../../core/raft/entry-size.js'
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import type { Entry, HardState } from '../../wire/raftpb.js'
 import { type Batch, BatchPool } from './batch.js'
-import type { OpenedLog } from './open-log.js'
+import type { WalFiles } from './open-log.js'
 import { RecordEncoder } from './record-encoder.js'
 import { segmentName } from './segment-name.js'
 import { LAZY_BYTES_MAX } from './wal-options.js'
@@ -48,7 +48,10 @@ export class RecordBatches {
   #lastIndex: LogIndex
   #queuedBytes = 0
 
-  constructor(segmentBytes: number, { contents, held, offset, crc, tailHasMetadata }: OpenedLog) {
+  constructor(
+    segmentBytes: number,
+    { contents, segments: held, offset, crc, tailHasMetadata }: WalFiles,
+  ) {
     invariant(contents.metadata !== undefined, 'a log that is open for appending has metadata')
     this.#segmentBytes = segmentBytes
     this.#segmentLimit = segmentBytes
@@ -156,7 +159,7 @@ export class RecordBatches {
   }
 
   /** Frees the buffers that hold no records. */
-  forgetBuffers(): void {
+  releaseBuffers(): void {
     this.#pool.clear()
     this.#filling.out.shrink()
   }

@@ -63,7 +63,7 @@ export class RecordReader {
   next(): WalRecord | undefined {
     for (;;) {
       if (this.#isTorn) return undefined
-      const at = this.#window.show(this.#offset, HEADER_VIEW_BYTES)
+      const at = this.#window.seek(this.#offset, HEADER_VIEW_BYTES)
       const { bytes } = this.#window
       const left = bytes.length - at
       if (left > 0 && left < FRAME_HEADER_BYTES) return this.#torn('TORN')
@@ -100,7 +100,7 @@ export class RecordReader {
 
   #record(header: FrameHeader): WalRecord | undefined {
     const frameBytes = FRAME_HEADER_BYTES + header.recordBytes + header.paddingBytes
-    const at = this.#window.show(this.#offset, frameBytes)
+    const at = this.#window.seek(this.#offset, frameBytes)
     const { bytes } = this.#window
     const start = at + FRAME_HEADER_BYTES
     if (at + frameBytes > bytes.length) return this.#beyondEnd(header, start)

@@ -44,7 +44,7 @@ export class SegmentWindow {
    * Ensures that `bytes` holds `count` bytes from file offset `offset`, or ends where the file
    * ends. Returns the position of `offset` in `bytes`. Offsets must not decrease between calls.
    */
-  show(offset: number, count: number): number {
+  seek(offset: number, count: number): number {
     const end = Math.min(offset + count, this.#fileBytes)
     if (end > this.#start + this.#bytes.length) this.#read(offset - (offset % SECTOR_BYTES), end)
     return offset - this.#start
@@ -54,7 +54,7 @@ export class SegmentWindow {
   endOfContent(offset: number): number {
     let end = offset
     for (let next = offset; next < this.#fileBytes; next = this.#start + this.#bytes.length) {
-      const at = this.show(next, 1)
+      const at = this.seek(next, 1)
       const length = lengthOfContent(this.#bytes.subarray(at))
       if (length > 0) end = next + length
     }

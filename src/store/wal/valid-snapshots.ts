@@ -52,7 +52,7 @@ export function validSnapshots(options: {
  * Whether the WAL has a record of this snapshot, which is required to start from it. Reads only the
  * segments that can contain the record.
  */
-export function isBacked(log: WalDirectory, { index, term }: WalPosition): boolean {
+export function hasSnapshotRecord(log: WalDirectory, { index, term }: WalPosition): boolean {
   const recorded = validSnapshots({ ...log, from: index })
   return recorded.some((one) => one.index === index && one.term === term)
 }

@@ -1,4 +1,4 @@
-import { REPLACE_MEMBER } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
 
 /** Why a WAL cannot be opened or written. The messages are etcd's where etcd has one. */
 export const walErrorTexts = {
@@ -50,7 +50,7 @@ export class WalError extends Error {
 
   /** Returns this error with the location of the corruption and a recovery hint. */
   at(path: string, offset: number): WalError {
-    const hint = `${REPLACE_MEMBER}, or restore a backup if there is no other member`
+    const hint = `${REPLACE_MEMBER_HINT}, or restore a backup if there is no other member`
     const message = `${this.message} (${path} at offset ${offset}); ${hint}`
     return new WalError(this.code, { message, cause: this.cause })
   }

@@ -7,15 +7,15 @@ import { InvariantViolation, invariant } from '../../base/invariant.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import type { Batch } from './batch.js'
-import type { HeldSegments } from './held-segments.js'
-import { createLog, type OpenedLog, type OpenLogOptions, openLog } from './open-log.js'
+import type { LockedSegments } from './held-segments.js'
+import { createWalFiles, type OpenWalOptions, openWalFiles, type WalFiles } from './open-log.js'
 import { SEGMENT_BYTES } from './record.js'
 import { RecordBatches } from './record-batches.js'
 import type { WalContents } from './replay.js'
 import { WalError, walErrorTexts } from './wal-error.js'
 import type { WalDone, WalOptions, WalWrite } from './wal-options.js'
-import { type Write, WritesUnderWay } from './writes-under-way.js'
-import { roomLimit, ZeroAhead } from './zero-ahead.js'
+import { InflightWrites, type Write } from './writes-under-way.js'
+import { alignPreallocation, WalPreallocator } from './zero-ahead.js'
 
 /** A durable write that takes longer is logged, ms. */
 const EXPECTED_SYNC_MS = 1000
@@ -47,17 +47,17 @@ export class Wal {
   readonly #disk: Disk
   readonly #options: WalOptions
   readonly #segmentBytes: number
-  readonly #segments: HeldSegments
+  readonly #segments: LockedSegments
   /** Saved records that have not been submitted to the disk. */
   readonly #batches: RecordBatches
-  readonly #inflight = new WritesUnderWay()
+  readonly #inflight = new InflightWrites()
   /** The last of the durable batches whose callbacks are running. */
   #completing: Batch | undefined
   /** Offset of the next write in the tail segment. */
   #offset: number
   /** Used bytes of the previous segment, while the first batch of a new one is written. */
   #fullSegmentBytes = 0
-  #preallocator: ZeroAhead
+  #preallocator: WalPreallocator
   #bytesWritten = 0
   #writeCount = 0
   #meanWriteBytes = 0
@@ -69,7 +69,7 @@ export class Wal {
    * few milliseconds.
    */
   static create(options: WalOptions & { readonly metadata: Uint8Array }): Wal {
-    return new Wal(options, createLog(options))
+    return new Wal(options, createWalFiles(options))
   }
 
   /**
@@ -77,13 +77,13 @@ export class Wal {
    * snapshot. A segment with a torn tail is copied to `<segment>.broken` and truncated. Throws
    * WalError or DiskError.
    */
-  static open(options: OpenLogOptions): OpenedWal {
-    const opened = openLog(options)
+  static open(options: OpenWalOptions): OpenedWal {
+    const opened = openWalFiles(options)
     return { ...opened.contents, snapshot: opened.snapshot, wal: new Wal(options, opened) }
   }
 
-  private constructor(options: WalOptions, opened: OpenedLog) {
-    const { held, offset } = opened
+  private constructor(options: WalOptions, opened: WalFiles) {
+    const { segments: held, offset } = opened
     this.#disk = options.disk
     this.#options = options
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES
@@ -118,8 +118,8 @@ export class Wal {
   }
 
   /** Frees the buffers kept for future writes, which can be megabytes after heavy load. */
-  forgetBuffers(): void {
-    this.#batches.forgetBuffers()
+  releaseBuffers(): void {
+    this.#batches.releaseBuffers()
   }
 
   /**
@@ -220,14 +220,14 @@ export class Wal {
       const { lastSealed } = this.#batches
       const last = lastSealed ?? this.#inflight.last ?? this.#completing
       if (last === undefined) done(undefined)
-      else last.dones.push(done)
+      else last.callbacks.push(done)
       // A segment filled only by records that need no sync has no save that would trigger its
       // write.
       if (lastSealed !== undefined) this.#maybeStartWrite()
       return
     }
     batch.mustWrite = true
-    batch.dones.push(done)
+    batch.callbacks.push(done)
     this.#maybeStartWrite()
   }
 
@@ -238,7 +238,7 @@ export class Wal {
       if (this.#closing !== undefined) this.#maybeFinishClosing()
       return
     }
-    if (!this.#inflight.mayJoin(batch)) {
+    if (!this.#inflight.canStart(batch)) {
       mark('wal/behind-write')
       return
     }
@@ -296,7 +296,7 @@ export class Wal {
       this.#fail(error)
       return
     }
-    const ended = this.#inflight.takeEnded()
+    const ended = this.#inflight.takeFinished()
     const last = ended.at(-1)
     if (last === undefined) return
     try {
@@ -317,7 +317,7 @@ export class Wal {
 
   /** A callback may save again and append to `dones`; the new callback runs after the others. */
   #complete(batch: Batch): void {
-    for (let at = 0; at < batch.dones.length; at++) batch.dones[at]?.(undefined)
+    for (let at = 0; at < batch.callbacks.length; at++) batch.callbacks[at]?.(undefined)
   }
 
   /** Updates the statistics for a durable batch, and gives a new segment its final name. */
@@ -359,8 +359,8 @@ export class Wal {
     if (this.#inflight.last?.startsSegment === undefined) this.#preallocator.maybeFill(this.#offset)
   }
 
-  #createPreallocator(file: DiskFile): ZeroAhead {
-    return new ZeroAhead(file, roomLimit(this.#segmentBytes), () => {
+  #createPreallocator(file: DiskFile): WalPreallocator {
+    return new WalPreallocator(file, alignPreallocation(this.#segmentBytes), () => {
       // A waiting write has priority over further preallocation.
       this.#maybeStartWrite()
       this.#maybePreallocate()
@@ -398,7 +398,7 @@ export class Wal {
     const failure = new WalError('WRITE_FAILED', { message, cause })
     this.#failure = failure
     for (const batch of [...this.#inflight.fail(), ...batches, ...this.#batches.takeAll()])
-      for (const done of batch.dones) done(failure)
+      for (const done of batch.callbacks) done(failure)
     this.#maybeFinishClosing()
   }
 

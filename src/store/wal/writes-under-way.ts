@@ -21,7 +21,7 @@ export interface Write {
 }
 
 /** The writes in flight, oldest first. They may finish in any order, but are reported in order. */
-export class WritesUnderWay {
+export class InflightWrites {
   readonly #writes: Write[] = []
 
   get isEmpty(): boolean {
@@ -38,7 +38,7 @@ export class WritesUnderWay {
   }
 
   /** Whether `batch` may be written without waiting for the writes in flight. */
-  mayJoin(batch: Batch): boolean {
+  canStart(batch: Batch): boolean {
     const { last } = this
     if (last === undefined) return true
     // A segment is renamed once its first batch is durable, and the previous one must be complete.
@@ -50,7 +50,7 @@ export class WritesUnderWay {
   }
 
   /** Removes and returns the finished writes, up to the first unfinished one. */
-  takeEnded(): readonly Write[] {
+  takeFinished(): readonly Write[] {
     const open = this.#writes.findIndex(({ tookMs }) => tookMs === undefined)
     return this.#writes.splice(0, open < 0 ? this.#writes.length : open)
   }

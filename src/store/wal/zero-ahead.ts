@@ -3,7 +3,7 @@ import type { DiskError, DiskFile } from '../../ports/disk.js'
 
 const MIB = 1024 * 1024
 /** Sizes of successive preallocation steps. The last one repeats. */
-export const ZERO_STEPS_BYTES = [MIB, 4 * MIB, 16 * MIB] as const
+export const PREALLOCATION_STEPS_BYTES = [MIB, 4 * MIB, 16 * MIB] as const
 
 /**
  * Preallocated space ends at a multiple of this, so that the remainder after the last record is
@@ -14,7 +14,7 @@ const ALIGNMENT_BYTES = 4096
 const CHUNK_BYTES = 512 * 1024
 
 /** Rounds a size up to the alignment of preallocated space. */
-export const roomLimit = (segmentBytes: number): number =>
+export const alignPreallocation = (segmentBytes: number): number =>
   Math.ceil(segmentBytes / ALIGNMENT_BYTES) * ALIGNMENT_BYTES
 
 /**
@@ -24,12 +24,12 @@ export const roomLimit = (segmentBytes: number): number =>
  * step is filled in chunks, with WAL writes in between. A failed fill is not an error: the file
  * then grows with its writes.
  */
-export class ZeroAhead {
+export class WalPreallocator {
   readonly #file: DiskFile
   readonly #limit: number
   readonly #onFilled: () => void
   #step = 0
-  #lastBytes: number = ZERO_STEPS_BYTES[0]
+  #lastBytes: number = PREALLOCATION_STEPS_BYTES[0]
   /** End offset of the current step. */
   #stepEnd = 0
   /** Start offset of the chunk in flight. */
@@ -66,18 +66,18 @@ export class ZeroAhead {
       if (start - end >= this.#lastBytes / 2 || !this.#maybeBeginStep(start)) return false
     }
     this.#fillStart = start
-    const chunkEnd = Math.min(roomLimit(start + CHUNK_BYTES), this.#stepEnd)
+    const chunkEnd = Math.min(alignPreallocation(start + CHUNK_BYTES), this.#stepEnd)
     this.#file.fillZeros(start, chunkEnd, (error) => this.#filled(error))
     return true
   }
 
   #maybeBeginStep(start: number): boolean {
-    const step = ZERO_STEPS_BYTES[this.#step] as number
-    const stepEnd = Math.min(roomLimit(start + step), this.#limit)
+    const step = PREALLOCATION_STEPS_BYTES[this.#step] as number
+    const stepEnd = Math.min(alignPreallocation(start + step), this.#limit)
     if (stepEnd <= start) return false
     this.#lastBytes = step
     this.#stepEnd = stepEnd
-    this.#step = Math.min(this.#step + 1, ZERO_STEPS_BYTES.length - 1)
+    this.#step = Math.min(this.#step + 1, PREALLOCATION_STEPS_BYTES.length - 1)
     return true
   }
 

@@ -1,6 +1,6 @@
 // Goal: answers are written as jsonpb writes them, whatever a message has in it.
 import { expect, test } from 'vitest'
-import { messageText, TextInPieces } from '../../../src/api/gateway/json-response.js'
+import { ChunkedJsonEncoder, messageText } from '../../../src/api/gateway/json-response.js'
 import { revision } from '../../../src/base/ids.js'
 import { type Codec, define, string } from '../../../src/wire/codec.js'
 import * as rpc from '../../../src/wire/rpc.js'
@@ -65,9 +65,9 @@ test('a message in pieces has the same text, wherever it is cut between fields',
       pieces.at(-1)?.push(field)
       if ((cuts >> at) & 1) pieces.push([])
     })
-    const text = new TextInPieces(rpc.RangeResponse)
+    const text = new ChunkedJsonEncoder(rpc.RangeResponse)
     const all = pieces.map((piece) => text.add(Buffer.concat(piece))).join('')
     expect(all + text.end()).toBe(whole)
   }
-  expect(new TextInPieces(rpc.RangeResponse).end()).toBe('{}')
+  expect(new ChunkedJsonEncoder(rpc.RangeResponse).end()).toBe('{}')
 })

@@ -4,10 +4,10 @@ import { type AddressInfo, createServer } from 'node:net'
 import { fastify } from 'fastify'
 import { registerGatewayRoutes } from '../../../src/api/gateway/gateway-routes.js'
 import { Gateway, type GatewayOptions } from '../../../src/api/gateway/json-gateway.js'
-import type { AnswerRoom } from '../../../src/api/v3/answer-room.js'
+import type { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
 import { createHttpAccess } from '../../../src/base/http-access.js'
 import { registerAccessControl } from '../../../src/net/http1/access-control.js'
-import { createFastLane } from '../../../src/net/http1/fast-path/connection.js'
+import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
 import { MemorySocket } from '../../../src/net/http2/memory-socket.js'
 import { type LocalMember, startLocalMember } from '../v3/local-member.js'
@@ -24,7 +24,7 @@ export interface LocalGateway {
 
 export async function startLocalGateway(
   options: Pick<GatewayOptions, 'onError' | 'callsMax'>,
-  answers?: AnswerRoom,
+  answers?: ResponseMemoryBudget,
 ): Promise<LocalGateway> {
   const local = await startLocalMember({}, answers)
   const { channel, methods } = local
@@ -32,14 +32,14 @@ export async function startLocalGateway(
   const app = fastify({ serverFactory: createGoHttpServer, forceCloseConnections: true })
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', (_request, _body, done) => done(null))
-  registerAccessControl(app, { ...RULES, onRefusedHost: () => undefined })
+  registerAccessControl(app, { ...RULES, onRejectedHost: () => undefined })
   registerGatewayRoutes(app, gateway)
   await app.ready()
   let toNode = 0
-  const lane = createFastLane({
+  const lane = createFastPath({
     keys: undefined,
     createSocketPair: MemorySocket.createPair,
-    calls: gateway.quickCalls,
+    calls: gateway.fastPathRoutes,
     access: createHttpAccess({ ...RULES, isSecure: false }),
     fallback: (socket) => {
       toNode++

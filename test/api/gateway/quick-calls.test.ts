@@ -97,7 +97,7 @@ test('an answer that is too long as JSON fails its call, not the member', async 
   const failing = new Gateway({ methods, channel, receiveBytesMax: 2 ** 20, onError })
   const status = await new Promise((resolve) => {
     const reply = { authorization: '', socket: new PassThrough(), send: resolve }
-    failing.quickCalls.respond('/v3/kv/range', '{"key":"Zm9v"}', reply as unknown as Reply, [])
+    failing.fastPathRoutes.respond('/v3/kv/range', '{"key":"Zm9v"}', reply as unknown as Reply, [])
   })
   expect(status).toBe(500)
   expect(thrown).toEqual([tooLong])

@@ -1,7 +1,7 @@
 import perfHooks from 'node:perf_hooks'
 import { Registry } from 'prom-client'
 import { expect, test, vi } from 'vitest'
-import { collectProcessFigures } from '../../../src/api/ops/process-figures.js'
+import { collectProcessMetrics } from '../../../src/api/ops/process-figures.js'
 
 test('delays of the event loop are those of a process that looks every 10 ms', async () => {
   const seen = { min: 100.5e6, max: 140e6, mean: 102e6, stddev: 3e6 }
@@ -10,7 +10,7 @@ test('delays of the event loop are those of a process that looks every 10 ms', a
     .spyOn(perfHooks, 'monitorEventLoopDelay')
     .mockReturnValue({ ...seen, percentile, enable: vi.fn(), reset: vi.fn() } as never)
   const registry = new Registry()
-  collectProcessFigures(registry)
+  collectProcessMetrics(registry)
   const askedFor = monitor.mock.lastCall
   monitor.mockRestore()
   expect(askedFor).toEqual([{ resolution: 100 }])

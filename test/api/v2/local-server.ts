@@ -5,7 +5,7 @@ import { V2Handler, type V2HandlerOptions } from '../../../src/api/v2/v2-handler
 import { registerV2Routes } from '../../../src/api/v2/v2-routes.js'
 import { createHttpAccess } from '../../../src/base/http-access.js'
 import { registerAccessControl } from '../../../src/net/http1/access-control.js'
-import { createFastLane } from '../../../src/net/http1/fast-path/connection.js'
+import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
 import { MemorySocket } from '../../../src/net/http2/memory-socket.js'
 import { LocalSource } from './local-source.js'
@@ -43,7 +43,7 @@ export async function createLocalServer(
   registerAccessControl(app, {
     corsOrigins: [],
     hostWhitelist: [],
-    onRefusedHost: () => undefined,
+    onRejectedHost: () => undefined,
   })
   app.setNotFoundHandler((_request, reply) => {
     reply
@@ -57,7 +57,7 @@ export async function createLocalServer(
   const fallback = (socket: Duplex): void => {
     app.server.emit('connection', socket)
   }
-  const takeSocket = createFastLane({
+  const takeSocket = createFastPath({
     keys: handler.keys,
     access,
     fallback,

@@ -57,7 +57,7 @@ export class LocalSource implements V2Source {
     return this.isDecided
   }
 
-  isAmongItsOwn(): boolean {
+  hasNoEtcdMembers(): boolean {
     return this.isAlone
   }
 

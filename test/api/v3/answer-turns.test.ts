@@ -2,15 +2,15 @@
 // something else that wants its turn.
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
-  AnswerTurns,
-  FLOOD_ANSWERS_MIN,
   OTHERS_ACTIVE_MS,
+  ResponseScheduler,
+  THROTTLED_RESPONSES_MIN,
 } from '../../../src/api/v3/answer-turns.js'
 
 /** Turns whose pieces take `tookMs` each. */
-function turnsOf(tookMs: number): AnswerTurns {
+function turnsOf(tookMs: number): ResponseScheduler {
   let nowMs = 0
-  return new AnswerTurns(() => (nowMs += tookMs))
+  return new ResponseScheduler(() => (nowMs += tookMs))
 }
 
 test('gives each turn of the event loop to one long piece, first come, first served', async () => {
@@ -38,7 +38,7 @@ test('clients take turns, and short pieces share one of the event loop', async (
   const scheduler = turnsOf(0.3)
   const done: string[] = []
   for (let at = 0; at < 100; at++) scheduler.add(() => done.push('n'), 'noisy')
-  scheduler.of('quiet').add(() => done.push('q'))
+  scheduler.forClient('quiet').add(() => done.push('q'))
   await new Promise(setImmediate)
   expect(done.join('')).toMatch(/^nqnn?$/)
   expect(scheduler.isFree).toBe(false)
@@ -56,7 +56,7 @@ test('a piece may run at once when nothing else does', async () => {
 test('many short pieces at once share turns of the event loop as well', async () => {
   const scheduler = turnsOf(0.3)
   let done = 0
-  for (let at = 0; at < 100; at++) scheduler.of('noisy').run(() => done++)
+  for (let at = 0; at < 100; at++) scheduler.forClient('noisy').run(() => done++)
   expect(done).toBeGreaterThan(0)
   expect(done).toBeLessThan(5)
   for (let before = done; done < 100; before = done) {
@@ -93,7 +93,7 @@ describe('a flood of answers', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate', 'Date'], now: 0 })
     onTestFinished(() => void vi.useRealTimers())
     let workedMs = 0
-    const scheduler = new AnswerTurns(() => Date.now() + workedMs)
+    const scheduler = new ResponseScheduler(() => Date.now() + workedMs)
     const add = (client: string): void => scheduler.begin(() => (workedMs += 2), client)
     for (let at = 0; at < count; at++) add('noisy')
     vi.advanceTimersToNextTimer()
@@ -119,7 +119,7 @@ describe('a flood of answers', () => {
   })
 
   test('is none with fewer answers, and does not hold up those of another client', () => {
-    expect(flood(FLOOD_ANSWERS_MIN - 2).scheduler.heavyClient).toBeUndefined()
+    expect(flood(THROTTLED_RESPONSES_MIN - 2).scheduler.heavyClient).toBeUndefined()
     const { scheduler, add } = flood(1000)
     expect(scheduler.heavyClient).toBe('noisy')
     for (let at = 0; at < 50; at++) add('quiet')

@@ -180,7 +180,7 @@ describe('with authentication', () => {
   })
 
   test('who may not write cannot have a full store stop the others', async () => {
-    vi.spyOn(local.member, 'hasRoomFor').mockReturnValue(false)
+    vi.spyOn(local.member, 'hasCapacityFor').mockReturnValue(false)
     const put = rpc.PutRequest.create({ key: bytes('x') })
     expect(await ask('KV/Put', put)).toBe('etcdserver: user name is empty')
     expect(await ask('KV/Txn', { success: [{ requestPut: put }] }, 'ann')).toBe(DENIED)

@@ -2,10 +2,10 @@
 // is the same. Method: calls to a whole member in memory, by tokens, certificates and no one.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
-import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
 import { authenticateMethod } from '../../../src/api/v3/authenticate.js'
-import { ClientRequests } from '../../../src/api/v3/client-requests.js'
-import { LoginDelays } from '../../../src/api/v3/login-delays.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-requests.js'
+import { LoginThrottle } from '../../../src/api/v3/login-delays.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
 import type { TokenProvider } from '../../../src/api/v3/tokens/token-provider.js'
 import type { ErrorCode } from '../../../src/base/errors.js'
@@ -162,9 +162,9 @@ test('a login waits for an election', async () => {
   const context = {
     member,
     access: OPEN_ACCESS,
-    clientRequests: new ClientRequests(),
-    responseBudget: new AnswerRoom(),
-    logins: new LoginDelays(0, () => 0),
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(),
+    logins: new LoginThrottle(0, () => 0),
   } as unknown as ServiceContext
   const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
   const login = new PlayedCall(rpc.AuthenticateResponse)
@@ -194,16 +194,16 @@ test('a login that was lost with its leader is made again', async () => {
   const context = {
     member,
     access: OPEN_ACCESS,
-    clientRequests: new ClientRequests(),
-    responseBudget: new AnswerRoom(),
-    logins: new LoginDelays(0, () => 0),
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(),
+    logins: new LoginThrottle(0, () => 0),
     passwords: {
       check: (_hash: string, _password: string, done: (outcome: unknown) => void) =>
         done({ kind: 'checked', isRight: true }),
     },
     tokens: {
       newSimpleToken: () => 'x',
-      give: () => ({ kind: 'token', token: 'x.1' }),
+      issue: () => ({ kind: 'token', token: 'x.1' }),
     } satisfies Partial<TokenProvider>,
   } as unknown as ServiceContext
   const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>

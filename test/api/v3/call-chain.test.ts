@@ -3,8 +3,8 @@
 import { setImmediate as setImmediatePassed } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { Access } from '../../../src/api/v3/access.js'
-import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
-import { ClientRequests } from '../../../src/api/v3/client-requests.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-requests.js'
 import { bidiStream, type ServiceContext, serverStream, unary } from '../../../src/api/v3/method.js'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
@@ -26,7 +26,7 @@ async function pass(
     /** The client leaves at once. */
     isLeft?: boolean
   } = {},
-  responseBudget = new AnswerRoom(),
+  responseBudget = new ResponseMemoryBudget(),
 ): Promise<string[]> {
   const story: string[] = []
   let isInStep = false
@@ -52,7 +52,7 @@ async function pass(
       setImmediate(() => done(undefined))
     },
   }
-  const clientRequests = new ClientRequests()
+  const clientRequests = new ClientVersionCounts()
   const context = { member, access, clientRequests, responseBudget } as unknown as ServiceContext
   const handled = (): void => {
     story.push('handled')
@@ -106,7 +106,7 @@ test.each(OF_ONE_REQUEST)('%s: authenticated, authorised, handled, measured', as
 })
 
 test('beside a flood of lists the turns learn who else asks', async () => {
-  const responseBudget = new AnswerRoom()
+  const responseBudget = new ResponseMemoryBudget()
   const asking: string[] = []
   responseBudget.scheduler.onRequest = (client) => asking.push(client)
   await pass('Unary', {}, responseBudget)

@@ -1,24 +1,24 @@
 // Goal: calls are counted by kind and by the version that the client names, refused ones too, and no client can fill the
 // memory with versions. Method: a method over a member without a leader, and the counts alone.
 import { expect, test } from 'vitest'
-import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
-import { ClientRequests } from '../../../src/api/v3/client-requests.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-requests.js'
 import { kvMethods } from '../../../src/api/v3/kv-service.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
 import type { UnaryMethod } from '../../../src/ports/rpc.js'
 import { PutRequest, PutResponse } from '../../../src/wire/rpc.js'
 import { PlayedCall } from './played-call.js'
 
-const listed = (requests: ClientRequests): string[] =>
+const listed = (requests: ClientVersionCounts): string[] =>
   requests.series().map((one) => `${one.type} ${one.client_api_version} ${one.count}`)
 
 test('a put that wants a leader is counted, and refused when there is none', () => {
-  const clientRequests = new ClientRequests()
+  const clientRequests = new ClientVersionCounts()
   const member = { isServing: true, isLearner: false, leaderId: 0n }
   const methods = kvMethods({
     member,
     clientRequests,
-    responseBudget: new AnswerRoom(),
+    responseBudget: new ResponseMemoryBudget(),
   } as unknown as ServiceContext)
   const put = methods.find(({ path }) => path.endsWith('/Put')) as unknown as UnaryMethod<
     PutRequest,
@@ -31,7 +31,7 @@ test('a put that wants a leader is counted, and refused when there is none', () 
 })
 
 test('versions beyond the first hundred are counted together with those that say none', () => {
-  const requests = new ClientRequests()
+  const requests = new ClientVersionCounts()
   const add = (version?: string) => requests.add('stream', { metadata: () => version })
   for (let at = 0; at < 150; at++) add(`v${at}`)
   add('v0')
@@ -42,7 +42,7 @@ test('versions beyond the first hundred are counted together with those that say
 })
 
 test('a version of any length is counted, and a long one is not kept', () => {
-  const requests = new ClientRequests()
+  const requests = new ClientVersionCounts()
   requests.add('unary', { metadata: () => '3'.repeat(1_000_000) })
   expect(listed(requests)).toEqual(['unary unknown 1'])
 })

@@ -1,8 +1,8 @@
 // Goal: a large answer in parts is the same bytes as in one piece.
 import { expect, test } from 'vitest'
-import { AnswerTurns } from '../../../src/api/v3/answer-turns.js'
-import { heldKeyValues } from '../../../src/api/v3/key-value-sources.js'
-import { framedBytes, RangeInPieces, rangeInParts } from '../../../src/api/v3/large-range.js'
+import { ResponseScheduler } from '../../../src/api/v3/answer-turns.js'
+import { bufferedKeyValues } from '../../../src/api/v3/key-value-sources.js'
+import { ChunkedRange, framedBytes, rangeInParts } from '../../../src/api/v3/large-range.js'
 import { preEncoded, preEncodedField } from '../../../src/wire/codec.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { RangeResponse } from '../../../src/wire/rpc.js'
@@ -36,11 +36,11 @@ test('pieces are the same bytes, and as many as was said before', async () => {
   const kvs = [...(response.kvs as readonly unknown[] as readonly Uint8Array[])]
   const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
   let taken = 0
-  const source = heldKeyValues([...kvs], new AnswerTurns(), (bytes) => {
+  const source = bufferedKeyValues([...kvs], new ResponseScheduler(), (bytes) => {
     taken += bytes
   })
   const { header, more, count } = response
-  const pieces = new RangeInPieces({ header, more, count } as never, source, framed)
+  const pieces = new ChunkedRange({ header, more, count } as never, source, framed)
   const parts: Uint8Array[] = []
   const next = (): Promise<readonly Uint8Array[]> =>
     new Promise((resolve) => pieces.next((given) => resolve(given as readonly Uint8Array[])))

@@ -1,14 +1,14 @@
 /** A whole member on a disk and an engine in memory, alone in its cluster, and the v3 API over it without sockets. */
 import type { Access } from '../../../src/api/v3/access.js'
-import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
-import { ClientRequests } from '../../../src/api/v3/client-requests.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-requests.js'
 import { accessByIdentity } from '../../../src/api/v3/identity.js'
 import { LeaderGuard } from '../../../src/api/v3/leader-guard.js'
-import { LoginDelays } from '../../../src/api/v3/login-delays.js'
+import { LoginThrottle } from '../../../src/api/v3/login-delays.js'
 import { serviceMethods } from '../../../src/api/v3/services.js'
 import { SimpleTokens } from '../../../src/api/v3/tokens/simple-tokens.js'
 import type { TokenProvider } from '../../../src/api/v3/tokens/token-provider.js'
-import { beginCluster } from '../../../src/app/daemon/find-start.js'
+import { bootstrapCluster } from '../../../src/app/daemon/find-start.js'
 import { Membership } from '../../../src/core/membership/membership.js'
 import { composeMember } from '../../../src/member/compose/compose-member.js'
 import type { Member } from '../../../src/member/member.js'
@@ -123,7 +123,7 @@ export async function worksUntil(what: string, isSo: () => boolean): Promise<voi
 
 export async function startLocalMember(
   more: Partial<MemberSettings> = {},
-  responseBudget = new AnswerRoom(),
+  responseBudget = new ResponseMemoryBudget(),
 ): Promise<LocalMember> {
   const log = new MemoryLog()
   const disk = new MemoryDisk()
@@ -135,7 +135,11 @@ export async function startLocalMember(
   const [own] = initial.membership.members()
   if (own === undefined) throw new Error('the cluster has a member')
   const walOptions = { disk, directory: 'member/wal', segmentBytes: 1 << 20, log }
-  const start = await beginCluster({ disk, walOptions, snapshots, log }, initial.membership, own.id)
+  const start = await bootstrapCluster(
+    { disk, walOptions, snapshots, log },
+    initial.membership,
+    own.id,
+  )
   const passwords = new QuickPasswords()
   const tokens = new SimpleTokens({
     clock: { monotonicMs: () => nowMs },
@@ -186,8 +190,8 @@ export async function startLocalMember(
     access: byName(member, tokens),
     passwords,
     tokens,
-    logins: new LoginDelays(50, () => performance.now()),
-    clientRequests: new ClientRequests(),
+    logins: new LoginThrottle(50, () => performance.now()),
+    clientRequests: new ClientVersionCounts(),
     requestBytesMax: settings.requestBytesMax,
     responseBudget,
     txnOpsMax: 128,

@@ -1,12 +1,12 @@
 // Goal: guessing a password takes longer with each try, and mistyping it does not. Method: attempts on a clock of the test.
 import { expect, test } from 'vitest'
-import { LoginDelays, REMEMBERED_MAX } from '../../../src/api/v3/login-delays.js'
+import { LoginThrottle, TRACKED_MAX } from '../../../src/api/v3/login-delays.js'
 
 const GUESS = { password: 'guess', passwordHash: '$2a$' }
 
 function start(firstMs = 100) {
   const state = { nowMs: 0 }
-  const logins = new LoginDelays(firstMs, () => state.nowMs)
+  const logins = new LoginThrottle(firstMs, () => state.nowMs)
   /** Waits for the delay that it gets, then gives a wrong password. */
   const guess = (address = '10.0.0.1:1'): number | undefined => {
     const waitMs = logins.waitMs('ann', address)
@@ -46,15 +46,15 @@ test('attempts side by side wait one behind the other, and too many are refused'
 test('without a delay (--auth-failure-delay=0s) nothing is remembered, and never more than some', () => {
   const { logins } = start(0)
   for (let at = 0; at < 9; at++) logins.failed('ann', '10.0.0.1:1', GUESS)
-  expect([logins.waitMs('ann', '10.0.0.1:1'), logins.rememberedCount]).toEqual([0, 0])
+  expect([logins.waitMs('ann', '10.0.0.1:1'), logins.trackedCount]).toEqual([0, 0])
   const many = start().logins
-  for (let at = 0; at < REMEMBERED_MAX + 5; at++) many.failed(`user ${at}`, '10.0.0.1:1', GUESS)
-  expect(many.rememberedCount).toBe(REMEMBERED_MAX)
+  for (let at = 0; at < TRACKED_MAX + 5; at++) many.failed(`user ${at}`, '10.0.0.1:1', GUESS)
+  expect(many.trackedCount).toBe(TRACKED_MAX)
 })
 
 test('of a name that a client made long, the log gets the beginning', () => {
   const told: string[] = []
-  const logins = new LoginDelays(
+  const logins = new LoginThrottle(
     0,
     () => 0,
     (user) => told.push(user),

@@ -2,7 +2,7 @@
 // gets into step, until the test says so.
 import { expect, test } from 'vitest'
 import { proposeAllowed } from '../../../src/api/v3/permission.js'
-import { NOBODY } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
 import { PutRequest, PutResponse } from '../../../src/wire/rpc.js'
 import { PlayedCall } from './played-call.js'
 
@@ -15,7 +15,7 @@ test('requests without the right wait up to a limit, and get their refusal in th
     authorise: () => 'PERMISSION_DENIED',
     linearize: (done: (failure: undefined) => void) => waiting.push(() => done(undefined)),
   }
-  const context = { member, access: { authenticate: () => NOBODY } }
+  const context = { member, access: { authenticate: () => ANONYMOUS } }
   const failures: number[] = []
   const call = {
     onCancel: () => undefined,
@@ -25,7 +25,7 @@ test('requests without the right wait up to a limit, and get their refusal in th
   const change = {
     requested: { operation: 'put', request },
     encoded: PutRequest.encode(request),
-    caller: NOBODY,
+    caller: ANONYMOUS,
   }
   const ask = (): void =>
     proposeAllowed(context as never, call as never, change as never, () => undefined)
@@ -49,10 +49,10 @@ test('a request that is cancelled before the second check frees its bytes and is
     linearize: (done: (failure: undefined) => void) => waiting.push(() => done(undefined)),
     propose: (operation: unknown) => proposed.push(operation),
   }
-  const context = { member, access: { authenticate: () => NOBODY } }
+  const context = { member, access: { authenticate: () => ANONYMOUS } }
   const request = PutRequest.create({ key: new Uint8Array([1]), value: new Uint8Array(MEGABYTE) })
   const requested = { operation: 'put', request }
-  const change = { requested, encoded: PutRequest.encode(request), caller: NOBODY }
+  const change = { requested, encoded: PutRequest.encode(request), caller: ANONYMOUS }
   for (let count = 0; count < 100; count++) {
     const call = new PlayedCall(PutResponse)
     proposeAllowed(context as never, call, change as never, () => undefined)

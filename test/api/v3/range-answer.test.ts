@@ -1,10 +1,10 @@
 // Goal: an answer that has no room in memory is the same as one that has, and is read only as fast as its client takes it.
 // Method: a member whose answers share a few kilobytes, beside what was put into it; through gRPC's channel and as JSON.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
 import { revision } from '../../../src/base/ids.js'
 import { STATUS } from '../../../src/net/grpc/status.js'
-import type { PiecedResponse } from '../../../src/ports/rpc.js'
+import type { ChunkedResponse } from '../../../src/ports/rpc.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { type LocalGateway, startLocalGateway } from '../gateway/local-gateway.js'
 
@@ -18,7 +18,7 @@ const PUT = { path: '/etcdserverpb.KV/Put', request: rpc.PutRequest, response: r
 const ALL = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }
 const KEYS = 2500
 
-const room = new AnswerRoom(ROOM_BYTES)
+const room = new ResponseMemoryBudget(ROOM_BYTES)
 let gateway: LocalGateway
 let firstRevision = 0
 const storedValue = (at: number): string => `${at}-`.repeat((at % 400) + 1)
@@ -131,22 +131,22 @@ test('the same as JSON', async () => {
 })
 
 test('what no client takes is not read, and holds nothing once it is closed', async () => {
-  const pieces = await new Promise<PiecedResponse>((resolve, reject) =>
-    gateway.local.channel.ask(
+  const pieces = await new Promise<ChunkedResponse>((resolve, reject) =>
+    gateway.local.channel.unaryWithCallbacks(
       RANGE.path,
       rpc.RangeRequest.encode(ALL),
       {},
       {
         resolve: reject,
         reject,
-        resolvePieces: resolve,
+        resolveChunks: resolve,
       },
     ),
   )
   const parts = await new Promise((resolve) => pieces.next(resolve))
   expect(Buffer.concat(parts as Uint8Array[]).length).toBeLessThan(pieces.length / 2)
   let isSettled = false
-  const settled = room.settle(60_000).then(() => {
+  const settled = room.drain(60_000).then(() => {
     isSettled = true
   })
   await new Promise(setImmediate)

@@ -3,8 +3,8 @@
 // here.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
-import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
-import { ClientRequests } from '../../../src/api/v3/client-requests.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-requests.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
 import { rangeStreamMethod } from '../../../src/api/v3/range-stream.js'
 import { bytesFromLatin1 } from '../../../src/base/latin1.js'
@@ -58,13 +58,13 @@ async function begin(
   const member = { store, auth, isServing: true, leaderId: 1n, isLearner: false, header: headerAt }
   // Parts of about twenty key-values.
   const requestBytesMax = 20 * KeyValue.encode({ key: bytesFromLatin1('key00') }).length
-  const clientRequests = new ClientRequests()
+  const clientRequests = new ClientVersionCounts()
   const context = {
     member,
     access: OPEN_ACCESS,
     clientRequests,
     requestBytesMax,
-    responseBudget: new AnswerRoom(1e6),
+    responseBudget: new ResponseMemoryBudget(1e6),
   } as unknown as ServiceContext
   const call = new SlowCall()
   const range = { key: bytesFromLatin1('key'), rangeEnd: bytesFromLatin1('kez') }

@@ -2,8 +2,8 @@
 // Method: the method itself, with a store that is played.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
-import { AnswerRoom } from '../../../src/api/v3/answer-room.js'
-import { ClientRequests } from '../../../src/api/v3/client-requests.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/answer-room.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-requests.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
 import { snapshotMethod } from '../../../src/api/v3/snapshot-method.js'
 import type { DatabaseFile } from '../../../src/ports/key-value-engine.js'
@@ -30,8 +30,8 @@ function begin() {
   const context = {
     member,
     access: OPEN_ACCESS,
-    clientRequests: new ClientRequests(),
-    responseBudget: new AnswerRoom(),
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(),
   }
   const method = snapshotMethod(context as unknown as ServiceContext)
   if (method.kind !== 'server-stream') throw new Error('answers with a stream')

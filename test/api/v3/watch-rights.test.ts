@@ -2,7 +2,7 @@
 // its user. Method: a member and an access of the test, which know the token once the member is in step.
 import { expect, test } from 'vitest'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
-import { askWatchRefusal, watchRights } from '../../../src/api/v3/watch-rights.js'
+import { checkWatchPermission, watchPermissions } from '../../../src/api/v3/watch-rights.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { RpcFailure, StreamCall } from '../../../src/ports/rpc.js'
 
@@ -24,7 +24,7 @@ function refusalOf(isAhead: boolean): RpcFailure | undefined {
   } as unknown as Pick<ServiceContext, 'access' | 'member'>
   const request = { key: new Uint8Array([97]), rangeEnd: new Uint8Array(0) }
   const told: (RpcFailure | undefined)[] = []
-  askWatchRefusal(context, {} as StreamCall<unknown>, request, (refusal) => told.push(refusal))
+  checkWatchPermission(context, {} as StreamCall<unknown>, request, (refusal) => told.push(refusal))
   expect(told).toHaveLength(1)
   return told[0]
 }
@@ -48,7 +48,7 @@ test('a watch is not that of a new user with the name of its own', () => {
     access: { authenticate: () => ({ username: 'ann', authRevision: auth.revision }) },
     member: { auth, authorise: () => undefined },
   } as unknown as Pick<ServiceContext, 'access' | 'member'>
-  const rights = watchRights(context, {} as StreamCall<unknown>)
+  const rights = watchPermissions(context, {} as StreamCall<unknown>)
   expect(rights.mayWatch('a', '')).toBeUndefined()
   auth.revokeRole('ann', 'root')
   expect(rights.mayGoOn('a', '')).toContain('permission denied')

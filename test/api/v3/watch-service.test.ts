@@ -2,7 +2,7 @@
 // a hub and a client that are here.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
-import { ClientRequests } from '../../../src/api/v3/client-requests.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-requests.js'
 import { LeaderGuard } from '../../../src/api/v3/leader-guard.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
 import { watchMethods } from '../../../src/api/v3/watch-service.js'
@@ -15,7 +15,7 @@ function begin(metadata: Readonly<Record<string, string>> = {}) {
   const { hub, put } = setUp()
   const auth = { isEnabled: false }
   const member = { hub, auth, isServing: true, isLearner: false, leaderId: 1n }
-  const clientRequests = new ClientRequests()
+  const clientRequests = new ClientVersionCounts()
   const context = { member, access: OPEN_ACCESS, clientRequests } as unknown as ServiceContext
   const guard = new LeaderGuard(context.member)
   const call = new PlayedCall(WatchResponse, metadata)

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
 import { parseBackupName } from '../../../src/app/backup/backup-names.js'
-import { Backups, type SavedMember } from '../../../src/app/backup/backups.js'
-import { FolderTarget } from '../../../src/app/backup/folder-target.js'
+import { BackupScheduler, type SavedMember } from '../../../src/app/backup/backups.js'
+import { DirectoryTarget } from '../../../src/app/backup/folder-target.js'
 import { Etcd } from '../../../src/app/daemon/etcd.js'
 import { verifySnapshotSum } from '../../../src/app/utl/snapshot-file.js'
 import { logIndex, revision } from '../../../src/base/ids.js'
@@ -49,13 +49,13 @@ function setup(name: string, reservedBytes = 0) {
       throw new Error('no log is kept')
     },
   }
-  const backups = new Backups(
+  const backups = new BackupScheduler(
     { location: directory, intervalMs: HOUR_MS, retention: 2, logIntervalMs: 0 },
     {
       member,
       memberId: 'ab1',
       archive: undefined,
-      target: new FolderTarget(directory, 'ab1', { path: base, reservedBytes }),
+      target: new DirectoryTarget(directory, 'ab1', { path: base, reservedBytes }),
       log,
       metrics,
       wallMs: () => world.nowMs,
@@ -63,7 +63,7 @@ function setup(name: string, reservedBytes = 0) {
   )
   const lookAt = async (hours: number): Promise<string[]> => {
     world.nowMs = START_MS + hours * HOUR_MS
-    await backups.look()
+    await backups.poll()
     return readdirSync(directory).sort()
   }
   return { directory, world, log, metrics, backups, lookAt }

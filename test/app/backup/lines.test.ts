@@ -2,13 +2,13 @@
 // names, as members write them whose directories were put back to an earlier state or copied.
 import { expect, test } from 'vitest'
 import {
-  backupsAmong,
+  groupBackupFiles,
   logName,
-  placeName,
+  positionName,
   startName,
   storeName,
 } from '../../../src/app/backup/backup-names.js'
-import { linesAmong, type Seen } from '../../../src/app/backup/lines.js'
+import { type ChainEnds, findTimelines } from '../../../src/app/backup/lines.js'
 
 const [one, copy] = ['ab1.00000001', 'ab1.00000002']
 const [a, b, c] = ['0000000a', '0000000b', '0000000c']
@@ -16,7 +16,7 @@ const log = (chain: string, first: number, last: number, member = one, setMs = 0
   logName({ member, chain, first, last, setMs })
 const store = (chain: string, index: number, member = one) => [
   storeName(member, index * 1000),
-  placeName({ member, chain, index, timeMs: index * 1000, revision: index, setMs: 0 }),
+  positionName({ member, chain, index, timeMs: index * 1000, revision: index, setMs: 0 }),
 ]
 const start = (chain: string, parent: string, last: number, member = one) =>
   startName({ member, chain, parent, last, hasGap: false })
@@ -24,10 +24,10 @@ const start = (chain: string, parent: string, last: number, member = one) =>
 /** What a restore applies, as chain:first-last. */
 function linesOf(
   names: readonly string[],
-  seen: Readonly<Record<string, Seen>> = {},
-  only?: Parameters<typeof linesAmong>[2],
+  seen: Readonly<Record<string, ChainEnds>> = {},
+  only?: Parameters<typeof findTimelines>[2],
 ): readonly string[] {
-  const lines = linesAmong(backupsAmong(names), new Map(Object.entries(seen)), only)
+  const lines = findTimelines(groupBackupFiles(names), new Map(Object.entries(seen)), only)
   return lines.map(({ logs }) =>
     logs
       .map(({ chain, first, last, to }) => `${chain.at(-1)}:${first}-${Math.min(last, to)}`)

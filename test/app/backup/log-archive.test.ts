@@ -4,10 +4,10 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
-import { backupsAmong } from '../../../src/app/backup/backup-names.js'
+import { groupBackupFiles } from '../../../src/app/backup/backup-names.js'
 import type { BackupTarget } from '../../../src/app/backup/backup-target.js'
-import { FolderTarget } from '../../../src/app/backup/folder-target.js'
-import { LogArchive } from '../../../src/app/backup/log-archive.js'
+import { DirectoryTarget } from '../../../src/app/backup/folder-target.js'
+import { WalArchive } from '../../../src/app/backup/log-archive.js'
 import { type ClusterId, logIndex } from '../../../src/base/ids.js'
 import { Entry } from '../../../src/wire/raftpb.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
@@ -22,8 +22,8 @@ const clock = { wallMs: () => 0, steadyMs: () => 0, machine: () => ({ boot: 'b',
 
 /** Archives these entries in a run of its own. */
 async function run(logEnd: number, first: number, last: number) {
-  const archive = new LogArchive({
-    target: new FolderTarget(saved, 'ab1'),
+  const archive = new WalArchive({
+    target: new DirectoryTarget(saved, 'ab1'),
     memberId: 'ab1',
     clusterId: 1n as ClusterId,
     positionPath,
@@ -46,7 +46,7 @@ test('a chain goes on over a restart, and not from a state that was put back', a
   copyFileSync(`${positionPath}.old`, positionPath)
   const other = await run(5, 5, 7)
   expect(other).not.toBe(chain)
-  const { logs, starts } = backupsAmong(readdirSync(saved))
+  const { logs, starts } = groupBackupFiles(readdirSync(saved))
   expect(logs.map((log) => [log.chain, log.first, log.last])).toEqual([
     ...[
       [chain, 1, 4],
@@ -66,7 +66,7 @@ test('a chain goes on over a crash behind a file that was written and not noted'
   await run(4, 5, 6)
   copyFileSync(`${positionPath}.old`, positionPath)
   expect(await run(6, 5, 8)).toBe(chain)
-  const { logs } = backupsAmong(readdirSync(saved))
+  const { logs } = groupBackupFiles(readdirSync(saved))
   expect(logs.filter((log) => log.chain === chain).map(({ first, last }) => [first, last])).toEqual(
     [
       ...[
@@ -81,8 +81,8 @@ test('a chain goes on over a crash behind a file that was written and not noted'
 test('a chain does not go on once another directory went on from it', async () => {
   const [target, position] = [join(folder, 'forked'), join(folder, 'forked-position')]
   const archive = async (owner: string, positionFile: string, first: number, last: number) => {
-    const one = new LogArchive({
-      target: new FolderTarget(target, owner),
+    const one = new WalArchive({
+      target: new DirectoryTarget(target, owner),
       memberId: owner,
       clusterId: 1n as ClusterId,
       positionPath: positionFile,
@@ -101,7 +101,7 @@ test('a chain does not go on once another directory went on from it', async () =
   const copy = await archive('ab1.22222222', `${position}.copy`, 5, 9)
   const real = await archive('ab1.11111111', position, 5, 7)
   expect(new Set([chain, copy, real]).size).toBe(3)
-  const { starts } = backupsAmong(readdirSync(target))
+  const { starts } = groupBackupFiles(readdirSync(target))
   expect(starts.map((start) => [start.chain, start.parent, start.last]).sort()).toEqual(
     [copy, real].map((id) => [id, chain, 4]).sort(),
   )
@@ -114,7 +114,7 @@ test('what waits for a slow target becomes one file', async () => {
     goOn = resolve
   })
   const target: BackupTarget = {
-    shown: 'slow',
+    displayName: 'slow',
     list: async () => [],
     close: () => undefined,
     remove: async () => undefined,
@@ -124,7 +124,7 @@ test('what waits for a slow target becomes one file', async () => {
       return names.push(name)
     },
   }
-  const archive = new LogArchive({
+  const archive = new WalArchive({
     target,
     memberId: 'ab1',
     clusterId: 1n as ClusterId,
@@ -140,7 +140,7 @@ test('what waits for a slow target becomes one file', async () => {
   }
   goOn()
   await archive.stop()
-  const { logs } = backupsAmong(names)
+  const { logs } = groupBackupFiles(names)
   expect(logs.map(({ first, last }) => [first, last])).toEqual([
     [1, 1],
     [2, 9],

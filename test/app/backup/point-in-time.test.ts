@@ -18,10 +18,10 @@ import {
   encodeArchivedEntry,
   encodeLogHeader,
 } from '../../../src/app/backup/archived-log.js'
-import { backupsAmong } from '../../../src/app/backup/backup-names.js'
+import { groupBackupFiles } from '../../../src/app/backup/backup-names.js'
 import { Etcd } from '../../../src/app/daemon/etcd.js'
 import { runUtl } from '../../../src/app/utl/etcdutl-main.js'
-import { openDatabase, openOwnStore } from '../../../src/app/utl/open-store.js'
+import { openDatabase, openLevelDbBackend } from '../../../src/app/utl/open-store.js'
 import { counterOf, type StoredRows } from '../../../src/app/utl/stored-rows.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
@@ -34,7 +34,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const backupDir = join(folder, 'backups')
 const dataDir = join(folder, 'm.etcd')
 const anyPort = { listenClientUrls: ['http://127.0.0.1:0'], listenPeerUrls: ['http://127.0.0.1:0'] }
-const filesIn = (path: string) => backupsAmong(readdirSync(path))
+const filesIn = (path: string) => groupBackupFiles(readdirSync(path))
 
 type Row = readonly [key: string, value: string]
 let history: readonly Row[] = []
@@ -109,7 +109,7 @@ beforeAll(async () => {
     body: new URLSearchParams({ value: 'second' }),
   })
   await etcd.stop()
-  history = await rowsOf(await openOwnStore(dataDir, new MemoryLog()), 'key')
+  history = await rowsOf(await openLevelDbBackend(dataDir, new MemoryLog()), 'key')
 }, 60_000)
 
 test('a restore at a revision has exactly the history up to it', async () => {
@@ -153,7 +153,7 @@ test('a time that the clock had twice is refused', async () => {
   const copy = join(folder, 'twice')
   cpSync(backupDir, copy, { recursive: true })
   const wanted = Date.parse(middle.time)
-  const { places, logs } = filesIn(copy)
+  const { positions: places, logs } = filesIn(copy)
   const place = places.findLast(({ timeMs }) => timeMs <= wanted)
   const ahead = logs.find(({ first }) => first > (place?.index ?? 0))?.name ?? ''
   const content = readFileSync(join(copy, ahead)).subarray(0, -32)
@@ -173,7 +173,7 @@ test('a time that the clock had twice is refused', async () => {
 test('log that is gone or damaged is named, and how far the rest goes', async () => {
   const copy = join(folder, 'copy')
   mkdirSync(copy)
-  const { stores, places, logs } = filesIn(backupDir)
+  const { stores, positions: places, logs } = filesIn(backupDir)
   const [place] = places
   const behind = logs.filter(({ first }) => first > (place?.index ?? 0))
   const kept = [stores[0], place, ...logs].flatMap((file) =>

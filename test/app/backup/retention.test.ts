@@ -1,14 +1,14 @@
 // Goal: what a kept backup needs is never removed, and nothing else stays. Method: lists of names alone.
 import { expect, test } from 'vitest'
 import {
-  backupsAmong,
+  groupBackupFiles,
   logName,
   parseBackupName,
-  placeName,
+  positionName,
   startName,
   storeName,
 } from '../../../src/app/backup/backup-names.js'
-import { superfluous } from '../../../src/app/backup/retention.js'
+import { expiredFiles } from '../../../src/app/backup/retention.js'
 
 const member = 'ab1'
 const HOUR_MS = 3_600_000
@@ -17,7 +17,7 @@ const nowMs = START_MS + 9 * HOUR_MS
 const [old, current] = ['0000000a', '0000000b']
 const store = (hour: number) => storeName(member, START_MS + hour * HOUR_MS)
 const place = (hour: number, chain: string, index: number) =>
-  placeName({
+  positionName({
     member,
     timeMs: START_MS + hour * HOUR_MS,
     chain,
@@ -44,7 +44,7 @@ test('names say what they are of', () => {
     const at = { member, chain: old, first: 9, last: 12, setMs }
     expect(parseBackupName(logName(at))).toMatchObject(at)
     const saved = { member, chain: old, timeMs: START_MS, index: 9, revision: 6, setMs }
-    expect(parseBackupName(placeName(saved))).toMatchObject(saved)
+    expect(parseBackupName(positionName(saved))).toMatchObject(saved)
   }
   const begun = { member, chain: current, parent: old, last: 12, hasGap: true }
   expect(parseBackupName(startName(begun))).toMatchObject(begun)
@@ -63,7 +63,7 @@ test('log goes with the oldest store that needs it', () => {
     // A store that was never finished, and a chain that no store is of.
     ...[place(1.5, current, 45), log('0000000c', 1, 99), log(current, 40, 50)],
   ]
-  const found = superfluous(backupsAmong([...kept, ...gone]), {
+  const found = expiredFiles(groupBackupFiles([...kept, ...gone]), {
     member,
     retention: 2,
     chain: current,
@@ -74,14 +74,14 @@ test('log goes with the oldest store that needs it', () => {
 
 test('a chain that was just begun keeps its log until it has a store', () => {
   const names = [store(0), place(0, old, 10), log(current, 40, 50)]
-  expect(superfluous(backupsAmong(names), { member, retention: 1, chain: current, nowMs })).toEqual(
-    [],
-  )
+  expect(
+    expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: current, nowMs }),
+  ).toEqual([])
 })
 
 test('the newest log of a chain stays, though all stores have its entries', () => {
   const names = [store(0), place(0, old, 10), log(old, 3, 5), log(old, 6, 10)]
-  const found = superfluous(backupsAmong(names), { member, retention: 1, chain: old, nowMs })
+  const found = expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: old, nowMs })
   expect(found).toEqual([log(old, 3, 5)])
 })
 
@@ -89,10 +89,15 @@ test('log in front of a new chain stays while a store needs both', () => {
   const start = startName({ member, chain: current, parent: old, last: 12, hasGap: false })
   const names = [store(0), place(0, old, 10), log(old, 11, 12), start, log(current, 13, 20)]
   expect(
-    superfluous(backupsAmong(names), { member, retention: 1, chain: undefined, nowMs }),
+    expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: undefined, nowMs }),
   ).toEqual([])
   const later = [...names, store(1), place(1, current, 20), log(current, 21, 22)]
-  const found = superfluous(backupsAmong(later), { member, retention: 1, chain: current, nowMs })
+  const found = expiredFiles(groupBackupFiles(later), {
+    member,
+    retention: 1,
+    chain: current,
+    nowMs,
+  })
   expect([...found].sort()).toEqual(
     [store(0), place(0, old, 10), log(old, 11, 12), log(current, 13, 20)].sort(),
   )
@@ -105,7 +110,7 @@ test('log behind a copied directory stays while the store that it begins from is
     logName({ member: other, chain: current, first, last, setMs: 0 })
   const saved = (hour: number, index: number) => [
     storeName(other, START_MS + hour * HOUR_MS),
-    placeName({
+    positionName({
       member: other,
       timeMs: START_MS + hour * HOUR_MS,
       chain: current,
@@ -116,7 +121,7 @@ test('log behind a copied directory stays while the store that it begins from is
   ]
   const names = [store(0), place(0, old, 10), log(old, 11, 12), start, name(13, 15), name(16, 30)]
   const options = { member: other, retention: 2, chain: current, nowMs }
-  expect(superfluous(backupsAmong([...names, ...saved(1, 16)]), options)).toEqual([])
+  expect(expiredFiles(groupBackupFiles([...names, ...saved(1, 16)]), options)).toEqual([])
   const later = [...names, ...saved(1, 16), ...saved(2, 20)]
-  expect(superfluous(backupsAmong(later), options)).toEqual([name(13, 15)])
+  expect(expiredFiles(groupBackupFiles(later), options)).toEqual([name(13, 15)])
 })

@@ -12,11 +12,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import S3rver from 's3rver'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { backupsAmong, sharedName, storeName } from '../../../src/app/backup/backup-names.js'
+import {
+  formatNamePrefix,
+  groupBackupFiles,
+  storeName,
+} from '../../../src/app/backup/backup-names.js'
 import { openTarget } from '../../../src/app/backup/open-target.js'
 import { parseS3Location } from '../../../src/app/backup/s3-location.js'
 import { loadS3Sdk } from '../../../src/app/backup/s3-sdk.js'
-import { summedContent } from '../../../src/app/backup/summed.js'
+import { verifiedContent } from '../../../src/app/backup/summed.js'
 import { Etcd } from '../../../src/app/daemon/etcd.js'
 import { runUtl } from '../../../src/app/utl/etcdutl-main.js'
 import { openDatabase } from '../../../src/app/utl/open-store.js'
@@ -60,7 +64,7 @@ function megabytes(count: number) {
 
 test('files of one and of several parts come back whole, and are removed', async () => {
   const target = await openTarget(location, 'ab1')
-  expect(target.shown).toBe('s3://saved/some/place/')
+  expect(target.displayName).toBe('s3://saved/some/place/')
   expect(await target.list()).toEqual([])
   for (const [name, count] of [
     ['etcd-small', 1],
@@ -68,7 +72,7 @@ test('files of one and of several parts come back whole, and are removed', async
   ] as const) {
     expect(await target.write(name, megabytes(count), signal)).toBe(count * MIB)
     let bytes = 0
-    for await (const part of summedContent(target.read(name), name)) bytes += part.length
+    for await (const part of verifiedContent(target.read(name), name)) bytes += part.length
     expect(bytes).toBe(count * MIB)
   }
   expect(await target.list()).toEqual(['etcd-large', 'etcd-small'])
@@ -129,12 +133,12 @@ test('a member saves itself there, and is restored from there', async () => {
     backupLogInterval: '50ms',
   })
   const target = await openTarget(location)
-  const stores = async () => backupsAmong(await target.list()).stores.length
+  const stores = async () => groupBackupFiles(await target.list()).stores.length
   await expect.poll(stores, { timeout: 20_000 }).toBeGreaterThan(0)
   const revision = await etcd.client().put('a', 'b')
   await etcd.stop()
   expect(await stores()).toBeLessThanOrEqual(2)
-  const [newest] = backupsAmong(await target.list()).places
+  const [newest] = groupBackupFiles(await target.list()).positions
   if (newest === undefined) throw new Error('no place')
   target.close()
   const dataDir = join(folder, 'restored')
@@ -153,7 +157,10 @@ test('a member saves itself there, and is restored from there', async () => {
   await store.close()
   expect(readdirSync(dataDir)).toEqual(['member'])
   // So are those of one member, by what their names begin with.
-  const own = location.replace('?', `/${sharedName({ member: newest.member, chain: undefined })}?`)
+  const own = location.replace(
+    '?',
+    `/${formatNamePrefix({ member: newest.member, chain: undefined })}?`,
+  )
   const ownDir = join(folder, 'own')
   expect(await runUtl(['snapshot', 'restore', own, '--data-dir', ownDir], terminal)).toBe(0)
   // One store by its name is that store, without the log behind it, as a file is.

@@ -1,6 +1,6 @@
 // Goal: a clock that was set is noticed, in a run and between two, and one that only went on is not. Method: clocks in the hand.
 import { expect, test } from 'vitest'
-import { type ClockMark, SetClock } from '../../../src/app/backup/set-clock.js'
+import { type ClockMark, StepTrackingClock } from '../../../src/app/backup/set-clock.js'
 
 const HOUR_MS = 3_600_000
 
@@ -12,7 +12,7 @@ test('a clock knows by how much it was set', () => {
     at.up += ms
   }
   const open = (noted?: ClockMark) =>
-    new SetClock(
+    new StepTrackingClock(
       {
         wallMs: () => at.wall,
         steadyMs: () => at.steady,

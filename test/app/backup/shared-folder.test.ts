@@ -5,7 +5,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { backupIdOf } from '../../../src/app/backup/backup-id.js'
-import { backupsAmong } from '../../../src/app/backup/backup-names.js'
+import { groupBackupFiles } from '../../../src/app/backup/backup-names.js'
 import { Etcd } from '../../../src/app/daemon/etcd.js'
 import { runUtl } from '../../../src/app/utl/etcdutl-main.js'
 import { openDatabase } from '../../../src/app/utl/open-store.js'
@@ -15,7 +15,7 @@ mkdirSync(base, { recursive: true })
 const folder = mkdtempSync(join(base, 'shared-folder-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const saved = join(folder, 'saved')
-const stores = () => backupsAmong(readdirSync(saved)).stores
+const stores = () => groupBackupFiles(readdirSync(saved)).stores
 const originOf = (name: string): string =>
   `${stores()[0]?.member.split('.')[0]}.${backupIdOf(join(folder, name, 'member/backup-id'))}`
 

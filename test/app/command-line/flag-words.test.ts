@@ -7,7 +7,7 @@ import {
   GO_FLAG,
   PFLAG,
   readFlagWords,
-  UsageMistake,
+  UsageError,
 } from '../../../src/app/command-line/flag-words.js'
 
 const FLAGS = [
@@ -33,7 +33,7 @@ function read(dialect: Dialect, words: readonly string[]): readonly string[] | s
     )
     return [...set, ...args]
   } catch (error) {
-    if (error instanceof UsageMistake) return error.message
+    if (error instanceof UsageError) return error.message
     throw error
   }
 }

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { pathOf } from '../../../src/app/command-line/command.js'
 import { editDistance } from '../../../src/app/command-line/edit-distance.js'
-import { mistakeText, parseCommandLine, withHelp } from '../../../src/app/command-line/parse.js'
+import { parseCommandLine, usageErrorText, withHelp } from '../../../src/app/command-line/parse.js'
 import { usageText } from '../../../src/app/command-line/usage.js'
 
 const tool = withHelp<string>({
@@ -108,7 +108,7 @@ test.each([
 ])('%s is a mistake', (line, text) => {
   const asked = ask(line)
   if (asked.kind !== 'mistake' && asked.kind !== 'unknown-command') throw new Error(asked.kind)
-  expect(mistakeText(asked)).toBe(text)
+  expect(usageErrorText(asked)).toBe(text)
 })
 
 test('help about nothing that there is names it', () => {

@@ -3,7 +3,7 @@
 // docs/configuration.md is what tools/generate/config-docs.ts writes.
 import { describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
-import { shortfallOf } from '../../../src/app/config/availability.js'
+import { limitationOf } from '../../../src/app/config/availability.js'
 import { parseCommandLine } from '../../../src/app/config/command-line.js'
 import { applyConfigFile } from '../../../src/app/config/config-file.js'
 import { applyEnvironment } from '../../../src/app/config/environment.js'
@@ -86,11 +86,11 @@ function warned(argv: readonly string[]): readonly string[] {
 }
 
 describe('a flag of a missing feature warns or is refused, by its name', () => {
-  const missing = flagTable.filter((flag) => shortfallOf(flag.feature) !== undefined)
+  const missing = flagTable.filter((flag) => limitationOf(flag.feature) !== undefined)
   test.each(missing)('$name', (flag) => {
     const text = flag.kind === 'boolean' ? 'true' : otherText(flag)
     const argv = [`--${flag.name}=${text}`]
-    const shortfall = shortfallOf(flag.feature)
+    const shortfall = limitationOf(flag.feature)
     const wanted = `--${flag.name}: ${shortfall?.why}`
     if (shortfall?.effect === 'warns') expect(warned(argv)).toEqual([wanted])
     else expect(errorOf(given(argv))).toBe(wanted)

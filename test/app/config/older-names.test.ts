@@ -2,14 +2,14 @@
 // flag, variable and key of the file, beside the configuration that its newer name makes; then both names at once.
 import { describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
-import { shortfallOf } from '../../../src/app/config/availability.js'
+import { limitationOf } from '../../../src/app/config/availability.js'
 import { environmentName } from '../../../src/app/config/flag-definition.js'
-import { type OlderFlag, olderFlags } from '../../../src/app/config/flag-table.js'
+import { type DeprecatedFlag, deprecatedFlags } from '../../../src/app/config/flag-table.js'
 import type { ConfigOutcome } from '../../../src/app/config/parse-config.js'
 import { configOf, errorOf, given, givenYaml } from './given.js'
 
 /** A value that is neither the flag's default nor that of any other. */
-function otherValue({ kind, default: byDefault, yamlList }: OlderFlag): unknown {
+function otherValue({ kind, default: byDefault, yamlList }: DeprecatedFlag): unknown {
   if (kind === 'boolean') return byDefault !== 'true'
   if (kind === 'duration') return '7s'
   if (kind === 'text') return 'a:1'
@@ -24,7 +24,7 @@ function renamed(outcome: ConfigOutcome): readonly string[] {
   return (found[0]?.fields.names ?? []) as readonly string[]
 }
 
-describe.each(olderFlags)('--$name', (older) => {
+describe.each(deprecatedFlags)('--$name', (older) => {
   const { name, successor, gate, feature } = older
   const value = otherValue(older)
   const newer = gate === undefined ? `--${successor}=${value}` : `--feature-gates=${gate}=${value}`
@@ -41,7 +41,7 @@ describe.each(olderFlags)('--$name', (older) => {
 
   test('means the newer name, in each place', () => {
     const wanted = configOf(given([...flags, newer]))
-    const isSeen = shortfallOf(feature) === undefined
+    const isSeen = limitationOf(feature) === undefined
     if (isSeen) expect(wanted).not.toEqual(configOf(given(flags)))
     const text = `--${name}: use ${gate === undefined ? `--${successor}` : newer}`
     for (const outcome of [

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { shortfallOf } from '../../../src/app/config/availability.js'
+import { limitationOf } from '../../../src/app/config/availability.js'
 import { gateEntries } from '../../../src/app/config/feature-gates.js'
 import { flagTable } from '../../../src/app/config/flag-table.js'
 import { sourceFiles } from '../../../tools/check/tidy.js'
@@ -22,7 +22,7 @@ const ALWAYS_SO: Readonly<Record<string, string>> = {
 }
 
 /** Fields whose feature is missing: the setting warns, and the field waits for its feature. */
-const WAITING: Readonly<Record<string, Parameters<typeof shortfallOf>[0]>> = {}
+const WAITING: Readonly<Record<string, Parameters<typeof limitationOf>[0]>> = {}
 
 test('every flag and gate is read, or says that it has no effect', () => {
   const readers = files
@@ -32,12 +32,12 @@ test('every flag and gate is read, or says that it has no effect', () => {
   const isRead = (name: string): boolean => readers.includes(`'${name}'`)
   const unread = flagTable
     .filter(({ kind }) => kind !== 'ignored' && kind !== 'removed')
-    .filter(({ name, feature }) => !isRead(name) && shortfallOf(feature) === undefined)
+    .filter(({ name, feature }) => !isRead(name) && limitationOf(feature) === undefined)
     .map(({ name }): string => name)
   expect(unread.filter((name) => ALWAYS_SO[name] === undefined)).toEqual([])
   const gates = readers.replace(/^export const featureGates = [\s\S]*?^\}/m, '')
   const unreadGates = gateEntries
-    .filter(([name, { feature }]) => !gates.includes(`'${name}'`) && !shortfallOf(feature))
+    .filter(([name, { feature }]) => !gates.includes(`'${name}'`) && !limitationOf(feature))
     .map(([name]) => name)
   expect(unreadGates).toEqual([])
 })
@@ -58,6 +58,6 @@ test('every field of the configuration is read, or its setting says that it has 
   const fields = Object.keys(configOf(given([])))
   expect(fields.length).toBeGreaterThan(50)
   const unread = fields.filter((name) => !read.has(name))
-  const waiting = Object.keys(WAITING).filter((name) => shortfallOf(WAITING[name]) !== undefined)
+  const waiting = Object.keys(WAITING).filter((name) => limitationOf(WAITING[name]) !== undefined)
   expect(unread.filter((name) => !waiting.includes(name))).toEqual([])
 })

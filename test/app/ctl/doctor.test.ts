@@ -3,9 +3,9 @@
 import { createServer } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { findingsOf } from '../../../src/app/ctl/doctor/doctor.js'
-import type { Examination, Look } from '../../../src/app/ctl/doctor/examination.js'
+import type { Examination, Observation } from '../../../src/app/ctl/doctor/examination.js'
 import { flagsFrom } from '../../../src/app/ctl/doctor/examine.js'
-import { Figures } from '../../../src/app/ctl/doctor/figures.js'
+import { MemberMetrics } from '../../../src/app/ctl/doctor/figures.js'
 import { runEtcdctl } from '../../../src/app/ctl/program.js'
 import { memberId } from '../../../src/base/ids.js'
 import { Member, StatusResponse } from '../../../src/wire/rpc.js'
@@ -54,7 +54,7 @@ const statusOf = (changes: Parameters<typeof StatusResponse.create>[0] = {}): St
     ...changes,
   } as never)
 
-function look(number: number, changes: Partial<Look> = {}): Look {
+function look(number: number, changes: Partial<Observation> = {}): Observation {
   const name = `m${number}`
   return {
     member: Member.create({ ID: memberId(BigInt(number)), name, clientURLs: [`http://${name}`] }),
@@ -62,7 +62,7 @@ function look(number: number, changes: Partial<Look> = {}): Look {
     endpoint: `http://${name}`,
     status: statusOf(),
     failure: '',
-    metrics: new Figures(page()),
+    metrics: new MemberMetrics(page()),
     flags: new Map(),
     clockAheadMs: 200,
     certificateEndMs: NOW_MS + 90 * DAY_S * 1000,
@@ -70,11 +70,11 @@ function look(number: number, changes: Partial<Look> = {}): Look {
   }
 }
 
-const down = (number: number): Look =>
+const down = (number: number): Observation =>
   look(number, { status: undefined, metrics: undefined, failure: 'connection refused' })
 
 function examine(
-  observations: readonly Look[],
+  observations: readonly Observation[],
   changes: Partial<Examination> = {},
 ): readonly string[] {
   const examination = {
@@ -92,13 +92,17 @@ test('a healthy cluster has no finding', () => {
   expect(examine([look(1), look(2), look(3)])).toEqual([])
 })
 
-const metrics = (changes: Readonly<Record<string, number>>): Partial<Look> => ({
-  metrics: new Figures(page(changes)),
+const metrics = (changes: Readonly<Record<string, number>>): Partial<Observation> => ({
+  metrics: new MemberMetrics(page(changes)),
 })
-const third = (changes: Partial<Look>): readonly Look[] => [look(1), look(2), look(3, changes)]
+const third = (changes: Partial<Observation>): readonly Observation[] => [
+  look(1),
+  look(2),
+  look(3, changes),
+]
 const learner = Member.create({ ID: memberId(3n), name: 'm3', isLearner: true })
 
-test.each<[string, readonly Look[], readonly string[], Partial<Examination>?]>([
+test.each<[string, readonly Observation[], readonly string[], Partial<Examination>?]>([
   [
     'one of three is down',
     [look(1), look(2), down(3)],
@@ -252,7 +256,7 @@ test('a member of etcd shows its flags on the command line only', () => {
     ['heartbeat-interval', '500'],
     ['name', ''],
   ])
-  const metrics = new Figures('')
+  const metrics = new MemberMetrics('')
   expect(examine([look(1), look(2), look(3, { metrics, flags })])).toEqual([
     expect.stringContaining('--heartbeat-interval 500 --election-timeout 5000 on m3'),
   ])

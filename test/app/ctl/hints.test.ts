@@ -1,7 +1,7 @@
 // Goal: behind an error that stops everything stands what to do, for scripts too. Method: errors, and what the client said of
 // its last attempt, as etcd's members and Go's client word them.
 import { expect, test } from 'vitest'
-import { cureFor, remedyFor } from '../../../src/app/ctl/hints.js'
+import { blockingErrorHint, errorHint } from '../../../src/app/ctl/hints.js'
 
 const endpoints = ['127.0.0.1:2379']
 const LATE = 'context deadline exceeded'
@@ -20,12 +20,12 @@ test.each([
   [LATE, 'x509: certificate signed by unknown authority', '--cacert=FILE'],
   [LATE, 'remote error: tls: certificate required', '--cert=FILE --key=FILE'],
 ])('%s after `%s`: %s', (message, attempt, cure) => {
-  expect(cureFor(message, { attempt, endpoints })).toContain(cure)
-  expect(remedyFor(message, { attempt, endpoints })).toContain(cure)
+  expect(blockingErrorHint(message, { attempt, endpoints })).toContain(cure)
+  expect(errorHint(message, { attempt, endpoints })).toContain(cure)
 })
 
 test('what a request is refused for is explained to persons only', () => {
   const reached = { attempt: '', endpoints }
-  expect(cureFor('etcdserver: permission denied', reached)).toBeUndefined()
-  expect(remedyFor('etcdserver: permission denied', reached)).toContain('user get NAME')
+  expect(blockingErrorHint('etcdserver: permission denied', reached)).toBeUndefined()
+  expect(errorHint('etcdserver: permission denied', reached)).toContain('user get NAME')
 })

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { roleAnswer } from '../../../src/app/ctl/answers/role-answer.js'
+import { roleOutput } from '../../../src/app/ctl/answers/role-answer.js'
 import { runEtcdctl } from '../../../src/app/ctl/program.js'
 import { bytesFromText } from '../../../src/base/byte-text.js'
 import { AuthRoleGetResponse } from '../../../src/wire/rpc.js'
@@ -221,7 +221,7 @@ test('permissions are shown with the prefix that they are of', () => {
     { permType: 'READ', key: bytesFromText('a'), rangeEnd: bytesFromText('\0') },
     { permType: 'WRITE', key: bytesFromText('one'), rangeEnd: new Uint8Array(0) },
   ] as const
-  const answer = roleAnswer('r', AuthRoleGetResponse.create({ perm }))
+  const answer = roleOutput('r', AuthRoleGetResponse.create({ perm }))
   expect(answer.simple()).toBe(
     'Role r\nKV Read:\n\t[k, l) (prefix k)\n\t[a, <open ended>\nKV Write:\n\t[k, l) (prefix k)\n\tone\n',
   )

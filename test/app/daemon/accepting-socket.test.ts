@@ -5,8 +5,8 @@ import { connect, createServer, type Socket } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
 import { AcceptingSocket } from '../../../src/app/daemon/accepting-socket.js'
 import { ConnectionLimit } from '../../../src/app/daemon/connection-limit.js'
-import { shareDescriptors } from '../../../src/app/daemon/share-descriptors.js'
-import { plainAddress } from '../../../src/base/plain-address.js'
+import { allocateDescriptors } from '../../../src/app/daemon/share-descriptors.js'
+import { unmapIpv4 } from '../../../src/base/plain-address.js'
 import { BacklogKeeper } from '../../../src/platform/backlog-keeper.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
@@ -83,13 +83,15 @@ test('a port that was lost to another program is taken back once it is free', as
 })
 
 test('a member needs more descriptors than those that it keeps for itself', () => {
-  expect(() => shareDescriptors(new MemoryLog(), 150)).toThrow(/limit of etcd process is too low/)
-  expect(shareDescriptors(new MemoryLog(), 151).clients?.isFull).toBe(false)
+  expect(() => allocateDescriptors(new MemoryLog(), 150)).toThrow(
+    /limit of etcd process is too low/,
+  )
+  expect(allocateDescriptors(new MemoryLog(), 151).clients?.isFull).toBe(false)
 })
 
 test('0.0.0.0 is every address, of IPv6 too where the machine has it', async () => {
   const onConnection = (socket: Socket): void => {
-    socket.end(plainAddress(socket.remoteAddress ?? ''))
+    socket.end(unmapIpv4(socket.remoteAddress ?? ''))
   }
   const address = { kind: 'tcp', host: '0.0.0.0', port: 0 } as const
   listening = new AcceptingSocket({ address, log: new MemoryLog(), onConnection })

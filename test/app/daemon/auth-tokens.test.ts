@@ -53,9 +53,9 @@ const ANN = { username: 'ann', authRevision: 2 }
 
 test('each kind of token is made', () => {
   for (const flag of ['simple', 'simple,no=matter']) {
-    expect(create(flag).tokens.give(ANN, 'x.1')).toEqual({ kind: 'token', token: 'x.1' })
+    expect(create(flag).tokens.issue(ANN, 'x.1')).toEqual({ kind: 'token', token: 'x.1' })
   }
-  expect(create('').tokens.give(ANN, '').kind).toBe('refused')
+  expect(create('').tokens.issue(ANN, '').kind).toBe('refused')
   for (const options of [
     `sign-method=RS256,priv-key=${paths.rsa}`,
     `sign-method=PS512,priv-key=${paths.rsa},pub-key=${paths.rsaPublic},ttl=1h`,
@@ -63,7 +63,7 @@ test('each kind of token is made', () => {
     `sign-method=HS256,priv-key=${paths.text}`,
   ]) {
     const { tokens, log } = create(`jwt,${options}`)
-    const given = tokens.give(ANN, '')
+    const given = tokens.issue(ANN, '')
     expect(given.kind, options).toBe('token')
     const reading = tokens.read(given.kind === 'token' ? given.token : '', 2)
     expect(reading, options).toEqual({ kind: 'caller', caller: ANN })
@@ -75,7 +75,7 @@ test('a public key that is of another pair is said, and the private one is used'
   const { tokens, log } = create(
     `jwt,sign-method=RS256,priv-key=${paths.rsa},pub-key=${paths.otherPublic}`,
   )
-  expect(tokens.give(ANN, '').kind).toBe('token')
+  expect(tokens.issue(ANN, '').kind).toBe('token')
   expect(log.lines).toHaveLength(1)
 })
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
-import { watchCertificateEnds } from '../../../src/app/daemon/certificate-ends.js'
+import { watchCertificateExpiry } from '../../../src/app/daemon/certificate-ends.js'
 import { TlsIdentity } from '../../../src/platform/tls.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { issue } from '../../platform/issuer.js'
@@ -41,7 +41,7 @@ test('a certificate is shown always, and warned of once on its last day and once
   const log = new MemoryLog()
   const metrics = new Metrics()
   const hourly: (() => void)[] = []
-  watchCertificateEnds(
+  watchCertificateExpiry(
     { client: undefined, peer },
     { metrics, log, every: (_ms, work) => hourly.push(work), wallMs: () => nowMs },
   )

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, createServer } from 'node:tls'
 import { expect, test } from 'vitest'
-import { createIdentities, diallingOf } from '../../../src/app/daemon/daemon-tls.js'
+import { createIdentities, peerDialOptions } from '../../../src/app/daemon/daemon-tls.js'
 import { selfSignedCertificate } from '../../../src/platform/self-signed.js'
 import type { Log } from '../../../src/ports/log.js'
 import { configOf, given } from '../config/given.js'
@@ -38,7 +38,7 @@ test('without a certificate it trusts the authority of its peers, where they spe
     const url = `${urlKind}://127.0.0.1:2`
     const flags = [`--initial-advertise-peer-urls=${url}`, `--initial-cluster=default=${url}`]
     const config = configOf(given([...flags, `--peer-trusted-ca-file=${caFile}`]))
-    const dialling = diallingOf(config, undefined)
+    const dialling = peerDialOptions(config, undefined)
     if (dialling === undefined) return undefined
     return new Promise((resolve) => {
       const socket = connect({ ...dialling(), host: '127.0.0.1', port }, () => {

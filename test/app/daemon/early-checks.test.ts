@@ -3,13 +3,14 @@
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { beginChecks } from '../../../src/app/daemon/early-checks.js'
+import { verifyBackendEarly } from '../../../src/app/daemon/early-checks.js'
 
 const MEBIBYTE = 1024 ** 2
 const base = join(import.meta.dirname, '../../../.tmp')
 let dataDir = ''
 let store = ''
-const begin = (memoryLimitBytes = 4096 * MEBIBYTE) => beginChecks({ dataDir, memoryLimitBytes })
+const begin = (memoryLimitBytes = 4096 * MEBIBYTE) =>
+  verifyBackendEarly({ dataDir, memoryLimitBytes })
 
 beforeEach(() => {
   mkdirSync(base, { recursive: true })

@@ -1,7 +1,7 @@
 // Goal: --force-new-cluster leaves this member as the only voter, whatever it was. Method: the changes that it appends to
 // the log of a learner are applied to a membership.
 import { expect, test } from 'vitest'
-import { forceNewCluster, saveForced } from '../../../src/app/daemon/force-new-cluster.js'
+import { forceNewCluster, persistForcedCluster } from '../../../src/app/daemon/force-new-cluster.js'
 import { clusterId, logIndex, memberId, NO_MEMBER, term } from '../../../src/base/ids.js'
 import { encodeAddContext } from '../../../src/core/membership/cluster-member.js'
 import { Membership } from '../../../src/core/membership/membership.js'
@@ -46,7 +46,7 @@ test.each([
     done()
   }
   const start = { id: LEARNER, storage, snapshot, wal: { save } } as unknown as StartPoint
-  await saveForced(forceNewCluster(start, OPTIONS), QUIET)
+  await persistForcedCluster(forceNewCluster(start, OPTIONS), QUIET)
   const membership = new Membership({ clusterId: clusterId(1n) })
   const voters = log.map(({ data }) => {
     const verdict = membership.validate(ConfChange.decode(data))

@@ -1,11 +1,11 @@
 // Goal: a small heap gets more room while it is collected often, and only then. Method: collections as numbers.
 import { expect, test } from 'vitest'
-import { HeapRoom } from '../../../src/app/daemon/heap-room.js'
+import { HeapGrowthTuner } from '../../../src/app/daemon/heap-room.js'
 
 function setup(mebibytes: number) {
   const heap = { mebibytes }
   const percents: number[] = []
-  const room = new HeapRoom({
+  const room = new HeapGrowthTuner({
     heapBytes: () => heap.mebibytes * 1024 ** 2,
     setGrowth: (percent) => percents.push(percent),
   })

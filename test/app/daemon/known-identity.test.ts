@@ -5,9 +5,9 @@ import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseServerUrls, type ServerUrl } from '../../../src/app/config/server-url.js'
 import {
-  knownByStore,
+  directoryOwnerProblem,
   nameToPublish,
-  refusalOfDirectory,
+  readStoredIdentity,
   warnOfPlainUrls,
 } from '../../../src/app/daemon/known-identity.js'
 import { idToHex, memberId } from '../../../src/base/ids.js'
@@ -44,7 +44,7 @@ const memberOf = (id: bigint, url: string) => ({
 function refusal(name: string, url: string): Promise<string | undefined> {
   const members = [memberOf(1n, place.url), memberOf(2n, 'http://127.0.0.1:2')]
   const flags = { name, dataDir: 'm1.etcd', initialAdvertisePeerUrls: urlsOf(url) }
-  return refusalOfDirectory({ id: memberId(1n), members }, flags, calls)
+  return directoryOwnerProblem({ id: memberId(1n), members }, flags, calls)
 }
 
 test('a directory is refused to the flags of another member', async () => {
@@ -56,7 +56,7 @@ test('a row that an old restore left with the same name and URL is not another m
   const own = memberOf(2n, 'http://127.0.0.1:2')
   const members = [{ ...own, id: memberId(1n) }, own]
   const flags = { name: 'm2', dataDir: 'd', initialAdvertisePeerUrls: urlsOf('http://127.0.0.1:2') }
-  expect(await refusalOfDirectory({ id: own.id, members }, flags, calls)).toBeUndefined()
+  expect(await directoryOwnerProblem({ id: own.id, members }, flags, calls)).toBeUndefined()
 })
 
 test('a copy is refused while the member runs that it was made of, and only then', async () => {
@@ -69,7 +69,7 @@ test('a copy of a cluster of one runs beside its original', async () => {
   place.id = '1'
   const flags = { name: 'm1', dataDir: 'd', initialAdvertisePeerUrls: urlsOf('http://127.0.0.1:3') }
   const alone = { id: memberId(1n), members: [memberOf(1n, place.url)] }
-  expect(await refusalOfDirectory(alone, flags, calls)).toBeUndefined()
+  expect(await directoryOwnerProblem(alone, flags, calls)).toBeUndefined()
 })
 
 test('its own flags are no question to anyone', async () => {
@@ -110,9 +110,11 @@ test('with --force-new-cluster the others of the store count no more', async () 
   }))
   const readBucket = (_bucket: string, done: (found: typeof entries) => void) => done(entries)
   const backend = { readBucket }
-  const member = { id: memberId(1n), backend } as unknown as Parameters<typeof knownByStore>[0]
+  const member = { id: memberId(1n), backend } as unknown as Parameters<
+    typeof readStoredIdentity
+  >[0]
   const idsWith = async (forceNewCluster: boolean) =>
-    (await knownByStore(member, { forceNewCluster })).members.map(({ id }) => id)
+    (await readStoredIdentity(member, { forceNewCluster })).members.map(({ id }) => id)
   expect(await idsWith(false)).toEqual([1n, 2n])
   expect(await idsWith(true)).toEqual([1n])
 })

@@ -1,9 +1,9 @@
 // Goal: a member that is its whole cluster gets no advice to replace itself. Method: a failed start with the log of one
 // or two members, whose first segment is there or not.
 import { expect, test } from 'vitest'
-import { withCureForOne } from '../../../src/app/daemon/lone-member-cure.js'
+import { withSingleMemberHint } from '../../../src/app/daemon/lone-member-cure.js'
 import { memberId } from '../../../src/base/ids.js'
-import { REPLACE_MEMBER } from '../../../src/base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../../src/base/replace-member.js'
 import { bootstrapEntries } from '../../../src/core/membership/bootstrap.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
 import type { Disk } from '../../../src/ports/disk.js'
@@ -32,8 +32,12 @@ function textFor(
     name: 'm1',
     initialAdvertisePeerUrls: [],
   }
-  const error = new Error(`${problem}; ${REPLACE_MEMBER}`)
-  const cured = withCureForOne(error, { id: memberId(1n), snapshot: undefined, storage }, place)
+  const error = new Error(`${problem}; ${REPLACE_MEMBER_HINT}`)
+  const cured = withSingleMemberHint(
+    error,
+    { id: memberId(1n), snapshot: undefined, storage },
+    place,
+  )
   return cured instanceof Error ? cured.message : ''
 }
 
@@ -49,5 +53,5 @@ test('without the beginning of the log, or with a damaged end, only a backup hel
 })
 
 test('one of several is replaced', () => {
-  expect(textFor('store: a table is damaged', { members: 2 })).toContain(REPLACE_MEMBER)
+  expect(textFor('store: a table is damaged', { members: 2 })).toContain(REPLACE_MEMBER_HINT)
 })

@@ -3,7 +3,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
-import { mayJoin } from '../../../src/app/daemon/may-join.js'
+import { isJoinableVersion } from '../../../src/app/daemon/may-join.js'
 import { memberId } from '../../../src/base/ids.js'
 import type { Log } from '../../../src/ports/log.js'
 
@@ -18,7 +18,7 @@ test('does not wait for an answer that the running member cannot give without th
   const founder = { id: memberId(1n), peerUrls: [url], isLearner: false, name: 'a', clientUrls: [] }
   const calls = { dialTimeoutMs: 60_000, timeoutMs: 60_000 }
   try {
-    expect(await mayJoin([founder], calls, silent)).toBe(true)
+    expect(await isJoinableVersion([founder], calls, silent)).toBe(true)
   } finally {
     server.closeAllConnections()
     await new Promise((resolve) => server.close(resolve))

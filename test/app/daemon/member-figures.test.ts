@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
 import { memberObserver } from '../../../src/app/daemon/member-figures.js'
-import { writeV2Figures } from '../../../src/app/daemon/v2-figures.js'
+import { writeV2Metrics } from '../../../src/app/daemon/v2-figures.js'
 
 test('applied requests are timed by operation and outcome', async () => {
   const metrics = new Metrics()
@@ -40,7 +40,7 @@ test('a compaction moves its durations and the rows that it freed', async () => 
 test('the v2 store shows the actions that there were', async () => {
   const metrics = new Metrics()
   const counts = { getsSuccess: 2, getsFail: 1, setsSuccess: 3, compareAndSwapFail: 4, watchers: 5 }
-  for (let scrape = 0; scrape < 2; scrape++) writeV2Figures(metrics, JSON.stringify(counts))
+  for (let scrape = 0; scrape < 2; scrape++) writeV2Metrics(metrics, JSON.stringify(counts))
   const lines = (await metrics.text())
     .split('\n')
     .filter((line) => /^etcd_debugging_store_.* [1-9]/.test(line))

@@ -30,16 +30,16 @@ test('the guard says so once when memory runs short', () => {
   const tell = (text: string): void => void lines.push(text)
   const log = { isDebugEnabled: false, debug: tell, info: tell, warn: tell, error: tell }
   const short = new MemoryGuard(MIB, log)
-  short.look()
-  short.look()
-  expect([short.isShort, lines.length]).toEqual([true, 1])
+  short.sample()
+  short.sample()
+  expect([short.isUnderPressure, lines.length]).toEqual([true, 1])
   const ample = new MemoryGuard(1024 ** 5, log)
-  ample.look()
-  expect([ample.isShort, lines.length]).toEqual([false, 1])
+  ample.sample()
+  expect([ample.isUnderPressure, lines.length]).toEqual([false, 1])
 })
 
 test('the guard looks as soon as much was taken, without waiting for its time', () => {
   const log = { isDebugEnabled: false, debug() {}, info() {}, warn() {}, error() {} }
   const guard = new MemoryGuard(16 * MIB, log)
-  expect([guard.refuses(1000), guard.refuses(MIB)]).toEqual([false, true])
+  expect([guard.shouldReject(1000), guard.shouldReject(MIB)]).toEqual([false, true])
 })

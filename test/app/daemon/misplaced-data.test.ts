@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { parseServerConfig } from '../../../src/app/config/parse-config.js'
-import { checkPlaceOfData } from '../../../src/app/daemon/misplaced-data.js'
+import { checkForMisplacedData } from '../../../src/app/daemon/misplaced-data.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
 
 mkdirSync('.tmp', { recursive: true })
@@ -16,7 +16,7 @@ function check(name: string, ...flags: readonly string[]): readonly string[] {
   const outcome = parseServerConfig(argv, {}, () => new Uint8Array(0))
   if (outcome.kind !== 'run') throw new Error('the flags are refused')
   const said: string[] = []
-  checkPlaceOfData(nodeDisk, outcome.config, { warn: (message) => void said.push(message) })
+  checkForMisplacedData(nodeDisk, outcome.config, { warn: (message) => void said.push(message) })
   return said
 }
 

@@ -1,12 +1,12 @@
 import { afterEach, expect, test } from 'vitest'
-import { OwnTimers } from '../../../src/app/daemon/own-timers.js'
+import { ServerTimers } from '../../../src/app/daemon/own-timers.js'
 
 // Goal: periodic work shares a timer, and what it asks for runs behind it. Method: real timers of a few milliseconds, and
 // a scheduler that only notes what it is given.
 
 const given: (() => void)[] = []
 const give = (work: () => void): void => void given.push(work)
-const timers = new OwnTimers({ soon: give, next: give })
+const timers = new ServerTimers({ soon: give, next: give })
 afterEach(() => timers.close())
 
 test('work with the same interval runs in one turn, and behind it what it asked for', async () => {

@@ -1,9 +1,9 @@
 // Goal: who starts a member where its data would not be safe reads why, and what to do.
 import { expect, test } from 'vitest'
-import { problemOfPlatform } from '../../../src/app/daemon/platform-problem.js'
+import { platformProblem } from '../../../src/app/daemon/platform-problem.js'
 
 test('a member runs on Linux and macOS; on Windows it says where it would', () => {
-  expect(problemOfPlatform('linux')).toBeUndefined()
-  expect(problemOfPlatform('darwin')).toBeUndefined()
-  expect(problemOfPlatform('win32')).toMatch(/cannot run on Windows.*WSL 2/)
+  expect(platformProblem('linux')).toBeUndefined()
+  expect(platformProblem('darwin')).toBeUndefined()
+  expect(platformProblem('win32')).toMatch(/cannot run on Windows.*WSL 2/)
 })

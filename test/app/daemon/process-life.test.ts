@@ -1,7 +1,7 @@
 // Goal: the first process of a container ends when it is asked to, from its first moment on: the kernel gives it no default
 // for signals. Method: who listens to them before and after the member serves.
 import { afterEach, expect, test } from 'vitest'
-import { endOnEarlySignals, stopOnSignals } from '../../../src/app/daemon/process-life.js'
+import { exitOnEarlySignals, stopOnSignals } from '../../../src/app/daemon/process-life.js'
 
 const before = process.listeners('SIGTERM')
 const added = () => process.listeners('SIGTERM').filter((one) => !before.includes(one))
@@ -13,9 +13,9 @@ afterEach(() => {
 })
 
 test('a start is ended at once where no one else would do it', () => {
-  endOnEarlySignals(4242)
+  exitOnEarlySignals(4242)
   expect(added()).toHaveLength(0)
-  endOnEarlySignals(1)
+  exitOnEarlySignals(1)
   const [early] = added()
   expect(early).toBeDefined()
   stopOnSignals(async () => undefined, {} as never)

@@ -1,7 +1,7 @@
 // Goal: a member does not begin a cluster of its own beside the one that it is meant for, and says what to do. Method: what
 // a running member answers, and the cluster that the flags describe.
 import { expect, test } from 'vitest'
-import { refusalToFound } from '../../../src/app/daemon/refuse-founding.js'
+import { bootstrapProblem } from '../../../src/app/daemon/refuse-founding.js'
 import { memberId } from '../../../src/base/ids.js'
 import { type ClusterMember, encodeMembers } from '../../../src/core/membership/cluster-member.js'
 import { Membership } from '../../../src/core/membership/membership.js'
@@ -29,7 +29,7 @@ function refusal(
 ) {
   const membership = membershipOf(token, 'a', 'b')
   const membersJson = encodeMembers(running.members().map(change))
-  return refusalToFound(
+  return bootstrapProblem(
     { membership, own: own(membership), token },
     { clusterId: running.clusterId, membersJson, url: A },
   )

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { connect, createServer as createTcpServer } from 'node:net'
 import { expect, test } from 'vitest'
-import { watchSlowRequests } from '../../../src/app/daemon/slow-requests.js'
+import { enableHttpTimeouts } from '../../../src/app/daemon/slow-requests.js'
 
 test('half a request head is answered with 408 and the connection ends', async () => {
   const http = createServer({
@@ -13,7 +13,7 @@ test('half a request head is answered with 408 and the connection ends', async (
     requestTimeout: 200,
     connectionsCheckingInterval: 50,
   })
-  watchSlowRequests(http)
+  enableHttpTimeouts(http)
   const listener = createTcpServer((socket) => http.emit('connection', socket))
   listener.listen(0, '127.0.0.1')
   await once(listener, 'listening')

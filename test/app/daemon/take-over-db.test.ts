@@ -10,7 +10,7 @@ import { nodeDisk } from '../../../src/platform/disk.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import type { Log } from '../../../src/ports/log.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
-import type { ReadRows } from '../../../src/store/backend/read-rows.js'
+import type { PreloadedRows } from '../../../src/store/backend/read-rows.js'
 import { boltImage } from '../../store/bolt/bolt-image.js'
 
 const base = new URL('../../../.tmp/', import.meta.url).pathname
@@ -43,7 +43,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-const takeOver = (indexMax?: LogIndex): Promise<ReadRows | undefined> => {
+const takeOver = (indexMax?: LogIndex): Promise<PreloadedRows | undefined> => {
   const engines = new LevelEngines(join(folder, 'member'))
   const hashSeed = { low: 1, high: 2 }
   return importEtcdDatabase({

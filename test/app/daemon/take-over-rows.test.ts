@@ -11,7 +11,7 @@ import { encodeKeyValue } from '../../../src/core/mvcc/stored-key-value.js'
 import { promisedVoid } from '../../../src/member/compose/promised.js'
 import type { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import { RECEIVING } from '../../../src/store/backend/engine-names.js'
-import type { ReadRows } from '../../../src/store/backend/read-rows.js'
+import type { PreloadedRows } from '../../../src/store/backend/read-rows.js'
 import type { BoltEntry } from '../../../src/store/bolt/bolt-file.js'
 import { planDatabase } from '../../../src/store/bolt/database-writer.js'
 
@@ -83,11 +83,14 @@ const inOrder = databaseOf(rows)
 const writeDatabase = async (database = inOrder): Promise<void> =>
   writeFileSync(join(folder, 'db'), await database)
 
-const takeOver = (engines: LevelEngines): Promise<ReadRows | undefined> =>
+const takeOver = (engines: LevelEngines): Promise<PreloadedRows | undefined> =>
   importEtcdDatabase({ disk: nodeDisk, engines, path: join(folder, 'db'), log, hashSeed })
 
 /** What a start sees of the store; it ends as a crash would, so that nothing is kept. */
-async function startOf(engines: LevelEngines, read?: ReadRows): Promise<Record<string, unknown>> {
+async function startOf(
+  engines: LevelEngines,
+  read?: PreloadedRows,
+): Promise<Record<string, unknown>> {
   const engine = await openLive(engines, ZERO_INDEX)
   const onFailure = (failure: Error) => {
     throw failure

@@ -3,10 +3,10 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { webSocketDoor } from '../../../src/app/daemon/web-socket-door.js'
+import { webSocketDispatcher } from '../../../src/app/daemon/web-socket-door.js'
 import { createHttpAccess } from '../../../src/base/http-access.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
-import { OpenAnswers } from '../../../src/net/http1/open-answers.js'
+import { OpenResponses } from '../../../src/net/http1/open-answers.js'
 import { WebSocketClient } from '../../interop/support/web-socket.js'
 
 const FRIEND = 'https://friend.example'
@@ -16,12 +16,12 @@ let host = ''
 beforeAll(async () => {
   const rules = { corsOrigins: [FRIEND], hostWhitelist: [], isSecure: false }
   const access = createHttpAccess(rules)
-  const door = webSocketDoor({
+  const door = webSocketDispatcher({
     server: createGoHttpServer((request, response) => {
       const { authorization = 'none', 'etcd-authorization': token = '' } = request.headers
       response.end(`${authorization}${String(token)}\n`)
     }),
-    openAnswers: new OpenAnswers(),
+    openAnswers: new OpenResponses(),
     messageBytesMax: 1000,
     accessOf: ({ headers }) => access(headers.host, headers.origin),
   })

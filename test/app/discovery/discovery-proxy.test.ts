@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { parseProxyRoute } from '../../../src/app/discovery/discovery-proxy.js'
 import { ClusterClient } from '../../../src/client/v2/cluster-client.js'
 import type { Route } from '../../../src/client/v2/http-route.js'
-import { askKey } from '../../../src/client/v2/v2-keys.js'
+import { requestKey } from '../../../src/client/v2/v2-keys.js'
 import { REFUSING_ADDRESS } from '../../client/refusing-url.js'
 import { CERTIFICATE, KEY } from '../../net/peer/tls-fixture.js'
 
@@ -79,7 +79,7 @@ async function proxy(refusal?: number): Promise<number> {
 
 async function read(endpoint: string, route: Route): Promise<string | undefined> {
   const client = new ClusterClient({ endpoints: [endpoint], route, totalTimeoutMs: 5000 })
-  return (await askKey(client, { method: 'GET', path: '/k' })).node.value
+  return (await requestKey(client, { method: 'GET', path: '/k' })).node.value
 }
 
 function routeBy(text: string): Route {

@@ -3,7 +3,7 @@
 import type { Answer } from 'dns-packet'
 import { afterEach, describe, expect, test } from 'vitest'
 import { parseServerUrls } from '../../../src/app/config/server-url.js'
-import { MachineDns } from '../../../src/app/discovery/dns-lookups.js'
+import { SystemDns } from '../../../src/app/discovery/dns-lookups.js'
 import { fullNames, parseSearchDomains } from '../../../src/app/discovery/search-domains.js'
 import {
   findSrvCluster,
@@ -40,7 +40,7 @@ interface Found extends SrvCluster {
 async function find(zone: Zone, advertised: string, service = ''): Promise<Found> {
   const dns = await serveDns(zone)
   open.push(dns)
-  const lookups = new MachineDns({
+  const lookups = new SystemDns({
     servers: [dns.server],
     searchDomains: { suffixes: [], dotsMin: 1 },
     lookupHost: async (host) => {
@@ -162,7 +162,7 @@ describe('refusals', () => {
     const own = await find({}, 'http://gone.example.test:1')
     const text = `lookup gone.example.test on ${own.server}: no such host`
     expect(own.failure).toBe(`${text}; ${text}`)
-    await expect(new MachineDns().address('h:x')).rejects.toThrow('lookup tcp/x: unknown port')
+    await expect(new SystemDns().address('h:x')).rejects.toThrow('lookup tcp/x: unknown port')
   })
 })
 
@@ -215,7 +215,7 @@ describe('short names', () => {
     const name = '_etcd-server._tcp.x.b.test'
     const dns = await serveDns({ [name]: [record(name, 'm1.example.test', 1)] })
     open.push(dns)
-    const lookups = new MachineDns({
+    const lookups = new SystemDns({
       servers: [dns.server],
       searchDomains: { suffixes: ['a.test.', 'b.test.'], dotsMin: 1 },
     })

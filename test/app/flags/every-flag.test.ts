@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { shortfallOf } from '../../../src/app/config/availability.js'
+import { limitationOf } from '../../../src/app/config/availability.js'
 import { findFlag, flagTable, type NamedFlag } from '../../../src/app/config/flag-table.js'
 import { settingName } from '../../../src/app/config/settings-argv.js'
 
@@ -98,7 +98,7 @@ const shownIn = new Map(
 )
 
 /** flag-table.test.ts shows that these warn or are refused, by their names. */
-const isUnmet = ({ feature }: NamedFlag): boolean => shortfallOf(feature) !== undefined
+const isUnmet = ({ feature }: NamedFlag): boolean => limitationOf(feature) !== undefined
 /** etcd takes these without a word, or refuses them. */
 const isOfHistory = ({ kind }: NamedFlag): boolean => kind === 'ignored' || kind === 'removed'
 

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { readJoinNote, removeNotes, writeJoinNote } from '../../../src/app/join/join-note.js'
+import { readJoinMarker, removeMarkers, writeJoinMarker } from '../../../src/app/join/join-note.js'
 import { startOrRejoin } from '../../../src/app/join/rejoin.js'
 import { isSetAside, SET_ASIDE_MAX, setAside } from '../../../src/app/join/set-aside.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
@@ -24,13 +24,13 @@ const JOIN = { urls: ['http://m1:2379'], token: '', user: '', password: '', hasF
 
 test('a note is read back, and half of one is none', () => {
   const { dataDir } = dataDirectory('note')
-  expect(readJoinNote(nodeDisk, dataDir)).toBeUndefined()
-  writeJoinNote(nodeDisk, dataDir, { clusterPeerUrls: ['http://m1:2380'] })
-  expect(readJoinNote(nodeDisk, dataDir)).toEqual({ clusterPeerUrls: ['http://m1:2380'] })
+  expect(readJoinMarker(nodeDisk, dataDir)).toBeUndefined()
+  writeJoinMarker(nodeDisk, dataDir, { clusterPeerUrls: ['http://m1:2380'] })
+  expect(readJoinMarker(nodeDisk, dataDir)).toEqual({ clusterPeerUrls: ['http://m1:2380'] })
   writeFileSync(join(dataDir, 'member/joining.json'), '{"clusterPeer')
-  expect(readJoinNote(nodeDisk, dataDir)).toBeUndefined()
-  removeNotes(nodeDisk, dataDir)
-  removeNotes(nodeDisk, dataDir)
+  expect(readJoinMarker(nodeDisk, dataDir)).toBeUndefined()
+  removeMarkers(nodeDisk, dataDir)
+  removeMarkers(nodeDisk, dataDir)
   expect(readdirSync(join(dataDir, 'member'))).toEqual(['wal'])
 })
 

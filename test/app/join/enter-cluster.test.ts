@@ -1,14 +1,18 @@
 // Goal: a member without data gets exactly one place in a running cluster, and takes none from a member that lives.
 // Method: a cluster in memory that keeps etcd's rules, refuses, loses answers, and is found half changed.
 import { expect, test } from 'vitest'
-import { ATTEMPTS_MAX, enterCluster, type Place } from '../../../src/app/join/enter-cluster.js'
+import {
+  ATTEMPTS_MAX,
+  joinAsLearner,
+  type MemberSlot,
+} from '../../../src/app/join/enter-cluster.js'
 import { JoinFailure } from '../../../src/app/join/join-failure.js'
 import { KeptLog, memberOf, TestCluster, UNSTARTED } from './test-cluster.js'
 
 const JOINER = { name: 'm3', peerUrls: ['http://m3:2380'] }
 
 interface Run {
-  readonly entered: Promise<Place>
+  readonly entered: Promise<MemberSlot>
   readonly log: KeptLog
   readonly pausesMs: number[]
   readonly notes: (readonly string[])[]
@@ -19,7 +23,7 @@ function enter(cluster: TestCluster, noted?: readonly string[], onPause?: () => 
   const log = new KeptLog()
   const pausesMs: number[] = []
   const notes: (readonly string[])[] = []
-  const entered = enterCluster({
+  const entered = joinAsLearner({
     joiner: JOINER,
     cluster,
     savedPeerUrls: noted,

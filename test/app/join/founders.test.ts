@@ -2,11 +2,11 @@
 // Method: members that poll each other in memory, each at its own pace, by seeds.
 import { expect, test } from 'vitest'
 import {
-  awaitFounders,
-  FOUNDERS_WAIT_MS,
-  type FounderNote,
-  type FounderState,
-  type FoundingOutcome,
+  AGREEMENT_TIMEOUT_MS,
+  type AgreementOutcome,
+  awaitBootstrapAgreement,
+  type BootstrapStatus,
+  type InitialMemberState,
   UNREACHABLE_WAIT_MS,
 } from '../../../src/app/join/founders.js'
 import type { PeerCaller } from '../../../src/app/join/peer-callers.js'
@@ -19,8 +19,8 @@ const STOPPED = new Error('stopped')
 
 /** Members 1 to `count` by what is at their peer URLs. */
 class Founders {
-  readonly states = new Map<number, FounderState>()
-  readonly outcomes = new Map<number, FoundingOutcome>()
+  readonly states = new Map<number, InitialMemberState>()
+  readonly outcomes = new Map<number, AgreementOutcome>()
   /** The id that each member has recorded on disk as agreed. */
   readonly notes = new Map<number, ClusterId>()
   readonly callers = new Map<number, PeerCaller>()
@@ -52,7 +52,7 @@ class Founders {
     }
     const nowMs = (): number => this.clocks.get(number) ?? 0
     try {
-      const outcome = await awaitFounders({
+      const outcome = await awaitBootstrapAgreement({
         plannedId: PLANNED,
         clientUrls: [],
         others: this.members.filter(({ name }) => name !== `m${number}`),
@@ -60,7 +60,7 @@ class Founders {
         drawId: () => clusterId(BigInt(100 + this.#random.below(2 ** 30))),
         wasReadyFor: this.notes.get(number),
         recordReady: (id) => isStopped() || this.notes.set(number, id),
-        publishStatus: (note: FounderNote) =>
+        publishStatus: (note: BootstrapStatus) =>
           isStopped() || this.states.set(number, { kind: 'waiting', ...note }),
         probeMember: async ({ name }) => {
           await turn()
@@ -154,7 +154,7 @@ test('none bootstraps while one of them is missing, or has other flags', async (
   const other = { plannedId: clusterId(8n), agreedId: clusterId(8n), clientUrls: [] }
   founders.states.set(3, { kind: 'waiting', ...other })
   await Promise.all(alone.map((one) => expect(one).rejects.toThrow(/are missing: m3$/)))
-  expect(founders.clocks.get(1)).toBeGreaterThanOrEqual(FOUNDERS_WAIT_MS)
+  expect(founders.clocks.get(1)).toBeGreaterThanOrEqual(AGREEMENT_TIMEOUT_MS)
   expect(founders.log.lines.filter((line) => line.endsWith('missing: m3'))).toHaveLength(2)
 })
 

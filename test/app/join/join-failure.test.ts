@@ -1,10 +1,10 @@
 // Goal: who starts a member that cannot join reads why, and what to give it. Method: what servers and the client say.
 import { expect, test } from 'vitest'
-import { failureOfCall, type Proof } from '../../../src/app/join/join-failure.js'
+import { type CredentialKind, failureOfCall } from '../../../src/app/join/join-failure.js'
 import { type ErrorCode, errors } from '../../../src/base/errors.js'
 import { ClientError } from '../../../src/client/client-error.js'
 
-const failureOf = (text: string, proof: Proof = 'none') =>
+const failureOf = (text: string, proof: CredentialKind = 'none') =>
   failureOfCall(new ClientError({ status: 14, message: text }), proof)
 
 test('without a connection the reason is that of the network', () => {
@@ -13,7 +13,7 @@ test('without a connection the reason is that of the network', () => {
   expect(failure).toMatchObject({ kind: 'wait', message: refused })
 })
 
-test.each<[ErrorCode, Proof, string]>([
+test.each<[ErrorCode, CredentialKind, string]>([
   ['USER_EMPTY', 'none', '--join-token with a token of `etcdctl member invite`'],
   ['PERMISSION_DENIED', 'invite', 'the etcd written in Go, which knows no invites'],
   ['PERMISSION_DENIED', 'user', 'needs the role root'],

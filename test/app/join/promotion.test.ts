@@ -1,7 +1,7 @@
 // Goal: a learner that joined asks to vote until it may, and then never again.
 // Method: a member whose answers are given; pauses are written down, not waited for.
 import { expect, test } from 'vitest'
-import { promoteWhenInStep } from '../../../src/app/join/promotion.js'
+import { promoteWhenCaughtUp } from '../../../src/app/join/promotion.js'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { memberId } from '../../../src/base/ids.js'
 import { KeptLog } from './test-cluster.js'
@@ -14,7 +14,7 @@ async function promote(
   const pausesMs: number[] = []
   const own: string[] = []
   let asked = 0
-  await promoteWhenInStep({
+  await promoteWhenCaughtUp({
     member: {
       id: memberId(3n),
       isLearner,

@@ -1,4 +1,8 @@
-import type { ClusterCalls, Place, RunningCluster } from '../../../src/app/join/enter-cluster.js'
+import type {
+  ClusterCalls,
+  MemberSlot,
+  RunningCluster,
+} from '../../../src/app/join/enter-cluster.js'
 import { JoinFailure } from '../../../src/app/join/join-failure.js'
 import { clusterId, type MemberId, memberId } from '../../../src/base/ids.js'
 import type { ClusterMember } from '../../../src/core/membership/cluster-member.js'
@@ -53,7 +57,7 @@ export class TestCluster implements ClusterCalls {
     return undefined
   }
 
-  async add(peerUrls: readonly string[]): Promise<Place> {
+  async add(peerUrls: readonly string[]): Promise<MemberSlot> {
     this.#maybeFail('add')
     const isTaken = this.members.some((one) => one.peerUrls.some((url) => peerUrls.includes(url)))
     if (isTaken) throw new JoinFailure('wait', 'the member list changed meanwhile')

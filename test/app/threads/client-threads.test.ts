@@ -7,7 +7,7 @@ import { FirstBytes } from '../../../src/app/daemon/first-bytes.js'
 import {
   ClientThreads,
   type ClientThreadsOptions,
-  CONNECTIONS_EACH,
+  CONNECTIONS_PER_THREAD,
 } from '../../../src/app/threads/client-threads.js'
 import { PROTOCOL } from '../../../src/app/threads/frame-kinds.js'
 import { parseEndpoint } from '../../../src/client/endpoint.js'
@@ -52,11 +52,11 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
   const server = createServer({ pauseOnConnect: true }, (accepted) => {
     new FirstBytes({}).sniff(accepted, {
       http2: (socket, head) => {
-        const serveHere = () => {
+        const serveOnMainThread = () => {
           here.add(socket.once('close', () => here.delete(socket)))
           grpc.handleConnection(socket, head)
         }
-        threads.take({ socket, head, protocol: PROTOCOL.HTTP2, serveHere })
+        threads.take({ socket, initialBytes: head, protocol: PROTOCOL.HTTP2, serveOnMainThread })
       },
     })
   })
@@ -97,20 +97,24 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
 
 test('few connections start no thread, and one that closes makes room for the next', async () => {
   const { connect, shares } = await startPort()
-  const [first] = await connect(CONNECTIONS_EACH)
-  expect(shares()).toEqual([CONNECTIONS_EACH])
+  const [first] = await connect(CONNECTIONS_PER_THREAD)
+  expect(shares()).toEqual([CONNECTIONS_PER_THREAD])
   first?.close()
-  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_EACH - 1]), PATIENCE)
+  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_PER_THREAD - 1]), PATIENCE)
   await connect(1)
-  expect(shares()).toEqual([CONNECTIONS_EACH])
+  expect(shares()).toEqual([CONNECTIONS_PER_THREAD])
   await connect(2)
-  expect(shares()).toEqual([CONNECTIONS_EACH, 2])
+  expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 2])
 })
 
 test('many connections at once wait for the threads, and are shared among them', async () => {
   const { connect, shares, logged } = await startPort()
-  await connect(5 * CONNECTIONS_EACH)
-  expect(shares()).toEqual([CONNECTIONS_EACH, 2 * CONNECTIONS_EACH, 2 * CONNECTIONS_EACH])
+  await connect(5 * CONNECTIONS_PER_THREAD)
+  expect(shares()).toEqual([
+    CONNECTIONS_PER_THREAD,
+    2 * CONNECTIONS_PER_THREAD,
+    2 * CONNECTIONS_PER_THREAD,
+  ])
   expect(logged).toEqual([])
 })
 
@@ -119,7 +123,7 @@ test('what a client sends while its thread starts is not lost', async () => {
   const text = `await ${onSign}; await import(${JSON.stringify(BUILT.href)})`
   const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
   const { connect, shares, port } = await startPort({ program })
-  await connect(CONNECTIONS_EACH)
+  await connect(CONNECTIONS_PER_THREAD)
   const socket = createConnection({ host: '127.0.0.1', port, noDelay: true })
   const sign = new BroadcastChannel('thread-start')
   closers.push(
@@ -131,7 +135,7 @@ test('what a client sends while its thread starts is not lost', async () => {
     answered += chunk.toString('latin1')
   })
   socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
-  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_EACH, 1]), PATIENCE)
+  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 1]), PATIENCE)
   // Empty settings, and a ping whose answer repeats its eight bytes.
   socket.write('\0\0\0\x04\0\0\0\0\0' + '\0\0\x08\x06\0\0\0\0\0not lost', 'latin1')
   await vi.waitFor(() => {
@@ -141,15 +145,15 @@ test('what a client sends while its thread starts is not lost', async () => {
 })
 
 test('a thread without connections ends, and starts again when it is needed', async () => {
-  const { connect, shares, logged } = await startPort({ unusedMs: 20 })
-  await connect(CONNECTIONS_EACH)
+  const { connect, shares, logged } = await startPort({ idleTimeoutMs: 20 })
+  await connect(CONNECTIONS_PER_THREAD)
   const [last] = await connect(1)
   await new Promise((resolve) => setTimeout(resolve, 100))
   expect(await last?.unary(UNARY, { count: 7 }, {})).toMatchObject({ count: 7 })
   last?.close()
-  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_EACH]), PATIENCE)
+  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_PER_THREAD]), PATIENCE)
   await connect(1)
-  expect(shares()).toEqual([CONNECTIONS_EACH, 1])
+  expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 1])
   expect(logged).toEqual([])
 })
 
@@ -158,8 +162,8 @@ test.each([
   ['cannot be started', 'unknown:program'],
 ])("the member's thread serves who waited for a thread that %s", async (_, address) => {
   const { connect, shares, logged } = await startPort({ program: new URL(address) })
-  await connect(CONNECTIONS_EACH + 3)
-  expect(shares()).toEqual([CONNECTIONS_EACH + 3])
+  await connect(CONNECTIONS_PER_THREAD + 3)
+  expect(shares()).toEqual([CONNECTIONS_PER_THREAD + 3])
   expect(logged).toContain('a client thread failed; its connections are closed')
 })
 
@@ -171,7 +175,7 @@ test.each([
   const text = `import ${JSON.stringify(BUILT.href)}; ${onSign}`
   const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
   const { connect, shares, logged } = await startPort({ count: 1, isOnDemand, program })
-  const kept = isOnDemand ? CONNECTIONS_EACH : 0
+  const kept = isOnDemand ? CONNECTIONS_PER_THREAD : 0
   await connect(kept)
   const [lost] = await connect(1)
   const waiting = lost?.unary(UNARY, { text: 'wait' }, {})

@@ -17,12 +17,16 @@ async function until(isDone: () => boolean): Promise<void> {
 test('a ring goes round, gives what it has, and takes what fits', () => {
   const memory = ringMemory(8)
   const [writer, reader] = [new RingWriter(memory), new RingReader(memory)]
-  expect(reader.take(100)).toBeUndefined()
+  expect(reader.read(100)).toBeUndefined()
   expect(writer.write(Uint8Array.of(1, 2, 3, 4, 5, 6), 0, 6)).toBe(6)
-  expect([...(reader.take(4) ?? [])]).toEqual([1, 2, 3, 4])
+  expect([...(reader.read(4) ?? [])]).toEqual([1, 2, 3, 4])
   expect(writer.write(Uint8Array.of(7, 8, 9, 10, 11, 12, 13), 0, 7)).toBe(6)
-  expect([...(reader.take(100) ?? [])]).toEqual([5, 6, 7, 8, 9, 10, 11, 12])
-  expect([reader.sleep(), writer.takeSleeper(), writer.takeSleeper()]).toEqual([true, true, false])
+  expect([...(reader.read(100) ?? [])]).toEqual([5, 6, 7, 8, 9, 10, 11, 12])
+  expect([reader.sleep(), writer.shouldWakeReader(), writer.shouldWakeReader()]).toEqual([
+    true,
+    true,
+    false,
+  ])
   writer.write(Uint8Array.of(1), 0, 1)
   expect(reader.sleep()).toBe(false)
 })

@@ -1,6 +1,6 @@
 /** Two ends of a link in one thread, with bells that ring in a later turn. */
 import { RingReader, RingWriter, ringMemory } from '../../../src/app/threads/byte-ring.js'
-import { type Bell, FrameLink, type FrameReceiver } from '../../../src/app/threads/frame-link.js'
+import { FrameLink, type FrameReceiver, type Wakeup } from '../../../src/app/threads/frame-link.js'
 
 export interface LinkPair {
   readonly thread: FrameLink
@@ -19,12 +19,12 @@ export function linkPair(
     'thread' | 'member',
     () => void
   >
-  const bellTo = (other: 'thread' | 'member', own: 'thread' | 'member'): Bell => ({
-    ring: () => {
+  const bellTo = (other: 'thread' | 'member', own: 'thread' | 'member'): Wakeup => ({
+    wake: () => {
       rings[other]++
       setImmediate(() => listeners[other]())
     },
-    onRing: (listener) => {
+    onWake: (listener) => {
       listeners[own] = listener
     },
   })

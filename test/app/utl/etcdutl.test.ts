@@ -12,8 +12,8 @@ import {
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { runUtl } from '../../../src/app/utl/etcdutl-main.js'
-import { inspectPage } from '../../../src/app/utl/inspect-page.js'
-import { kubernetesPlace } from '../../../src/app/utl/kubernetes-place.js'
+import { htmlReport } from '../../../src/app/utl/inspect-page.js'
+import { parseKubernetesKey } from '../../../src/app/utl/kubernetes-place.js'
 import { changedBuckets, revisionBytes, textRow } from '../../../src/app/utl/stored-rows.js'
 import type { StoreUse } from '../../../src/app/utl/usage.js'
 import { pathPrefix } from '../../../src/base/path-prefix.js'
@@ -168,7 +168,7 @@ test('keys are text in the page of a report', () => {
     kubernetes: { resources: [], namespaces: [] },
     leases: { count: 0, keys: 0, top: [] },
   }
-  const page = inspectPage(use, { name: "'<b>", top: 1, growth: undefined })
+  const page = htmlReport(use, { name: "'<b>", top: 1, growth: undefined })
   expect(page).toContain('<td>&lt;script&gt;&amp;&quot;</td>')
   expect(page).toContain('<td>&lt;/td&gt;&lt;img&gt;</td>')
   expect(page).toContain('<title>&#39;&lt;b&gt;</title>')
@@ -185,11 +185,11 @@ test.each([
     undefined,
   ],
 ])('%s is a %s in %s', (key, resource, namespace) => {
-  expect(kubernetesPlace(key)).toEqual({ resource, namespace })
+  expect(parseKubernetesKey(key)).toEqual({ resource, namespace })
 })
 
 test.each(['/registry/pods', '/other/pods/default/web', 'a'])('%s is none of Kubernetes', (key) => {
-  expect(kubernetesPlace(key)).toBeUndefined()
+  expect(parseKubernetesKey(key)).toBeUndefined()
 })
 
 test.each([

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { databasePath, openOwnStore } from '../../../src/app/utl/open-store.js'
+import { databasePath, openLevelDbBackend } from '../../../src/app/utl/open-store.js'
 import { revisionBytes, textRow } from '../../../src/app/utl/stored-rows.js'
 import { writeDatabase } from '../../../src/app/utl/write-files.js'
 import { promisedVoid } from '../../../src/member/compose/promised.js'
@@ -66,7 +66,7 @@ test('a data directory of etcd at such a revision is not imported', async () => 
 test('a backend that is already at such a revision fails the start', async () => {
   const { server, dataDir } = await startWith([])
   await server.stop()
-  const store = await openOwnStore(dataDir, new MemoryLog())
+  const store = await openLevelDbBackend(dataDir, new MemoryLog())
   const batch = store.engine.batch()
   const { key, value } = marker(2 ** 53)
   batch.put(engineKey('meta', key), value)

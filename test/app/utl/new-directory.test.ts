@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { problemOfHalfMade } from '../../../src/app/daemon/half-made.js'
-import { makeDataDirectory, removeHalfMade } from '../../../src/app/utl/new-directory.js'
+import { incompleteRestoreProblem } from '../../../src/app/daemon/half-made.js'
+import { makeDataDirectory, removeIncomplete } from '../../../src/app/utl/new-directory.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
 
 const base = mkdtempSync(join(tmpdir(), 'etcdutl-'))
@@ -28,11 +28,11 @@ test('a directory gets its content when all of it is there', async () => {
     write(walDir, '0.wal')
     write(join(dataDir, 'member/snap'), 'db')
     expect(existsSync(place.walDir)).toBe(false)
-    expect(problemOfHalfMade(nodeDisk, place.dataDir)).toContain('is incomplete: a restore')
+    expect(incompleteRestoreProblem(nodeDisk, place.dataDir)).toContain('is incomplete: a restore')
   })
   expect(readdirSync(place.dataDir)).toEqual(['member'])
   expect(readdirSync(place.walDir)).toEqual(['0.wal'])
-  expect(problemOfHalfMade(nodeDisk, place.dataDir)).toBeUndefined()
+  expect(incompleteRestoreProblem(nodeDisk, place.dataDir)).toBeUndefined()
 })
 
 test('what fails leaves everything as it was, and what another run has made stays', async () => {
@@ -59,15 +59,15 @@ test('what a kill left is removed by the next run, unless the first is at work',
     write(walDir, '0.wal')
     return new Promise(() => undefined)
   })
-  removeHalfMade(place.dataDir)
+  removeIncomplete(place.dataDir)
   expect([readdirSync(place.dataDir), existsSync(place.walDir)]).toEqual([[], false])
   const other = `\n\n${JSON.stringify({ process: process.ppid })}\n`
   writeFileSync(join(place.dataDir, 'member'), other)
-  expect(() => removeHalfMade(place.dataDir)).toThrow(`process ${process.ppid} writes`)
+  expect(() => removeIncomplete(place.dataDir)).toThrow(`process ${process.ppid} writes`)
   // Killed between the last two steps: the marker is gone, and the folder has not its name yet.
   rmSync(join(place.dataDir, 'member'))
   mkdirSync(join(place.dataDir, 'unfinished/member/wal'), { recursive: true })
-  expect(problemOfHalfMade(nodeDisk, place.dataDir)).toContain('is incomplete')
-  removeHalfMade(place.dataDir)
+  expect(incompleteRestoreProblem(nodeDisk, place.dataDir)).toContain('is incomplete')
+  removeIncomplete(place.dataDir)
   expect(readdirSync(place.dataDir)).toEqual([])
 })

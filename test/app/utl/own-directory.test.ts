@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runV2 } from '../../../src/app/ctl-v2/run.js'
 import { runUtl } from '../../../src/app/utl/etcdutl-main.js'
-import { openDatabase, openOwnStore } from '../../../src/app/utl/open-store.js'
+import { openDatabase, openLevelDbBackend } from '../../../src/app/utl/open-store.js'
 import { textRow, valueAt } from '../../../src/app/utl/stored-rows.js'
 import { promisedVoid } from '../../../src/member/compose/promised.js'
 import { type Bucket, engineKey } from '../../../src/store/backend/buckets.js'
@@ -33,7 +33,7 @@ async function run(...words: readonly string[]): Promise<readonly [code: number,
 
 /** Writes into the store of the member, which does not run. */
 async function setRow(bucket: Bucket, key: string, value: string): Promise<void> {
-  const store = await openOwnStore(dataDir, new MemoryLog())
+  const store = await openLevelDbBackend(dataDir, new MemoryLog())
   const batch = store.engine.batch()
   const row = textRow(key, value)
   batch.put(engineKey(bucket, row.key), row.value)

@@ -9,10 +9,10 @@ import { tlsDialer } from '../../../src/client/client-tls.js'
 import {
   ClusterClient,
   type ClusterClientOptions,
-  NoReply,
+  V2Unavailable,
 } from '../../../src/client/v2/cluster-client.js'
-import { usualRoute } from '../../../src/client/v2/http-route.js'
-import { askKey, nextEvent } from '../../../src/client/v2/v2-keys.js'
+import { defaultRoute } from '../../../src/client/v2/http-route.js'
+import { nextEvent, requestKey } from '../../../src/client/v2/v2-keys.js'
 import { REFUSING_URL as AWAY, REFUSING_ADDRESS } from '../refusing-url.js'
 
 const servers: Server[] = []
@@ -40,7 +40,7 @@ const clientOf = (
   new ClusterClient({
     endpoints,
     totalTimeoutMs: 10_000,
-    route: usualRoute(tlsDialer({}), environment),
+    route: defaultRoute(tlsDialer({}), environment),
     ...options,
   })
 
@@ -50,14 +50,14 @@ const refused = `dial tcp ${REFUSING_ADDRESS}: connect: connection refused`
 const misconfigured = 'client: etcd cluster is unavailable or misconfigured'
 
 /** Why nothing answers. */
-async function failureOf(asked: Promise<unknown>): Promise<NoReply> {
+async function failureOf(asked: Promise<unknown>): Promise<V2Unavailable> {
   const failure = await asked.catch((error: unknown) => error)
-  if (failure instanceof NoReply) return failure
-  throw new Error(`not a NoReply: ${String(failure)}`)
+  if (failure instanceof V2Unavailable) return failure
+  throw new Error(`not a V2Unavailable: ${String(failure)}`)
 }
 
 test('an endpoint without an address is one that gives no answer', async () => {
-  const { message } = await failureOf(clientOf(['']).ask(GET))
+  const { message } = await failureOf(clientOf(['']).send(GET))
   expect(message).toBe(`${misconfigured}; error #0: unsupported protocol scheme ""\n`)
 })
 
@@ -69,14 +69,14 @@ test('endpoints that do not serve are passed over, and the one that does is aske
   })
   const good = await listen((_, response) => response.end(KEY))
   const client = clientOf([AWAY, leaderless, good])
-  for (let at = 0; at < 5; at += 1) expect((await askKey(client, GET)).node.value).toBe('1')
+  for (let at = 0; at < 5; at += 1) expect((await requestKey(client, GET)).node.value).toBe('1')
   expect(asked).toBeLessThan(2)
 })
 
 test('requests at the same time do not make each other miss the endpoint that serves', async () => {
   const good = await listen((_, response) => response.end(KEY))
   const client = clientOf([AWAY, AWAY, good, AWAY])
-  const asked = Array.from({ length: 50 }, () => askKey(client, GET))
+  const asked = Array.from({ length: 50 }, () => requestKey(client, GET))
   for (const { node } of await Promise.all(asked)) expect(node.value).toBe('1')
 })
 
@@ -85,19 +85,19 @@ test('when none serves, each says why', async () => {
   const strange = await listen((_, response) => response.writeHead(502).end())
   const silent = await listen((_, response) => response.destroy())
   const endpoints = [AWAY, leaderless, strange, silent]
-  const { message, detail, why } = await failureOf(clientOf(endpoints).ask(GET))
+  const { message, detail, why } = await failureOf(clientOf(endpoints).send(GET))
   const reasons = detail.split('\n').map((line) => line.replace(/^error #\d: /, ''))
   const strangeText = `client: etcd member ${strange} returns server error [Bad Gateway]`
   const leaderlessText = `client: etcd member ${leaderless} has no leader`
   expect(new Set(reasons)).toEqual(new Set(['', 'EOF', leaderlessText, strangeText, refused]))
   expect([message.split(';')[0], why]).toEqual([misconfigured, 'member'])
-  expect((await failureOf(clientOf([AWAY]).ask(GET))).why).toBe('connection')
+  expect((await failureOf(clientOf([AWAY]).send(GET))).why).toBe('connection')
 })
 
 test('a write that must not happen twice is sent to one endpoint only', async () => {
   const client = clientOf([AWAY, AWAY])
   const ask = { method: 'PUT', path: '/v2/keys/a', body: { value: '1' }, isOneShot: true } as const
-  expect(await failureOf(client.ask(ask))).toMatchObject({ message: refused, detail: '' })
+  expect(await failureOf(client.send(ask))).toMatchObject({ message: refused, detail: '' })
 })
 
 test.each<[string, RequestListener]>([
@@ -108,7 +108,7 @@ test.each<[string, RequestListener]>([
   const endpoints = [await listen(fault), await listen(fault)]
   let sent = 0
   const client = clientOf(endpoints, { timeoutMs: 300, onRequest: () => sent++ })
-  const { message } = await failureOf(client.ask({ method: 'POST', path: '/v2/keys/queue' }))
+  const { message } = await failureOf(client.send({ method: 'POST', path: '/v2/keys/queue' }))
   expect(message).toContain(misconfigured)
   expect(sent).toBe(1)
 })
@@ -118,23 +118,23 @@ test('a write fails over from endpoints that refuse the connection', async () =>
   const [good = ''] = client.endpoints
   for (let count = 1; count <= 8; count += 1) {
     client.setEndpoints([...Array(count).fill(AWAY), good])
-    expect((await client.ask({ method: 'PUT', path: '/v2/keys/a' })).status).toBe(200)
+    expect((await client.send({ method: 'PUT', path: '/v2/keys/a' })).status).toBe(200)
   }
 })
 
 test('the time for a header and the time for a call end it, but no wait', async () => {
   const slow = await listen((_, response) => void setTimeout(() => response.end(KEY), 300))
   const late = `client: endpoint ${slow} exceeded header timeout`
-  expect((await failureOf(clientOf([slow], { timeoutMs: 20 }).ask(GET))).message).toContain(late)
+  expect((await failureOf(clientOf([slow], { timeoutMs: 20 }).send(GET))).message).toContain(late)
   const hurried = clientOf([slow], { timeoutMs: 20, totalTimeoutMs: 20 })
-  expect((await failureOf(hurried.ask(GET))).message).toBe('context deadline exceeded')
+  expect((await failureOf(hurried.send(GET))).message).toBe('context deadline exceeded')
   const wait = { path: GET.path, index: 0, recursive: false }
   expect((await nextEvent(hurried, wait)).node.key).toBe('/a')
 })
 
 test('a server that speaks no TLS is said to', async () => {
   const plain = (await listen((_, response) => response.end(KEY))).replace('http:', 'https:')
-  const { message, why } = await failureOf(clientOf([plain]).ask(GET))
+  const { message, why } = await failureOf(clientOf([plain]).send(GET))
   const reason = 'tls: first record does not look like a TLS handshake'
   expect([message, why]).toEqual([`${misconfigured}; error #0: ${reason}\n`, 'tls'])
 })
@@ -144,13 +144,13 @@ test('what answers must be about keys', async () => {
   const page = await listen((_, response) => response.end(answers.shift()))
   const client = clientOf([page])
   while (answers.length > 0)
-    await expect(askKey(client, GET)).rejects.toThrow('response is invalid json')
-  await expect(askKey(client, GET)).rejects.toThrow('response body is empty')
+    await expect(requestKey(client, GET)).rejects.toThrow('response is invalid json')
+  await expect(requestKey(client, GET)).rejects.toThrow('response body is empty')
 })
 
 test('a longer answer than is taken fails', async () => {
   const long = await listen((_, response) => response.end('x'.repeat(100)))
-  const { message } = await failureOf(clientOf([long], { answerBytesMax: 99 }).ask(GET))
+  const { message } = await failureOf(clientOf([long], { responseBytesMax: 99 }).send(GET))
   expect(message).toContain('the body is too large')
 })
 
@@ -162,7 +162,7 @@ test('servers are reached by the proxy that the environment names for them', asy
   })
   const environment = { HTTP_PROXY: proxy, NO_PROXY: 'direct.test' }
   const client = clientOf(['http://db.test:2379'], {}, environment)
-  expect((await askKey(client, GET)).node.value).toBe('1')
+  expect((await requestKey(client, GET)).node.value).toBe('1')
   expect(asked).toEqual(['http://db.test:2379/v2/keys/a'])
   const straight = await listen((_, response) => response.end(KEY.replace('1', 'straight')))
   const lookup = vi
@@ -174,7 +174,7 @@ test('servers are reached by the proxy that the environment names for them', asy
     ) => done(null, [{ address: '127.0.0.1', family: 4 }])) as never)
   onTestFinished(() => lookup.mockRestore())
   const direct = clientOf([straight.replace('127.0.0.1', 'direct.test')], {}, environment)
-  expect((await askKey(direct, GET)).node.value).toBe('straight')
+  expect((await requestKey(direct, GET)).node.value).toBe('straight')
   expect(asked).toHaveLength(1)
 })
 
@@ -182,5 +182,5 @@ test('a unix socket is named as etcd names it', async () => {
   // Always in the working directory; it goes with its server.
   const name = `v2-${process.pid}.sock`
   await listen((request, response) => response.end(KEY.replace('1', request.url ?? '')), name)
-  expect((await askKey(clientOf([`unix://${name}`]), GET)).node.value).toBe('/v2/keys/a')
+  expect((await requestKey(clientOf([`unix://${name}`]), GET)).node.value).toBe('/v2/keys/a')
 })

@@ -112,7 +112,7 @@ class Parts {
         putLease: (key, value) => this.leases.set(hexOf(key), value),
         deleteLease: (key) => this.leases.delete(hexOf(key)),
       },
-      hasRoomFor: (wanted) => wanted <= this.freeBytes,
+      hasCapacityFor: (wanted) => wanted <= this.freeBytes,
       tokenIndex: () => 44,
     })
   }

@@ -3,11 +3,11 @@
 import { beforeEach, expect, test } from 'vitest'
 import { leaseId, requestId } from '../../../src/base/ids.js'
 import {
+  ANONYMOUS,
   authorise,
   authoriseEntry,
   type GuardedRequest,
   type GuardedState,
-  NOBODY,
 } from '../../../src/core/auth/authorise.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import { type Operation, openOperation, type V3Request } from '../../../src/wire/raft-envelope.js'
@@ -44,7 +44,9 @@ beforeEach(() => {
 /** The answers to root, ann, an unknown user and a caller without a name; `ok` = allowed. */
 const told = (asked: GuardedRequest): string =>
   ['root', 'ann', 'eve', '']
-    .map((username) => (username === '' ? NOBODY : { username, authRevision: state.auth.revision }))
+    .map((username) =>
+      username === '' ? ANONYMOUS : { username, authRevision: state.auth.revision },
+    )
     .map((caller) => authorise(state, caller, asked) ?? 'ok')
     .join(' ')
 

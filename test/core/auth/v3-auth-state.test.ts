@@ -126,14 +126,20 @@ describe('users', () => {
     const [account, known] = [auth.accountOf('ann'), auth.revision]
     auth.addRole('r')
     auth.grantRole('ann', 'r')
-    expect([auth.accountOf('ann'), auth.isStill('ann', known)]).toEqual([account, true])
-    expect([auth.isStill('ann', known - 1), auth.isStill('bob', known)]).toEqual([false, false])
+    expect([auth.accountOf('ann'), auth.isAuthenticationValid('ann', known)]).toEqual([
+      account,
+      true,
+    ])
+    expect([
+      auth.isAuthenticationValid('ann', known - 1),
+      auth.isAuthenticationValid('bob', known),
+    ]).toEqual([false, false])
     auth.deleteUser('ann')
     addUser('bob')
     addUser('ann')
     expect(new Set([account, auth.accountOf('bob'), auth.accountOf('ann')]).size).toBe(3)
-    expect(auth.isStill('ann', known)).toBe(false)
-    expect(auth.isStill('ann', auth.revision)).toBe(true)
+    expect(auth.isAuthenticationValid('ann', known)).toBe(false)
+    expect(auth.isAuthenticationValid('ann', auth.revision)).toBe(true)
   })
 
   test('stay as long as they are needed: root while authentication is on', () => {

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 import { type MemberId, memberId } from '../../../src/base/ids.js'
 import type { ClusterMember } from '../../../src/core/membership/cluster-member.js'
 import {
+  combineSilences,
   encodeSilenceReport,
-  jointSilence,
   parseSilenceReport,
   planReplacement,
   type Silence,
@@ -132,7 +132,7 @@ test.each([
 
 test('the last one that heard a member counts, and else the longest memory', () => {
   const joint = (...silences: readonly Silence[]): Silence | undefined =>
-    jointSilence(
+    combineSilences(
       id(2),
       silences.map((silence) => report({ 2: silence })),
     )

@@ -8,12 +8,12 @@ import {
   type Version,
 } from '../../../src/core/membership/cluster-version.js'
 import {
+  checkDowngrade,
   claimedVersion,
   hasReachedTarget,
   isDowngraded,
-  nextStepDown,
+  nextDowngradeVersion,
   type OtherServer,
-  refusalToDowngrade,
 } from '../../../src/core/membership/downgrade.js'
 
 function version(text: string): Version {
@@ -48,7 +48,7 @@ test.each<[at: string, beside: readonly string[], to: string | undefined]>([
   ['3.5 -> 3.4', ['ours', 'ours'], '3.4.0'],
   ['3.7 -> 3.6', ['down', 'ours'], undefined],
 ])('the leader of a cluster at %s beside %j goes to %s', (at, beside, to) => {
-  const next = nextStepDown(cluster(at), others(...beside))
+  const next = nextDowngradeVersion(cluster(at), others(...beside))
   expect(next === undefined ? undefined : formatVersion(next)).toBe(to)
 })
 
@@ -74,7 +74,7 @@ describe('an operator', () => {
     ['3.6 -> 3.6', '3.5', ['ours', '3.7.1'], 'DOWNGRADE_IN_PROGRESS'],
   ])('takes a cluster at %s to %s beside %j: %s', (at, target, beside, refusal) => {
     const to = version(`${target}.0`)
-    expect(refusalToDowngrade(cluster(at), to, others(...beside))).toBe(refusal)
+    expect(checkDowngrade(cluster(at), to, others(...beside))).toBe(refusal)
   })
 })
 

@@ -138,7 +138,7 @@ test('parts in another order, twice, or without one between them are refused', (
 test('a store begins anew once parts are forgotten', () => {
   const { store, attachments, take } = begin()
   for (const part of partsOf(fixture.store, 5).slice(0, 3)) take(part)
-  store.forgetIndexParts()
+  store.discardIndexParts()
   expect([store.currentRevision, store.revisionCount]).toEqual([1, 0])
   for (const part of partsOf(fixture.store, 1000)) expect(take(part)).toBe(true)
   store.finishRestore()

@@ -2,16 +2,16 @@
 // length with their neighbour, beside the hash of each alone.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { GatheredHashes, hashOf, startOf } from '../../../src/core/mvcc/key-hash.js'
+import { hashOf, initialHashState, KeyHashList } from '../../../src/core/mvcc/key-hash.js'
 
-const start = startOf({ low: 0x89ab_cdef, high: 7 })
+const start = initialHashState({ low: 0x89ab_cdef, high: 7 })
 const alone = (keys: readonly string[]): number[] => keys.map((key) => hashOf(key, start, 0))
 
 test('what a key shares with the one before changes nothing, also when less is claimed', () => {
   const rest = fc.string({ unit: fc.constantFrom('\0', 'a', '\xff'), maxLength: 14 })
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(20), fc.nat(5), rest)), (steps) => {
-      const gathered = new GatheredHashes(start)
+      const gathered = new KeyHashList(start)
       const keys: string[] = []
       for (const [wanted, unclaimed, text] of steps) {
         const shared = (keys.at(-1) ?? '').slice(0, wanted)
@@ -25,7 +25,7 @@ test('what a key shares with the one before changes nothing, also when less is c
 
 test('many keys that share more than is remembered have their own hashes', () => {
   const keys = Array.from({ length: 1100 }, (_, at) => `${'k'.repeat(at)}${at % 7}`)
-  const gathered = new GatheredHashes(start)
+  const gathered = new KeyHashList(start)
   for (const [at, key] of keys.entries()) gathered.add(key, Math.max(0, at - 1))
   expect([...gathered.all()]).toEqual(alone(keys))
 })

@@ -37,7 +37,7 @@ test('a key that comes back begins a new life', () => {
   expect(shown(index)).toEqual([['a 0/0'], 0])
   index.put('a', 5, 0)
   expect(shown(index)).toEqual([['a 5/1'], 1])
-  expect([1, 3, 4].map((main) => index.chains.main(index.seenAt(slot, main)))).toEqual([0, 3, 0])
+  expect([1, 3, 4].map((main) => index.chains.main(index.visibleAt(slot, main)))).toEqual([0, 3, 0])
   expect([1, 2, 4].map((main) => index.hasRowAt(slot, main))).toEqual([false, true, true])
 })
 

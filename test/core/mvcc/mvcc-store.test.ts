@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
-import type { RangeCursor, RangeSlice } from '../../../src/core/mvcc/range-cursor.js'
+import type { RangeChunk, RangeCursor } from '../../../src/core/mvcc/range-cursor.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {
@@ -87,7 +87,7 @@ const eventsFrom = (store: MvccStore, from: number, revisionsMax: number): Promi
     store.eventsSince({ from, to: store.currentRevision, revisionsMax }, resolve)
   })
 
-const nextSlice = (cursor: RangeCursor, kvsMax: number): Promise<RangeSlice> =>
+const nextSlice = (cursor: RangeCursor, kvsMax: number): Promise<RangeChunk> =>
   new Promise((resolve, reject) => {
     cursor.next(kvsMax, (slice) => ('code' in slice ? reject(slice) : resolve(slice)))
   })

@@ -1,8 +1,8 @@
 // Goal: the tree of keys stays in order and counts right. Method: random inserts, removals and marks beside a sorted list.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { KeysInOrder } from '../../../src/core/mvcc/keys-in-order.js'
-import { OrderedKeys } from '../../../src/core/mvcc/ordered-keys.js'
+import { KeyTreeBuilder } from '../../../src/core/mvcc/keys-in-order.js'
+import { KeyTree } from '../../../src/core/mvcc/ordered-keys.js'
 
 const ORDERS = ['ascending', 'descending', 'mixed', 'built'] as const
 type Order = (typeof ORDERS)[number]
@@ -16,11 +16,11 @@ function numbersIn(order: Order, count: number): readonly number[] {
   return numbers
 }
 
-function treeOf(numbers: readonly number[], order: Order, live: ReadonlySet<number>): OrderedKeys {
-  const tree = new OrderedKeys((slot) => live.has(slot))
+function treeOf(numbers: readonly number[], order: Order, live: ReadonlySet<number>): KeyTree {
+  const tree = new KeyTree((slot) => live.has(slot))
   if (order !== 'built') for (const at of numbers) tree.insert(name(at), at)
   else {
-    const keys = new KeysInOrder()
+    const keys = new KeyTreeBuilder()
     for (const at of numbers) keys.append(name(at), at, live.has(at))
     tree.build(keys)
   }
@@ -28,7 +28,7 @@ function treeOf(numbers: readonly number[], order: Order, live: ReadonlySet<numb
 }
 
 /** Looks at ranges that begin and end at keys, between them and outside of them. */
-function compare(tree: OrderedKeys, present: ReadonlySet<number>, live: ReadonlySet<number>): void {
+function compare(tree: KeyTree, present: ReadonlySet<number>, live: ReadonlySet<number>): void {
   const sorted = [...present].sort((a, b) => a - b)
   const names = sorted.map(name)
   const liveBelow = [0]

@@ -1,7 +1,7 @@
 // Goal: rows that are read at a start leave each living key on the lease of its newest revision. Method: a few rows.
 import { expect, test } from 'vitest'
 import { leaseId, revision } from '../../../src/base/ids.js'
-import { PreloadedIndex, readRow } from '../../../src/core/mvcc/read-index.js'
+import { addRowToIndex, PreloadedIndex } from '../../../src/core/mvcc/read-index.js'
 import type { Row } from '../../../src/core/mvcc/rows.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { bytes } from '../../store/backend/store-fixture.js'
@@ -18,7 +18,7 @@ test('the newest row of a key says its lease; one that is known already changes 
   const read = new PreloadedIndex({ low: 1, high: 2 })
   for (const key of 'abcd') read.add(row(2, key, 1n))
   const rows = [row(3, 'a', 0n), row(3, 'b'), row(3, 'c', 2n), row(3, 'c'), row(3, 'c', 3n)]
-  expect(rows.map((one) => readRow(read, read.leases, one))).toEqual([
+  expect(rows.map((one) => addRowToIndex(read, read.leases, one))).toEqual([
     true,
     true,
     true,

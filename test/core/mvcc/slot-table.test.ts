@@ -28,7 +28,7 @@ test.each([
         expect(slot).toBe(present.get(key) ?? -1)
         if (isAdded && slot < 0) {
           keys.push(key)
-          table.addSought(keys.length - 1)
+          table.addLastLookup(keys.length - 1)
           present.set(key, keys.length - 1)
         } else if (!isAdded && slot >= 0) {
           table.delete(key)
@@ -48,7 +48,7 @@ test.each([0, 700, 5000])('filled with %i keys, grows to many and shrinks to non
   const table = filled(keys, count)
   for (let slot = count; slot < keys.length; slot++) {
     expect(table.get(keys[slot] as string)).toBe(-1)
-    table.addSought(slot)
+    table.addLastLookup(slot)
   }
   expect(() => table.fill(table.gather())).toThrow('empty')
   expect(keys.every((key, slot) => table.get(key) === slot)).toBe(true)

@@ -4,8 +4,8 @@ import { leaseId, revision } from '../../../src/base/ids.js'
 import {
   encodeKeyValue,
   encodeTombstone,
-  readStoredHead,
   readStoredKey,
+  readStoredMetadata,
   tombstoneBytes,
   withoutValue,
 } from '../../../src/core/mvcc/stored-key-value.js'
@@ -22,14 +22,17 @@ const [key, value] = [bytes('k\xff'), bytes('value')]
 
 test('all but the value is read of a row', () => {
   const row = encodeKeyValue({ ...HEAD, key, value })
-  expect([readStoredHead(row), readStoredKey(row)]).toEqual([{ ...HEAD, key: 'k\xff' }, 'k\xff'])
+  expect([readStoredMetadata(row), readStoredKey(row)]).toEqual([
+    { ...HEAD, key: 'k\xff' },
+    'k\xff',
+  ])
   expect(text(withoutValue(row))).toBe(text(KeyValue.encode({ ...HEAD, key })))
 })
 
 test('a row without a key has the empty one, and zeros for its numbers', () => {
   const row = encodeKeyValue({ value })
   const zeros = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
-  expect([readStoredHead(row), readStoredKey(row)]).toEqual([{ ...zeros, key: '' }, ''])
+  expect([readStoredMetadata(row), readStoredKey(row)]).toEqual([{ ...zeros, key: '' }, ''])
 })
 
 test('the key is found behind other fields', () => {

@@ -1,8 +1,8 @@
 // Goal: the tree of keys stays shallow and dense, and a question about a range looks at little else. Method: the nodes of a
 // tree that was built at once, after keys came and went; looks at keys are counted.
 import { expect, test } from 'vitest'
-import { KeysInOrder, type Node } from '../../../src/core/mvcc/keys-in-order.js'
-import { OrderedKeys } from '../../../src/core/mvcc/ordered-keys.js'
+import { KeyTreeBuilder, type Node } from '../../../src/core/mvcc/keys-in-order.js'
+import { KeyTree } from '../../../src/core/mvcc/ordered-keys.js'
 
 const name = (at: number): string => `k${String(at).padStart(6, '0')}`
 const range = (from: number, until: number) =>
@@ -10,16 +10,16 @@ const range = (from: number, until: number) =>
 
 /** A tree of so many live keys, with room between any two. */
 function built(count: number) {
-  const keys = new KeysInOrder()
+  const keys = new KeyTreeBuilder()
   for (const at of range(0, count)) keys.append(`${name(at)}000`, at, true)
   const root = keys.tree()
   const seen = { looks: 0 }
   const dead = new Set<number>()
-  const tree = new OrderedKeys((slot) => {
+  const tree = new KeyTree((slot) => {
     seen.looks++
     return !dead.has(slot)
   })
-  tree.build({ tree: () => root } as KeysInOrder)
+  tree.build({ tree: () => root } as KeyTreeBuilder)
   const kill = (at: number): void => {
     dead.add(at)
     tree.addLive(`${name(at)}000`, -1)

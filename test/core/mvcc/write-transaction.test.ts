@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest'
 import { leaseId, revision } from '../../../src/base/ids.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type { StoreEvent } from '../../../src/core/mvcc/store-event.js'
-import { holds } from '../../../src/core/mvcc/txn-compare.js'
+import { evaluateCompare } from '../../../src/core/mvcc/txn-compare.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { Compare } from '../../../src/wire/rpc.js'
 import {
@@ -111,7 +111,9 @@ test('a comparison of an unknown kind holds, and one that cannot be read does no
   const { store } = await openFixture()
   put(store, 'a', 'v')
   const compare = Compare.create({ key: bytes('a'), target: 'MOD', modRevision: revision(9) })
-  expect(holds({ ...compare, result: 'UNKNOWN' }, (query) => store.range(query))).toBe(true)
+  expect(evaluateCompare({ ...compare, result: 'UNKNOWN' }, (query) => store.range(query))).toBe(
+    true,
+  )
   const failing = () => ({ kind: 'failed', code: 'COMPACTED' }) as const
-  expect(holds({ ...compare, result: 'NOT_EQUAL' }, failing)).toBe(false)
+  expect(evaluateCompare({ ...compare, result: 'NOT_EQUAL' }, failing)).toBe(false)
 })

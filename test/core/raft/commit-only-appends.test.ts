@@ -5,7 +5,7 @@ import { HandGroup } from './hand-group.js'
 import { bytes, ONE, THREE, TWO } from './one-core.js'
 
 const led = (responds: boolean): HandGroup =>
-  HandGroup.led({ voters: [ONE, TWO, THREE], options: { answersCommitOnly: responds } })
+  HandGroup.led({ voters: [ONE, TWO, THREE], options: { respondsToCommitOnly: responds } })
 
 test.each([
   [true, 4],

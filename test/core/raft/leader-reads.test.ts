@@ -38,7 +38,7 @@ describe('a question that is asked again', () => {
 })
 
 describe('a follower that asks counts as a confirmation', () => {
-  const options: Partial<RaftConfig> = { askerConfirmsRead: true }
+  const options: Partial<RaftConfig> = { requesterConfirmsRead: true }
   const typesAfterQuestion = (group: HandGroup, asker: MemberId) => {
     group.core(asker).readIndex(bytes('read'))
     group.deliver(group.take(asker))

@@ -119,12 +119,14 @@ describe('MemoryStorage', () => {
       Entry.create({ index: logIndex(index), term: term(1), data: new Uint8Array(bytes) })
     storage.append([entryOf(1, 10), entryOf(2, 20), entryOf(3, 30), entryOf(4, 40)])
     expect(storage.payloadBytes).toBe(100)
-    expect([0, 40, 69, 70, 100].map((bytes) => storage.cutFor(bytes))).toEqual([4, 3, 3, 2, 0])
+    expect([0, 40, 69, 70, 100].map((bytes) => storage.compactionIndexFor(bytes))).toEqual([
+      4, 3, 3, 2, 0,
+    ])
     storage.append([entryOf(3, 5)])
     expect(storage.payloadBytes).toBe(35)
     storage.compact(logIndex(2))
     expect(storage.payloadBytes).toBe(5)
-    expect(storage.cutFor(5)).toBe(2)
+    expect(storage.compactionIndexFor(5)).toBe(2)
   })
 
   test('refuses a gap, and a compaction beyond its end, as programmer errors', () => {

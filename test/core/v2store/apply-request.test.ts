@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import { applyV2Request, type V2ApplyResult } from '../../../src/core/v2store/apply-request.js'
-import { proposedAmongEtcd } from '../../../src/core/v2store/directory-update.js'
+import { markForMixedCluster } from '../../../src/core/v2store/directory-update.js'
 import { V2Store } from '../../../src/core/v2store/store.js'
 import type { Encodable } from '../../../src/wire/codec.js'
 import { V2Request } from '../../../src/wire/v2-request.js'
@@ -53,7 +53,7 @@ describe('the update of a directory in a cluster of version', () => {
   const end = BigInt(NOW + 5000) * 1_000_000n
   const update = { Method: 'PUT', Path: '/1/d', PrevExist: true } as const
   const ofEtcd = { ...update, Expiration: end + 1n }
-  const amongEtcd = proposedAmongEtcd(request({ ...update, Expiration: end }))
+  const amongEtcd = markForMixedCluster(request({ ...update, Expiration: end }))
   test.each<[string, string, string, Encodable<typeof V2Request>]>([
     ['3.4.0', 'update', 'an entry of etcd', ofEtcd],
     ['3.4.0', 'update', 'one for members of both', amongEtcd],

@@ -7,7 +7,7 @@ import { formatRfc3339Nano } from '../../../src/base/rfc3339.js'
 import {
   encodeV2Event,
   type V2Event,
-  V2EventPieces,
+  V2EventChunks,
   type V2NodeView,
 } from '../../../src/core/v2store/event.js'
 
@@ -83,7 +83,7 @@ test('an event is encoded as its twin is', () => {
 test('an event in pieces has the same text', () => {
   fc.assert(
     fc.property(event, fc.integer({ min: 1, max: 200 }), ({ action, node }, lengthMin) => {
-      const pieces = new V2EventPieces({ action, node }, '/1')
+      const pieces = new V2EventChunks({ action, node }, '/1')
       let text = ''
       while (!pieces.isEnd) text += pieces.next(lengthMin)
       const whole = { action, node, etcdIndex: 1, refresh: false }

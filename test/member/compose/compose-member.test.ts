@@ -133,7 +133,9 @@ test('what the Raft core says is in the log under its name, its details only whe
 
 test('a start makes room for the tree of its snapshot, and does not keep the JSON', async () => {
   const rooms: number[] = []
-  const group = await MemberGroup.start(1, { ports: { makeRoom: (bytes) => rooms.push(bytes) } })
+  const group = await MemberGroup.start(1, {
+    ports: { collectBeforeAllocating: (bytes) => rooms.push(bytes) },
+  })
   const { data } = group.seat(0).member.snapshot()
   group.seat(0).member.snapshotNow()
   await group.settle()

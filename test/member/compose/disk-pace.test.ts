@@ -1,10 +1,10 @@
 // Goal: the thread waits for a disk only while most writes are quick, and tries a slow one again now and then. Method:
 // writes with given times.
 import { expect, test } from 'vitest'
-import { DiskPace } from '../../../src/member/compose/disk-pace.js'
+import { DiskLatency } from '../../../src/member/compose/disk-pace.js'
 
-function after(...timesMs: readonly number[]): DiskPace {
-  const pace = new DiskPace(1)
+function after(...timesMs: readonly number[]): DiskLatency {
+  const pace = new DiskLatency(1)
   for (const tookMs of timesMs) pace.onWritten(tookMs, 100)
   return pace
 }
@@ -26,7 +26,7 @@ test.each([
   [2, 1.9, false],
   [2.1, 100, false],
 ])('writes of %d ms after pauses of %d ms are quick: %s', (tookMs, pauseMs, isFast) => {
-  const pace = new DiskPace(1, 2)
+  const pace = new DiskLatency(1, 2)
   for (let count = 0; count < 10; count++) pace.onWritten(tookMs, pauseMs)
   expect(pace.isFast()).toBe(isFast)
 })

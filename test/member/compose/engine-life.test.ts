@@ -29,7 +29,7 @@ async function snapshotBytes(): Promise<Buffer> {
   return Buffer.concat(chunks)
 }
 
-async function* inPieces(bytes: Uint8Array, onEnd = () => {}): AsyncGenerator<Uint8Array> {
+async function* inChunks(bytes: Uint8Array, onEnd = () => {}): AsyncGenerator<Uint8Array> {
   try {
     for (let at = 0; at < bytes.length; at += 7) yield bytes.subarray(at, at + 7)
   } finally {
@@ -61,7 +61,7 @@ test.each([
 ])('a start at snapshot %i keeps, installs or drops the content of snapshot 7', async (index, expected) => {
   const engines = new SimulatedEngines(defer)
   const stageDatabase = vi.fn()
-  await stageSnapshot(engines, INDEX, inPieces(await snapshotBytes()), stageDatabase)
+  await stageSnapshot(engines, INDEX, inChunks(await snapshotBytes()), stageDatabase)
   expect(await startAt(engines, index)).toEqual(expected)
   expect(stageDatabase).not.toHaveBeenCalled()
 })
@@ -70,9 +70,9 @@ test.each([
   0, 3, -1,
 ])('a snapshot that ends at byte %i is refused, and the next one is taken', async (end) => {
   const [engines, bytes] = [new SimulatedEngines(defer), await snapshotBytes()]
-  await expect(stageSnapshot(engines, INDEX, inPieces(bytes.subarray(0, end)))).rejects.toThrow()
+  await expect(stageSnapshot(engines, INDEX, inChunks(bytes.subarray(0, end)))).rejects.toThrow()
   expect(await startAt(engines, INDEX)).toEqual({ keys: 0, staged: [], lines: [] })
-  await stageSnapshot(engines, INDEX, inPieces(bytes))
+  await stageSnapshot(engines, INDEX, inChunks(bytes))
   expect((await startAt(engines, INDEX)).keys).toBe(1)
 })
 
@@ -81,13 +81,13 @@ test('the database file of etcd goes whole to its own reader; without one it is 
   file.writeUInt32LE(0xed0c_daed, 16)
   const engines = new SimulatedEngines(defer)
   const read: unknown[] = []
-  await stageSnapshot(engines, INDEX, inPieces(file), async (index, body) => {
+  await stageSnapshot(engines, INDEX, inChunks(file), async (index, body) => {
     const chunks: Uint8Array[] = []
     for await (const chunk of body) chunks.push(chunk)
     read.push(index, Buffer.concat(chunks))
   })
   expect(read).toEqual([INDEX, file])
   const onEnd = vi.fn()
-  await expect(stageSnapshot(engines, INDEX, inPieces(file, onEnd))).rejects.toThrow()
+  await expect(stageSnapshot(engines, INDEX, inChunks(file, onEnd))).rejects.toThrow()
   expect(onEnd).toHaveBeenCalledOnce()
 })

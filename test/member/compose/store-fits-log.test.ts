@@ -4,9 +4,9 @@ import { expect, test } from 'vitest'
 import { logIndex, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
 import {
-  assertStoreFitsLog,
-  problemWithoutLog,
-  raiseStoreToSnapshot,
+  assertBackendMatchesWal,
+  missingWalProblem,
+  raiseBackendToSnapshot,
 } from '../../../src/member/compose/store-fits-log.js'
 import type { Snapshot } from '../../../src/wire/raftpb.js'
 import { MemoryDisk } from '../../store/wal/memory-disk.js'
@@ -50,30 +50,30 @@ test.each([
   [5, 9, 7],
   [5, 5, 5],
 ])('a log from %i to %i and a store at %i belong together', (from, last, store) => {
-  assertStoreFitsLog(logOf(from, last), storeAt(store))
+  assertBackendMatchesWal(logOf(from, last), storeAt(store))
 })
 
 test('a store older than the snapshot is refused', () => {
-  expect(() => assertStoreFitsLog(logOf(5, 9), storeAt(4))).toThrow(
+  expect(() => assertBackendMatchesWal(logOf(5, 9), storeAt(4))).toThrow(
     'database file (leveldb index 4) does not match with snapshot (index 5): files of the store',
   )
 })
 
 test('a cluster of etcd 2.x had no store, or one that does not say how far it goes', () => {
-  assertStoreFitsLog(logOf(5, 9), storeAt(0, 2))
-  assertStoreFitsLog(logOf(5, 9), storeAt(4, 2))
-  expect(() => assertStoreFitsLog(logOf(5, 9), storeAt(0))).toThrow('does not match')
+  assertBackendMatchesWal(logOf(5, 9), storeAt(0, 2))
+  assertBackendMatchesWal(logOf(5, 9), storeAt(4, 2))
+  expect(() => assertBackendMatchesWal(logOf(5, 9), storeAt(0))).toThrow('does not match')
 })
 
 test('a cluster of no known version may have no store, but not an old one', () => {
   const at = (index: number) => ({ ...storeAt(index), membership: { version: undefined } })
-  assertStoreFitsLog(logOf(5, 9), at(0))
-  expect(() => assertStoreFitsLog(logOf(5, 9), at(4))).toThrow('does not match')
+  assertBackendMatchesWal(logOf(5, 9), at(0))
+  expect(() => assertBackendMatchesWal(logOf(5, 9), at(4))).toThrow('does not match')
   // Nothing is left of a store that was damaged from its beginning on.
   const cut = { ...at(0), wasCut: true }
-  expect(() => assertStoreFitsLog(logOf(5, 9), cut)).toThrow('does not match')
+  expect(() => assertBackendMatchesWal(logOf(5, 9), cut)).toThrow('does not match')
   const saved = { ...logOf(5, 9), hadStore: true }
-  expect(() => assertStoreFitsLog(saved, at(0))).toThrow('does not match')
+  expect(() => assertBackendMatchesWal(saved, at(0))).toThrow('does not match')
 })
 
 test.each([
@@ -91,12 +91,12 @@ test.each([
       raised.push(index)
     },
   }
-  raiseStoreToSnapshot(logOf(from, 9), backend)
+  raiseBackendToSnapshot(logOf(from, 9), backend)
   expect(raised).toEqual(expected)
 })
 
 test('a store newer than the log is refused', () => {
-  expect(() => assertStoreFitsLog(logOf(5, 9), storeAt(10))).toThrow(
+  expect(() => assertBackendMatchesWal(logOf(5, 9), storeAt(10))).toThrow(
     'wal: the log ends at entry 9, but the store has applied entry 10',
   )
 })
@@ -104,15 +104,15 @@ test('a store newer than the log is refused', () => {
 test('a store without a log is a problem, and none without either', () => {
   const disk = new MemoryDisk()
   const place = { dataDir: '/data', walDir: '/elsewhere' }
-  expect(problemWithoutLog(disk, place)).toBeUndefined()
+  expect(missingWalProblem(disk, place)).toBeUndefined()
   disk.makeDirectory('/data/member/snap/db')
-  expect(problemWithoutLog(disk, place)).toBe(
+  expect(missingWalProblem(disk, place)).toBe(
     'wal: file not found: no log in /elsewhere, but there is a store in /data/member/snap/db: ' +
       'the WAL was removed, or is in another directory (--wal-dir), ' +
       'or a restore was interrupted: remove the file and restore again',
   )
   disk.makeDirectory('/data/member/leveldb')
-  expect(problemWithoutLog(disk, place)).toBe(
+  expect(missingWalProblem(disk, place)).toBe(
     'wal: file not found: no log in /elsewhere, but there is a store in /data/member/leveldb: ' +
       'the WAL was removed, or is in another directory (--wal-dir)',
   )
@@ -120,6 +120,6 @@ test('a store without a log is a problem, and none without either', () => {
 
 test('entries that --force-new-cluster added do not stand in for lost ones', () => {
   const forced = { ...logOf(0, 9), forcedAfter: logIndex(7) }
-  expect(() => assertStoreFitsLog(forced, storeAt(7))).not.toThrow()
-  expect(() => assertStoreFitsLog(forced, storeAt(8))).toThrow('the log ends at entry 7,')
+  expect(() => assertBackendMatchesWal(forced, storeAt(7))).not.toThrow()
+  expect(() => assertBackendMatchesWal(forced, storeAt(8))).toThrow('the log ends at entry 7,')
 })

@@ -5,7 +5,7 @@ import { bytesFromText } from '../../../src/base/byte-text.js'
 import { leaseId } from '../../../src/base/ids.js'
 import { prefixEnd } from '../../../src/base/prefix-end.js'
 import { type Tenant, tenantChange, tenantRole } from '../../../src/core/auth/tenant-role.js'
-import type { TenantFigures } from '../../../src/member/tenants/tenants.js'
+import type { TenantMetrics } from '../../../src/member/tenants/tenants.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import {
   called,
@@ -61,7 +61,7 @@ const remove = (key: string) =>
     rpc.DeleteRangeRequest.create({ key: bytes(key), rangeEnd: prefixEnd(bytes(key)) }),
   )
 
-function figures(name: string): TenantFigures {
+function figures(name: string): TenantMetrics {
   const found = local.member.tenants.find(({ tenant }) => tenant.name === name)
   if (found === undefined) throw new Error(`no tenant ${name}`)
   return found

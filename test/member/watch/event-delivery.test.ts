@@ -107,7 +107,7 @@ test('the observer gets how many responses and events were sent, and how long th
   const observer = {
     watchersServed: note('served'),
     watchAnswered: note('answered'),
-    progressTold: note('progress'),
+    progressNotified: note('progress'),
   }
   const { hub, put, commit, settle } = setUp({
     times: { clock: { monotonicMs: () => ++nowMs }, observer },

@@ -7,7 +7,7 @@ import { latin1FromBytes } from '../../../src/base/latin1.js'
 import {
   CONTROL_BYTES_MAX,
   passMs,
-  RIGHTS_PER_PASS_MAX,
+  RECHECKS_PER_PASS_MAX,
 } from '../../../src/member/watch/watch-limits.js'
 import { WatchRequest, WatchResponse } from '../../../src/wire/rpc.js'
 import { setUp } from './setup.js'
@@ -294,7 +294,7 @@ describe('ending', () => {
     const mayGoOn = (): string | undefined => (isOpen ? undefined : 'no')
     const clients = Array.from({ length: 3 }, () => new TestClient(hub, { mayGoOn }))
     for (const client of clients)
-      for (let at = 0; at < RIGHTS_PER_PASS_MAX; at++) client.create({ key: `k${at}` })
+      for (let at = 0; at < RECHECKS_PER_PASS_MAX; at++) client.create({ key: `k${at}` })
     const behind = new TestClient(hub, { mayGoOn })
     put('old', '1')
     behind.create({ key: 'old', from: 1 })
@@ -303,10 +303,10 @@ describe('ending', () => {
     isOpen = false
     hub.recheck()
     expect(onWork).toHaveBeenCalledTimes(1)
-    expect(hub.watcherCount).toBe(2 * RIGHTS_PER_PASS_MAX + 1)
+    expect(hub.watcherCount).toBe(2 * RECHECKS_PER_PASS_MAX + 1)
     put('k1', '1')
     commit({ key: 'k2', value: '2' }, { key: 'k3', value: '3' })
-    expect(hub.watcherCount).toBe(2 * RIGHTS_PER_PASS_MAX + 1 - 6)
+    expect(hub.watcherCount).toBe(2 * RECHECKS_PER_PASS_MAX + 1 - 6)
     expect(hub.syncSome(0)).toBe(true)
     settle()
     expect(hub.watcherCount).toBe(0)
@@ -323,12 +323,12 @@ describe('ending', () => {
     const client = new TestClient(hub, {
       mayGoOn: (key) => (key === closed ? 'no' : undefined),
     })
-    for (let at = 0; at < 2 * RIGHTS_PER_PASS_MAX; at++) client.create({ key: `k${at}` })
+    for (let at = 0; at < 2 * RECHECKS_PER_PASS_MAX; at++) client.create({ key: `k${at}` })
     hub.recheck()
     closed = 'k0'
     hub.recheck()
     settle()
-    expect(hub.watcherCount).toBe(2 * RIGHTS_PER_PASS_MAX - 1)
+    expect(hub.watcherCount).toBe(2 * RECHECKS_PER_PASS_MAX - 1)
   })
 
   test('a start revision that is compacted cancels after the created response', () => {

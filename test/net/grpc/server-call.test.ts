@@ -8,8 +8,8 @@ import { NetworkChannel } from '../../../src/client/network-channel.js'
 import type { CalledMethod, ClientStream } from '../../../src/net/grpc/client-channel.js'
 import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
 import type {
+  ChunkedResponse,
   GrpcStatus,
-  PiecedResponse,
   RpcMethod,
   RpcObserver,
   StreamCall,
@@ -110,7 +110,7 @@ const UNENCODABLE = {
 }
 
 /** A response of `count` chunks that records how it is read. */
-class Chunks implements PiecedResponse {
+class Chunks implements ChunkedResponse {
   static readonly CHUNK = Note.encode({ blob: BLOB })
   readonly length: number
   remaining: number
@@ -157,7 +157,7 @@ function recordingServer(): Server {
     {
       ...UNARY,
       kind: 'unary',
-      inPieces: (response: unknown) => (response instanceof Chunks ? response : undefined),
+      inChunks: (response: unknown) => (response instanceof Chunks ? response : undefined),
       handle: (note: NoteValue, call: Call) => {
         accept(call)
         onRequest(note, call)

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import type { Server } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server as SocketServer } from 'node:net'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { answerUnreadable, createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
+import { createGoHttpServer, handleClientError } from '../../../src/net/http1/go-http-server.js'
 
 let http: Server
 let sockets: SocketServer
@@ -22,7 +22,7 @@ beforeEach(async () => {
     if (request.url === '/slow') request.socket.once('end', () => response.end('late'))
     else response.end('body')
   })
-  http.on('clientError', answerUnreadable)
+  http.on('clientError', handleClientError)
   sockets = createServer({ allowHalfOpen: true }, (socket) => http.emit('connection', socket))
   await once(sockets.listen(0, '127.0.0.1'), 'listening')
 })
@@ -87,7 +87,7 @@ test('nothing is said to who is gone or was too slow', async () => {
       once(sockets, 'connection').then(([accepted]) => accepted),
       exchange('').catch(() => undefined),
       once(sockets, 'connection').then(([accepted]) =>
-        answerUnreadable(Object.assign(new Error(code), { code }), accepted),
+        handleClientError(Object.assign(new Error(code), { code }), accepted),
       ),
     ])
     expect(socket.destroyed).toBe(true)

@@ -236,7 +236,7 @@ describe('access control', () => {
     registerAccessControl(app, {
       corsOrigins: ['*'],
       hostWhitelist: ['*'],
-      onRefusedHost: (host) => refused.push(host),
+      onRejectedHost: (host) => refused.push(host),
       ...options,
     })
     registerHealthRoutes(app, source)

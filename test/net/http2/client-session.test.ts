@@ -29,7 +29,7 @@ async function sessionTo(port: number): Promise<ClientSession & { left: () => bo
       streamWindowBytes: 1 << 20,
       sessionWindowBytes: 16 << 20,
       onReady: () => setImmediate(() => resolve(made)),
-      onLeaving: () => {
+      onDraining: () => {
         hasLeft = true
       },
       onClosed: () => reject(new Error('closed')),
@@ -140,11 +140,11 @@ test('a server that is not read from stops, and goes on when it is', async () =>
     more()
   })
   const { stream, answer } = ask(session)
-  stream.holdReading()
+  stream.pauseReading()
   await vi.waitFor(() => expect(sent).toBeGreaterThan(1_000_000), 20_000)
   await new Promise((resolve) => setTimeout(resolve, 50))
   expect(sent).toBeLessThan(4_000_000)
-  stream.releaseReading()
+  stream.resumeReading()
   expect((await answer).body.length).toBe(8_000_000)
 })
 

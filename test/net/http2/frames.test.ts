@@ -1,7 +1,7 @@
 /** However a connection's bytes are cut into chunks, the same frames come out; and what caches remember. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { BlockCache } from '../../../src/net/http2/block-cache.js'
+import { HeaderBlockCache } from '../../../src/net/http2/block-cache.js'
 import { ClosedStreams } from '../../../src/net/http2/closed-streams.js'
 import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
 import { FrameReader } from '../../../src/net/http2/frame-reader.js'
@@ -109,7 +109,7 @@ describe('frames', () => {
 
 describe('what is remembered', () => {
   test('a header block is known again under the same generation only', () => {
-    const cache = new BlockCache<string>()
+    const cache = new HeaderBlockCache<string>()
     const block = Uint8Array.of(9, 0x82, 0x86, 0xbe, 9)
     cache.put(block, 1, 4, { generation: 5, value: 'known' })
     expect(cache.get(block, 1, 4, 5)).toBe('known')
@@ -120,7 +120,7 @@ describe('what is remembered', () => {
   })
 
   test('large blocks are not kept', () => {
-    const cache = new BlockCache<string>()
+    const cache = new HeaderBlockCache<string>()
     cache.put(new Uint8Array(600), 0, 600, { generation: 1, value: 'large' })
     expect(cache.get(new Uint8Array(600), 0, 600, 1)).toBeUndefined()
   })

@@ -1,6 +1,6 @@
 /** The engine with the smallest application: every request is answered 200 and `hello` once it is whole. */
 import { type AddressInfo, createServer } from 'node:net'
-import { Http2Connection, type LimitEnd } from '../../../src/net/http2/connection.js'
+import { Http2Connection, type LimitViolation } from '../../../src/net/http2/connection.js'
 import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
 import { writeField } from '../../../src/net/http2/hpack-encoder.js'
 import { DEFAULT_HTTP2_LIMITS, type Http2Limits } from '../../../src/net/http2/http2-limits.js'
@@ -27,7 +27,7 @@ export interface HelloServer {
   readonly state: HelloState
   readonly connections: Set<Http2Connection<RequestFields>>
   readonly errors: unknown[]
-  readonly limitEnds: LimitEnd[]
+  readonly limitEnds: LimitViolation[]
   close(): Promise<void>
 }
 
@@ -40,7 +40,7 @@ export async function startHelloServer(
 ): Promise<HelloServer> {
   const state: HelloState = { requests: [], bodyBytes: 0, resets: 0, writable: 0, streams: [] }
   const errors: unknown[] = []
-  const limitEnds: LimitEnd[] = []
+  const limitEnds: LimitViolation[] = []
   const connections = new Set<Http2Connection<RequestFields>>()
   const flushQueue = new FlushQueue()
   const onRequest = (stream: Http2Stream, head: RequestFields): StreamConsumer => {
@@ -73,7 +73,11 @@ export async function startHelloServer(
   const server = createServer({ noDelay: true }, (socket) => {
     const connection = new Http2Connection<RequestFields>({
       socket,
-      application: { readHead: (request) => request, refuseFields: () => undefined, onRequest },
+      application: {
+        parseHeaders: (request) => request,
+        rejectOversizedHeaders: () => undefined,
+        onRequest,
+      },
       limits: { ...DEFAULT_HTTP2_LIMITS, ...limits },
       flushQueue,
       nowMs,

@@ -17,7 +17,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { GrpcServer } from '../../../src/net/grpc/server.js'
-import { type HttpExchangeLimits, HttpExchanges } from '../../../src/net/http2/http-exchange.js'
+import { Http1Bridge, type HttpExchangeLimits } from '../../../src/net/http2/http-exchange.js'
 import { EchoState, echoMethods, Note } from '../grpc/echo-service.js'
 import { CERTIFICATE, KEY } from '../peer/tls-fixture.js'
 
@@ -43,7 +43,7 @@ let pages: Server
 let grpc: GrpcServer
 let listener: TlsServer
 let session: ClientHttp2Session
-let exchanges: HttpExchanges | undefined
+let exchanges: Http1Bridge | undefined
 const sockets = new Set<Socket>()
 
 function collect(request: IncomingMessage): Promise<Buffer> {
@@ -146,7 +146,7 @@ beforeEach(async () => {
   listener = createTlsServer(
     { cert: CERTIFICATE, key: KEY, ALPNProtocols: ['h2', 'http/1.1'] },
     (socket) => {
-      exchanges = new HttpExchanges({
+      exchanges = new Http1Bridge({
         origin: socket,
         serve: (duplex) => pages.emit('connection', duplex),
         limits,

@@ -1,16 +1,16 @@
 // Goal: a client that sends as quickly as it can leaves others their turns. Method: a socket that is only paused.
 import { expect, test } from 'vitest'
-import { ReadTurns } from '../../../src/net/http2/read-turns.js'
+import { ReadQuantum } from '../../../src/net/http2/read-turns.js'
 
 const MUCH = 1 << 20
 const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done))
 
-function client(): { turns: ReadTurns; isPaused: () => boolean } {
+function client(): { turns: ReadQuantum; isPaused: () => boolean } {
   let isPaused = false
   const pause = (): unknown => (isPaused = true)
   const resume = (): unknown => (isPaused = false)
-  const socket = { pause, resume } as unknown as ConstructorParameters<typeof ReadTurns>[0]
-  return { turns: new ReadTurns(socket), isPaused: () => isPaused }
+  const socket = { pause, resume } as unknown as ConstructorParameters<typeof ReadQuantum>[0]
+  return { turns: new ReadQuantum(socket), isPaused: () => isPaused }
 }
 
 test('one that sends much is read on in the next turn', async () => {

@@ -3,12 +3,12 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { forgetSpareParts, lendPart } from '../../../src/base/lent-parts.js'
+import { acquireBuffer, clearBufferPool } from '../../../src/base/lent-parts.js'
 import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
 import { FRAME_HEADER_BYTES } from '../../../src/net/http2/protocol.js'
 import { Sender } from '../../../src/net/http2/sender.js'
 import { Http2Stream, type StreamConsumer, type StreamHost } from '../../../src/net/http2/stream.js'
-import { Traffic } from '../../../src/net/http2/traffic.js'
+import { TrafficCounters } from '../../../src/net/http2/traffic.js'
 
 /** Ends with a frame that is referenced. */
 const PART_BYTES = 60_000
@@ -24,12 +24,12 @@ async function openStream() {
     client.destroy()
     socket.destroy()
     server.close()
-    forgetSpareParts()
+    clearBufferPool()
   })
   const sender = new Sender({
     socket,
     queue: new FlushQueue(),
-    traffic: new Traffic(),
+    traffic: new TrafficCounters(),
     owner: { beforeFlush: () => undefined, onBacklog: () => undefined },
     outputBacklogBytesMax: WINDOW_BYTES,
   })
@@ -62,7 +62,7 @@ test('a client that reads late gets the bytes that were meant for it', async () 
   }
   const places = new Set<string>()
   const send = async (): Promise<void> => {
-    const part = lendPart(PART_BYTES).fill(sent.length)
+    const part = acquireBuffer(PART_BYTES).fill(sent.length)
     places.add(placeOf(part))
     sent.push(Buffer.from(part))
     stream.sendParts([part])
@@ -78,6 +78,6 @@ test('a client that reads late gets the bytes that were meant for it', async () 
   socket.end()
   await once(client, 'end')
   expect(payloadOf(Buffer.concat(chunks)).equals(Buffer.concat(sent))).toBe(true)
-  const again = Array.from(places, () => placeOf(lendPart(PART_BYTES)))
+  const again = Array.from(places, () => placeOf(acquireBuffer(PART_BYTES)))
   expect(new Set(again)).toEqual(places)
 })

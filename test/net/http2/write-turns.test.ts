@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
 import { Sender, type SenderOptions } from '../../../src/net/http2/sender.js'
-import { Traffic } from '../../../src/net/http2/traffic.js'
+import { TrafficCounters } from '../../../src/net/http2/traffic.js'
 
 const ALL_BYTES = 1 << 20
 const TURN_BYTES_MAX = ALL_BYTES / 2
@@ -31,16 +31,16 @@ function streaming(): { socket: Socket; sender: Sender } {
     queue: new FlushQueue(),
     owner: { beforeFlush: () => undefined, onBacklog: () => undefined },
     outputBacklogBytesMax: ALL_BYTES,
-    traffic: new Traffic(),
+    traffic: new TrafficCounters(),
   })
   sender.window = ALL_BYTES
   let left = ALL_BYTES
-  sender.wait({
+  sender.schedule({
     sendQueued(bytesMax) {
       const length = Math.min(left, bytesMax)
       sender.frame(0, 0, 1, length)
       sender.payload(new Uint8Array(length))
-      sender.relieve()
+      sender.flushIfLarge()
       left -= length
       return left > 0
     },

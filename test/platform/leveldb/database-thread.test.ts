@@ -13,7 +13,7 @@ import {
   BUCKETS,
   bucketRange,
   engineKey,
-  KEPT_INDEX_BYTE,
+  PERSISTED_INDEX_BYTE,
 } from '../../../src/store/backend/buckets.js'
 import { planDatabase } from '../../../src/store/bolt/database-writer.js'
 
@@ -91,7 +91,7 @@ async function change(): Promise<void> {
   const small = BUCKETS[draw(BUCKETS.length)] ?? 'meta'
   batch.put(engineKey(small, Buffer.from(`name-${draw(30)}`)), Buffer.alloc(draw(200), revision))
   batch.del(engineKey(small, Buffer.from(`name-${draw(30)}`)))
-  batch.put(Uint8Array.of(KEPT_INDEX_BYTE, draw(9)), Buffer.alloc(5000))
+  batch.put(Uint8Array.of(PERSISTED_INDEX_BYTE, draw(9)), Buffer.alloc(5000))
   await batch.write()
 }
 const compact = (): Promise<void> =>

@@ -1,4 +1,4 @@
-import { LeaderDoubts } from '../../../src/member/leader-doubts.js'
+import { LeaderSuspicion } from '../../../src/member/leader-doubts.js'
 import { drawFirst } from '../options.js'
 import { type RunResult, runSimulation } from '../simulation.js'
 import { Prng } from '../world/prng.js'
@@ -9,10 +9,10 @@ import type { KnownBug } from './known-bug.js'
  * such a leader has entries that the others lack. Returns what undoes it.
  */
 function believeLeaders(): () => void {
-  const before = Object.getOwnPropertyDescriptor(LeaderDoubts.prototype, 'isSuspected')
+  const before = Object.getOwnPropertyDescriptor(LeaderSuspicion.prototype, 'isSuspected')
   if (before === undefined) throw new Error('members have doubts')
-  Object.defineProperty(LeaderDoubts.prototype, 'isSuspected', { ...before, get: () => false })
-  return () => Object.defineProperty(LeaderDoubts.prototype, 'isSuspected', before)
+  Object.defineProperty(LeaderSuspicion.prototype, 'isSuspected', { ...before, get: () => false })
+  return () => Object.defineProperty(LeaderSuspicion.prototype, 'isSuspected', before)
 }
 
 /** Runs one seed with the bug in it. */

@@ -1,6 +1,6 @@
-import { Intake } from '../../../src/member/intake.js'
-import { MemberLife } from '../../../src/member/member-life.js'
-import { Reads } from '../../../src/member/reads.js'
+import { ProposalAdmission } from '../../../src/member/intake.js'
+import { MemberLifecycle } from '../../../src/member/member-life.js'
+import { LinearizableReads } from '../../../src/member/reads.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
 
@@ -40,23 +40,23 @@ export const LEASE_BUGS: readonly KnownBug[] = [
     shape: shaped({ pause: 10, 'isolate-leader': 4 }, { grant: 20, renew: 40, revoke: 0, put: 5 }),
     install: () => {
       let isTicking = false
-      const undoTick = replaced(MemberLife.prototype, 'tick', (tick) => {
-        return function (this: MemberLife): void {
+      const undoTick = replaced(MemberLifecycle.prototype, 'tick', (tick) => {
+        return function (this: MemberLifecycle): void {
           isTicking = true
           tick.call(this)
           isTicking = false
         }
       })
       // Within a tick only the end of leases asks whether this member leads still.
-      const undoLinearize = replaced(Reads.prototype, 'linearize', (linearize) => {
-        return function (this: Reads, done): void {
+      const undoLinearize = replaced(LinearizableReads.prototype, 'linearize', (linearize) => {
+        return function (this: LinearizableReads, done): void {
           if (isTicking) done(undefined)
           else linearize.call(this, done)
         }
       })
       // What it decided as a leader would go with its leadership.
-      const undoPropose = replaced(Intake.prototype, 'proposeAsLeader', () => {
-        return function (this: Intake, operation, encoded, done, caller): void {
+      const undoPropose = replaced(ProposalAdmission.prototype, 'proposeAsLeader', () => {
+        return function (this: ProposalAdmission, operation, encoded, done, caller): void {
           this.propose(operation, encoded, done, caller)
         }
       })

@@ -1,6 +1,6 @@
 import { LOCAL_APPEND_THREAD } from '../../../src/core/raft/message.js'
 import type { RaftMessage, RawNode, Ready } from '../../../src/core/raft/raw-node.js'
-import type { MemberLog } from '../../../src/member/member-parts.js'
+import type { MemberWal } from '../../../src/member/member-parts.js'
 import type { NodeAdapter, SimulatedNode } from '../node.js'
 import type { FaultKind, SimulationOptions, WorkKind } from '../options.js'
 
@@ -69,7 +69,7 @@ export function sendingEarly(
 
 /** Replaces a log's `save`. */
 export const changingSave = (
-  save: (log: MemberLog, ...args: Parameters<MemberLog['save']>) => void,
+  save: (log: MemberWal, ...args: Parameters<MemberWal['save']>) => void,
 ): NodeAdapter => ({
   log: (_place, log) => ({
     get queuedBytes() {

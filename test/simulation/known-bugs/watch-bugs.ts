@@ -2,7 +2,7 @@ import { KeyIndex } from '../../../src/core/mvcc/key-index.js'
 import { NO_WATCH_ID } from '../../../src/member/watch/response-encoder.js'
 import { WatchStream } from '../../../src/member/watch/watch-stream.js'
 import type { Watcher } from '../../../src/member/watch/watcher.js'
-import { WatcherPlaces } from '../../../src/member/watch/watcher-places.js'
+import { WatcherSets } from '../../../src/member/watch/watcher-places.js'
 import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped, watched } from './tools.js'
@@ -112,8 +112,8 @@ export const WATCH_BUGS: readonly KnownBug[] = [
     foundBy: ['watch'],
     shape: watched(shaped({}, { put: 30 })),
     install: () =>
-      replaced(WatcherPlaces.prototype, 'fallBehind', (fallBehind) => {
-        return function (this: WatcherPlaces, watcher: Watcher, keepFrom: number): void {
+      replaced(WatcherSets.prototype, 'fallBehind', (fallBehind) => {
+        return function (this: WatcherSets, watcher: Watcher, keepFrom: number): void {
           fallBehind.call(this, watcher, keepFrom)
           watcher.nextRevision = Math.max(1, watcher.nextRevision - 1)
         }
@@ -124,8 +124,8 @@ export const WATCH_BUGS: readonly KnownBug[] = [
     foundBy: ['watch'],
     shape: watched(shaped({}, { put: 30 })),
     install: () =>
-      replaced(WatcherPlaces.prototype, 'fallBehind', (fallBehind) => {
-        return function (this: WatcherPlaces, watcher: Watcher, keepFrom: number): void {
+      replaced(WatcherSets.prototype, 'fallBehind', (fallBehind) => {
+        return function (this: WatcherSets, watcher: Watcher, keepFrom: number): void {
           fallBehind.call(this, watcher, keepFrom)
           watcher.nextRevision++
         }

@@ -1,11 +1,11 @@
 import type { MembershipOutcome } from '../../../src/api/v3/served-member.js'
 import {
   type ClusterCalls,
-  enterCluster,
+  joinAsLearner,
   type RunningCluster,
 } from '../../../src/app/join/enter-cluster.js'
 import { JoinFailure } from '../../../src/app/join/join-failure.js'
-import { promoteWhenInStep } from '../../../src/app/join/promotion.js'
+import { promoteWhenCaughtUp } from '../../../src/app/join/promotion.js'
 import type { MemberId } from '../../../src/base/ids.js'
 import type { Member } from '../../../src/member/member.js'
 import { KeptLog } from '../../app/join/test-cluster.js'
@@ -67,7 +67,7 @@ export async function joinAsVoter(scenario: Scenario, node: SimulatedNode): Prom
   const log = new KeptLog()
   const place = await scenario.settle(
     'a place',
-    enterCluster({
+    joinAsLearner({
       joiner: { name: node.name, peerUrls: node.peerUrls },
       log,
       sleep,
@@ -84,7 +84,7 @@ export async function joinAsVoter(scenario: Scenario, node: SimulatedNode): Prom
   if (member === undefined) throw new Error('it runs')
   await scenario.settle(
     'its vote',
-    promoteWhenInStep({ member, log, sleep, isEnding: () => false }),
+    promoteWhenCaughtUp({ member, log, sleep, isEnding: () => false }),
   )
   return place.id
 }

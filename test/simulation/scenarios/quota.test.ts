@@ -31,7 +31,7 @@ test('a follower that runs out of space raises the alarm for all', async () => {
   let left = nodes.length - 1
   for (const node of nodes) if (node !== full) node.member?.defragment(() => left--)
   await scenario.until('all but one are defragmented', () => left === 0)
-  expect(nodes.map(({ member }) => member?.hasRoomFor(VALUE_BYTES))).toEqual(
+  expect(nodes.map(({ member }) => member?.hasCapacityFor(VALUE_BYTES))).toEqual(
     nodes.map((node) => node !== full),
   )
   expect(await scenario.propose(leader, 'put', put)).toMatchObject({ kind: 'applied' })

@@ -3,7 +3,7 @@ import { proposeAllowed } from '../../../src/api/v3/permission.js'
 import { type ErrorCode, errors } from '../../../src/base/errors.js'
 import { leaseId } from '../../../src/base/ids.js'
 import { putCost, txnCost } from '../../../src/core/apply/request-cost.js'
-import { type Caller, NOBODY } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS, type Caller } from '../../../src/core/auth/authorise.js'
 import { evaluateRange } from '../../../src/core/mvcc/range-request.js'
 import type { Member } from '../../../src/member/member.js'
 import type { ProposalOutcome } from '../../../src/member/proposals.js'
@@ -16,7 +16,7 @@ import type { ServedUser } from './session.js'
 
 /** A user who has signed in, as the header of an entry names them. */
 export function callerAt({ auth }: Member, username: string): Caller {
-  return auth.isEnabled ? { username, authRevision: auth.revision } : NOBODY
+  return auth.isEnabled ? { username, authRevision: auth.revision } : ANONYMOUS
 }
 
 /** What the gRPC services do with a request, without the wire. Without a user none are in this run. */
@@ -36,7 +36,7 @@ export function serve(
         answer({ kind: 'answered', revision: 0, response: `renewed${outcome.ttlSeconds}` })
       else fail(outcome.code)
     })
-  else if (!member.hasRoomFor(costOf(request))) {
+  else if (!member.hasCapacityFor(costOf(request))) {
     member.raiseNoSpace()
     fail('NO_SPACE')
   } else {
@@ -115,7 +115,7 @@ function serveRead(
   user: ServedUser | undefined,
 ): void {
   const look = (): void => {
-    const caller = user?.identify() ?? NOBODY
+    const caller = user?.identify() ?? ANONYMOUS
     const refusal =
       typeof caller === 'string'
         ? caller

@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../../../src/base/errors.js'
-import { type Caller, NOBODY } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS, type Caller } from '../../../src/core/auth/authorise.js'
 import { InternalAuthenticateRequest } from '../../../src/wire/raft-request.js'
 import type { Rights } from '../checkers/rights.js'
 import type { SimulatedNode } from '../node.js'
@@ -50,7 +50,7 @@ export class Session {
   }
 
   #identify({ member, tokens }: SimulatedNode): Caller | ErrorCode {
-    if (member === undefined || !member.auth.isEnabled) return NOBODY
+    if (member === undefined || !member.auth.isEnabled) return ANONYMOUS
     const reading = tokens?.read(this.#token ?? '', member.auth.revision)
     if (reading?.kind === 'caller') {
       this.#rights.onToken(member, this.#token ?? '')

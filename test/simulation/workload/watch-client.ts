@@ -1,6 +1,6 @@
 import { OPEN_ACCESS } from '../../../src/api/v3/access-rules.js'
-import type { WatchRights } from '../../../src/api/v3/served-member.js'
-import { watchRights } from '../../../src/api/v3/watch-rights.js'
+import type { WatchPermissions } from '../../../src/api/v3/served-member.js'
+import { watchPermissions } from '../../../src/api/v3/watch-rights.js'
 import { revision } from '../../../src/base/ids.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/latin1.js'
 import type { Member } from '../../../src/member/member.js'
@@ -209,14 +209,14 @@ export class WatchClient {
   }
 
   /** With the service's own look at the rights. */
-  #rightsAt(member: Member): Partial<WatchRights> {
+  #rightsAt(member: Member): Partial<WatchPermissions> {
     if (this.#context.rights === undefined) return {}
     const username = userOf(this.#id)
     const context = {
       member,
       access: { ...OPEN_ACCESS, authenticate: () => callerAt(member, username) },
     }
-    return watchRights(context, NO_CALL)
+    return watchPermissions(context, NO_CALL)
   }
 
   #noteGiven(member: Member | undefined, bytes: Uint8Array): void {

@@ -4,7 +4,7 @@ import {
 } from '../../../src/platform/leveldb/level-check.js'
 import type { Disk } from '../../../src/ports/disk.js'
 import type { Log } from '../../../src/ports/log.js'
-import { KEPT_INDEX_BYTE } from '../../../src/store/backend/buckets.js'
+import { PERSISTED_INDEX_BYTE } from '../../../src/store/backend/buckets.js'
 import { SimulatedDisk } from './disk.js'
 import { type Change, type Changes, readLevelFiles, writeLevelFiles } from './level-files.js'
 import type { Prng } from './prng.js'
@@ -119,7 +119,7 @@ export class StoredEngine {
   damageIndex(prng: Prng): boolean {
     if (this.#files !== undefined) return false
     const entries = [...this.open(undefined)].filter(
-      ([name]) => name.charCodeAt(0) === KEPT_INDEX_BYTE,
+      ([name]) => name.charCodeAt(0) === PERSISTED_INDEX_BYTE,
     )
     if (entries.length === 0) return false
     const [name, value] = prng.pick(entries)

@@ -134,7 +134,7 @@ describe('size', () => {
 })
 
 test('a store that is closed twice is closed once, and both hear of it', async () => {
-  const { backend, store } = await openFixture({ unkeptRowsMax: 1 })
+  const { backend, store } = await openFixture({ unindexedRowsMax: 1 })
   put(store, 'a', '1')
   applied(backend, 1)
   await Promise.all([closed(backend), closed(backend)])

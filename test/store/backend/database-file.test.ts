@@ -94,7 +94,7 @@ test('what the thread of the engine cannot read, the engine reads', async () => 
   const whole = await wholeFile(engine)
   const databaseFile = (): PlannedFile => ({
     planned: Promise.reject(new Error('a block is compressed')),
-    giveUp: () => undefined,
+    cancel: () => undefined,
   })
   const failing = new Proxy(engine, {
     get: (target, name) => {
@@ -112,7 +112,7 @@ test('a file that is given up while it is planned, by the thread and without one
   const engine = await openNamed(engines, 'store')
   const files = Array.from({ length: 3 }, () => createDatabaseFile(engine))
   const warned = log.lines.length
-  for (const file of files) file.giveUp()
+  for (const file of files) file.cancel()
   const outcomes = await Promise.allSettled(files.map(({ planned }) => planned))
   expect(outcomes.map(({ status }) => status)).toEqual(['rejected', 'rejected', 'rejected'])
   expect(log.lines.length).toBe(warned)

@@ -120,7 +120,12 @@ async function storedRowCount({ engine, backend }: Fixture): Promise<number> {
 
 async function check(runs: readonly Run[], keepsTombstoneAtRevision: boolean): Promise<void> {
   const engines = new SimulatedEngines(defer)
-  const options = { engines, unkeptRowsMax: 1, hashesCompactions: false, keepsTombstoneAtRevision }
+  const options = {
+    engines,
+    unindexedRowsMax: 1,
+    hashesCompactions: false,
+    keepsTombstoneAtRevision,
+  }
   const model: Model = [new Map(), new Map()]
   let fixture = await openFixture(options)
   for (const { before, during, end } of runs) {
@@ -165,7 +170,7 @@ test('the index is finished although a compaction removed the newest row', async
   first.store.compact(first.store.currentRevision)
   await compacted(first.store)
   await closed(first.backend)
-  const { backend } = await openFixture({ ...options, unkeptRowsMax: 1 })
+  const { backend } = await openFixture({ ...options, unindexedRowsMax: 1 })
   await flushed(backend)
   for (let left = 100; left > 0 && backend.isWriting; left--) await nextIteration()
   const { isWriting } = backend

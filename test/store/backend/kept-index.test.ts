@@ -10,7 +10,7 @@ import type { Row } from '../../../src/core/mvcc/rows.js'
 import { promisedVoid } from '../../../src/member/compose/promised.js'
 import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import { Backend } from '../../../src/store/backend/backend.js'
-import { FORMER_INDEX_BYTE, KEPT_INDEX_BYTE } from '../../../src/store/backend/buckets.js'
+import { LEGACY_INDEX_BYTE, PERSISTED_INDEX_BYTE } from '../../../src/store/backend/buckets.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
 import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
 import { completed, given, openNamed } from '../../contract/key-value-engine.contract.js'
@@ -30,8 +30,8 @@ import {
 } from './store-fixture.js'
 
 const KEPT = {
-  start: new Uint8Array([KEPT_INDEX_BYTE]),
-  end: new Uint8Array([KEPT_INDEX_BYTE + 1]),
+  start: new Uint8Array([PERSISTED_INDEX_BYTE]),
+  end: new Uint8Array([PERSISTED_INDEX_BYTE + 1]),
 }
 
 async function keptEntries(engine: KeyValueEngine): Promise<readonly EngineEntry[]> {
@@ -79,7 +79,7 @@ async function startOf(engines: SimulatedEngines): Promise<{ rows: number; isKep
       start.isKept = true
       return true
     },
-    forgetIndexParts: () => {
+    discardIndexParts: () => {
       start.isKept = false
     },
     indexParts: () => undefined,
@@ -139,7 +139,7 @@ async function summaryOf(engines: SimulatedEngines): Promise<string> {
 }
 
 const openKept = (engines: SimulatedEngines): Promise<Fixture> =>
-  openFixture({ engines, unkeptRowsMax: 1 })
+  openFixture({ engines, unindexedRowsMax: 1 })
 
 function fill(store: MvccStore, count = 40): void {
   for (let at = 0; at < count; at++) {
@@ -277,8 +277,8 @@ describe('the kept index', () => {
     await flushed(backend)
     engines.crash()
     const passedOver: string[] = []
-    const onIndexPassedOver = (why: string) => passedOver.push(why)
-    const again = await openFixture({ engines, unkeptRowsMax: 1, onIndexPassedOver })
+    const onIndexIgnored = (why: string) => passedOver.push(why)
+    const again = await openFixture({ engines, unindexedRowsMax: 1, onIndexIgnored })
     expect(passedOver).toEqual(['older than a compaction'])
     const all = await seen(again)
     applied(again.backend, 3)
@@ -324,7 +324,7 @@ describe('the kept index', () => {
       [part.key, undefined],
       [part.key, part.value.slice(0, 3)],
       [part.key, part.value.slice(0, -4)],
-      [Uint8Array.of(KEPT_INDEX_BYTE, part.key[1] as number, 0, 0, 0, 0, 0), part.value],
+      [Uint8Array.of(PERSISTED_INDEX_BYTE, part.key[1] as number, 0, 0, 0, 0, 0), part.value],
     ]
     for (let at = 0; at < head.value.length; at += 3)
       changes.push([head.key, flipped(head.value, at)])
@@ -335,8 +335,8 @@ describe('the kept index', () => {
       await change(engines, (engine) => write(engine, key, value))
       expect((await startOf(engines)).isKept).toBe(false)
       const passedOver: string[] = []
-      const onIndexPassedOver = (why: string) => passedOver.push(why)
-      const again = await openFixture({ engines, onIndexPassedOver })
+      const onIndexIgnored = (why: string) => passedOver.push(why)
+      const again = await openFixture({ engines, onIndexIgnored })
       expect(passedOver).toHaveLength(key === head.key && value === undefined ? 0 : 1)
       expect(await seen(again)).toEqual(whole)
       await closed(again.backend)
@@ -360,8 +360,8 @@ describe('the kept index', () => {
     })
     expect((await startOf(engines)).isKept).toBe(false)
     const passedOver: string[] = []
-    const onIndexPassedOver = (why: string) => passedOver.push(why)
-    const { backend } = await openFixture({ engines, onIndexPassedOver })
+    const onIndexIgnored = (why: string) => passedOver.push(why)
+    const { backend } = await openFixture({ engines, onIndexIgnored })
     expect(passedOver).toEqual(['written by another release'])
     applied(backend, 2)
     await flushed(backend)
@@ -394,7 +394,7 @@ describe('the kept index', () => {
     await closed(backend)
     expect((await startOf(engines)).isKept).toBe(false)
     const bare = await openNamed(engines, LIVE)
-    const options = { engine: bare, defer, onFailure: () => undefined, unkeptRowsMax: 0 }
+    const options = { engine: bare, defer, onFailure: () => undefined, unindexedRowsMax: 0 }
     await closed(new Backend(options))
     expect((await startOf(engines)).isKept).toBe(false)
   })
@@ -458,7 +458,7 @@ describe('the kept index', () => {
   test('takes the place of what earlier versions kept, once it is whole', async () => {
     const engines = new SimulatedEngines(defer)
     const former = [[], [0, 0, 0, 0], [0, 0, 0, 1]].map((rest) =>
-      Uint8Array.of(FORMER_INDEX_BYTE, ...rest),
+      Uint8Array.of(LEGACY_INDEX_BYTE, ...rest),
     )
     await change(engines, async (engine) => {
       for (const key of former) await write(engine, key, Uint8Array.of(1))

@@ -51,8 +51,8 @@ export interface FixtureOptions {
   readonly engines?: KeyValueEngines
   readonly recentBytesMax?: number
   readonly cacheBytesMax?: number
-  readonly unkeptRowsMax?: number
-  readonly onIndexPassedOver?: (why: string) => void
+  readonly unindexedRowsMax?: number
+  readonly onIndexIgnored?: (why: string) => void
   readonly keepsTombstoneAtRevision?: boolean
   readonly hashesCompactions?: boolean
 }
@@ -60,7 +60,7 @@ export interface FixtureOptions {
 /** A store over a backend over an engine, restored from what the engine holds. */
 export async function openFixture(options: FixtureOptions = {}): Promise<Fixture> {
   const { engines = new SimulatedEngines(defer), ...rest } = options
-  const { recentBytesMax, cacheBytesMax, unkeptRowsMax, onIndexPassedOver, ...store } = rest
+  const { recentBytesMax, cacheBytesMax, unindexedRowsMax, onIndexIgnored, ...store } = rest
   const opened = await new Promise<{ engine: KeyValueEngine; staged: readonly number[] }>(
     (resolve, reject) => {
       openEngine(engines, (failure, result) => (result ? resolve(result) : reject(failure)))
@@ -68,7 +68,7 @@ export async function openFixture(options: FixtureOptions = {}): Promise<Fixture
   )
   const fixture = await fixtureOf(
     opened.engine,
-    { recentBytesMax, cacheBytesMax, unkeptRowsMax, onIndexPassedOver },
+    { recentBytesMax, cacheBytesMax, unindexedRowsMax, onIndexIgnored },
     store,
   )
   return { ...fixture, engines, ...opened }
@@ -76,8 +76,8 @@ export async function openFixture(options: FixtureOptions = {}): Promise<Fixture
 
 async function fixtureOf(
   engine: KeyValueEngine,
-  sizes: Record<'recentBytesMax' | 'cacheBytesMax' | 'unkeptRowsMax', number | undefined> & {
-    readonly onIndexPassedOver: ((why: string) => void) | undefined
+  sizes: Record<'recentBytesMax' | 'cacheBytesMax' | 'unindexedRowsMax', number | undefined> & {
+    readonly onIndexIgnored: ((why: string) => void) | undefined
   },
   storeOptions: { keepsTombstoneAtRevision?: boolean; hashesCompactions?: boolean },
 ): Promise<Pick<Fixture, 'backend' | 'store' | 'attachments'>> {
@@ -88,9 +88,9 @@ async function fixtureOf(
       throw failure
     },
     ...(sizes.recentBytesMax === undefined ? {} : { recentBytesMax: sizes.recentBytesMax }),
-    ...(sizes.unkeptRowsMax === undefined ? {} : { unkeptRowsMax: sizes.unkeptRowsMax }),
+    ...(sizes.unindexedRowsMax === undefined ? {} : { unindexedRowsMax: sizes.unindexedRowsMax }),
     ...(sizes.cacheBytesMax === undefined ? {} : { cacheBytesMax: sizes.cacheBytesMax }),
-    ...(sizes.onIndexPassedOver && { onIndexPassedOver: sizes.onIndexPassedOver }),
+    ...(sizes.onIndexIgnored && { onIndexIgnored: sizes.onIndexIgnored }),
   })
   const attachments = new PlainAttachments()
   const store = new MvccStore({ rows: backend.rows, attachments, ...storeOptions })

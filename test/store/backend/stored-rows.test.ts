@@ -31,10 +31,10 @@ test('written rows are read from the engine again, and then kept', async () => {
   append(backend, 2, 'old')
   await flushed(backend)
   expect(read(2)).toBe('old from memory')
-  backend.forgetCached()
+  backend.dropCaches()
   expect(read(2)).toBe('old from engine')
   expect(read(2)).toBe('old from memory')
-  backend.forgetCached()
+  backend.dropCaches()
   expect(read(2)).toBe('old from engine')
 })
 
@@ -45,7 +45,7 @@ test('the engine empties its buffer at rest when much was written since it last 
   for (const [at, length] of [600_000, 600_000, 10].entries()) {
     append(backend, 2 + at, 'x'.repeat(length))
     await flushed(backend)
-    backend.forgetCached()
+    backend.dropCaches()
     counts.push(compactRange.mock.calls.length)
   }
   expect(counts).toEqual([0, 1, 1])
@@ -57,10 +57,10 @@ test('rows that the engine does not have yet stay', async () => {
   append(backend, 2, 'being written')
   const written = flushed(backend)
   append(backend, 3, 'waiting')
-  backend.forgetCached()
+  backend.dropCaches()
   expect([read(2), read(3)]).toEqual(['being written from memory', 'waiting from memory'])
   await written
-  backend.forgetCached()
+  backend.dropCaches()
   expect([read(2), read(3)]).toEqual(['being written from engine', 'waiting from memory'])
 })
 

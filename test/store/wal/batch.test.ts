@@ -8,13 +8,13 @@ test('three buffers that were given back serve the next batches, emptied', () =>
   const used = five()
   for (const batch of used) {
     batch.out.byte(1)
-    batch.dones.push(() => undefined)
+    batch.callbacks.push(() => undefined)
     batch.mustWrite = true
     pool.release(batch)
   }
   const next = five()
   expect(next.filter(({ out }) => used.some((old) => old.out === out))).toHaveLength(3)
-  for (const { out, dones, mustWrite } of next) {
+  for (const { out, callbacks: dones, mustWrite } of next) {
     expect([out.position, dones, mustWrite]).toEqual([0, [], false])
   }
 })

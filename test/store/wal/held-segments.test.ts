@@ -1,7 +1,7 @@
 // Goal: segments that are needed stay locked, and only the others are removed. Method: five empty segments on a disk in memory.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
-import { HeldSegments } from '../../../src/store/wal/held-segments.js'
+import { LockedSegments } from '../../../src/store/wal/held-segments.js'
 import { segmentName } from '../../../src/store/wal/segment-name.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { MemoryDisk } from './memory-disk.js'
@@ -12,7 +12,7 @@ const NAMES = SEGMENTS.map(({ name }) => name)
 function holdAll(log?: MemoryLog, hasLocks = true) {
   const disk = new MemoryDisk()
   disk.makeDirectory('wal')
-  const held = new HeldSegments(log)
+  const held = new LockedSegments(log)
   for (const segment of SEGMENTS) {
     const file = disk.open(`wal/${segment.name}`, { create: true, isDurable: true })
     if (!hasLocks) file.tryLock = () => 'unsupported'
@@ -60,7 +60,7 @@ test('a log that is closed removes nothing', () => {
 test('a segment that another process holds is refused by name', () => {
   const { disk } = holdAll()
   const file = disk.open(`wal/${NAMES[0]}`, { create: false, isDurable: true })
-  expect(() => new HeldSegments(undefined).add(segmentName(0, logIndex(0)), file)).toThrow(
+  expect(() => new LockedSegments(undefined).add(segmentName(0, logIndex(0)), file)).toThrow(
     `fileutil: file already locked: wal/${NAMES[0]}`,
   )
 })

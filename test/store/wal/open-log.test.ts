@@ -1,7 +1,7 @@
 // Goal: a log is made and repaired in an order that a loss of power cannot spoil, and a whole one is left as it is. Method:
 // a disk that notes what it is asked for.
 import { expect, test } from 'vitest'
-import { createLog, openLog } from '../../../src/store/wal/open-log.js'
+import { createWalFiles, openWalFiles } from '../../../src/store/wal/open-log.js'
 import { MemoryDisk } from './memory-disk.js'
 import { diskWith, frameOf, OPENING, pathOf, records } from './segment-bytes.js'
 import { stepsOn } from './steps-on.js'
@@ -10,7 +10,7 @@ import { BEGINNING, DIRECTORY, METADATA } from './wal-under-test.js'
 const FIRST = '0000000000000000-0000000000000000.wal'
 const OPENING_BYTES = diskWith(OPENING).read(pathOf(0)).length
 const open = (disk: MemoryDisk, unsafeNoFsync = false) =>
-  openLog({ disk, directory: DIRECTORY, from: BEGINNING, unsafeNoFsync })
+  openWalFiles({ disk, directory: DIRECTORY, from: BEGINNING, unsafeNoFsync })
 
 test.each([
   ['member/wal', 'member'],
@@ -21,7 +21,12 @@ test.each([
   disk.makeDirectory(`${directory}.tmp`)
   disk.open(`${directory}.tmp/left-over`, { create: true, isDurable: false })
   const steps = stepsOn(disk)
-  const { contents, offset } = createLog({ disk, directory, metadata: METADATA, segmentBytes: 9 })
+  const { contents, offset } = createWalFiles({
+    disk,
+    directory,
+    metadata: METADATA,
+    segmentBytes: 9,
+  })
   expect(steps).toEqual([
     `create ${directory}.tmp/${FIRST} durable`,
     'write 4096 at 0',
@@ -36,7 +41,7 @@ test.each([
 test('in a directory that is there, the segment is built under another name', () => {
   const disk = diskWith()
   const steps = stepsOn(disk)
-  createLog({ disk, directory: DIRECTORY, metadata: METADATA })
+  createWalFiles({ disk, directory: DIRECTORY, metadata: METADATA })
   expect(steps).toEqual([
     `create ${pathOf(0)}.tmp durable`,
     `write ${1024 * 1024} at 0`,

@@ -1,7 +1,7 @@
 // Goal: what is saved waits in batches that each belong to one segment, and its bytes are counted. Method: batches of a new
 // log that are never written.
 import { expect, test, vi } from 'vitest'
-import { createLog } from '../../../src/store/wal/open-log.js'
+import { createWalFiles } from '../../../src/store/wal/open-log.js'
 import { RecordBatches } from '../../../src/store/wal/record-batches.js'
 import { LAZY_BYTES_MAX } from '../../../src/store/wal/wal-options.js'
 import { MemoryDisk } from './memory-disk.js'
@@ -10,7 +10,7 @@ import { DIRECTORY, entryAt, METADATA, snapshotAt, stateOf } from './wal-under-t
 /** With room for so many bytes behind the records that open the log. */
 function batchesWith(roomBytes = 1_000_000) {
   const options = { disk: new MemoryDisk(), directory: DIRECTORY, segmentBytes: 4096 }
-  const opened = createLog({ ...options, metadata: METADATA })
+  const opened = createWalFiles({ ...options, metadata: METADATA })
   return { batches: new RecordBatches(opened.offset + roomBytes, opened), offset: opened.offset }
 }
 
@@ -119,7 +119,7 @@ test('buffers that are freed at rest lose no record that waits', () => {
   batches.add([entryAt(1, 'waits')], undefined)
   const { out } = batches.filling
   const waiting = out.view().slice()
-  batches.forgetBuffers()
+  batches.releaseBuffers()
   expect(out.buffer).toEqual(waiting)
   batches.add([entryAt(2, 'follows')], undefined)
   expect(out.view().subarray(0, waiting.length)).toEqual(waiting)

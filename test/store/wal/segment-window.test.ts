@@ -55,5 +55,5 @@ test('a file that is cut while it is read ends there', () => {
   const window = new SegmentWindow(disk, 512)
   window.open(pathOf(0))
   disk.content(pathOf(0)).bytes = new Uint8Array(700)
-  expect([window.show(600, 1000), window.start, window.bytes.length]).toEqual([88, 512, 188])
+  expect([window.seek(600, 1000), window.start, window.bytes.length]).toEqual([88, 512, 188])
 })

@@ -1,7 +1,7 @@
 // Goal: the snapshots that a start may go on from are found, and no more of the log is read for that than it takes.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
-import { isBacked, validSnapshots } from '../../../src/store/wal/valid-snapshots.js'
+import { hasSnapshotRecord, validSnapshots } from '../../../src/store/wal/valid-snapshots.js'
 import {
   closed,
   createWal,
@@ -34,7 +34,7 @@ test('segments that only older snapshots need are not read', async () => {
   expect(reads).toEqual(reads.toSorted((a, b) => b - a))
   const log = { disk, directory: DIRECTORY }
   expect(
-    [snapshotAt(25), snapshotAt(24), snapshotAt(25, 2)].map((at) => isBacked(log, at)),
+    [snapshotAt(25), snapshotAt(24), snapshotAt(25, 2)].map((at) => hasSnapshotRecord(log, at)),
   ).toEqual([true, false, false])
   expect(reads[3]).toBeLessThan(disk.list(DIRECTORY).length / 2)
 })

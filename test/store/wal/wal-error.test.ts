@@ -1,6 +1,6 @@
 // Goal: an error of the log has etcd's text, and says where the damage is and what to do. Method: examples.
 import { expect, test } from 'vitest'
-import { REPLACE_MEMBER } from '../../../src/base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../../src/base/replace-member.js'
 import { WalError } from '../../../src/store/wal/wal-error.js'
 
 test('an error has the text of its code, and a cause only when it was given one', () => {
@@ -14,6 +14,6 @@ test('damage names file, offset and cure, and keeps code and cause', () => {
   const error = new WalError('BAD_RECORD', { message: 'bad', cause }).at('wal/0.wal', 24)
   expect([error.code, error.cause]).toEqual(['BAD_RECORD', cause])
   expect(error.message).toBe(
-    `bad (wal/0.wal at offset 24); ${REPLACE_MEMBER}, or restore a backup if there is no other member`,
+    `bad (wal/0.wal at offset 24); ${REPLACE_MEMBER_HINT}, or restore a backup if there is no other member`,
   )
 })

@@ -4,7 +4,7 @@ import { logIndex } from '../../../src/base/ids.js'
 import type { DiskFile } from '../../../src/ports/disk.js'
 import { type Batch, BatchPool } from '../../../src/store/wal/batch.js'
 import { segmentName } from '../../../src/store/wal/segment-name.js'
-import { type Write, WritesUnderWay } from '../../../src/store/wal/writes-under-way.js'
+import { InflightWrites, type Write } from '../../../src/store/wal/writes-under-way.js'
 
 function batchOf(bytes: number, startsSegment = false): Batch {
   const batch = new BatchPool(1024 * 1024).take()
@@ -14,7 +14,7 @@ function batchOf(bytes: number, startsSegment = false): Batch {
 }
 
 function underWay(...batches: readonly Batch[]) {
-  const all = new WritesUnderWay()
+  const all = new InflightWrites()
   const writes = batches.map(
     (batch): Write => ({ batch, file: {} as DiskFile, startedMs: 0, tookMs: undefined }),
   )
@@ -37,18 +37,18 @@ test.each([
   [[65_537], 1, true],
 ])('beside writes of %j bytes one of %i begins: %s', (before, bytes, mayJoin) => {
   const { all } = underWay(...before.map((size) => batchOf(size)))
-  expect(all.mayJoin(batchOf(bytes))).toBe(mayJoin)
+  expect(all.canStart(batchOf(bytes))).toBe(mayJoin)
 })
 
 test('the first write of a segment is alone on the disk', () => {
-  expect(underWay().all.mayJoin(batchOf(8, true))).toBe(true)
-  expect(underWay(batchOf(8)).all.mayJoin(batchOf(8, true))).toBe(false)
-  expect(underWay(batchOf(8, true)).all.mayJoin(batchOf(8))).toBe(false)
+  expect(underWay().all.canStart(batchOf(8, true))).toBe(true)
+  expect(underWay(batchOf(8)).all.canStart(batchOf(8, true))).toBe(false)
+  expect(underWay(batchOf(8, true)).all.canStart(batchOf(8))).toBe(false)
 })
 
 test('a write counts once all before it have ended', () => {
   const { all, end } = underWay(batchOf(1), batchOf(2), batchOf(3))
-  const ended = () => sizes(all.takeEnded().map(({ batch }) => batch))
+  const ended = () => sizes(all.takeFinished().map(({ batch }) => batch))
   end(1)
   expect(ended()).toEqual([])
   end(0)

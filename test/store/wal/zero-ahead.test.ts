@@ -1,7 +1,7 @@
 // Goal: zeros in front of the log never keep a write waiting for long. Method: a file whose fills end when the test says so.
 import { expect, test } from 'vitest'
 import type { DiskDone, DiskError, DiskFile } from '../../../src/ports/disk.js'
-import { ZeroAhead } from '../../../src/store/wal/zero-ahead.js'
+import { WalPreallocator } from '../../../src/store/wal/zero-ahead.js'
 import { diskError } from './memory-disk.js'
 
 const MIB = 1024 * 1024
@@ -20,7 +20,7 @@ function setup(limit = 64 * MIB) {
       pending = { end, done }
     },
   }
-  const ahead = new ZeroAhead(file as DiskFile, limit, () => undefined)
+  const ahead = new WalPreallocator(file as DiskFile, limit, () => undefined)
   const endPiece = (failure?: DiskError): void => {
     const piece = pending
     pending = undefined

@@ -123,7 +123,7 @@ export function auditedMethods(
   methods: readonly RpcMethod[],
   options: AuditOptions & {
     /** Checks whether a watch is rejected. A rejected watch does not fail its stream. */
-    readonly askWatchRefusal: (
+    readonly checkWatchPermission: (
       call: StreamCall<unknown>,
       request: WatchCreateRequest,
       done: RefusalDone,
@@ -165,7 +165,7 @@ export function auditedMethods(
             return auditWatches(
               method.handle(call),
               (request) => begin(call, request),
-              (request, done) => options.askWatchRefusal(call, request, done),
+              (request, done) => options.checkWatchPermission(call, request, done),
             )
           },
         }

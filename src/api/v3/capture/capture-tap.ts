@@ -9,7 +9,7 @@ import type {
 import { CapturedCall, type CapturedCallInit } from '../../../wire/capturepb.js'
 import { type CallEnded, observedCall } from '../observed-call.js'
 import type { ServedMember } from '../served-member.js'
-import { shownRequest } from './shown-request.js'
+import { redactedRequest } from './shown-request.js'
 
 type Listener = (call: CapturedCall) => void
 type Settable<Method> = { -readonly [Name in keyof Method]: Method[Name] }
@@ -40,7 +40,7 @@ export class CaptureTap {
   }
 
   /** Returns the method table to serve instead of `methods`. */
-  over(methods: readonly RpcMethod[]): readonly RpcMethod[] {
+  wrap(methods: readonly RpcMethod[]): readonly RpcMethod[] {
     invariant(this.#originals.length === 0, 'a tap is over one table of methods')
     this.#originals = methods
     this.#methods = methods.map((method) => ({ ...method }))
@@ -84,7 +84,7 @@ export class CaptureTap {
       atMicros: this.#microsSince(this.#beganMs),
       method: method.path,
       client: this.#clientOf(call),
-      request: shownRequest(method, request),
+      request: redactedRequest(method, request),
       requestBytes: method.request.encode(request).length,
       revision: this.#options.member.currentRevision,
     }

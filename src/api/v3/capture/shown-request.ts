@@ -37,7 +37,7 @@ function withoutValues(request: unknown): unknown {
 }
 
 /** The encoded request without its values; empty if it may hold secrets. */
-export const shownRequest = (
+export const redactedRequest = (
   { path, request: codec }: Pick<RpcMethod, 'path' | 'request'>,
   request: unknown,
 ): Uint8Array => (HIDDEN.test(path) ? NOTHING : codec.encode(withoutValues(request)))

@@ -15,7 +15,7 @@ interface Keys {
   readonly rangeEnd?: Uint8Array
 }
 /** A request as the member's observer reports it. */
-export type AskedRequest =
+export type ObservedRequest =
   | OperationRequest
   | Readonly<{ operation: 'range'; request: Keys }>
   | Readonly<{ operation: 'readonlyTxn'; request: TxnRequest }>
@@ -39,7 +39,7 @@ export class SlowestRequests {
   }
 
   /** Starts a new window if the current one is over. Call it periodically. */
-  look(): void {
+  rotate(): void {
     const nowMs = this.#nowMs()
     if (nowMs - (this.#windows.at(-1)?.sinceMs ?? -Infinity) < WINDOW_MS) return
     this.#windows = [...this.#windows, { sinceMs: nowMs, requests: [] }].slice(-WINDOWS_MAX)
@@ -50,10 +50,10 @@ export class SlowestRequests {
     asked,
     isSuccess,
     tookMs,
-  }: Readonly<{ asked: AskedRequest; isSuccess: boolean; tookMs: number }>): void {
+  }: Readonly<{ asked: ObservedRequest; isSuccess: boolean; tookMs: number }>): void {
     const keys = keysOf(asked)
     if (keys === undefined) return
-    this.look()
+    this.rotate()
     const { requests = [] } = this.#windows.at(-1) ?? {}
     const tookMicros = Math.round(tookMs * 1000)
     let at = requests.length
@@ -84,7 +84,7 @@ export class SlowestRequests {
 type ShownKeys = Pick<SlowRequest, 'key' | 'rangeEnd' | 'cut' | 'operations'>
 
 /** Copies only the keys of key-value requests; other requests may hold secrets. */
-function keysOf(asked: AskedRequest): ShownKeys | undefined {
+function keysOf(asked: ObservedRequest): ShownKeys | undefined {
   switch (asked.operation) {
     case 'range':
     case 'put':

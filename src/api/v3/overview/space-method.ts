@@ -5,7 +5,7 @@ import type { Encodable } from '../../../wire/codec.js'
 import { type SpacePart, SpaceRequest, SpaceResponse } from '../../../wire/overviewpb.js'
 import { RangeRequest } from '../../../wire/rpc.js'
 import { failureOf, unary } from '../method.js'
-import { clientOf, refusalNow } from '../permission.js'
+import { checkPermission, clientOf } from '../permission.js'
 import type { ServiceContext } from '../service-context.js'
 import { SpaceParts } from './space-parts.js'
 
@@ -40,14 +40,14 @@ function survey(
   const begin = latin1FromBytes(prefix)
   const end = latin1FromBytes(rangeEnd)
   const parts = new SpaceParts(begin)
-  const scheduler = responseBudget.scheduler.of(clientOf(context, call))
+  const scheduler = responseBudget.scheduler.forClient(clientOf(context, call))
   const given = latin1FromBytes(from)
   let next: string | undefined = given > begin ? given : begin
   let keysLeft = RESPONSE_KEYS_MAX
   const work = (): void => {
     if (call.isCancelled) return
     // Since the last task, permissions may have been revoked or the MVCC store replaced.
-    const refusal = member.isServing ? refusalNow(context, call, requested) : 'STOPPED'
+    const refusal = member.isServing ? checkPermission(context, call, requested) : 'STOPPED'
     if (refusal !== undefined) {
       call.fail(failureOf(refusal))
       return

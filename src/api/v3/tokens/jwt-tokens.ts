@@ -2,14 +2,14 @@ import type { KeyObject } from 'node:crypto'
 import type { Clock } from '../../../ports/clock.js'
 import type { Caller } from '../access.js'
 import { isJwtSignature, type JwtMethod, signJwt } from './jwt-method.js'
-import type { TokenGiven, TokenProvider, TokenReading } from './token-provider.js'
+import type { IssuedToken, TokenCheck, TokenProvider } from './token-provider.js'
 
 /** Size of the cache of verified tokens. Verifying costs more than the rest of a call. */
-export const READ_TOKENS_MAX = 4096
+export const VERIFIED_TOKENS_MAX = 4096
 /** A longer token is rejected without parsing, bytes. */
 const TOKEN_LENGTH_MAX = 16_384
 
-const INVALID: TokenReading = { kind: 'invalid' }
+const INVALID: TokenCheck = { kind: 'invalid' }
 
 export interface JwtTokensOptions {
   readonly method: JwtMethod
@@ -20,12 +20,12 @@ export interface JwtTokensOptions {
   /** Lifetime from issue, ms. Using a token does not extend it. */
   readonly ttlMs: number
   readonly clock: Pick<Clock, 'wallMs'>
-  /** Default READ_TOKENS_MAX. */
+  /** Default VERIFIED_TOKENS_MAX. */
   readonly verifiedTokensMax?: number
 }
 
 interface VerifiedToken {
-  readonly reading: TokenReading
+  readonly reading: TokenCheck
   /** The validity period, wall-clock ms: `fromMs` inclusive, `untilMs` exclusive. */
   readonly fromMs: number
   readonly untilMs: number
@@ -69,7 +69,7 @@ export class JwtTokens implements TokenProvider {
     return ''
   }
 
-  give({ username, authRevision }: Caller): TokenGiven {
+  issue({ username, authRevision }: Caller): IssuedToken {
     const { method, signingKey, ttlMs, clock } = this.#options
     if (signingKey === undefined) {
       const message = 'auth: token signing attempted with verify-only key'
@@ -82,7 +82,7 @@ export class JwtTokens implements TokenProvider {
     return { kind: 'token', token: `${signed}.${signature}` }
   }
 
-  read(token: string): TokenReading {
+  read(token: string): TokenCheck {
     const read = this.#verified.get(token) ?? this.#parse(token)
     if (read === undefined) return INVALID
     const nowMs = this.#options.clock.wallMs()
@@ -106,7 +106,7 @@ export class JwtTokens implements TokenProvider {
 
   #cache(token: string, read: VerifiedToken): void {
     const [oldest] = this.#verified.keys()
-    const verifiedTokensMax = this.#options.verifiedTokensMax ?? READ_TOKENS_MAX
+    const verifiedTokensMax = this.#options.verifiedTokensMax ?? VERIFIED_TOKENS_MAX
     if (oldest !== undefined && this.#verified.size >= verifiedTokensMax)
       this.#verified.delete(oldest)
     this.#verified.set(token, read)

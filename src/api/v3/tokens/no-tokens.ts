@@ -4,7 +4,7 @@ import type { TokenProvider } from './token-provider.js'
 /** `--auth-token ''`: no tokens are issued, and only certificates identify users. */
 export const NO_TOKENS: TokenProvider = {
   newSimpleToken: () => '',
-  give: () => ({ kind: 'refused', failure: { status: 3, message: errors.AUTH_FAILED.message } }),
+  issue: () => ({ kind: 'refused', failure: { status: 3, message: errors.AUTH_FAILED.message } }),
   read: () => ({ kind: 'invalid' }),
   authenticated: () => undefined,
   userChanged: () => undefined,

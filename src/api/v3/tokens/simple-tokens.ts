@@ -1,13 +1,13 @@
 import type { Clock, Entropy } from '../../../ports/clock.js'
 import type { Caller } from '../access.js'
-import type { TokenGiven, TokenProvider, TokenReading } from './token-provider.js'
+import type { IssuedToken, TokenCheck, TokenProvider } from './token-provider.js'
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
 const RANDOM_LENGTH = 16
 /** Beyond this, the least recently used token is evicted; its client logs in again. */
 export const SIMPLE_TOKENS_MAX = 100_000
 
-const INVALID: TokenReading = { kind: 'invalid' }
+const INVALID: TokenCheck = { kind: 'invalid' }
 
 interface Session {
   readonly user: string
@@ -52,11 +52,11 @@ export class SimpleTokens implements TokenProvider {
     return random
   }
 
-  give(_caller: Caller, simpleToken: string): TokenGiven {
+  issue(_caller: Caller, simpleToken: string): IssuedToken {
     return { kind: 'token', token: simpleToken }
   }
 
-  read(token: string, authRevision: number): TokenReading {
+  read(token: string, authRevision: number): TokenCheck {
     const session = this.#sessions.get(token)
     if (session === undefined) return this.#unknown(token)
     const nowMs = this.#options.clock.monotonicMs()
@@ -71,7 +71,7 @@ export class SimpleTokens implements TokenProvider {
    * The token may come from a member that is ahead of this one. As in etcd 3.5, its index is that
    * of the entry before the one that issued it.
    */
-  #unknown(token: string): TokenReading {
+  #unknown(token: string): TokenCheck {
     const index = /^[^.]*\.(\d{1,15})$/.exec(token)?.[1]
     if (index === undefined || Number(index) < this.#options.appliedIndex()) return INVALID
     return { kind: 'ahead', index: Number(index) }

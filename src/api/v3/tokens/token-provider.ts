@@ -4,14 +4,14 @@ import type { RpcFailure } from '../../../ports/rpc.js'
 import type { Caller } from '../access.js'
 
 /** The result of verifying a token. */
-export type TokenReading =
+export type TokenCheck =
   | { readonly kind: 'caller'; readonly caller: Caller }
   /** Issued by a Raft entry that this member may not have applied yet. */
   | { readonly kind: 'ahead'; readonly index: number }
   | { readonly kind: 'invalid' }
 
 /** A new token, or the reason why none can be issued. */
-export type TokenGiven =
+export type IssuedToken =
   | { readonly kind: 'token'; readonly token: string }
   | { readonly kind: 'refused'; readonly failure: RpcFailure }
 
@@ -22,7 +22,7 @@ export interface TokenProvider extends AuthObserver {
   /**
    * Issues a token once the Authenticate entry is applied; `simpleToken` is that entry's result.
    */
-  give(caller: Caller, simpleToken: string): TokenGiven
+  issue(caller: Caller, simpleToken: string): IssuedToken
   /** Verifies a token; called for every request. `authRevision` is the current revision. */
-  read(token: string, authRevision: number): TokenReading
+  read(token: string, authRevision: number): TokenCheck
 }

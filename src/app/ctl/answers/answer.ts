@@ -3,7 +3,7 @@ import type { Printable } from '../../command-line/printable.js'
 import { structJson } from './go-struct-json.js'
 
 /** Output for a single API message. The JSON and protobuf formats are derived from its codec. */
-export function messageAnswer<Value>(
+export function messageOutput<Value>(
   codec: Codec<Value, Value>,
   message: Value,
   renderers: Pick<Printable, 'simple' | 'fields' | 'table'>,

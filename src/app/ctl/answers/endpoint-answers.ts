@@ -4,7 +4,7 @@ import { idToHex } from '../../../base/ids.js'
 import { HashKVResponse, StatusResponse } from '../../../wire/rpc.js'
 import { fieldLine, type Printable } from '../../command-line/printable.js'
 import type { Table } from '../../command-line/table.js'
-import type { EndpointAnswer } from '../each-endpoint.js'
+import type { EndpointResponse } from '../each-endpoint.js'
 import { structJson } from './go-struct-json.js'
 import { headerFields, quotedLine } from './texts.js'
 
@@ -19,7 +19,7 @@ export interface Health {
 const commaLines = ({ rows }: Table): string => rows.map((row) => `${row.join(', ')}\n`).join('')
 
 /** The simple format omits unhealthy endpoints, which are reported on standard error. */
-export const healthAnswer = (found: readonly Health[]): Printable => ({
+export const healthOutput = (found: readonly Health[]): Printable => ({
   simple: () =>
     found
       .filter(({ error }) => error === '')
@@ -52,7 +52,7 @@ export const healthAnswer = (found: readonly Health[]): Printable => ({
   }),
 })
 
-type Statuses = readonly EndpointAnswer<StatusResponse>[]
+type Statuses = readonly EndpointResponse<StatusResponse>[]
 
 /** The unused share of the backend, in whole percent. */
 const unusedPercent = ({ dbSize, dbSizeInUse }: StatusResponse): number =>
@@ -99,7 +99,7 @@ const statusFields = ({ endpoint, response }: Statuses[number], isHex: boolean):
 
 /** A list with each endpoint, and its response under `name`. */
 function responsesJson(
-  answers: readonly EndpointAnswer<unknown>[],
+  answers: readonly EndpointResponse<unknown>[],
   name: string,
   table: Parameters<typeof structJson>[0],
 ): string {
@@ -110,14 +110,14 @@ function responsesJson(
   return `[${items.join(',')}]\n`
 }
 
-export const statusesAnswer = (answers: Statuses): Printable => ({
+export const statusesOutput = (answers: Statuses): Printable => ({
   simple: () => commaLines(statusTable(answers)),
   fields: (isHex) => answers.map((answer) => statusFields(answer, isHex)).join(''),
   json: () => responsesJson(answers, 'Status', StatusResponse),
   table: () => statusTable(answers),
 })
 
-type Hashes = readonly EndpointAnswer<HashKVResponse>[]
+type Hashes = readonly EndpointResponse<HashKVResponse>[]
 
 const hashTable = (answers: Hashes): Table => ({
   header: ['endpoint', 'hash', 'hash_revision'],
@@ -126,7 +126,7 @@ const hashTable = (answers: Hashes): Table => ({
   ]),
 })
 
-export const hashesAnswer = (answers: Hashes): Printable => ({
+export const hashesOutput = (answers: Hashes): Printable => ({
   simple: () => commaLines(hashTable(answers)),
   fields: (isHex) =>
     answers

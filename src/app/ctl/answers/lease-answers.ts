@@ -35,7 +35,7 @@ function leaseOutput(
   }
 }
 
-export const grantAnswer = (response: LeaseGrantResponse): Printable => {
+export const grantOutput = (response: LeaseGrantResponse): Printable => {
   const { ID, TTL } = response
   return leaseOutput(response, {
     simple: () => `lease ${leaseText(ID)} granted with TTL(${TTL}s)\n`,
@@ -44,7 +44,7 @@ export const grantAnswer = (response: LeaseGrantResponse): Printable => {
   })
 }
 
-export const keepAliveAnswer = (response: LeaseKeepAliveResponse): Printable => {
+export const keepAliveOutput = (response: LeaseKeepAliveResponse): Printable => {
   const { ID, TTL } = response
   return leaseOutput(response, {
     simple: () => `lease ${leaseText(ID)} keepalived with TTL(${TTL})\n`,
@@ -53,7 +53,7 @@ export const keepAliveAnswer = (response: LeaseKeepAliveResponse): Printable => 
   })
 }
 
-export const timeToLiveAnswer = (
+export const timeToLiveOutput = (
   response: LeaseTimeToLiveResponse,
   withKeys: boolean,
 ): Printable => {
@@ -76,7 +76,7 @@ export const timeToLiveAnswer = (
   })
 }
 
-export const leasesAnswer = (response: LeaseLeasesResponse): Printable => {
+export const leasesOutput = (response: LeaseLeasesResponse): Printable => {
   const ids = response.leases.map(({ ID }) => ID)
   return leaseOutput(response, {
     simple: () => `found ${ids.length} leases\n${ids.map((id) => `${leaseText(id)}\n`).join('')}`,

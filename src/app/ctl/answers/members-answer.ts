@@ -4,7 +4,7 @@ import type { Codec } from '../../../wire/codec.js'
 import { type Member, MemberListResponse, type ResponseHeader } from '../../../wire/rpc.js'
 import { fieldLine, type Printable } from '../../command-line/printable.js'
 import type { Table } from '../../command-line/table.js'
-import { messageAnswer } from './answer.js'
+import { messageOutput } from './answer.js'
 import { headerFields, idLine, quotedLine } from './texts.js'
 
 const tableOf = (members: readonly Member[]): Table => ({
@@ -61,17 +61,17 @@ function hexJson({ header, member, members }: MembershipResponse): string {
 }
 
 /** Output for a membership response. With `--hex`, ids in JSON are hexadecimal strings. */
-export function aboutMembers<Response extends MembershipResponse>(
+export function membershipOutput<Response extends MembershipResponse>(
   codec: Codec<Response, Response>,
   response: Response,
   texts: Pick<Printable, 'simple' | 'fields' | 'table'>,
 ): Printable {
-  const output = messageAnswer(codec, response, texts)
+  const output = messageOutput(codec, response, texts)
   return { ...output, json: (isHex) => (isHex ? hexJson(response) : (output.json?.(false) ?? '')) }
 }
 
-export const membersAnswer = (response: MemberListResponse): Printable =>
-  aboutMembers(MemberListResponse, response, {
+export const memberListOutput = (response: MemberListResponse): Printable =>
+  membershipOutput(MemberListResponse, response, {
     simple: () =>
       tableOf(response.members)
         .rows.map((row) => `${row.join(', ')}\n`)

@@ -3,24 +3,24 @@ import { prefixEnd } from '../../../base/prefix-end.js'
 import type { Permission } from '../../../wire/mvccpb.js'
 import { AuthRoleGetResponse } from '../../../wire/rpc.js'
 import type { Printable } from '../../command-line/printable.js'
-import { messageAnswer } from './answer.js'
+import { messageOutput } from './answer.js'
 import { headerFields, quotedLine } from './texts.js'
 
 const OPEN_END = '\0'
 
 /** Formats a key range. Only a bounded range has a closing parenthesis. */
-export const rangeWords = (key: string, end: string): string =>
+export const formatRange = (key: string, end: string): string =>
   end === OPEN_END ? `[${key}, <open ended>` : `[${key}, ${end})`
 
 function permissionLine({ key, rangeEnd }: Permission): string {
   const [from, to] = [key, rangeEnd].map(textFromBytes) as [string, string]
   if (to === '') return `\t${from}\n`
   const isPrefix = from !== '' && textFromBytes(prefixEnd(bytesFromText(from))) === to
-  return `\t${rangeWords(from, to)}${isPrefix ? ` (prefix ${from})` : ''}\n`
+  return `\t${formatRange(from, to)}${isPrefix ? ` (prefix ${from})` : ''}\n`
 }
 
 /** The root role has full access without any explicit permission. */
-const ALL_KEYS = `\t${rangeWords('', OPEN_END)}\n`
+const ALL_KEYS = `\t${formatRange('', OPEN_END)}\n`
 
 function text(role: string, permissions: readonly Permission[]): string {
   if (role === 'root' && permissions.length === 0) {
@@ -34,8 +34,8 @@ function text(role: string, permissions: readonly Permission[]): string {
   return `Role ${role}\nKV Read:\n${linesOf('READ')}KV Write:\n${linesOf('WRITE')}`
 }
 
-export const roleAnswer = (role: string, response: AuthRoleGetResponse): Printable =>
-  messageAnswer(AuthRoleGetResponse, response, {
+export const roleOutput = (role: string, response: AuthRoleGetResponse): Printable =>
+  messageOutput(AuthRoleGetResponse, response, {
     simple: () => text(role, response.perm),
     fields: (isHex) =>
       headerFields(response.header, isHex) +

@@ -27,7 +27,7 @@ const tableOf = (tenants: readonly Tenant[], uses: Uses): Table => ({
 })
 
 /** Tenants with their limits and usage. */
-export function tenantsAnswer(tenants: readonly Tenant[], uses: Uses): Printable {
+export function tenantsOutput(tenants: readonly Tenant[], uses: Uses): Printable {
   const table = (): Table => tableOf(tenants, uses)
   return {
     simple: () =>

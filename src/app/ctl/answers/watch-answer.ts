@@ -43,7 +43,7 @@ function json(response: WatchResponse): string {
   return `{${members.join(',')}}\n`
 }
 
-export const watchAnswer = (response: WatchResponse, form: EventForm): Printable => ({
+export const watchOutput = (response: WatchResponse, form: EventForm): Printable => ({
   simple: () => response.events.map((event) => eventText(event, form)).join(''),
   fields: (isHex) =>
     headerFields(response.header, isHex) +

@@ -13,8 +13,8 @@ import { badArguments, CommandFailure, goFailure } from '../../command-line/comm
 import { clientOf, endpointsOf } from '../each-endpoint.js'
 import type { Session } from '../session.js'
 import { untilSignal } from '../signals.js'
-import { type CaptureHead, lineOf } from './captured-line.js'
-import { KeyCover } from './key-cover.js'
+import { type CaptureHeader, lineOf } from './captured-line.js'
+import { KeyAnonymizer } from './key-cover.js'
 
 const CALLS: CalledMethod<Encodable<typeof CallsRequest>, CallsResponse> = {
   path: '/capturepb.Capture/Calls',
@@ -48,7 +48,7 @@ async function captureFrom(
     file,
     anonymizer,
     counts,
-  }: { file: FileHandle; anonymizer: KeyCover | undefined; counts: Counts },
+  }: { file: FileHandle; anonymizer: KeyAnonymizer | undefined; counts: Counts },
   signal: AbortSignal,
 ): Promise<void> {
   const stream = client.stream(CALLS, { signal })
@@ -76,9 +76,9 @@ export async function runCapture(session: Session): Promise<void> {
   }
   const endpoints = await endpointsOf(session)
   const clients = await Promise.all(endpoints.map((endpoint) => clientOf(session, endpoint)))
-  const { header } = await session.ask(METHODS.status, {})
+  const { header } = await session.call(METHODS.status, {})
   const isPlain = session.flags.isOn('plain-keys')
-  const fileHeader: CaptureHead = {
+  const fileHeader: CaptureHeader = {
     format: 'etcd-capture-1',
     startedAt: new Date().toISOString(),
     clusterId: idToHex(header?.clusterId ?? 0n),
@@ -89,7 +89,7 @@ export async function runCapture(session: Session): Promise<void> {
     throw goFailure('open', path, error)
   })
   const counts: Counts = { calls: 0, lost: 0 }
-  const target = { file, anonymizer: isPlain ? undefined : new KeyCover(), counts }
+  const target = { file, anonymizer: isPlain ? undefined : new KeyAnonymizer(), counts }
   try {
     await file.write(`${JSON.stringify(fileHeader)}\n`)
     await untilSignal(async (asked) => {

@@ -3,11 +3,11 @@ import { GRPC_CODES } from '../../../base/grpc-codes.js'
 import { METHODS } from '../../../client/methods.js'
 import type { CapturedCall } from '../../../wire/capturepb.js'
 import type { Codec } from '../../../wire/codec.js'
-import type { KeyCover } from './key-cover.js'
+import type { KeyAnonymizer } from './key-cover.js'
 import { type PlainMessage, plainOf } from './message-text.js'
 
 /** The first line. */
-export interface CaptureHead {
+export interface CaptureHeader {
   readonly format: 'etcd-capture-1'
   /** RFC 3339. */
   readonly startedAt: string
@@ -52,22 +52,26 @@ export function methodOf(
 const KEYS = new Set(['key', 'name'])
 
 /** A copy of the message with every key anonymized, at any depth. */
-function anonymized(codec: Codec<unknown, unknown>, message: unknown, cover: KeyCover): unknown {
+function anonymized(
+  codec: Codec<unknown, unknown>,
+  message: unknown,
+  cover: KeyAnonymizer,
+): unknown {
   const values = message as Readonly<Record<string, unknown>>
   const change = (name: string, value: unknown): unknown => {
     const table = codec.fields[name]?.message?.()
     if (Array.isArray(value)) return value.map((one) => change(name, one))
     if (table !== undefined && value !== undefined) return anonymized(table, value, cover)
     if (!(value instanceof Uint8Array)) return value
-    if (name === 'rangeEnd') return cover.coverEnd(value)
-    return KEYS.has(name) ? cover.cover(value) : value
+    if (name === 'rangeEnd') return cover.anonymizeEnd(value)
+    return KEYS.has(name) ? cover.anonymize(value) : value
   }
   return Object.fromEntries(
     Object.entries(values).map(([name, value]) => [name, change(name, value)]),
   )
 }
 
-function requestOf(call: CapturedCall, cover: KeyCover | undefined): PlainMessage | undefined {
+function requestOf(call: CapturedCall, cover: KeyAnonymizer | undefined): PlainMessage | undefined {
   const codec = methodOf(shortName(call.method))?.request
   if (codec === undefined || call.ended) return undefined
   // An empty request with a nonzero size was withheld by the server.
@@ -77,7 +81,7 @@ function requestOf(call: CapturedCall, cover: KeyCover | undefined): PlainMessag
 }
 
 /** Converts a captured call to its line in the file. */
-export function lineOf(call: CapturedCall, cover: KeyCover | undefined): CapturedLine {
+export function lineOf(call: CapturedCall, cover: KeyAnonymizer | undefined): CapturedLine {
   const request = requestOf(call, cover)
   const { stream, requestBytes, tookMicros, revision } = call
   return {

@@ -28,7 +28,7 @@ function summary(latenciesMs: readonly number[]): Record<keyof typeof QUANTILES,
   return { p50: part(QUANTILES.p50), p99: part(QUANTILES.p99), max: part(QUANTILES.max) }
 }
 
-export class ComparedWaits {
+export class LatencyComparison {
   readonly #byCall = new Map<string, Latencies>()
 
   #of(call: string): Latencies {
@@ -56,7 +56,7 @@ export class ComparedWaits {
     if (replay.failed) latencies.replayedFailures += 1
   }
 
-  answer({ replayed, leftOut, tookMs, latestMs }: ReplayTotals): Printable {
+  output({ replayed, leftOut, tookMs, latestMs }: ReplayTotals): Printable {
     const rows = [...this.#byCall].sort(([one], [other]) => (one < other ? -1 : 1))
     const columns = rows.map(([call, latencies]) => ({
       call,

@@ -18,7 +18,7 @@ interface Node {
  * prefix range still selects the same keys. Slashes and zero bytes are kept. The secret is random
  * for each capture and is not stored, so keys cannot be looked up later.
  */
-export class KeyCover {
+export class KeyAnonymizer {
   #root: Node
   #nodeCount = 0
 
@@ -26,7 +26,7 @@ export class KeyCover {
     this.#root = { state: Buffer.from(secret), letter: 0, next: new Map() }
   }
 
-  cover(key: Uint8Array): Uint8Array {
+  anonymize(key: Uint8Array): Uint8Array {
     let node = this.#root
     return key.map((byte) => {
       node = node.next.get(byte) ?? this.#grow(node, byte)
@@ -35,11 +35,11 @@ export class KeyCover {
   }
 
   /** Anonymizes a range end. The end of a prefix maps to the end of the anonymized prefix. */
-  coverEnd(end: Uint8Array): Uint8Array {
+  anonymizeEnd(end: Uint8Array): Uint8Array {
     const last = end.at(-1) ?? 0
     // An empty end (single key) and `\0` (unbounded) stay unchanged.
     if (last === 0) return end
-    return prefixEnd(this.cover(end.with(-1, last - 1)))
+    return prefixEnd(this.anonymize(end.with(-1, last - 1)))
   }
 
   #grow(node: Node, byte: number): Node {

@@ -11,10 +11,10 @@ import { sleep } from '../../../platform/timers.js'
 import type { ResponseHeader } from '../../../wire/rpc.js'
 import { badArguments, CommandFailure, goFailure } from '../../command-line/command-failure.js'
 import type { Session } from '../session.js'
-import { type CapturedLine, type CaptureHead, methodOf } from './captured-line.js'
-import { ComparedWaits } from './compared-waits.js'
+import { type CapturedLine, type CaptureHeader, methodOf } from './captured-line.js'
+import { LatencyComparison } from './compared-waits.js'
 import { messageFrom } from './message-text.js'
-import { type Elsewhere, replayedRequest } from './replayed-request.js'
+import { type ReplayTarget, replayedRequest } from './replayed-request.js'
 
 /** The calls that can be replayed. The others change members or users, or depend on responses. */
 const REPLAYED =
@@ -28,8 +28,8 @@ const OLD_LEASE_TTL = 60
 
 type Stream = ClientStream<unknown, unknown>
 
-class Replay implements Elsewhere {
-  readonly waits = new ComparedWaits()
+class Replay implements ReplayTarget {
+  readonly latencies = new LatencyComparison()
   revision = 1
   replayed = 0
   leftOut = 0
@@ -107,7 +107,7 @@ class Replay implements Elsewhere {
     }
     this.replayed += 1
     const original = { ms: line.tookMs ?? 0, failed: line.status !== undefined }
-    this.waits.add(line.call, original, { ms: performance.now() - startedMs, failed })
+    this.latencies.add(line.call, original, { ms: performance.now() - startedMs, failed })
   }
 
   /** Sends a request on a stream, or closes the stream. Responses are read and discarded. */
@@ -138,10 +138,10 @@ interface NumberedLine {
   readonly line: CapturedLine
 }
 
-function parseHeader(path: string, line: string | undefined): CaptureHead {
+function parseHeader(path: string, line: string | undefined): CaptureHeader {
   try {
-    const head = JSON.parse(line ?? '') as Partial<CaptureHead>
-    if (head.format === 'etcd-capture-1') return head as CaptureHead
+    const head = JSON.parse(line ?? '') as Partial<CaptureHeader>
+    if (head.format === 'etcd-capture-1') return head as CaptureHeader
   } catch {
     // Reported below.
   }
@@ -202,8 +202,8 @@ function speedOf(session: Session): number {
   throw badArguments(`--speed has to be a number above 0, got "${text}"`)
 }
 
-async function checkCluster(session: Session, path: string, head: CaptureHead): Promise<void> {
-  const { header } = await session.ask(METHODS.status, {})
+async function checkCluster(session: Session, path: string, head: CaptureHeader): Promise<void> {
+  const { header } = await session.call(METHODS.status, {})
   if (idToHex(header?.clusterId ?? 0n) !== head.clusterId) return
   if (session.flags.isOn('same-cluster')) return
   throw new CommandFailure(
@@ -236,5 +236,5 @@ export async function runReplay(session: Session): Promise<void> {
   await replay.finish()
   const { replayed, leftOut, latestMs } = replay
   const tookMs = performance.now() - startedMs
-  session.print(replay.waits.answer({ replayed, leftOut, tookMs, latestMs }))
+  session.print(replay.latencies.output({ replayed, leftOut, tookMs, latestMs }))
 }

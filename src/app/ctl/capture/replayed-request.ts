@@ -9,7 +9,7 @@ const POOL_BYTES = 2 * 1024 * 1024
 const VALUE_BYTES_MAX = 64 * 1024 * 1024
 
 /** The state of the target cluster during a replay. */
-export interface Elsewhere {
+export interface ReplayTarget {
   /** The highest revision seen in a response. */
   readonly revision: number
   /** The target's lease that corresponds to a captured lease. */
@@ -34,7 +34,7 @@ type Shift = (asked: number) => ReturnType<typeof toRevision>
 
 /** Maps a revision to one that lags the target's current revision equally. 0 still means latest. */
 const shiftFrom =
-  (line: CapturedLine, target: Elsewhere): Shift =>
+  (line: CapturedLine, target: ReplayTarget): Shift =>
   (asked) => {
     if (asked <= 0) return toRevision(0)
     return toRevision(Math.max(1, target.revision - ((line.revision ?? 0) - asked)))
@@ -49,7 +49,7 @@ const rangeOf = (range: rpc.RangeRequest, shift: Shift): rpc.RangeRequest => ({
   maxCreateRevision: shift(range.maxCreateRevision),
 })
 
-const putOf = async (put: rpc.PutRequest, target: Elsewhere): Promise<rpc.PutRequest> => ({
+const putOf = async (put: rpc.PutRequest, target: ReplayTarget): Promise<rpc.PutRequest> => ({
   ...put,
   value: valueWith(put.value),
   lease: await target.leaseOf(put.lease),
@@ -58,7 +58,7 @@ const putOf = async (put: rpc.PutRequest, target: Elsewhere): Promise<rpc.PutReq
 async function operationOf(
   operation: rpc.RequestOp,
   shift: Shift,
-  target: Elsewhere,
+  target: ReplayTarget,
 ): Promise<rpc.RequestOp> {
   const { requestRange, requestPut, requestTxn } = operation
   if (requestRange !== undefined)
@@ -74,7 +74,7 @@ async function operationOf(
 /** The rewritten comparisons read the same keys and have the same outcome as the captured ones. */
 async function txnOf(
   { compare, success, failure }: rpc.TxnRequest,
-  { shift, target, succeeded }: { shift: Shift; target: Elsewhere; succeeded: boolean },
+  { shift, target, succeeded }: { shift: Shift; target: ReplayTarget; succeeded: boolean },
 ): Promise<rpc.TxnRequest> {
   const all = (operations: readonly rpc.RequestOp[]): Promise<rpc.RequestOp[]> =>
     Promise.all(operations.map((one) => operationOf(one, shift, target)))
@@ -97,7 +97,7 @@ async function txnOf(
 export async function replayedRequest(
   line: CapturedLine,
   request: unknown,
-  target: Elsewhere,
+  target: ReplayTarget,
 ): Promise<unknown> {
   const shift = shiftFrom(line, target)
   switch (line.call) {

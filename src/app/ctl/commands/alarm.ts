@@ -3,14 +3,14 @@ import { AlarmRequest, AlarmResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments } from '../../command-line/command-failure.js'
 import { fieldLine } from '../../command-line/printable.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import { headerFields, idLine } from '../answers/texts.js'
 import type { Run, Session } from '../session.js'
 
 function print(session: Session, response: AlarmResponse): void {
   const { header, alarms } = response
   session.print(
-    messageAnswer(AlarmResponse, response, {
+    messageOutput(AlarmResponse, response, {
       simple: () =>
         alarms.map(({ memberID, alarm }) => `memberID:${memberID} alarm:${alarm}\n`).join(''),
       fields: (isHex) =>
@@ -27,17 +27,17 @@ function print(session: Session, response: AlarmResponse): void {
 
 async function list(session: Session): Promise<void> {
   if (session.args.length > 0) throw badArguments('alarm list command accepts no arguments')
-  print(session, await session.ask(METHODS.alarm, AlarmRequest.create({})))
+  print(session, await session.call(METHODS.alarm, AlarmRequest.create({})))
 }
 
 /** Deactivates all active alarms, one at a time. */
 async function disarm(session: Session): Promise<void> {
   if (session.args.length > 0) throw badArguments('alarm disarm command accepts no arguments')
-  const { alarms } = await session.ask(METHODS.alarm, AlarmRequest.create({}))
+  const { alarms } = await session.call(METHODS.alarm, AlarmRequest.create({}))
   const disarmed: AlarmResponse['alarms'][number][] = []
   for (const { memberID, alarm } of alarms) {
     const request = AlarmRequest.create({ action: 'DEACTIVATE', memberID, alarm })
-    disarmed.push(...(await session.ask(METHODS.alarm, request)).alarms)
+    disarmed.push(...(await session.call(METHODS.alarm, request)).alarms)
   }
   print(session, AlarmResponse.create({ alarms: disarmed }))
 }

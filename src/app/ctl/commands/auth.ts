@@ -3,7 +3,7 @@ import { METHODS } from '../../../client/methods.js'
 import { AuthStatusResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, type CommandFailure } from '../../command-line/command-failure.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import type { Run, Session } from '../session.js'
 
 const NO_ROOT_ROLE = 'etcdserver: root user does not have root role'
@@ -16,29 +16,29 @@ function takeNoArguments({ args }: Session, verb: string): void {
 async function enable(session: Session): Promise<void> {
   takeNoArguments(session, 'enable')
   try {
-    await session.ask(METHODS.authEnable, {})
+    await session.call(METHODS.authEnable, {})
   } catch (error) {
     const { cause, message } = error as CommandFailure
     if (!(cause instanceof ClientError) || message !== NO_ROOT_ROLE) throw error
-    await session.ask(METHODS.roleAdd, { name: 'root' })
-    await session.ask(METHODS.userGrantRole, { user: 'root', role: 'root' })
-    await session.ask(METHODS.authEnable, {})
+    await session.call(METHODS.roleAdd, { name: 'root' })
+    await session.call(METHODS.userGrantRole, { user: 'root', role: 'root' })
+    await session.call(METHODS.authEnable, {})
   }
   session.console.out('Authentication Enabled\n')
 }
 
 async function disable(session: Session): Promise<void> {
   takeNoArguments(session, 'disable')
-  await session.ask(METHODS.authDisable, {})
+  await session.call(METHODS.authDisable, {})
   session.console.out('Authentication Disabled\n')
 }
 
 async function status(session: Session): Promise<void> {
   takeNoArguments(session, 'status')
-  const response = await session.ask(METHODS.authStatus, {})
+  const response = await session.call(METHODS.authStatus, {})
   const { enabled, authRevision } = response
   session.print(
-    messageAnswer(AuthStatusResponse, response, {
+    messageOutput(AuthStatusResponse, response, {
       simple: () => `Authentication Status: ${enabled}\nAuthRevision: ${authRevision}\n`,
     }),
   )

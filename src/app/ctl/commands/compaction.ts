@@ -3,7 +3,7 @@ import { METHODS } from '../../../client/methods.js'
 import { CompactionRequest } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure } from '../../command-line/command-failure.js'
-import { asCount, switchFlag } from '../../command-line/flag.js'
+import { switchFlag, toSafeInteger } from '../../command-line/flag.js'
 import { parseInBase } from '../number-argument.js'
 import type { Run, Session } from '../session.js'
 
@@ -15,10 +15,10 @@ async function run(session: Session): Promise<void> {
   const read = parseInBase(given, 10)
   if (read.kind === 'refused') throw new CommandFailure(read.reason)
   const request = CompactionRequest.create({
-    revision: revision(asCount(read.value)),
+    revision: revision(toSafeInteger(read.value)),
     physical: session.flags.isOn('physical'),
   })
-  await session.ask(METHODS.compact, request)
+  await session.call(METHODS.compact, request)
   session.console.out(`compacted revision ${read.value}\n`)
 }
 

@@ -11,8 +11,8 @@ import {
   completeCommands,
   completionCommand,
 } from '../../command-line/completion-commands.js'
-import type { ReadWords } from '../../command-line/flag-reader.js'
-import { FORMS } from '../../command-line/output-forms.js'
+import type { ParsedArgs } from '../../command-line/flag-reader.js'
+import { OUTPUT_FORMATS } from '../../command-line/output-forms.js'
 import type { Run } from '../session.js'
 
 /** Maximum number of keys to offer, and the timeout for fetching them. */
@@ -20,7 +20,7 @@ const KEYS_MAX = 50
 const KEYS_TIMEOUT_MS = 1000
 
 const VALUES = {
-  'write-out': FORMS,
+  'write-out': OUTPUT_FORMATS,
   consistency: ['l', 's'],
   order: ['ASCEND', 'DESCEND'],
   'sort-by': ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
@@ -46,7 +46,7 @@ async function keysFrom(client: EtcdClient, begun: string): Promise<readonly str
 export const ctlCandidates = (
   program: Command<Run>,
   words: readonly string[],
-  clientFor: (typed: ReadWords) => Promise<EtcdClient>,
+  clientFor: (typed: ParsedArgs) => Promise<EtcdClient>,
 ): Promise<readonly Candidate[]> =>
   candidatesFor(program, words, {
     values: VALUES,
@@ -64,7 +64,7 @@ export const completionCommands: readonly Command<Run>[] = [
         console.out(textFor(args[0] ?? '')),
   ),
   ...completeCommands<Run>(({ hasHelp }) => async (session) => {
-    const clientFor = (typed: ReadWords) => session.withWords(typed).client()
+    const clientFor = (typed: ParsedArgs) => session.withWords(typed).client()
     const found = await ctlCandidates(session.program, session.args, clientFor)
     const { console, environment } = session
     console.out(candidateLines(found, { program: 'etcdctl', environment, hasHelp }))

@@ -2,7 +2,7 @@ import { goDuration } from '../../../base/go-duration.js'
 import { METHODS } from '../../../client/methods.js'
 import type { Command } from '../../command-line/command.js'
 import { switchFlag, textFlag } from '../../command-line/flag.js'
-import { clientOf, endIfFailed, endpointsOf, failureAt } from '../each-endpoint.js'
+import { clientOf, endpointsOf, failIfAnyFailed, failureAt } from '../each-endpoint.js'
 import { runOffline } from '../offline.js'
 import type { Run, Session } from '../session.js'
 
@@ -36,7 +36,7 @@ async function run(session: Session): Promise<void> {
       )
     }
   }
-  endIfFailed(session, failure)
+  failIfAnyFailed(session, failure)
 }
 
 export const defragCommand: Command<Run> = {

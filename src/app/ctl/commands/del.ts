@@ -4,10 +4,10 @@ import { DeleteRangeRequest, DeleteRangeResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import type { Console } from '../../command-line/console.js'
 import { switchFlag } from '../../command-line/flag.js'
-import type { ReadWords } from '../../command-line/flag-reader.js'
+import type { ParsedArgs } from '../../command-line/flag-reader.js'
 import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { goQuote } from '../../config/go-value.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from '../answers/texts.js'
 import { keyRangeOf } from '../key-range.js'
 import type { Run, Session } from '../session.js'
@@ -17,7 +17,7 @@ const RANGE_DELETE_DELAY_MS = 2000
 
 /** Builds the request of `del`. Also used by `txn`. */
 export async function deleteRequestOf(
-  { values: flags, args }: ReadWords,
+  { values: flags, args }: ParsedArgs,
   console: Console,
 ): Promise<DeleteRangeRequest> {
   const range = keyRangeOf(flags, args, 'del')
@@ -44,18 +44,18 @@ export const deleteFields = (
   fieldLine('Deleted', deleted) +
   prevKvs.map((kv) => keyValueFields(kv, isHex, 'Prev')).join('')
 
-const deleteAnswer = (response: DeleteRangeResponse, form: KeyValueForm): Printable =>
-  messageAnswer(DeleteRangeResponse, response, {
+const deleteOutput = (response: DeleteRangeResponse, form: KeyValueForm): Printable =>
+  messageOutput(DeleteRangeResponse, response, {
     simple: () => deleteText(response, form),
     fields: (isHex) => deleteFields(response, isHex),
   })
 
 async function run(session: Session): Promise<void> {
-  const response = await session.ask(
+  const response = await session.call(
     METHODS.deleteRange,
     await deleteRequestOf(session.words, session.console),
   )
-  session.print(deleteAnswer(response, { isHex: session.flags.isOn('hex') }))
+  session.print(deleteOutput(response, { isHex: session.flags.isOn('hex') }))
 }
 
 export const delCommand: Command<Run> = {

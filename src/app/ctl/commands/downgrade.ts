@@ -2,7 +2,7 @@ import { METHODS } from '../../../client/methods.js'
 import { type DowngradeRequest, DowngradeResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments } from '../../command-line/command-failure.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import type { Run, Session } from '../session.js'
 
 async function ask(
@@ -10,10 +10,10 @@ async function ask(
   action: DowngradeRequest['action'],
   version = '',
 ): Promise<void> {
-  const response = await session.ask(METHODS.downgrade, { action, version })
+  const response = await session.call(METHODS.downgrade, { action, version })
   const verb = action.toLowerCase()
   session.print(
-    messageAnswer(DowngradeResponse, response, {
+    messageOutput(DowngradeResponse, response, {
       simple: () => `Downgrade ${verb} success, cluster version ${response.version}\n`,
     }),
   )

@@ -6,10 +6,10 @@ import { RangeRequest } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import { switchFlag } from '../../command-line/flag.js'
-import { holdTurn } from '../command-turn.js'
+import { acquireOwnership } from '../command-turn.js'
 import type { Run, Session } from '../session.js'
 import { untilSignal } from '../signals.js'
-import { rangeAnswer } from './get.js'
+import { rangeOutput } from './get.js'
 
 /** Lease TTL: how long other candidates wait after this process has died. */
 const TTL_S = 60
@@ -50,7 +50,7 @@ async function observe(session: Session, { name, ended }: Election): Promise<voi
   try {
     const client = await session.client()
     for await (const leader of observeLeaders(client, bytesFromText(name), { signal: ended })) {
-      session.print(rangeAnswer(leader, form))
+      session.print(rangeOutput(leader, form))
     }
   } catch (error) {
     if (!ended.aborted) throw error
@@ -64,9 +64,9 @@ async function campaign(
 ): Promise<void> {
   const client = await session.client()
   const expired = 'elect: session expired'
-  const ownership = await holdTurn(client, { ...election, ttlSeconds: TTL_S, expired })
+  const ownership = await acquireOwnership(client, { ...election, ttlSeconds: TTL_S, expired })
   const response = await client.call(METHODS.range, RangeRequest.create({ key: ownership.key }))
-  session.print(rangeAnswer(response, { isHex: session.flags.isOn('hex') }))
+  session.print(rangeOutput(response, { isHex: session.flags.isOn('hex') }))
   if (await ownership.isLost()) throw new CommandFailure(expired)
   await ownership.release()
 }

@@ -8,11 +8,11 @@ import { CommandFailure } from '../../command-line/command-failure.js'
 import { numberFlag, switchFlag } from '../../command-line/flag.js'
 import {
   type Health,
-  hashesAnswer,
-  healthAnswer,
-  statusesAnswer,
+  hashesOutput,
+  healthOutput,
+  statusesOutput,
 } from '../answers/endpoint-answers.js'
-import { askEach, clientOf, endIfFailed, endpointsOf } from '../each-endpoint.js'
+import { callEachEndpoint, clientOf, endpointsOf, failIfAnyFailed } from '../each-endpoint.js'
 import type { Run, Session } from '../session.js'
 
 const PERMISSION_DENIED = 'etcdserver: permission denied'
@@ -44,34 +44,34 @@ async function health(session: Session): Promise<void> {
   const found: Health[] = []
   const check = async (endpoint: string) => found.push(await checkHealth(session, endpoint))
   await Promise.all((await endpointsOf(session)).map(check))
-  for (const { endpoint, error } of session.form === 'simple' ? found : []) {
+  for (const { endpoint, error } of session.format === 'simple' ? found : []) {
     if (error === '') continue
     session.console.err(`${endpoint} is unhealthy: failed to commit proposal: ${error}\n`)
   }
-  session.print(healthAnswer(found))
+  session.print(healthOutput(found))
   if (found.some(({ error }) => error !== '')) {
     throw new CommandFailure('unhealthy cluster')
   }
 }
 
 async function status(session: Session): Promise<void> {
-  const { answers, failure } = await askEach(
+  const { answers, failure } = await callEachEndpoint(
     session,
     { method: METHODS.status, request: {} },
     (endpoint, why) => `Failed to get the status of endpoint ${endpoint} (${why})`,
   )
-  session.print(statusesAnswer(answers))
-  endIfFailed(session, failure)
+  session.print(statusesOutput(answers))
+  failIfAnyFailed(session, failure)
 }
 
 async function hashKV(session: Session): Promise<void> {
   const request = HashKVRequest.create({ revision: revision(session.flags.number('rev')) })
-  const { answers, failure } = await askEach(
+  const { answers, failure } = await callEachEndpoint(
     session,
     { method: METHODS.hashKV, request },
     (endpoint, why) => `Failed to get the hash of endpoint ${endpoint} (${why})`,
   )
-  session.print(hashesAnswer(answers))
+  session.print(hashesOutput(answers))
   if (failure !== undefined) throw new CommandFailure(failure)
 }
 

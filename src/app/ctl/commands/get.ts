@@ -4,15 +4,15 @@ import { RangeRequest, RangeResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import { numberFlag, switchFlag, textFlag } from '../../command-line/flag.js'
-import type { ReadWords } from '../../command-line/flag-reader.js'
+import type { ParsedArgs } from '../../command-line/flag-reader.js'
 import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { goQuote } from '../../config/go-value.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from '../answers/texts.js'
 import { keyRangeOf } from '../key-range.js'
 import { hintAtV2 } from '../other-api.js'
 import { page } from '../pager.js'
-import { openedParts, rangeParts, wholeOf } from '../range-parts.js'
+import { awaitFirstChunk, mergeChunks, rangeChunks } from '../range-parts.js'
 import type { Run, Session } from '../session.js'
 
 /** Output is flushed when it reaches this length. */
@@ -43,7 +43,7 @@ function chosen<Choice>(
 }
 
 /** Builds the request of `get`. Also used by `txn`. */
-export function rangeRequestOf({ values: flags, args }: ReadWords): RangeRequest {
+export function rangeRequestOf({ values: flags, args }: ParsedArgs): RangeRequest {
   const range = keyRangeOf(flags, args, 'get')
   const isKeysOnly = flags.isOn('keys-only')
   const isCountOnly = flags.isOn('count-only')
@@ -92,8 +92,8 @@ export const rangeFields = ({ header, kvs, more, count }: RangeResponse, isHex: 
   fieldLine('More', more) +
   fieldLine('Count', count)
 
-export const rangeAnswer = (response: RangeResponse, form: KeyValueForm): Printable =>
-  messageAnswer(RangeResponse, response, {
+export const rangeOutput = (response: RangeResponse, form: KeyValueForm): Printable =>
+  messageOutput(RangeResponse, response, {
     simple: () => rangeText(response, form),
     fields: (isHex) => rangeFields(response, isHex),
   })
@@ -118,21 +118,21 @@ async function run(session: Session): Promise<void> {
   const { flags } = session
   const request = rangeRequestOf(session.words)
   const parts: Parts = flags.isOn('stream')
-    ? await openedParts(rangeParts(session, request))
-    : [await session.ask(METHODS.range, request)]
-  if (flags.isOn('count-only') && session.form !== 'fields') {
+    ? await awaitFirstChunk(rangeChunks(session, request))
+    : [await session.call(METHODS.range, request)]
+  if (flags.isOn('count-only') && session.format !== 'fields') {
     throw badArguments('--count-only is only for `--write-out=fields`')
   }
   const isValueOnly = flags.isOn('print-value-only')
-  if (isValueOnly && session.form !== 'simple') {
+  if (isValueOnly && session.format !== 'simple') {
     throw badArguments('print-value-only is only for `--write-out=simple`')
   }
   const form = { isHex: flags.isOn('hex'), isValueOnly }
-  if (session.form === 'simple') {
+  if (session.format === 'simple') {
     await page(session, textsOf(parts, form))
     const isEmpty = Array.isArray(parts) && parts.every(({ kvs }) => kvs.length === 0)
     if (isEmpty) await hintAtV2(session, { kind: 'key', key: session.args[0] ?? '' })
-  } else session.print(rangeAnswer(await wholeOf(parts), form))
+  } else session.print(rangeOutput(await mergeChunks(parts), form))
 }
 
 export const getCommand: Command<Run> = {

@@ -6,13 +6,13 @@ import { METHODS } from '../../../client/methods.js'
 import { LeaseRevokeResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
-import { asCount, switchFlag } from '../../command-line/flag.js'
-import { messageAnswer } from '../answers/answer.js'
+import { switchFlag, toSafeInteger } from '../../command-line/flag.js'
+import { messageOutput } from '../answers/answer.js'
 import {
-  grantAnswer,
-  keepAliveAnswer,
-  leasesAnswer,
-  timeToLiveAnswer,
+  grantOutput,
+  keepAliveOutput,
+  leasesOutput,
+  timeToLiveOutput,
 } from '../answers/lease-answers.js'
 import { headerFields, leaseText } from '../answers/texts.js'
 import { parseInBase } from '../number-argument.js'
@@ -38,23 +38,23 @@ async function grant(session: Session): Promise<void> {
   }
   const ttl = parseInBase(given, 10)
   if (ttl.kind === 'refused') throw badArguments(`bad TTL (${ttl.reason})`)
-  const response = await session.ask(
+  const response = await session.call(
     METHODS.leaseGrant,
-    { TTL: asCount(ttl.value), ID: leaseId(0n) },
+    { TTL: toSafeInteger(ttl.value), ID: leaseId(0n) },
     { formatMessage: (text) => `failed to grant lease (${text})` },
   )
-  session.print(grantAnswer(response))
+  session.print(grantOutput(response))
 }
 
 async function revoke(session: Session): Promise<void> {
   const ID = leaseArgument(session, 'lease revoke command needs 1 argument')
-  const response = await session.ask(
+  const response = await session.call(
     METHODS.leaseRevoke,
     { ID },
     { formatMessage: (text) => `failed to revoke lease (${text})` },
   )
   session.print(
-    messageAnswer(LeaseRevokeResponse, response, {
+    messageOutput(LeaseRevokeResponse, response, {
       simple: () => `lease ${leaseText(ID)} revoked\n`,
       fields: (isHex) => headerFields(response.header, isHex),
     }),
@@ -64,12 +64,12 @@ async function revoke(session: Session): Promise<void> {
 async function timeToLive(session: Session): Promise<void> {
   const ID = leaseArgument(session, 'lease timetolive command needs lease ID as argument')
   const keys = session.flags.isOn('keys')
-  const response = await session.ask(METHODS.leaseTimeToLive, { ID, keys }, CONNECTION)
-  session.print(timeToLiveAnswer(response, keys))
+  const response = await session.call(METHODS.leaseTimeToLive, { ID, keys }, CONNECTION)
+  session.print(timeToLiveOutput(response, keys))
 }
 
 async function list(session: Session): Promise<void> {
-  session.print(leasesAnswer(await session.ask(METHODS.leaseLeases, {}, CONNECTION)))
+  session.print(leasesOutput(await session.call(METHODS.leaseLeases, {}, CONNECTION)))
 }
 
 async function keepAlive(session: Session): Promise<void> {
@@ -82,7 +82,7 @@ async function keepAlive(session: Session): Promise<void> {
     const firstResponseMs = isOnce ? Number.POSITIVE_INFINITY : dialMs + FIRST_RESPONSE_MS
     const life = new LeaseLife(leaseNowMs() + firstResponseMs)
     for await (const response of client.keepAlive(ID, { life })) {
-      session.print(keepAliveAnswer(response))
+      session.print(keepAliveOutput(response))
       if (isOnce) return
     }
   } catch (error) {
@@ -92,7 +92,7 @@ async function keepAlive(session: Session): Promise<void> {
   if (isOnce) {
     throw new CommandFailure('etcdserver: requested lease not found', EXIT.badConnection)
   }
-  if (session.form === 'simple') {
+  if (session.format === 'simple') {
     session.console.out(`lease ${leaseText(ID)} expired or revoked.\n`)
   }
 }

@@ -5,10 +5,10 @@ import { RangeRequest } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import { numberFlag } from '../../command-line/flag.js'
-import { holdTurn } from '../command-turn.js'
+import { acquireOwnership } from '../command-turn.js'
 import type { Run, Session } from '../session.js'
 import { untilSignal } from '../signals.js'
-import { rangeAnswer } from './get.js'
+import { rangeOutput } from './get.js'
 
 /** Default lease TTL: how long a lock outlives its holder. */
 const TTL_S = 10
@@ -34,7 +34,7 @@ interface LockRequest {
 
 async function hold(session: Session, { name, command, ended }: LockRequest): Promise<void> {
   const client = await session.client()
-  const ownership = await holdTurn(client, {
+  const ownership = await acquireOwnership(client, {
     name,
     ended,
     value: '',
@@ -61,7 +61,7 @@ async function hold(session: Session, { name, command, ended }: LockRequest): Pr
     throw new CommandFailure(failure.text, failure.exitCode ?? EXIT.error)
   }
   const form = { isHex: session.flags.isOn('hex') }
-  session.print(rangeAnswer({ header, kvs, ...rest }, form))
+  session.print(rangeOutput({ header, kvs, ...rest }, form))
   if (await ownership.isLost()) throw new CommandFailure('session expired')
   await ownership.release()
 }

@@ -46,12 +46,12 @@ async function assertNeeded(session: Session): Promise<void> {
 
 /** Deletes invites that expired unused. */
 async function removeExpired(session: Session): Promise<void> {
-  const { users } = await session.ask(METHODS.userList, {})
+  const { users } = await session.call(METHODS.userList, {})
   const nowSeconds = Date.now() / 1000
   for (const name of users) {
     const invite = inviteOf(name)
     if (invite !== undefined && isExpired(invite, nowSeconds))
-      await session.ask(METHODS.userDelete, { name })
+      await session.call(METHODS.userDelete, { name })
   }
 }
 
@@ -65,14 +65,14 @@ async function invite(session: Session): Promise<void> {
   const user = inviteUser({ id, expiresAtSeconds, memberName: name })
   const password = randomBytes(24).toString('hex')
   const options = { noPassword: false }
-  await session.ask(METHODS.userAdd, AuthUserAddRequest.create({ name: user, password, options }))
+  await session.call(METHODS.userAdd, AuthUserAddRequest.create({ name: user, password, options }))
   const token = inviteToken({ user, password })
   const expires = new Date(expiresAtSeconds * 1000).toISOString().replace('.000', '')
   session.print({
     simple: () => `${token}\n`,
     json: () => `${JSON.stringify({ token, member: name, expires })}\n`,
   })
-  if (session.form !== 'simple') return
+  if (session.format !== 'simple') return
   const whom = name === '' ? 'one new member' : `the member ${name}`
   const start = `etcd ${name === '' ? '' : `--name ${name} `}--join URL --join-token TOKEN`
   session.console.err(

@@ -7,7 +7,7 @@ import { sleep } from '../../../platform/timers.js'
 import { type Member, MemberRemoveResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure } from '../../command-line/command-failure.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import type { Run, Session } from '../session.js'
 
 /** Retry limit and interval while the cluster temporarily rejects membership changes. */
@@ -41,7 +41,7 @@ async function transferLeadership(
   leaving: Member,
   voters: readonly Member[],
 ): Promise<void> {
-  const { leader } = await session.ask(METHODS.status, {})
+  const { leader } = await session.call(METHODS.status, {})
   const next = voters.find(({ ID, name }) => ID !== leaving.ID && name !== '')
   if (leader !== leaving.ID || next === undefined || leaving.clientURLs.length === 0) return
   const settings = await session.settings()
@@ -77,7 +77,7 @@ async function remove(session: Session, leaving: Member): Promise<MemberRemoveRe
 
 async function leave(session: Session): Promise<void> {
   const name = nameArgument(session)
-  const { members } = await session.ask(METHODS.memberList, { linearizable: true })
+  const { members } = await session.call(METHODS.memberList, { linearizable: true })
   const [leaving, ...namesakes] = members.filter((member) => member.name === name)
   if (leaving === undefined) {
     session.console.err(`There is no member ${name} in the cluster.\n`)
@@ -94,7 +94,7 @@ async function leave(session: Session): Promise<void> {
   if (!leaving.isLearner) await transferLeadership(session, leaving, voters)
   const response = await remove(session, leaving)
   const simple = (): string => `Member ${name} (${idToHex(leaving.ID)}) left the cluster\n`
-  session.print(messageAnswer(MemberRemoveResponse, response, { simple }))
+  session.print(messageOutput(MemberRemoveResponse, response, { simple }))
 }
 
 export const memberLeaveCommand: Command<Run> = {

@@ -13,7 +13,7 @@ import { switchFlag, textFlag } from '../../command-line/flag.js'
 import type { Printable } from '../../command-line/printable.js'
 import { goQuote, UINT64 } from '../../config/go-value.js'
 import { parseServerUrls } from '../../config/server-url.js'
-import { aboutMembers, membersAnswer } from '../answers/members-answer.js'
+import { memberListOutput, membershipOutput } from '../answers/members-answer.js'
 import { parseInBase } from '../number-argument.js'
 import { OWN_COMMANDS } from '../own-commands.js'
 import type { Run, Session } from '../session.js'
@@ -53,16 +53,16 @@ async function add(session: Session): Promise<void> {
   const name = newName(session)
   const peerURLs = peerUrls(session)
   const isLearner = session.flags.isOn('learner')
-  const response = await session.ask(METHODS.memberAdd, { peerURLs, isLearner })
+  const response = await session.call(METHODS.memberAdd, { peerURLs, isLearner })
   const { header, member } = response
   session.print(
-    aboutMembers(MemberAddResponse, response, {
+    membershipOutput(MemberAddResponse, response, {
       simple: () =>
         `Member ${padded(member?.ID)} added ${member?.isLearner === true ? 'as learner ' : ''}` +
         `to cluster ${padded(header?.clusterId)}\n`,
     }),
   )
-  if (session.form !== 'simple') return
+  if (session.format !== 'simple') return
   // Use the members in the response: another request might need the new member for its quorum.
   const initial = response.members.flatMap(({ ID, name: known, peerURLs: urls }) =>
     urls.map((url) => `${ID === member?.ID ? name : known}=${url}`),
@@ -77,30 +77,30 @@ async function add(session: Session): Promise<void> {
 
 async function remove(session: Session): Promise<void> {
   const ID = idArgument(session)
-  const response = await session.ask(METHODS.memberRemove, { ID })
+  const response = await session.call(METHODS.memberRemove, { ID })
   session.print(changed(MemberRemoveResponse, response, (id) => `${padded(ID)} removed from ${id}`))
 }
 
 async function update(session: Session): Promise<void> {
   const ID = idArgument(session)
-  const response = await session.ask(METHODS.memberUpdate, { ID, peerURLs: peerUrls(session) })
+  const response = await session.call(METHODS.memberUpdate, { ID, peerURLs: peerUrls(session) })
   session.print(changed(MemberUpdateResponse, response, (id) => `${padded(ID)} updated in ${id}`))
 }
 
 async function promote(session: Session): Promise<void> {
   const ID = idArgument(session)
-  const response = await session.ask(METHODS.memberPromote, { ID })
+  const response = await session.call(METHODS.memberPromote, { ID })
   session.print(changed(MemberPromoteResponse, response, (id) => `${padded(ID)} promoted in ${id}`))
 }
 
 /** `say` receives the string `cluster <id>`. */
 function changed<Response extends Pick<MemberListResponse, 'header' | 'members'>>(
-  codec: Parameters<typeof aboutMembers<Response>>[0],
+  codec: Parameters<typeof membershipOutput<Response>>[0],
   response: Response,
   say: (cluster: string) => string,
 ): Printable {
   const cluster = `cluster ${padded(response.header?.clusterId)}`
-  return aboutMembers(codec, response, { simple: () => `Member ${say(cluster)}\n` })
+  return membershipOutput(codec, response, { simple: () => `Member ${say(cluster)}\n` })
 }
 
 async function list(session: Session): Promise<void> {
@@ -110,8 +110,8 @@ async function list(session: Session): Promise<void> {
     throw new CommandFailure(text, EXIT.badFeature)
   }
   const linearizable = consistency === 'l'
-  const response = await session.ask(METHODS.memberList, { linearizable })
-  session.print(membersAnswer(response))
+  const response = await session.call(METHODS.memberList, { linearizable })
+  session.print(memberListOutput(response))
 }
 
 export const memberCommand: Command<Run> = {

@@ -4,7 +4,7 @@ import { MoveLeaderResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure } from '../../command-line/command-failure.js'
 import { UINT64 } from '../../config/go-value.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import { clientOf } from '../each-endpoint.js'
 import { parseInBase } from '../number-argument.js'
 import type { Run, Session } from '../session.js'
@@ -28,7 +28,7 @@ async function run(session: Session): Promise<void> {
       const response = await client.call(METHODS.moveLeader, { targetID }, options)
       const [from, to] = [leader, targetID].map(idToHex)
       session.print(
-        messageAnswer(MoveLeaderResponse, response, {
+        messageOutput(MoveLeaderResponse, response, {
           simple: () => `Leadership transferred from ${from} to ${to}\n`,
         }),
       )

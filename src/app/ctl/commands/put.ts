@@ -6,9 +6,9 @@ import type { Command } from '../../command-line/command.js'
 import { badArguments } from '../../command-line/command-failure.js'
 import type { Console } from '../../command-line/console.js'
 import { switchFlag, textFlag } from '../../command-line/flag.js'
-import type { ReadWords } from '../../command-line/flag-reader.js'
+import type { ParsedArgs } from '../../command-line/flag-reader.js'
 import type { Printable } from '../../command-line/printable.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from '../answers/texts.js'
 import { parseInBase } from '../number-argument.js'
 import type { Run, Session } from '../session.js'
@@ -17,7 +17,7 @@ const NEEDS = 'put command needs 1 argument and input from stdin or 2 arguments'
 
 /** Builds the request of `put`. Also used by `txn`. */
 export async function putRequestOf(
-  { values: flags, args }: ReadWords,
+  { values: flags, args }: ParsedArgs,
   console: Console,
 ): Promise<PutRequest> {
   const [key, given] = args
@@ -48,16 +48,16 @@ export const putText = ({ prevKv }: PutResponse, form: KeyValueForm): string =>
 export const putFields = ({ header, prevKv }: PutResponse, isHex: boolean): string =>
   headerFields(header, isHex) + (prevKv === undefined ? '' : keyValueFields(prevKv, isHex, 'Prev'))
 
-const putAnswer = (response: PutResponse, form: KeyValueForm): Printable =>
-  messageAnswer(PutResponse, response, {
+const putOutput = (response: PutResponse, form: KeyValueForm): Printable =>
+  messageOutput(PutResponse, response, {
     simple: () => putText(response, form),
     fields: (isHex) => putFields(response, isHex),
   })
 
 async function run(session: Session): Promise<void> {
   const request = await putRequestOf(session.words, session.console)
-  const response = await session.ask(METHODS.put, request)
-  session.print(putAnswer(response, { isHex: session.flags.isOn('hex') }))
+  const response = await session.call(METHODS.put, request)
+  session.print(putOutput(response, { isHex: session.flags.isOn('hex') }))
 }
 
 export const putCommand: Command<Run> = {

@@ -13,8 +13,8 @@ import type { Command } from '../../command-line/command.js'
 import { badArguments } from '../../command-line/command-failure.js'
 import { type FlagValues, switchFlag } from '../../command-line/flag.js'
 import { goQuote } from '../../config/go-value.js'
-import { messageAnswer } from '../answers/answer.js'
-import { rangeWords, roleAnswer } from '../answers/role-answer.js'
+import { messageOutput } from '../answers/answer.js'
+import { formatRange, roleOutput } from '../answers/role-answer.js'
 import { headerFields } from '../answers/texts.js'
 import { makeChange } from '../change.js'
 import type { KeyRange } from '../key-range.js'
@@ -63,15 +63,15 @@ async function remove(session: Session): Promise<void> {
 
 async function get(session: Session): Promise<void> {
   const role = oneName(session, 'get')
-  session.print(roleAnswer(role, await session.ask(METHODS.roleGet, { role })))
+  session.print(roleOutput(role, await session.call(METHODS.roleGet, { role })))
 }
 
 async function list(session: Session): Promise<void> {
   if (session.args.length > 0) throw badArguments('role list command requires no arguments')
-  const response = await session.ask(METHODS.roleList, {})
+  const response = await session.call(METHODS.roleList, {})
   const { header, roles } = response
   session.print(
-    messageAnswer(AuthRoleListResponse, response, {
+    messageOutput(AuthRoleListResponse, response, {
       simple: () => roles.map((role) => `${role}\n`).join(''),
       fields: (isHex) =>
         `${headerFields(header, isHex)}"Roles" :${roles.map((role) => ` ${goQuote(role)}`).join('')}\n`,
@@ -107,7 +107,7 @@ async function revoke(session: Session): Promise<void> {
   }
   const range = permissionRange(session.flags, keys)
   const end = textFromBytes(range.rangeEnd)
-  const what = end === '' ? `key ${shown}` : `range ${rangeWords(shown, end)}`
+  const what = end === '' ? `key ${shown}` : `range ${formatRange(shown, end)}`
   await makeChange(session, {
     method: METHODS.roleRevokePermission,
     codec: AuthRoleRevokePermissionResponse,

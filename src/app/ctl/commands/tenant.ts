@@ -15,7 +15,7 @@ import type { Permission } from '../../../wire/mvccpb.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure } from '../../command-line/command-failure.js'
 import { switchFlag, textFlag } from '../../command-line/flag.js'
-import { tenantsAnswer } from '../answers/tenants-answer.js'
+import { tenantsOutput } from '../answers/tenants-answer.js'
 import { parseByteSize } from '../byte-size.js'
 import type { Run, Session } from '../session.js'
 import { tenantUsage } from '../tenant-usage.js'
@@ -65,10 +65,10 @@ function limitsOf({ flags }: Session, held: TenantLimits): TenantLimits {
 }
 
 const permissionsOf = async (session: Session, name: string): Promise<readonly Permission[]> =>
-  (await session.ask(METHODS.roleGet, { role: tenantRole(name) })).perm
+  (await session.call(METHODS.roleGet, { role: tenantRole(name) })).perm
 
 async function tenantNames(session: Session): Promise<readonly string[]> {
-  const { roles } = await session.ask(METHODS.roleList, {})
+  const { roles } = await session.call(METHODS.roleList, {})
   return roles.flatMap((role) => tenantNameOf(role) ?? [])
 }
 
@@ -88,9 +88,9 @@ async function allTenants(session: Session): Promise<readonly Tenant[]> {
 async function write(session: Session, tenant: Tenant, held: readonly Permission[]): Promise<void> {
   const role = tenantRole(tenant.name)
   const { grant, revoke } = tenantChange(tenant, held)
-  await session.ask(METHODS.roleGrantPermission, { name: role, perm: grant })
+  await session.call(METHODS.roleGrantPermission, { name: role, perm: grant })
   for (const key of revoke)
-    await session.ask(METHODS.roleRevokePermission, { role, key, rangeEnd: new Uint8Array(0) })
+    await session.call(METHODS.roleRevokePermission, { role, key, rangeEnd: new Uint8Array(0) })
 }
 
 async function add(session: Session): Promise<void> {
@@ -105,7 +105,7 @@ async function add(session: Session): Promise<void> {
   // An interrupted `tenant add` can leave a role without settings.
   const held = hasRole ? await permissionsOf(session, name) : []
   if (tenantOf(name, held) !== undefined) throw new CommandFailure(`tenant ${name} already exists`)
-  if (!hasRole) await session.ask(METHODS.roleAdd, { name: tenantRole(name) })
+  if (!hasRole) await session.call(METHODS.roleAdd, { name: tenantRole(name) })
   await write(session, { name, prefix, limits }, held)
   session.print({ simple: () => `Tenant ${name} added\n` })
 }
@@ -126,7 +126,7 @@ async function remove(session: Session): Promise<void> {
   const name = oneName(session, 'remove')
   if (!(await tenantNames(session)).includes(name))
     throw new CommandFailure(`there is no tenant ${name}`)
-  await session.ask(METHODS.roleDelete, { role: tenantRole(name) })
+  await session.call(METHODS.roleDelete, { role: tenantRole(name) })
   session.print({ simple: () => `Tenant ${name} removed\n` })
 }
 
@@ -134,7 +134,7 @@ async function list(session: Session): Promise<void> {
   if (session.args.length > 0) throw badArguments('tenant list command requires no arguments')
   const tenants = await allTenants(session)
   const usage = tenants.length === 0 ? new Map() : await tenantUsage(session)
-  session.print(tenantsAnswer(tenants, usage))
+  session.print(tenantsOutput(tenants, usage))
 }
 
 export const tenantCommand: Command<Run> = {

@@ -4,11 +4,11 @@ import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import type { Console } from '../../command-line/console.js'
 import { switchFlag } from '../../command-line/flag.js'
-import type { ReadWords } from '../../command-line/flag-reader.js'
+import type { ParsedArgs } from '../../command-line/flag-reader.js'
 import { parseCommandLine } from '../../command-line/parse.js'
 import { fieldLine, type Printable } from '../../command-line/printable.js'
 import { usageText } from '../../command-line/usage.js'
-import { messageAnswer } from '../answers/answer.js'
+import { messageOutput } from '../answers/answer.js'
 import { headerFields, type KeyValueForm } from '../answers/texts.js'
 import { wordsOfLine } from '../go-unquote.js'
 import type { Run, Session } from '../session.js'
@@ -17,7 +17,7 @@ import { delCommand, deleteFields, deleteRequestOf, deleteText } from './del.js'
 import { getCommand, rangeFields, rangeRequestOf, rangeText } from './get.js'
 import { putCommand, putFields, putRequestOf, putText } from './put.js'
 
-type ToRequest = (words: ReadWords, console: Console) => RequestOp | Promise<RequestOp>
+type ToRequest = (words: ParsedArgs, console: Console) => RequestOp | Promise<RequestOp>
 
 const requestFrom = (
   { use, short, flags = [] }: Command<Run>,
@@ -90,8 +90,8 @@ const txnFields = ({ header, succeeded, responses }: TxnResponse, isHex: boolean
     })
     .join('')
 
-const txnAnswer = (response: TxnResponse, form: KeyValueForm): Printable =>
-  messageAnswer(TxnResponse, response, {
+const txnOutput = (response: TxnResponse, form: KeyValueForm): Printable =>
+  messageOutput(TxnResponse, response, {
     simple: () => txnText(response, form),
     fields: (isHex) => txnFields(response, isHex),
   })
@@ -110,8 +110,8 @@ async function run(session: Session): Promise<void> {
   const success = await readBlock(session, request)
   ask('failure requests (get, put, del):')
   const failure = await readBlock(session, request)
-  const response = await session.ask(METHODS.txn, TxnRequest.create({ compare, success, failure }))
-  session.print(txnAnswer(response, { isHex: flags.isOn('hex') }))
+  const response = await session.call(METHODS.txn, TxnRequest.create({ compare, success, failure }))
+  session.print(txnOutput(response, { isHex: flags.isOn('hex') }))
 }
 
 export const txnCommand: Command<Run> = {

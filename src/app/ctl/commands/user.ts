@@ -13,8 +13,8 @@ import {
 import type { Command } from '../../command-line/command.js'
 import { badArguments } from '../../command-line/command-failure.js'
 import { switchFlag, textFlag } from '../../command-line/flag.js'
-import { messageAnswer } from '../answers/answer.js'
-import { roleAnswer } from '../answers/role-answer.js'
+import { messageOutput } from '../answers/answer.js'
+import { roleOutput } from '../answers/role-answer.js'
 import { makeChange } from '../change.js'
 import { hintAtV2 } from '../other-api.js'
 import { askNewPassword } from '../password.js'
@@ -66,12 +66,12 @@ async function remove(session: Session): Promise<void> {
 
 async function get(session: Session): Promise<void> {
   const name = oneName(session, 'get')
-  const response = await session.ask(METHODS.userGet, { name })
+  const response = await session.call(METHODS.userGet, { name })
   const { roles } = response
   if (!session.flags.isOn('detail')) {
     const listed = roles.map((role) => ` ${role}`).join('')
     session.print(
-      messageAnswer(AuthUserGetResponse, response, {
+      messageOutput(AuthUserGetResponse, response, {
         simple: () => `User: ${name}\nRoles:${listed}\n`,
       }),
     )
@@ -80,15 +80,15 @@ async function get(session: Session): Promise<void> {
   session.console.out(`User: ${name}\n`)
   for (const role of roles) {
     session.console.out('\n')
-    session.print(roleAnswer(role, await session.ask(METHODS.roleGet, { role })))
+    session.print(roleOutput(role, await session.call(METHODS.roleGet, { role })))
   }
 }
 
 async function list(session: Session): Promise<void> {
   if (session.args.length > 0) throw badArguments('user list command requires no arguments')
-  const response = await session.ask(METHODS.userList, {})
+  const response = await session.call(METHODS.userList, {})
   session.print(
-    messageAnswer(AuthUserListResponse, response, {
+    messageOutput(AuthUserListResponse, response, {
       simple: () => response.users.map((user) => `${user}\n`).join(''),
     }),
   )

@@ -7,15 +7,15 @@ import { WatchCreateRequest, type WatchResponse } from '../../../wire/rpc.js'
 import type { Command } from '../../command-line/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import { type FlagValues, numberFlag, switchFlag } from '../../command-line/flag.js'
-import { readWords } from '../../command-line/flag-reader.js'
-import { UsageMistake } from '../../command-line/flag-words.js'
+import { parseCommandArgs } from '../../command-line/flag-reader.js'
+import { UsageError } from '../../command-line/flag-words.js'
 import { goQuote, goQuoteList } from '../../config/go-value.js'
-import { isProgress, watchAnswer } from '../answers/watch-answer.js'
+import { isProgress, watchOutput } from '../answers/watch-answer.js'
 import { wordsOfLine } from '../go-unquote.js'
-import { cureFor } from '../hints.js'
-import { hintBesideWatch } from '../other-api.js'
+import { blockingErrorHint } from '../hints.js'
+import { hintDuringWatch } from '../other-api.js'
 import type { Run, Session } from '../session.js'
-import { type WatchWords, watchVariables, watchWordsOf } from '../watch-words.js'
+import { parseWatchArguments, type WatchArguments, watchVariables } from '../watch-words.js'
 
 const FLAGS = [
   switchFlag('interactive, i', 'Interactive mode'),
@@ -65,7 +65,7 @@ async function show(
   if (response.canceled) console.err(`watch was canceled (${cancelText(response)})\n`)
   if (isProgress(response)) console.out(`progress notify: ${header?.revision ?? 0}\n`)
   const arrivedAt = flags.isOn('timestamps') ? new Date() : undefined
-  session.print(watchAnswer(response, { isHex: flags.isOn('hex'), arrivedAt }))
+  session.print(watchOutput(response, { isHex: flags.isOn('hex'), arrivedAt }))
   if (command.length === 0 || events.length === 0) return
   // Loaded on demand: few watches need it, and it is slow to load.
   const { runChild } = await import('../child-command.js')
@@ -90,7 +90,7 @@ async function showAll(session: Session, watch: Watch, command: readonly string[
     if (!(error instanceof ClientError)) throw error
     if (error.isLogin) throw session.failureOf(error)
     session.console.err(`watch was canceled (${error.goText})\n`)
-    const cure = cureFor(error.goText, session.reached)
+    const cure = blockingErrorHint(error.goText, session.lastAttempt)
     if (cure !== undefined) session.console.err(`${cure}\n`)
   }
 }
@@ -98,11 +98,11 @@ async function showAll(session: Session, watch: Watch, command: readonly string[
 /** Parses an interactive `watch …` line, which has the same flags as the command. */
 function parseLine(words: readonly string[], variables: readonly string[]) {
   try {
-    const read = readWords(FLAGS, words)
-    const { keys, command } = watchWordsOf(read, variables)
+    const read = parseCommandArgs(FLAGS, words)
+    const { keys, command } = parseWatchArguments(read, variables)
     return { request: watchRequestOf(read.values, keys), command }
   } catch (error) {
-    if (error instanceof UsageMistake) throw badArguments(error.message)
+    if (error instanceof UsageError) throw badArguments(error.message)
     throw error
   }
 }
@@ -143,7 +143,7 @@ async function run(session: Session): Promise<void> {
   const variables = watchVariables(session.environment)
   if (session.flags.isOn('timestamps')) {
     await session.settings()
-    if (session.form !== 'simple') {
+    if (session.format !== 'simple') {
       throw badArguments('--timestamps is only for `--write-out=simple`')
     }
   }
@@ -151,12 +151,12 @@ async function run(session: Session): Promise<void> {
     await interact(session, variables)
     return
   }
-  const { keys, command }: WatchWords = watchWordsOf(session.words, variables)
+  const { keys, command }: WatchArguments = parseWatchArguments(session.words, variables)
   const client = await session.client()
   const request = watchRequestOf(session.flags, keys)
   if (typeof request === 'string') throw badArguments(request)
   const watch = client.watch(request, WITH_LEADER)
-  await Promise.all([showAll(session, watch, command), hintBesideWatch(session, request)])
+  await Promise.all([showAll(session, watch, command), hintDuringWatch(session, request)])
   throw new CommandFailure('watch is canceled by the server', EXIT.interrupted)
 }
 

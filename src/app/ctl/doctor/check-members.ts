@@ -1,13 +1,20 @@
 /** Checks membership: reachability, quorum, fault tolerance, replication lag and versions. */
 import { idToHex } from '../../../base/ids.js'
 import { quorumOf } from '../../../core/membership/reconfiguration.js'
-import { connectedTo, type Examination, isUp, isVoter, type Look, listed } from './examination.js'
+import {
+  connectedTo,
+  type Examination,
+  isUp,
+  isVoter,
+  listed,
+  type Observation,
+} from './examination.js'
 import type { Finding } from './finding.js'
 
 /** A member that is this many entries behind counts as lagging. */
 const LAG_ENTRIES = 5000
 
-const replaceCommand = ({ member }: Look): string =>
+const replaceCommand = ({ member }: Observation): string =>
   `restart it; if its disk is lost: etcdctl member remove ${idToHex(member.ID)}, then etcd ` +
   '--join with an empty data directory'
 
@@ -35,7 +42,7 @@ function checkPresence({ observations }: Examination): readonly Finding[] {
 }
 
 /** A member that its peers reach counts toward the quorum, even if it is unreachable from here. */
-const votes = (observation: Look, { observations }: Examination): boolean =>
+const votes = (observation: Observation, { observations }: Examination): boolean =>
   isUp(observation) || connectedTo(observation.member.ID, observations) > 0
 
 function checkQuorum(examination: Examination): readonly Finding[] {

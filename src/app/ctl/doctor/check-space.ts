@@ -1,6 +1,6 @@
 /** Checks backend size, quota, fragmentation and compaction. */
 import { humanSize } from '../../../base/human-size.js'
-import { type Examination, type Look, listed } from './examination.js'
+import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
 
 /** The default quota. */
@@ -21,7 +21,7 @@ export interface Space {
   readonly quotaBytes: number
 }
 
-export function spaceOf({ metrics, flags, status }: Look): Space | undefined {
+export function spaceOf({ metrics, flags, status }: Observation): Space | undefined {
   if (status === undefined) return undefined
   const shownQuota =
     status.dbSizeQuota ||
@@ -35,7 +35,7 @@ export function spaceOf({ metrics, flags, status }: Look): Space | undefined {
 }
 
 /** Whether any member is full enough to warrant a survey of the key prefixes. */
-export const isSpaceShort = (observations: readonly Look[]): boolean =>
+export const isSpaceShort = (observations: readonly Observation[]): boolean =>
   observations.some((observation) => {
     const space = spaceOf(observation)
     return space !== undefined && space.usedBytes > FILLED * space.quotaBytes

@@ -1,6 +1,6 @@
 /** Checks disk and network latency, Raft timeouts, leader changes and clock skew. */
 import { goDuration } from '../../../base/go-duration.js'
-import { type Examination, type Look, listed } from './examination.js'
+import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
 
 /** The p99 WAL fsync latency, in seconds, that etcd recommends staying below. */
@@ -40,7 +40,7 @@ interface Timeouts {
 }
 
 /** From the member's metrics. An etcd member reveals only the flags on its command line. */
-function timeoutsOf({ metrics, flags, name }: Look): Timeouts | undefined {
+function timeoutsOf({ metrics, flags, name }: Observation): Timeouts | undefined {
   const heartbeat = metrics?.value('etcd_server_heartbeat_interval_seconds')
   const election = metrics?.value('etcd_server_election_timeout_seconds')
   if (heartbeat !== undefined && election !== undefined)
@@ -72,7 +72,7 @@ function checkTimeouts({ observations }: Examination): readonly Finding[] {
 }
 
 /** The highest p99 round-trip time from this member to a peer, in seconds. */
-function slowestTrip({ metrics }: Look): number {
+function slowestTrip({ metrics }: Observation): number {
   const name = 'etcd_network_peer_round_trip_time_seconds'
   const peers = new Set(metrics?.samples(`${name}_bucket`).map(({ labels }) => labels.To ?? ''))
   const trips = [...peers].map((To) => metrics?.quantile(name, 0.99, { To, fewest: 20 }) ?? 0)
@@ -132,7 +132,7 @@ function checkClocks({ observations }: Examination): readonly Finding[] {
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
-export const checkTiming = (examination: Examination): readonly Finding[] =>
+export const checkLatency = (examination: Examination): readonly Finding[] =>
   [checkTimeouts, checkNetwork, checkElections, checkDisks, checkClocks].flatMap((check) =>
     check(examination),
   )

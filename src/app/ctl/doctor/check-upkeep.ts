@@ -1,6 +1,6 @@
 /** Checks alarms, certificates, file descriptors, backups and downgrades. */
 import { idToHex } from '../../../base/ids.js'
-import { type Examination, type Look, listed } from './examination.js'
+import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding, Severity } from './finding.js'
 
 const DAY_MS = 86_400_000
@@ -127,7 +127,7 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
   return [...(days >= BACKUP_DAYS ? [old] : []), ...(newest(LAST_RESTORE) === 0 ? [untried] : [])]
 }
 
-function descriptorsOf({ metrics }: Look): number {
+function descriptorsOf({ metrics }: Observation): number {
   const used = metrics?.value('os_fd_used') ?? metrics?.value('process_open_fds') ?? 0
   const limit = metrics?.value('os_fd_limit') ?? metrics?.value('process_max_fds') ?? 0
   return limit > 0 ? used / limit : 0
@@ -153,7 +153,7 @@ function checkDowngrade({ observations }: Examination): readonly Finding[] {
   return [{ severity: 'advice', about: 'cluster', what, remedy }]
 }
 
-export const checkUpkeep = (examination: Examination): readonly Finding[] =>
+export const checkMaintenance = (examination: Examination): readonly Finding[] =>
   [checkAlarms, checkCertificates, checkDescriptors, checkBackups, checkDowngrade].flatMap(
     (check) => check(examination),
   )

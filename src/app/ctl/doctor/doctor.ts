@@ -5,15 +5,17 @@ import type { Printable } from '../../command-line/printable.js'
 import type { Session } from '../session.js'
 import { checkMembers } from './check-members.js'
 import { checkSpace } from './check-space.js'
-import { checkTiming } from './check-timing.js'
-import { checkUpkeep } from './check-upkeep.js'
-import { type Examination, type Look, listed } from './examination.js'
+import { checkLatency } from './check-timing.js'
+import { checkMaintenance } from './check-upkeep.js'
+import { type Examination, listed, type Observation } from './examination.js'
 import { examineCluster } from './examine.js'
 import { type Finding, type Severity, worstFirst } from './finding.js'
 
 export const findingsOf = (examination: Examination): readonly Finding[] =>
   worstFirst(
-    [checkMembers, checkUpkeep, checkSpace, checkTiming].flatMap((check) => check(examination)),
+    [checkMembers, checkMaintenance, checkSpace, checkLatency].flatMap((check) =>
+      check(examination),
+    ),
   )
 
 const LABELS: Readonly<Record<Severity, string>> = {
@@ -26,7 +28,7 @@ const INDENT = ' '.repeat(8)
 const paragraph = ({ severity, about, what, remedy }: Finding): string =>
   `${LABELS[severity]}  ${about}: ${what}\n${INDENT}-> ${remedy}\n`
 
-const memberText = ({ member, name, status }: Look): string => {
+const memberText = ({ member, name, status }: Observation): string => {
   const marks = [
     ...(status?.leader === member.ID ? ['leader'] : []),
     ...(member.isLearner ? ['learner'] : []),

@@ -1,12 +1,12 @@
 import type { MemberId } from '../../../base/ids.js'
 import type { AlarmMember, Member, StatusResponse } from '../../../wire/rpc.js'
-import type { Figures } from './figures.js'
+import type { MemberMetrics } from './figures.js'
 
 /** The command-line flags of a member by name, as far as it exposes them. */
 export type ShownFlags = ReadonlyMap<string, string>
 
 /** The observed state of one member. */
-export interface Look {
+export interface Observation {
   readonly member: Member
   /** Its name, or its id when it has none yet. */
   readonly name: string
@@ -17,7 +17,7 @@ export interface Look {
   /** The error of the status call; empty on success. */
   readonly failure: string
   /** Undefined if the endpoint serves no metrics. */
-  readonly metrics: Figures | undefined
+  readonly metrics: MemberMetrics | undefined
   readonly flags: ShownFlags
   /** How far its clock is ahead of the local one, accurate to a second. Undefined if unknown. */
   readonly clockAheadMs: number | undefined
@@ -35,7 +35,7 @@ export interface PrefixSize {
 
 /** A cluster at one moment. */
 export interface Examination {
-  readonly observations: readonly Look[]
+  readonly observations: readonly Observation[]
   readonly alarms: readonly AlarmMember[]
   /** The largest prefixes. Only surveyed if space is short. */
   readonly prefixes: readonly PrefixSize[]
@@ -44,11 +44,11 @@ export interface Examination {
   readonly nowMs: number
 }
 
-export const isVoter = ({ member }: Look): boolean => !member.isLearner
-export const isUp = ({ status }: Look): boolean => status !== undefined
+export const isVoter = ({ member }: Observation): boolean => !member.isLearner
+export const isUp = ({ status }: Observation): boolean => status !== undefined
 
 /** How many members report an active peer connection to member `id`. */
-export const connectedTo = (id: MemberId, observations: readonly Look[]): number => {
+export const connectedTo = (id: MemberId, observations: readonly Observation[]): number => {
   const Remote = id.toString(16)
   return observations.filter(({ metrics }) =>
     metrics

@@ -7,11 +7,11 @@ import { METHODS } from '../../../client/methods.js'
 import type { AlarmMember, Member, StatusResponse } from '../../../wire/rpc.js'
 import { CommandFailure, EXIT } from '../../command-line/command-failure.js'
 import { splitFlag } from '../../command-line/flag-words.js'
-import { memberPage } from '../metrics-page.js'
+import { fetchFromMember } from '../metrics-page.js'
 import type { Session } from '../session.js'
 import { isSpaceShort } from './check-space.js'
-import type { Examination, Look, PrefixSize, ShownFlags } from './examination.js'
-import { Figures } from './figures.js'
+import type { Examination, Observation, PrefixSize, ShownFlags } from './examination.js'
+import { MemberMetrics } from './figures.js'
 import { surveyPrefixes } from './prefix-survey.js'
 
 /** A member that does not respond within this time counts as down. */
@@ -103,7 +103,7 @@ class Examiner {
     const { tls } = await this.#session.settings()
     for (const { endpoint } of results) {
       try {
-        const page = await memberPage(endpoint, '/health', { tls, timeoutMs: this.#timeoutMs })
+        const page = await fetchFromMember(endpoint, '/health', { tls, timeoutMs: this.#timeoutMs })
         if (page.text.includes('NO LEADER')) return endpoint
       } catch {
         // The error of the status call already explains the failure.
@@ -113,7 +113,7 @@ class Examiner {
   }
 
   /** Matches by member id, because a given endpoint may differ from the advertised URL. */
-  async #observe(member: Member, given: readonly StatusResult[]): Promise<Look> {
+  async #observe(member: Member, given: readonly StatusResult[]): Promise<Observation> {
     const isOfMember = ({ status }: StatusResult): boolean => status?.header?.memberId === member.ID
     let result = given.find(isOfMember)
     const failures: string[] = []
@@ -136,8 +136,8 @@ class Examiner {
     const options = { tls, timeoutMs: this.#timeoutMs }
     const startedMs = Date.now()
     try {
-      const page = await memberPage(endpoint, '/metrics', options)
-      const metrics = new Figures(page.status === 200 ? page.text : '')
+      const page = await fetchFromMember(endpoint, '/metrics', options)
+      const metrics = new MemberMetrics(page.status === 200 ? page.text : '')
       const hereMs = (startedMs + Date.now()) / 2
       if (metrics.isEmpty) this.#unseen.push(`${name} serves no metrics at ${endpoint}.`)
       return {
@@ -155,7 +155,7 @@ class Examiner {
   }
 
   /** Reading keys needs the credentials if authentication is enabled. */
-  async #prefixes(observations: readonly Look[]): Promise<readonly PrefixSize[]> {
+  async #prefixes(observations: readonly Observation[]): Promise<readonly PrefixSize[]> {
     const settings = await this.#session.settings()
     const endpoints = observations.flatMap(({ endpoint, status }) =>
       status === undefined ? [] : [endpoint],
@@ -171,7 +171,7 @@ class Examiner {
   }
 }
 
-type Details = Pick<Look, 'metrics' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
+type Details = Pick<Observation, 'metrics' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
 const NO_DETAILS: Details = {
   metrics: undefined,
   flags: new Map(),
@@ -191,10 +191,10 @@ export function flagsFrom(words: readonly string[]): ShownFlags {
 
 async function flagsAt(
   endpoint: string,
-  options: Parameters<typeof memberPage>[2],
+  options: Parameters<typeof fetchFromMember>[2],
 ): Promise<ShownFlags> {
   try {
-    const { text } = await memberPage(endpoint, '/debug/vars', options)
+    const { text } = await fetchFromMember(endpoint, '/debug/vars', options)
     const { cmdline } = JSON.parse(text) as { readonly cmdline?: readonly string[] }
     return flagsFrom(cmdline ?? [])
   } catch {
@@ -205,7 +205,7 @@ async function flagsAt(
 /**
  * Parses the cluster's alarms from the members' status errors. The Alarm call would need a quorum.
  */
-function alarmsOf(observations: readonly Look[]): readonly AlarmMember[] {
+function alarmsOf(observations: readonly Observation[]): readonly AlarmMember[] {
   const alarms = new Map<string, AlarmMember>()
   for (const text of observations.flatMap(({ status }) => status?.errors ?? [])) {
     const [, id = '0', alarm] = /^(?:memberID:(\d+)\s+)?alarm:(\w+)/.exec(text) ?? []

@@ -12,7 +12,7 @@ const labelsOf = (text: string): Readonly<Record<string, string>> =>
   Object.fromEntries([...text.matchAll(LABEL)].map(([, name = '', value = '']) => [name, value]))
 
 /** All metrics of one member, parsed from the Prometheus text format. */
-export class Figures {
+export class MemberMetrics {
   readonly #samples = new Map<string, Sample[]>()
 
   constructor(page: string) {

@@ -3,7 +3,7 @@ import type { HotPrefixes } from './hot-prefixes.js'
 import { rowOf, TOP_COLUMNS } from './rows.js'
 import type { Sample } from './sample.js'
 
-export interface Look {
+export interface Poll {
   readonly samples: readonly Sample[]
   readonly hot: HotPrefixes | undefined
   readonly names: ReadonlyMap<bigint, string>
@@ -22,7 +22,7 @@ const shownKey = (key: string): string =>
   key === '' ? '(no prefix)' : key.replace(/\p{C}/gu, (one) => JSON.stringify(one).slice(1, -1))
 
 /** The cluster summary line. */
-function headLine({ samples, names }: Look): string {
+function headLine({ samples, names }: Poll): string {
   const known = samples.flatMap(({ status }) => status ?? [])
   const leader = known.find((one) => one.leader !== 0n)?.leader
   const most = (numbers: readonly number[]): number => Math.max(0, ...numbers)
@@ -54,7 +54,7 @@ function hotLines(hot: HotPrefixes | undefined): readonly string[] {
 }
 
 /** The lines of a frame. The second is the table header. */
-export function frameLines(now: Look, before: Look | undefined): readonly string[] {
+export function frameLines(now: Poll, before: Poll | undefined): readonly string[] {
   const rows = now.samples.map((sample) => {
     const earlier = before?.samples.find(({ endpoint }) => endpoint === sample.endpoint)
     return rowOf(sample, earlier, now.names)

@@ -3,7 +3,7 @@ import { ClientError } from '../../../client/client-error.js'
 import { METHODS } from '../../../client/methods.js'
 import type { StatusResponse } from '../../../wire/rpc.js'
 import { clientOf } from '../each-endpoint.js'
-import { metricsPage } from '../metrics-page.js'
+import { fetchMetrics } from '../metrics-page.js'
 import type { Session } from '../session.js'
 import { type Metrics, readMetrics } from './metrics.js'
 
@@ -29,7 +29,7 @@ export async function samplerOf(session: Session, endpoint: string) {
   const { tls } = await session.settings()
   return async (timeoutMs: number): Promise<Sample> => {
     const startedMs = performance.now()
-    const page = metricsPage(endpoint, { tls, timeoutMs }).then(readMetrics, () => undefined)
+    const page = fetchMetrics(endpoint, { tls, timeoutMs }).then(readMetrics, () => undefined)
     const asked = await client.call(METHODS.status, {}, { timeoutMs }).then(
       (status) => ({ status, failure: '' }),
       (error: unknown) => ({ status: undefined, failure: reasonOf(ClientError.from(error)) }),

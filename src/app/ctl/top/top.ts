@@ -5,7 +5,7 @@ import { badArguments, CommandFailure, EXIT } from '../../command-line/command-f
 import { endpointsOf } from '../each-endpoint.js'
 import type { Session } from '../session.js'
 import { aborted, untilSignal } from '../signals.js'
-import { frameLines, type Look } from './frame.js'
+import { frameLines, type Poll } from './frame.js'
 import { FullScreen } from './full-screen.js'
 import { hotPrefixes } from './hot-prefixes.js'
 import { rowOf, TOP_COLUMNS } from './rows.js'
@@ -21,7 +21,7 @@ async function* polls(
   session: Session,
   intervalMs: number,
   signal: AbortSignal,
-): AsyncGenerator<Look, void, void> {
+): AsyncGenerator<Poll, void, void> {
   const endpoints = await endpointsOf(session)
   const samplers = await Promise.all(endpoints.map((endpoint) => samplerOf(session, endpoint)))
   const client = await session.client()
@@ -53,8 +53,8 @@ async function* polls(
 }
 
 /** Prints one frame, computed from two polls. */
-async function printOnce(session: Session, all: AsyncIterable<Look>): Promise<void> {
-  let before: Look | undefined
+async function printOnce(session: Session, all: AsyncIterable<Poll>): Promise<void> {
+  let before: Poll | undefined
   for await (const now of all) {
     if (before === undefined) {
       before = now
@@ -73,11 +73,11 @@ async function printOnce(session: Session, all: AsyncIterable<Look>): Promise<vo
   }
 }
 
-async function showLive(all: AsyncIterable<Look>, quit: AbortController): Promise<void> {
+async function showLive(all: AsyncIterable<Poll>, quit: AbortController): Promise<void> {
   const screen = new FullScreen(() => quit.abort())
   try {
     const showing = (async () => {
-      let before: Look | undefined
+      let before: Poll | undefined
       for await (const now of all) {
         screen.show(frameLines(now, before))
         before = now
@@ -99,7 +99,7 @@ export async function runTop(session: Session): Promise<void> {
   await session.settings()
   const quit = new AbortController()
   const all = polls(session, intervalMs, quit.signal)
-  const isLive = console.screen !== undefined && !flags.isOn('once') && session.form === 'simple'
+  const isLive = console.screen !== undefined && !flags.isOn('once') && session.format === 'simple'
   if (!isLive) {
     await printOnce(session, all)
     return

@@ -19,7 +19,7 @@ import {
   RevisionsResponse,
   SlowRequestsResponse,
 } from '../../../wire/overviewpb.js'
-import type { OwnTimers } from '../own-timers.js'
+import type { ServerTimers } from '../own-timers.js'
 import { HistorySampler } from './history-sampler.js'
 
 /** Path prefix on the peer port, followed by the name of the part. etcd does not have it. */
@@ -31,7 +31,7 @@ export interface MemberOverviewOptions {
   readonly transport: PeerTransport
   readonly metrics: Metrics
   readonly clock: Clock
-  readonly timers: OwnTimers
+  readonly timers: ServerTimers
   /** The slowest requests, as recorded by the member. */
   readonly slowRequests: SlowestRequests
   /** Options for calls to other members. */
@@ -49,7 +49,7 @@ export class MemberOverview implements OverviewSource {
     this.#options = options
     const sampler = new HistorySampler(metrics, options, clock.monotonicMs())
     timers.every(SAMPLE_INTERVAL_MS, () => {
-      options.slowRequests.look()
+      options.slowRequests.rotate()
       const nowMs = clock.monotonicMs()
       this.#history.add(sampler.take(nowMs), nowMs)
       // Without a leader, this member's revision may lag behind the cluster's.
@@ -73,7 +73,7 @@ export class MemberOverview implements OverviewSource {
    * The response to a peer's request; undefined for any other path. Slow requests contain keys, so
    * with authentication enabled they are shared only with a peer that presented a certificate.
    */
-  answerPeer(path: string, hasCertificate: boolean): Uint8Array | 'refused' | undefined {
+  respondToPeer(path: string, hasCertificate: boolean): Uint8Array | 'refused' | undefined {
     switch (path) {
       case `${PEER_PATH}history`:
         return HistoryResponse.encode(this.history())
@@ -109,7 +109,7 @@ export class MemberOverview implements OverviewSource {
           path,
           agent: calls,
           timeoutMs: calls.timeoutMs,
-          answerBytesMax: RESPONSE_BYTES_MAX,
+          responseBytesMax: RESPONSE_BYTES_MAX,
         })
         if (status === 200) return body
         // A member responds with 503 until it has state.

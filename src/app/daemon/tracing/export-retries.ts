@@ -20,7 +20,7 @@ const ELAPSED_MS_MAX = 60_000
  * The delay before retrying a batch that has failed `failures` times over `elapsedMs`; undefined if
  * it must not be retried.
  */
-export function pauseBefore(
+export function retryBackoffMs(
   failures: number,
   error: unknown,
   elapsedMs: number,

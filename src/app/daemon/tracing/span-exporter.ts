@@ -6,7 +6,7 @@ import {
   exportRequest,
   type SpanRecord,
 } from '../../../wire/otlp.js'
-import { pauseBefore } from './export-retries.js'
+import { retryBackoffMs } from './export-retries.js'
 
 /** The limits of the span queue and of batches. */
 export interface SpanBatching {
@@ -121,7 +121,7 @@ export class SpanExporter {
         return
       } catch (error) {
         this.#reportFailure(error)
-        const pauseMs = pauseBefore(failures, error, performance.now() - startedMs)
+        const pauseMs = retryBackoffMs(failures, error, performance.now() - startedMs)
         if (pauseMs === undefined || wasClosed) {
           onOutcome('dropped', batch.length)
           return

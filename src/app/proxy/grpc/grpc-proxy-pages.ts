@@ -5,10 +5,15 @@ import {
   type Server,
   type ServerResponse,
 } from 'node:http'
-import { answerProfile, isProfilePath, startProfiling } from '../../../api/ops/pprof-pages.js'
+import { isProfilePath, serveProfile, startProfiling } from '../../../api/ops/pprof-pages.js'
 import { failureText } from '../../../base/failure-text.js'
-import { answer, answerNotAllowed, answerText, TEXT_TYPE } from '../../../net/http1/answer.js'
-import { answerHalfClosed } from '../../../net/http1/go-http-server.js'
+import {
+  sendMethodNotAllowed,
+  sendResponse,
+  sendTextResponse,
+  TEXT_TYPE,
+} from '../../../net/http1/answer.js'
+import { allowHalfClose } from '../../../net/http1/go-http-server.js'
 import { readWhole } from '../../../net/http1/read-body.js'
 import { type DialOptions, dial } from '../../../net/peer/dial.js'
 import type { Log } from '../../../ports/log.js'
@@ -46,7 +51,7 @@ export class GrpcProxyPages {
         response.destroy()
       })
     })
-    answerHalfClosed(this.server)
+    allowHalfClose(this.server)
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -54,7 +59,7 @@ export class GrpcProxyPages {
     const [path = ''] = (request.url ?? '').split('?')
     request.resume()
     if (this.#options.hasProfiles && isProfilePath(path)) {
-      await answerProfile(request, response)
+      await serveProfile(request, response)
       return
     }
     switch (path) {
@@ -62,7 +67,7 @@ export class GrpcProxyPages {
         await this.#answerMemberMetrics(response)
         return
       case '/proxy/metrics':
-        answer(response, 200, ['Content-Type', figures.contentType], await figures.text())
+        sendResponse(response, 200, ['Content-Type', figures.contentType], await figures.text())
         return
       case '/health':
         await answerHealth(request, response, clusterProblem)
@@ -71,16 +76,16 @@ export class GrpcProxyPages {
         await answerHealth(request, response, proxyProblem)
         return
       default:
-        answerText(response, 404, [], '404 page not found')
+        sendTextResponse(response, 404, [], '404 page not found')
     }
   }
 
   async #answerMemberMetrics(response: ServerResponse): Promise<void> {
     try {
       const page = await this.#fetch(new URL('/metrics', this.#options.memberUrl()))
-      answer(response, 200, ['Content-Type', 'text/plain; version=0.0.4'], page)
+      sendResponse(response, 200, ['Content-Type', 'text/plain; version=0.0.4'], page)
     } catch {
-      answerText(response, 500, [], 'Internal server error')
+      sendTextResponse(response, 500, [], 'Internal server error')
     }
   }
 
@@ -107,10 +112,10 @@ async function answerHealth(
   findProblem: () => Promise<string | undefined>,
 ): Promise<void> {
   if (request.method !== 'GET') {
-    answerNotAllowed(response, [], 'GET')
+    sendMethodNotAllowed(response, [], 'GET')
     return
   }
   const reason = await findProblem()
   const body = JSON.stringify({ health: String(reason === undefined), reason: reason ?? '' })
-  answer(response, reason === undefined ? 200 : 503, ['Content-Type', TEXT_TYPE], body)
+  sendResponse(response, reason === undefined ? 200 : 503, ['Content-Type', TEXT_TYPE], body)
 }

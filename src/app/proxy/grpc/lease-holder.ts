@@ -1,7 +1,7 @@
 import { type LeaseId, revision } from '../../../base/ids.js'
 import { bytesFromLatin1 } from '../../../base/latin1.js'
 import { ClientError } from '../../../client/client-error.js'
-import { patienceOf, whenOver } from '../../../client/patience.js'
+import { deadlineOf, onDeadline } from '../../../client/patience.js'
 import type { Watch, WatchOptions } from '../../../client/watch.js'
 import { sleep } from '../../../platform/timers.js'
 import type { Log } from '../../../ports/log.js'
@@ -166,7 +166,7 @@ export class LeaseHolder {
   async deletionOf(key: Uint8Array, startRevision: number, caller: Caller): Promise<void> {
     const { metadata = {}, ...within } = optionsOf(caller)
     const watch = this.#watchLeaseKey(key, startRevision, { metadata })
-    const release = whenOver(patienceOf(within), (why) => watch.onFailed(new ClientError(why)))
+    const release = onDeadline(deadlineOf(within), (why) => watch.onFailed(new ClientError(why)))
     try {
       for await (const { events } of watch) if (events.some(({ type }) => type === 'DELETE')) return
     } finally {

@@ -1,5 +1,5 @@
 import { exhaustive } from '../../../base/invariant.js'
-import { holds } from '../../../core/mvcc/txn-compare.js'
+import { evaluateCompare } from '../../../core/mvcc/txn-compare.js'
 import { KeyValue } from '../../../wire/mvccpb.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { KnownValue } from './leased-keys.js'
@@ -49,7 +49,7 @@ export function answerTxn(request: rpc.TxnRequest, find: Lookup): rpc.TxnRespons
   for (const compare of request.compare) {
     const known = compare.rangeEnd.length === 0 ? look(compare.key) : undefined
     if (known === undefined) return undefined
-    isTrue &&= holds(compare, () => outcomeOf(known))
+    isTrue &&= evaluateCompare(compare, () => outcomeOf(known))
   }
   const responses: rpc.ResponseOp[] = []
   for (const { requestRange } of isTrue ? request.success : request.failure) {
@@ -70,7 +70,7 @@ export function answerTxn(request: rpc.TxnRequest, find: Lookup): rpc.TxnRespons
   return { header: newest.header, succeeded: isTrue, responses }
 }
 
-function outcomeOf({ kv, header }: KnownValue): ReturnType<Parameters<typeof holds>[1]> {
+function outcomeOf({ kv, header }: KnownValue): ReturnType<Parameters<typeof evaluateCompare>[1]> {
   const kvs = kv === undefined ? [] : [KeyValue.encode(kv)]
   return { kind: 'range', kvs, count: kvs.length, revision: header.revision }
 }

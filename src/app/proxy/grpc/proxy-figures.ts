@@ -1,6 +1,6 @@
 import { Counter, Gauge, Registry } from 'prom-client'
 import { registryText } from '../../../api/ops/metrics-text.js'
-import { collectProcessFigures } from '../../../api/ops/process-figures.js'
+import { collectProcessMetrics } from '../../../api/ops/process-figures.js'
 
 /** What a gRPC proxy counts. */
 export class ProxyFigures {
@@ -13,7 +13,7 @@ export class ProxyFigures {
 
   constructor() {
     const registers = [this.#registry]
-    collectProcessFigures(this.#registry)
+    collectProcessMetrics(this.#registry)
     const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers })
     this.#hits = gauge('etcd_grpc_proxy_cache_hits_total', 'Total number of cache hits')
     this.#misses = gauge('etcd_grpc_proxy_cache_misses_total', 'Total number of cache misses')

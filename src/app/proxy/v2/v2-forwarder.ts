@@ -5,8 +5,8 @@ import {
   type RequestOptions,
   type ServerResponse,
 } from 'node:http'
-import { plainAddress } from '../../../base/plain-address.js'
-import { answerMessage, beginAnswer, type HeaderList } from '../../../net/http1/answer.js'
+import { unmapIpv4 } from '../../../base/plain-address.js'
+import { beginResponse, type HeaderList, sendMessageResponse } from '../../../net/http1/answer.js'
 import { CONNECTION_HEADERS } from '../../../net/http1/connection-headers.js'
 import { isReadMethod, isResetOfReusedSocket, whenConnected } from '../../../net/http1/resend.js'
 import { type DialOptions, networkErrorText, PeerAgent } from '../../../net/peer/dial.js'
@@ -54,7 +54,7 @@ function requestHeaders(request: IncomingMessage, body: Buffer): string[] {
       headers.push(name, value)
   }
   const client = request.socket.remoteAddress
-  if (client !== undefined) forwardedFor.push(plainAddress(client))
+  if (client !== undefined) forwardedFor.push(unmapIpv4(client))
   if (forwardedFor.length > 0) headers.push('X-Forwarded-For', forwardedFor.join(', '))
   const isFramed = request.headers['content-length'] !== undefined || body.length > 0
   if (isFramed) headers.push('Content-Length', String(body.length))
@@ -115,7 +115,7 @@ export class V2Forwarder {
       const text = 'zero endpoints currently available'
       metrics.dropped(method, 'zero_endpoints')
       log.info(text)
-      answerMessage(response, 503, passed.access, `httpproxy: ${text}`)
+      sendMessageResponse(response, 503, passed.access, `httpproxy: ${text}`)
       return
     }
     const headers = requestHeaders(request, passed.body)
@@ -141,7 +141,7 @@ export class V2Forwarder {
       const text = `unable to get response from ${passage.endpointCount} endpoint(s)`
       metrics.dropped(method, 'failed_getting_response')
       log.info(text)
-      answerMessage(response, 502, passed.access, `httpproxy: ${text}`)
+      sendMessageResponse(response, 502, passed.access, `httpproxy: ${text}`)
       return
     }
     const status = answer.statusCode ?? 0
@@ -262,7 +262,7 @@ function passBack(
     if (known === 'date') response.setHeader(name, value)
     else response.appendHeader(name, value)
   }
-  beginAnswer(response, answer.statusCode ?? 502, [])
+  beginResponse(response, answer.statusCode ?? 502, [])
   response.flushHeaders()
   answer.on('error', onBreak)
   answer.once('close', () => {

@@ -1,6 +1,6 @@
 import { Counter, Histogram, Registry } from 'prom-client'
 import { registryText } from '../../../api/ops/metrics-text.js'
-import { collectProcessFigures } from '../../../api/ops/process-figures.js'
+import { collectProcessMetrics } from '../../../api/ops/process-figures.js'
 
 /** Why a request did not reach a member, or its answer did not come back. */
 export type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response'
@@ -21,7 +21,7 @@ export class V2ProxyMetrics {
 
   constructor() {
     const registers = [this.#registry]
-    collectProcessFigures(this.#registry)
+    collectProcessMetrics(this.#registry)
     this.#requests = new Counter({
       name: 'etcd_proxy_requests_total',
       help: 'Counter requests incoming by method.',

@@ -3,15 +3,15 @@ import type { Socket } from 'node:net'
 import { failureText } from '../../../base/failure-text.js'
 import { createHttpAccess, type HttpAccess } from '../../../base/http-access.js'
 import {
-  answer,
-  answerMessage,
-  answerNotAllowed,
   type HeaderList,
+  sendMessageResponse,
+  sendMethodNotAllowed,
+  sendResponse,
   TEXT_TYPE,
 } from '../../../net/http1/answer.js'
 import { formatTarget, parseTarget } from '../../../net/http1/go-path.js'
 import { FORM_BYTES_MAX, readBody } from '../../../net/http1/read-body.js'
-import { answerRedirect, redirectToClean } from '../../../net/http1/redirect.js'
+import { redirectToClean, sendRedirectResponse } from '../../../net/http1/redirect.js'
 import type { DialOptions } from '../../../net/peer/dial.js'
 import type { Entropy } from '../../../ports/clock.js'
 import type { Log } from '../../../ports/log.js'
@@ -90,12 +90,17 @@ export class V2Proxy {
     const isServer = url === '*'
     const target = isServer && request.method !== 'OPTIONS' ? undefined : parseTarget(url)
     if (target === undefined) {
-      answer(response, 400, ['Content-Type', TEXT_TYPE, 'Connection', 'close'], '400 Bad Request')
+      sendResponse(
+        response,
+        400,
+        ['Content-Type', TEXT_TYPE, 'Connection', 'close'],
+        '400 Bad Request',
+      )
       return
     }
     const redirect = isServer ? undefined : redirectToClean(request.method, target)
     if (redirect !== undefined) {
-      answerRedirect(response, [], redirect)
+      sendRedirectResponse(response, [], redirect)
       return
     }
     const { path } = target
@@ -104,11 +109,11 @@ export class V2Proxy {
       return
     }
     if (this.#options.mode === 'readonly' && request.method !== 'GET') {
-      answer(response, 501, [], '')
+      sendResponse(response, 501, [], '')
       return
     }
     const access = this.#access(request.headers.host, request.headers.origin) ?? []
-    if (request.method === 'OPTIONS') answer(response, 200, access, '')
+    if (request.method === 'OPTIONS') sendResponse(response, 200, access, '')
     else if (path === CONFIG_PATH) this.#answerConfig(request, response, access)
     else this.#forward(request, response, { path: formatTarget(target), access })
   }
@@ -123,7 +128,7 @@ export class V2Proxy {
     readBody(request, FORM_BYTES_MAX, (body) => {
       if (body.kind === 'too-large') {
         const text = 'failed to read request body: http: request body too large'
-        answerMessage(response, 500, access, `httpproxy: ${text}`)
+        sendMessageResponse(response, 500, access, `httpproxy: ${text}`)
         return
       }
       const passed = { path, body: body.bytes, access }
@@ -141,16 +146,16 @@ export class V2Proxy {
 
   #answerConfig(request: IncomingMessage, response: ServerResponse, access: HeaderList): void {
     if (request.method !== 'GET') {
-      answerNotAllowed(response, access, 'GET')
+      sendMethodNotAllowed(response, access, 'GET')
       return
     }
     const endpoints = this.#director.available().map(({ text }) => text)
     const headers = [...access, 'Content-Type', TEXT_TYPE]
-    answer(response, 200, headers, `${JSON.stringify({ endpoints })}\n`)
+    sendResponse(response, 200, headers, `${JSON.stringify({ endpoints })}\n`)
   }
 
   async #answerMetrics(response: ServerResponse): Promise<void> {
     const text = await this.#metrics.text()
-    answer(response, 200, ['Content-Type', this.#metrics.contentType], text)
+    sendResponse(response, 200, ['Content-Type', this.#metrics.contentType], text)
   }
 }

@@ -7,10 +7,10 @@ import { goFailure } from '../../command-line/command-failure.js'
 import { importSource } from '../../daemon/imported-database.js'
 import type { StoreAccess } from '../file-guard.js'
 import { provenState } from '../member-files.js'
-import { hasOwnStore, openDatabase, openOwnStore } from '../open-store.js'
+import { hasLevelDbBackend, openDatabase, openLevelDbBackend } from '../open-store.js'
 import { statusOf } from '../status.js'
 import type { StoredRows } from '../stored-rows.js'
-import { copyOwnStore, withScratch } from './store-copy.js'
+import { copyLevelDbBackend, withScratch } from './store-copy.js'
 import type { Survivor } from './survivor.js'
 import { readUsableWal } from './usable-wal.js'
 
@@ -27,14 +27,14 @@ async function readStore<Result>(
       await store.close()
     }
   }
-  if (!hasOwnStore(dataDir)) {
+  if (!hasLevelDbBackend(dataDir)) {
     const path = importSource({ disk: nodeDisk, dataDir })
     if (!existsSync(path)) throw goFailure('stat', path, { code: 'ENOENT' })
     return readAndClose(await openDatabase(path, access))
   }
   return withScratch(dataDir, async (directory) => {
-    copyOwnStore(dataDir, join(directory, 'member'))
-    return readAndClose(await openOwnStore(directory, access.log))
+    copyLevelDbBackend(dataDir, join(directory, 'member'))
+    return readAndClose(await openLevelDbBackend(directory, access.log))
   })
 }
 

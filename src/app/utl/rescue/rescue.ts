@@ -5,12 +5,12 @@ import { existsSync } from 'node:fs'
 import { failureText } from '../../../base/failure-text.js'
 import { idToHex } from '../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../command-line/command-failure.js'
-import type { ReadWords } from '../../command-line/flag-reader.js'
-import { formOf } from '../../command-line/output-forms.js'
+import type { ParsedArgs } from '../../command-line/flag-reader.js'
+import { outputFormatOf } from '../../command-line/output-forms.js'
 import { printResult } from '../../command-line/printable.js'
 import { walPath } from '../open-store.js'
 import { restoreSnapshot } from '../restore.js'
-import type { Tools } from '../tools.js'
+import type { CommandContext } from '../tools.js'
 import { readSurvivor } from './read-survivor.js'
 import { reportOf, type Unreadable } from './report.js'
 import { endOf, newestFirst, type Survivor } from './survivor.js'
@@ -34,7 +34,7 @@ function assertOneCluster(survivors: readonly Survivor[]): void {
 }
 
 /** The new cluster from the flags. By default, only this member with its old name and URLs. */
-function newCluster({ values }: ReadWords, { id, members }: Survivor) {
+function newCluster({ values }: ParsedArgs, { id, members }: Survivor) {
   const own = members.find((member) => member.id === id)
   const name = values.text('name') || own?.name || 'default'
   const oldUrls = own?.peerUrls.join(',') || 'http://localhost:2380'
@@ -55,7 +55,7 @@ function newToken(survivor: Survivor): string {
   return `rescued-${idToHex(survivor.clusterId)}-${term}-${index}`
 }
 
-async function prepare(read: ReadWords, newest: Survivor, tools: Tools): Promise<void> {
+async function prepare(read: ParsedArgs, newest: Survivor, tools: CommandContext): Promise<void> {
   const { values } = read
   const dataDir = values.text('data-dir')
   const cluster = newCluster(read, newest)
@@ -76,7 +76,7 @@ async function prepare(read: ReadWords, newest: Survivor, tools: Tools): Promise
     openWholeState(newest),
   )
   // Keep standard output machine-readable in the other formats.
-  const say = formOf(values) === 'simple' ? tools.terminal.out : tools.terminal.err
+  const say = outputFormatOf(values) === 'simple' ? tools.terminal.out : tools.terminal.err
   say.call(
     tools.terminal,
     `\n${dataDir} begins a new cluster with the data of ${newest.dataDir}, which is unchanged. ` +
@@ -88,11 +88,11 @@ async function prepare(read: ReadWords, newest: Survivor, tools: Tools): Promise
   )
 }
 
-export async function rescue(read: ReadWords, tools: Tools): Promise<void> {
+export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<void> {
   const { args, values } = read
   if (args.length === 0)
     throw new CommandFailure('rescue requires at least one data directory', EXIT.badArguments)
-  const form = formOf(values)
+  const form = outputFormatOf(values)
   const survivors: Survivor[] = []
   const unreadable: Unreadable[] = []
   for (const word of args) {

@@ -52,7 +52,7 @@ function copyFile(from: string, to: string): void {
 }
 
 /** Copies the LevelDB backend of `dataDir` into the directory `member`. */
-export function copyOwnStore(dataDir: string, member: string): void {
+export function copyLevelDbBackend(dataDir: string, member: string): void {
   const installing = join(dataDir, 'member', INSTALLING)
   // If a snapshot install was interrupted, the next start would use that snapshot.
   const from = existsSync(installing) ? installing : join(dataDir, 'member', LIVE)

@@ -5,11 +5,11 @@ import { nodeDisk } from '../../../platform/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { importSource } from '../../daemon/imported-database.js'
 import type { StoreAccess } from '../file-guard.js'
-import { hasOwnStore, openOwnStore } from '../open-store.js'
+import { hasLevelDbBackend, openLevelDbBackend } from '../open-store.js'
 import { type ReplayBase, ReplayedStore } from '../replayed-store.js'
 import type { RestoredContent, RestoreOptions } from '../restore.js'
 import { afterClose } from '../stored-rows.js'
-import { copyOwnStore } from './store-copy.js'
+import { copyLevelDbBackend } from './store-copy.js'
 import type { Replayable, Survivor } from './survivor.js'
 
 /**
@@ -25,13 +25,13 @@ export const openWholeState =
     try {
       const member = join(directory, 'member')
       mkdirSync(member, { recursive: true, mode: 0o700 })
-      const isOwn = hasOwnStore(dataDir)
-      if (isOwn) copyOwnStore(dataDir, member)
+      const isOwn = hasLevelDbBackend(dataDir)
+      if (isOwn) copyLevelDbBackend(dataDir, member)
       const path = isOwn ? undefined : importSource({ disk: nodeDisk, dataDir })
       if (catchUp !== undefined) await replay(member, { ...catchUp, path }, log)
       const rest = { entries, snapshot, path: catchUp === undefined ? path : undefined }
       const v2State = await replay(member, rest, log)
-      const store = await openOwnStore(directory, log)
+      const store = await openLevelDbBackend(directory, log)
       return { store: afterClose(store, remove), v2State, toRevision: 0 }
     } catch (error) {
       remove()

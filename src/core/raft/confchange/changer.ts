@@ -175,11 +175,11 @@ function finish(draft: Draft): ChangeResult {
   const { incoming, outgoing, learners, learnersNext, autoLeave, progress } = draft
   const config: TrackerConfig = { incoming, outgoing, learners, learnersNext, autoLeave }
   const membership = { config, progress }
-  return brokenRule(membership) ?? membership
+  return checkInvariants(membership) ?? membership
 }
 
 /** etcd's message for the invariant that a membership violates; undefined if it is valid. */
-export function brokenRule({ config, progress }: Membership): string | undefined {
+export function checkInvariants({ config, progress }: Membership): string | undefined {
   const { incoming, outgoing, learners, learnersNext } = config
   for (const id of [...incoming, ...outgoing, ...learners, ...learnersNext]) {
     if (!progress.has(id)) return `no progress for ${id}`

@@ -13,19 +13,19 @@ import type { HttpAccess } from '../../../base/http-access.js'
 import type { HeaderList } from '../answer.js'
 import {
   type Body,
+  type ChunkListener,
+  type ChunkWriter,
+  type IndexHeaders,
   KEEP_ALIVE_MS,
-  type PieceListener,
-  type Pieces,
-  type Place,
-  pageHeaders,
   type Reply,
+  toHeaderList,
 } from '../reply.js'
-import { AnswerHeads, headerText } from './header-cache.js'
+import { HeaderCache, headerText } from './header-cache.js'
 import { PartialRequest } from './partial-request.js'
-import { HEAD_END, PlainRequestParser, withEscapedTarget } from './request-parser.js'
+import { HEADERS_END, SimpleRequestParser, withEscapedTarget } from './request-parser.js'
 import type { PostRoutes, PrefixRoute } from './routes.js'
 
-export interface FastLaneOptions {
+export interface FastPathOptions {
   /** The v2 keys API; `undefined` leaves its requests to Node's HTTP server. */
   readonly keys: PrefixRoute | undefined
   /** Calls of the JSON gateway. */
@@ -41,16 +41,16 @@ export interface FastLaneOptions {
 const OUTGOING_LENGTH_MAX = 64 * 1024
 
 /** The last header of a chunked response. */
-const CHUNKED = `Transfer-Encoding: chunked${HEAD_END}`
+const CHUNKED = `Transfer-Encoding: chunked${HEADERS_END}`
 
 /** State shared by all connections. */
 class FastPath {
   readonly keys: PrefixRoute | undefined
   readonly calls: PostRoutes | undefined
   readonly fallback: (socket: Duplex) => void
-  readonly createSocketPair: FastLaneOptions['createSocketPair']
-  readonly parser: PlainRequestParser
-  readonly headerCache = new AnswerHeads()
+  readonly createSocketPair: FastPathOptions['createSocketPair']
+  readonly parser: SimpleRequestParser
+  readonly headerCache = new HeaderCache()
   #unflushed: FastPathConnection[] = []
   readonly #flush = (): void => {
     const unflushed = this.#unflushed
@@ -58,12 +58,12 @@ class FastPath {
     for (const connection of unflushed) connection.flushOutput()
   }
 
-  constructor({ keys, calls, access, fallback, createSocketPair }: FastLaneOptions) {
+  constructor({ keys, calls, access, fallback, createSocketPair }: FastPathOptions) {
     this.keys = keys
     this.calls = calls
     this.fallback = fallback
     this.createSocketPair = createSocketPair
-    this.parser = new PlainRequestParser(access, keys?.prefix, calls?.paths)
+    this.parser = new SimpleRequestParser(access, keys?.prefix, calls?.paths)
   }
 
   /**
@@ -80,7 +80,7 @@ class FastPath {
  * moves to Node's server. As in Go, requests are served one at a time: while one waits for Raft or
  * for a watch event, further input pauses the socket.
  */
-class FastPathConnection implements Reply, Pieces {
+class FastPathConnection implements Reply, ChunkWriter {
   readonly #fastPath: FastPath
   readonly #socket: Socket
   #state: 'reading' | 'responding' | 'gone' = 'reading'
@@ -93,7 +93,7 @@ class FastPathConnection implements Reply, Pieces {
   #isEnded = false
   #authorization = ''
   /** Set during a chunked response. */
-  #listener: PieceListener | undefined
+  #listener: ChunkListener | undefined
   /** Whether the chunked response is finite, and so continues after a half-close. */
   #isFinite = false
   /** Output buffered until the end of this event-loop iteration, or until the first chunk. */
@@ -228,11 +228,16 @@ class FastPathConnection implements Reply, Pieces {
     this.#respond(head, body, false)
   }
 
-  sendAt(status: number, baseHeaders: HeaderList, indexes: Place, { body, isAscii }: Body): void {
+  sendWithIndexes(
+    status: number,
+    baseHeaders: HeaderList,
+    indexes: IndexHeaders,
+    { body, isAscii }: Body,
+  ): void {
     const { headerCache } = this.#fastPath
     const { etcdIndex, raftIndex, term } = indexes
-    const start = headerCache.placedStart(status, baseHeaders)
-    const end = headerCache.placedEnd(term)
+    const start = headerCache.indexedStart(status, baseHeaders)
+    const end = headerCache.indexedEnd(term)
     this.#respond(`${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}${end}`, body, isAscii)
   }
 
@@ -242,8 +247,8 @@ class FastPathConnection implements Reply, Pieces {
     const bytes = isAscii ? body.length : Buffer.byteLength(body)
     if (this.#outgoing === '') {
       this.#fastPath.flushSoon(this)
-      this.#outgoing = `${head}${bytes}${HEAD_END}${body}`
-    } else this.#outgoing += `${head}${bytes}${HEAD_END}${body}`
+      this.#outgoing = `${head}${bytes}${HEADERS_END}${body}`
+    } else this.#outgoing += `${head}${bytes}${HEADERS_END}${body}`
     if (bytes !== body.length) this.#isAscii = false
     if (this.#outgoing.length > OUTGOING_LENGTH_MAX) this.flushOutput()
     this.#state = 'reading'
@@ -259,10 +264,10 @@ class FastPathConnection implements Reply, Pieces {
     this.#isAscii = true
   }
 
-  begin(baseHeaders: HeaderList, indexes: Place, listener: PieceListener): Pieces {
+  beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {
     const { headerCache } = this.#fastPath
     const { etcdIndex, raftIndex, term } = indexes
-    const start = headerCache.placedStart(200, baseHeaders)
+    const start = headerCache.indexedStart(200, baseHeaders)
     const end = `X-Raft-Term: ${term}\r\n${headerCache.date}${CHUNKED}`
     this.#outgoing += `${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}\r\n${end}`
     this.#listener = listener
@@ -270,16 +275,20 @@ class FastPathConnection implements Reply, Pieces {
     return this
   }
 
-  beginPage(baseHeaders: HeaderList, head: Place | HeaderList, listener: PieceListener): Pieces {
+  beginChunked(
+    baseHeaders: HeaderList,
+    head: IndexHeaders | HeaderList,
+    listener: ChunkListener,
+  ): ChunkWriter {
     const { headerCache } = this.#fastPath
-    const start = `${headerCache.start(200, baseHeaders)}${headerText(pageHeaders(head))}`
+    const start = `${headerCache.start(200, baseHeaders)}${headerText(toHeaderList(head))}`
     this.#outgoing += `${start}${headerCache.date}${CHUNKED}`
     this.#listener = listener
     this.#isFinite = true
     return this
   }
 
-  get mustWait(): boolean {
+  get needsDrain(): boolean {
     return this.#socket.writableNeedDrain
   }
 
@@ -338,7 +347,7 @@ class FastPathConnection implements Reply, Pieces {
 }
 
 /** Returns the connection handler. It needs the connection's input from the first byte. */
-export function createFastLane(options: FastLaneOptions): (socket: Socket) => void {
+export function createFastPath(options: FastPathOptions): (socket: Socket) => void {
   const fastPath = new FastPath(options)
   return (socket) => {
     new FastPathConnection(fastPath, socket)

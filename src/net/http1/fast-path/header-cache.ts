@@ -18,7 +18,7 @@ export function headerText(headers: HeaderList): string {
 }
 
 /** Cached header text, shared by all connections of a fast path. */
-export class AnswerHeads {
+export class HeaderCache {
   #dateSecond = -1
   /** Whether the clock was already read in this event-loop iteration. */
   #isDateFresh = false
@@ -49,7 +49,7 @@ export class AnswerHeads {
   }
 
   /** The headers of a v2 key response from after the Raft index up to the content length. */
-  placedEnd(term: number): string {
+  indexedEnd(term: number): string {
     this.#refreshDate()
     if (term !== this.#indexedTerm) {
       this.#indexedTerm = term
@@ -85,7 +85,7 @@ export class AnswerHeads {
   }
 
   /** Like `start`, continued up to the value of `X-Etcd-Index`. */
-  placedStart(status: number, baseHeaders: HeaderList): string {
+  indexedStart(status: number, baseHeaders: HeaderList): string {
     const more = `Content-Type: ${JSON_TYPE}\r\nX-Etcd-Index: `
     return this.#cached(this.#indexedStarts, status, baseHeaders, more)
   }

@@ -4,10 +4,10 @@
  */
 
 import { type FormKind, formKind } from '../form-body.js'
-import { OWN_CREDENTIALS } from '../own-credentials.js'
+import { ETCD_AUTHORIZATION } from '../own-credentials.js'
 
 /** The headers that the fast path uses. */
-export interface PlainFields {
+export interface SimpleHeaders {
   readonly host: string
   readonly origin: string | undefined
   /** Whether the Content-Type announces a form. */
@@ -25,7 +25,7 @@ export interface PlainFields {
  */
 const UNUSUAL = new Set([
   ...['transfer-encoding', 'upgrade', 'expect', 'connection', 'trailer', 'te'],
-  OWN_CREDENTIALS,
+  ETCD_AUTHORIZATION,
 ])
 /** Headers that the fast path uses. Each may occur only once. */
 const KNOWN = new Set(['host', 'origin', 'content-type', 'content-length', 'authorization'])
@@ -40,7 +40,7 @@ const FIELD = new RegExp(`^(${NAME}):[ \\t]*(${VALUE})?[ \\t]*$`)
  * Parses the header lines (latin1, without the final empty line). Returns `undefined` if the
  * request must go to Node's parser.
  */
-export function parsePlainFields(block: string): PlainFields | undefined {
+export function parseSimpleHeaders(block: string): SimpleHeaders | undefined {
   const found = new Map<string, string>()
   let hasGrpc = false
   for (const line of block.split('\r\n')) {

@@ -5,14 +5,14 @@ import { bufferText } from '../buffer-text.js'
 import { type FormBody, parseFormBody } from '../form-body.js'
 import { Form } from '../go-form.js'
 import { cleanMuxPath, parseTarget, type Target } from '../go-path.js'
-import { type PlainFields, parsePlainFields } from './header-parser.js'
+import { parseSimpleHeaders, type SimpleHeaders } from './header-parser.js'
 
 /** A request with longer headers goes to Node's parser, which has its own limit. */
-export const PLAIN_HEAD_BYTES_MAX = 8 * 1024
+export const FAST_PATH_HEADER_BYTES_MAX = 8 * 1024
 /** A request with a longer body goes to Node's parser. */
-export const PLAIN_BODY_BYTES_MAX = 64 * 1024
+export const FAST_PATH_BODY_BYTES_MAX = 64 * 1024
 
-export const HEAD_END = '\r\n\r\n'
+export const HEADERS_END = '\r\n\r\n'
 const VERSION = ' HTTP/1.1'
 const METHODS = ['GET', 'PUT', 'POST', 'DELETE']
 
@@ -21,12 +21,12 @@ const callLine = (path: string): string => `POST ${path}${VERSION}`
 
 const NO_TARGET: Target = { path: '', query: '', hasQuery: false }
 
-export interface PlainCall {
+export interface PostCall {
   readonly path: string
   readonly body: string
 }
 
-export interface PlainRequest {
+export interface SimpleRequest {
   readonly method: string
   readonly target: Target
   /** Headers that the access rules add to the response. */
@@ -34,18 +34,18 @@ export interface PlainRequest {
   readonly form: FormBody | undefined
   readonly authorization: string
   /** Set for a POST route; `method`, `target` and `form` are then unused. */
-  readonly call: PlainCall | undefined
+  readonly call: PostCall | undefined
   /** Bytes of headers and body. If fewer were read, `form` and `call` hold a partial body. */
   readonly length: number
 }
 
-export class PlainRequestParser {
+export class SimpleRequestParser {
   readonly #access: HttpAccess
   readonly #prefixLength: number
   readonly #lineStarts: readonly Readonly<{ method: string; start: string }>[]
   readonly #calls: ReadonlyMap<string, string>
   #block = ''
-  #fields: PlainFields | undefined
+  #fields: SimpleHeaders | undefined
 
   /** `prefix` is that of the prefix route, if any; `callPaths` are the POST routes. */
   constructor(access: HttpAccess, prefix: string | undefined, callPaths: readonly string[] = []) {
@@ -62,12 +62,12 @@ export class PlainRequestParser {
    * Parses the request at the start of `bytes`. Returns `undefined` if the request must go to
    * Node's parser, which includes incomplete headers.
    */
-  parse(bytes: Buffer): PlainRequest | undefined {
-    const text = bytes.toString('latin1', 0, Math.min(bytes.length, PLAIN_HEAD_BYTES_MAX))
+  parse(bytes: Buffer): SimpleRequest | undefined {
+    const text = bytes.toString('latin1', 0, Math.min(bytes.length, FAST_PATH_HEADER_BYTES_MAX))
     const method = this.#methodOf(text)
     if (method === undefined) return this.#parseCall(text, bytes)
     const lineEnd = text.indexOf('\r\n')
-    const headEnd = text.indexOf(HEAD_END, lineEnd)
+    const headEnd = text.indexOf(HEADERS_END, lineEnd)
     if (headEnd <= lineEnd || !text.startsWith(VERSION, lineEnd - VERSION.length)) return undefined
     const target = plainTarget(
       text.slice(method.length + 1, lineEnd - VERSION.length),
@@ -77,26 +77,26 @@ export class PlainRequestParser {
     if (target === undefined || fields === undefined) return undefined
     const baseHeaders = this.#access(fields.host, fields.origin)
     if (baseHeaders === undefined) return undefined
-    const bodyStart = headEnd + HEAD_END.length
+    const bodyStart = headEnd + HEADERS_END.length
     const length = bodyStart + fields.contentLength
-    if (fields.contentLength > PLAIN_BODY_BYTES_MAX) return undefined
+    if (fields.contentLength > FAST_PATH_BODY_BYTES_MAX) return undefined
     const hasForm = method === 'PUT' || method === 'POST'
     const form = hasForm ? plainForm(fields, bytes, bodyStart) : undefined
     const { authorization } = fields
     return { method, target, baseHeaders, form, length, authorization, call: undefined }
   }
 
-  #parseCall(text: string, bytes: Buffer): PlainRequest | undefined {
+  #parseCall(text: string, bytes: Buffer): SimpleRequest | undefined {
     const lineEnd = text.indexOf('\r\n')
     const path = this.#calls.get(text.slice(0, lineEnd))
     if (path === undefined) return undefined
-    const headEnd = text.indexOf(HEAD_END, lineEnd)
+    const headEnd = text.indexOf(HEADERS_END, lineEnd)
     const fields = headEnd <= lineEnd ? undefined : this.#fieldsOf(text.slice(lineEnd + 2, headEnd))
     if (fields === undefined || fields.hasGrpc) return undefined
     const baseHeaders = this.#access(fields.host, fields.origin)
-    const bodyStart = headEnd + HEAD_END.length
+    const bodyStart = headEnd + HEADERS_END.length
     const length = bodyStart + fields.contentLength
-    if (fields.contentLength > PLAIN_BODY_BYTES_MAX) return undefined
+    if (fields.contentLength > FAST_PATH_BODY_BYTES_MAX) return undefined
     if (baseHeaders === undefined) return undefined
     const isInText = length <= text.length
     const body = isInText
@@ -116,10 +116,10 @@ export class PlainRequestParser {
   }
 
   /** Clients repeat the same headers, so the last result is cached. */
-  #fieldsOf(block: string): PlainFields | undefined {
+  #fieldsOf(block: string): SimpleHeaders | undefined {
     if (block !== this.#block) {
       this.#block = block
-      this.#fields = parsePlainFields(block)
+      this.#fields = parseSimpleHeaders(block)
     }
     return this.#fields
   }
@@ -148,7 +148,7 @@ function cleanTarget(raw: string): Target | undefined {
   return target !== undefined && cleanMuxPath(target.path) === target.path ? target : undefined
 }
 
-function plainForm(fields: PlainFields, bytes: Buffer, start: number): FormBody | undefined {
+function plainForm(fields: SimpleHeaders, bytes: Buffer, start: number): FormBody | undefined {
   const kind = fields.formKind
   if (kind === 'none') return undefined
   if (kind !== 'form') return { form: new Form(), problem: kind.problem }
@@ -167,7 +167,7 @@ const escapeBytes = (text: string): string =>
 /** Applies `escapeBytes` to the request line before Node's parser reads it. */
 export function withEscapedTarget(bytes: Buffer): Buffer {
   const lineEnd = bytes.indexOf('\r\n')
-  if (lineEnd === -1 || lineEnd > PLAIN_HEAD_BYTES_MAX) return bytes
+  if (lineEnd === -1 || lineEnd > FAST_PATH_HEADER_BYTES_MAX) return bytes
   const line = bytes.toString('latin1', 0, lineEnd)
   const escaped = escapeBytes(line)
   if (escaped === line) return bytes

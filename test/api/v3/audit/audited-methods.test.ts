@@ -33,7 +33,7 @@ function audited(level: AuditLevel, isBlocked = false) {
     isBlocked: () => isBlocked,
     access: { authenticate: () => ({ username: 'ann', authRevision: 1 }) },
     write: (entry) => entries.push(entry),
-    askWatchRefusal: (_call, _request, done) =>
+    checkWatchPermission: (_call, _request, done) =>
       done({ status: 7, message: 'etcdserver: permission denied' }),
   })
   const options = { remoteAddress: '10.0.0.1:5', peerCertificate: { commonName: 'host-1' } }

@@ -1,7 +1,7 @@
 // Goal: a capture costs nothing when there is none, shows each call once, and is for root alone.
 import { expect, test } from 'vitest'
 import { CaptureTap } from '../../../../src/api/v3/capture/capture-tap.js'
-import { neededBefore } from '../../../../src/api/v3/method-rights.js'
+import { requiredPermission } from '../../../../src/api/v3/method-rights.js'
 import type { RpcMethod, UnaryCall } from '../../../../src/ports/rpc.js'
 import type { CapturedCall } from '../../../../src/wire/capturepb.js'
 import { PutRequest, PutResponse } from '../../../../src/wire/rpc.js'
@@ -27,7 +27,7 @@ function call(method: RpcMethod | undefined): void {
 test('shows calls while someone listens, and is not there otherwise', () => {
   const member = { currentRevision: 7 } as never
   const tap = new CaptureTap({ member, nowMs: () => 0 })
-  const [method] = tap.over([put])
+  const [method] = tap.wrap([put])
   expect(method?.handle).toBe(put.handle)
   const seen: CapturedCall[] = []
   const stops = [tap.listen((one) => seen.push(one)), tap.listen(() => undefined)]
@@ -42,5 +42,5 @@ test('shows calls while someone listens, and is not there otherwise', () => {
 })
 
 test('is for root alone', () => {
-  expect(neededBefore('/capturepb.Capture/Calls', {})).toEqual({ operation: 'any-admin' })
+  expect(requiredPermission('/capturepb.Capture/Calls', {})).toEqual({ operation: 'any-admin' })
 })

@@ -1,7 +1,7 @@
 // Goal: the slowest requests of the last hour are known, however many there were, with their keys and no value.
 import { beforeEach, expect, test } from 'vitest'
 import {
-  type AskedRequest,
+  type ObservedRequest,
   SlowestRequests,
 } from '../../../../src/api/v3/overview/slowest-requests.js'
 import * as rpc from '../../../../src/wire/rpc.js'
@@ -15,11 +15,11 @@ beforeEach(() => {
   requests = new SlowestRequests(() => nowMs)
 })
 
-const put = (key: string): AskedRequest => ({
+const put = (key: string): ObservedRequest => ({
   operation: 'put',
   request: rpc.PutRequest.create({ key: bytes(key), value: bytes('secret') }),
 })
-const add = (asked: AskedRequest, tookMs: number): void => {
+const add = (asked: ObservedRequest, tookMs: number): void => {
   if (tookMs > requests.aboveMs) requests.add({ asked, isSuccess: true, tookMs })
 }
 const listed = () =>
@@ -41,7 +41,7 @@ test('keeps the slowest, and asks for no others', () => {
 test('what expires leaves no hole: slower ones did not push out what came at another time', () => {
   for (let at = 0; at < 60; at++) add(put('old'), 1000 + at)
   nowMs += 30 * MINUTE_MS
-  requests.look()
+  requests.rotate()
   for (let at = 0; at < 60; at++) add(put('new'), 1 + at)
   expect(listed().every(([key]) => key === 'old')).toBe(true)
   nowMs += 31 * MINUTE_MS
@@ -50,7 +50,7 @@ test('what expires leaves no hole: slower ones did not push out what came at ano
   expect(requests.list()[0]?.ageMs).toBe(31 * MINUTE_MS)
   for (let at = 0; at < 100; at++) {
     nowMs += 10 * MINUTE_MS
-    requests.look()
+    requests.rotate()
   }
   expect(listed()).toEqual([])
 })

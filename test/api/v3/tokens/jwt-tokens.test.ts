@@ -43,7 +43,7 @@ function members(name: string) {
   const clock = { wallMs: () => time.nowMs }
   const common = { method, verifyingKey, ttlMs: 300_000, clock }
   const giver = new JwtTokens({ ...common, signingKey })
-  const given = giver.give(ANN)
+  const given = giver.issue(ANN)
   invariant(given.kind === 'token', 'a member with a key gives tokens')
   return { time, giver, reader: new JwtTokens({ ...common, signingKey: undefined }), ...given }
 }
@@ -134,7 +134,7 @@ test('claims that say too little, or of another time, are refused', () => {
 })
 
 test('a member without a private key gives no token', () => {
-  expect(members('ES256').reader.give(ANN)).toEqual({
+  expect(members('ES256').reader.issue(ANN)).toEqual({
     kind: 'refused',
     failure: { status: 2, message: 'auth: token signing attempted with verify-only key' },
   })

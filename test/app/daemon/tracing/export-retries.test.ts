@@ -1,7 +1,7 @@
 // Goal: a collector that says "again" gets the same spans again, with growing pauses that have an end, and one that refuses
 // does not. Method: the pause after each answer; then an exporter before a collector that has to be asked twice.
 import { expect, test } from 'vitest'
-import { pauseBefore } from '../../../../src/app/daemon/tracing/export-retries.js'
+import { retryBackoffMs } from '../../../../src/app/daemon/tracing/export-retries.js'
 import { SpanExporter } from '../../../../src/app/daemon/tracing/span-exporter.js'
 import { ClientError } from '../../../../src/client/client-error.js'
 import type { GrpcStatus } from '../../../../src/ports/rpc.js'
@@ -30,7 +30,7 @@ test.each([
   [12, false],
   [16, false],
 ] as const)('status %i is tried again: %s', (status, isTriedAgain) => {
-  expect(pauseBefore(1, failure(status), 0) !== undefined).toBe(isTriedAgain)
+  expect(retryBackoffMs(1, failure(status), 0) !== undefined).toBe(isTriedAgain)
 })
 
 test('pauses grow, and end after a minute', () => {
@@ -39,16 +39,16 @@ test('pauses grow, and end after a minute', () => {
     [3, 4000],
     [20, 30_000],
   ] as const) {
-    const pauseMs = pauseBefore(failures, failure(14), 0) ?? 0
+    const pauseMs = retryBackoffMs(failures, failure(14), 0) ?? 0
     expect(pauseMs).toBeGreaterThanOrEqual(wholeMs / 2)
     expect(pauseMs).toBeLessThanOrEqual(wholeMs)
   }
-  expect(pauseBefore(1, failure(14), 59_900)).toBeUndefined()
+  expect(retryBackoffMs(1, failure(14), 59_900)).toBeUndefined()
 })
 
 test('a collector may say when', () => {
-  expect(pauseBefore(1, failure(8, RETRY_INFO), 0)).toBe(7500)
-  expect(pauseBefore(1, failure(8, Buffer.from('rubbish')), 0)).toBeUndefined()
+  expect(retryBackoffMs(1, failure(8, RETRY_INFO), 0)).toBe(7500)
+  expect(retryBackoffMs(1, failure(8, Buffer.from('rubbish')), 0)).toBeUndefined()
 })
 
 test('the stop ends the pause with one more attempt', async () => {

@@ -1,7 +1,7 @@
 // Goal: an unsound membership is found out before it is put in force. Method: one broken rule at a time.
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId } from '../../../../src/base/ids.js'
-import { brokenRule, ConfChanger } from '../../../../src/core/raft/confchange/changer.js'
+import { ConfChanger, checkInvariants } from '../../../../src/core/raft/confchange/changer.js'
 import { describeConfChange, pathOf } from '../../../../src/core/raft/confchange/conf-change.js'
 import {
   EMPTY_CONFIG,
@@ -40,7 +40,7 @@ const cases = [
 
 for (const [text, part, progress] of cases) {
   test(text ?? 'a sound membership breaks no rule', () => {
-    expect(brokenRule({ config: { ...EMPTY_CONFIG, ...part }, progress })).toBe(text)
+    expect(checkInvariants({ config: { ...EMPTY_CONFIG, ...part }, progress })).toBe(text)
   })
 }
 
