@@ -17,7 +17,7 @@ const { Backend } = await load('store/backend/backend.js')
 const { openEngine } = await load('store/backend/open-engine.js')
 const { MvccStore } = await load('core/mvcc/mvcc-store.js')
 const { LevelEngines } = await load('platform/leveldb/level-engine.js')
-const { useLatin1Decoder } = await load('base/latin1.js')
+const { useLatin1Decoder } = await load('base/bytes/latin1.js')
 const { latin1Slice } = Buffer.prototype
 useLatin1Decoder((bytes) => latin1Slice.call(bytes, 0, bytes.length))
 

@@ -22,7 +22,7 @@ const { directory: parent, dist } = parseCommandLine({
   options: { dist: DIST_ARGUMENT },
 })
 const load = moduleLoader(process.env.BUILT ?? dist)
-const { crc32c } = await load('base/crc32c.js')
+const { crc32c } = await load('base/bytes/crc32c.js')
 const { nodeDisk } = await load('platform/disk.js')
 const { Wal } = await load('store/wal/wal.js')
 

@@ -120,7 +120,7 @@ const daemon = {
     ...['--cpu-prof', '--cpu-prof-interval=200', `--cpu-prof-dir=${profiles}`],
     '--input-type=module',
     '--eval',
-    `const { main } = await import('${pathToFileURL(join(dist, 'app/daemon/etcd-main.js'))}'); main(process.argv.slice(1))`,
+    `const { main } = await import('${pathToFileURL(join(dist, 'cmd/etcd/etcd-main.js'))}'); main(process.argv.slice(1))`,
     '--',
   ],
   extra: OURS.extra,

@@ -9,9 +9,9 @@ import type {
 import { monotonicMs, sleep } from '../platform/timers.js'
 import type { Log } from '../ports/log.js'
 import { ClientError } from './client-error.js'
+import { anySignal, CLOSED, deadlineOf, joinSignals, withDeadline } from './deadline.js'
 import { METHODS } from './methods.js'
-import { anySignal, CLOSED, deadlineOf, joinSignals, withDeadline } from './patience.js'
-import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-rules.js'
+import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-policy.js'
 import { Tokens, type User } from './tokens.js'
 
 export interface CallOptions extends ClientCallOptions {

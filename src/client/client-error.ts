@@ -1,6 +1,6 @@
 import { failureText } from '../base/failure-text.js'
-import { GRPC_CODES } from '../base/grpc-codes.js'
 import { InvariantViolation } from '../base/invariant.js'
+import { GRPC_CODES } from '../base/net/grpc-codes.js'
 import { STATUS } from '../net/grpc/status.js'
 import type { GrpcStatus, RpcFailure } from '../ports/rpc.js'
 

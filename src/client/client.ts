@@ -4,15 +4,15 @@ import type { CalledMethod, ClientChannel, ClientStream } from '../net/grpc/clie
 import type { Log } from '../ports/log.js'
 import type { Encodable } from '../wire/codec.js'
 import type { LeaseKeepAliveResponse, WatchCreateRequest } from '../wire/rpc.js'
-import { SharedByMetadata } from './by-metadata.js'
 import { type CallOptions, Calls } from './calls.js'
-import { type ClientTls, type TlsDialer, tlsDialer } from './client-tls.js'
-import { type Endpoint, endpointsIn, parseEndpoint } from './endpoint.js'
-import { KeepAlive, type KeepAliveOptions } from './keep-alive.js'
-import { NetworkChannel } from './network-channel.js'
-import { Renewals, renewOnce } from './renewals.js'
-import { Watch, type WatchOptions } from './watch.js'
-import { WatchGroup } from './watch-group.js'
+import { KeepAlive, type KeepAliveOptions } from './lease/keep-alive.js'
+import { Renewals, renewOnce } from './lease/renewals.js'
+import { SharedByMetadata } from './shared-by-metadata.js'
+import { type Endpoint, endpointsIn, parseEndpoint } from './transport/endpoint.js'
+import { NetworkChannel } from './transport/network-channel.js'
+import { type ClientTls, type TlsDialer, tlsDialer } from './transport/tls.js'
+import { Watch, type WatchOptions } from './watch/watch.js'
+import { WatchGroup } from './watch/watch-group.js'
 
 /** Timeout of one connection attempt, as in gRPC for Go. */
 const ATTEMPT_TIMEOUT_MS = 20_000

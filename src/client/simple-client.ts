@@ -1,12 +1,11 @@
 import { revision } from '../base/ids.js'
-import { Changes, type WatchKeysOptions } from './changes.js'
 import { type ClientOptions, EtcdClient } from './client.js'
-import { Election } from './client-election.js'
-import { Lease } from './client-lease.js'
+import { Election } from './concurrency/election.js'
+import { Lock, type LockOptions } from './concurrency/lock.js'
+import { type Store, type TransactOptions, transact } from './concurrency/retried-transaction.js'
 import { boundsOf, bytesOf, Entry, type Keys, type Text } from './keys.js'
-import { Lock, type LockOptions } from './lock.js'
+import { Lease } from './lease/lease.js'
 import { METHODS } from './methods.js'
-import { type Store, type TransactOptions, transact } from './retried-transaction.js'
 import {
   leaseOf,
   operationResult,
@@ -14,6 +13,7 @@ import {
   type TransactionResult,
   transactionRequest,
 } from './transaction.js'
+import { Changes, type WatchKeysOptions } from './watch/changes.js'
 
 /** The default timeout of a call. */
 const TIMEOUT_MS = 5000

@@ -8,8 +8,8 @@ import {
   type ResponseOp,
   type TxnRequest,
 } from '../wire/rpc.js'
-import type { Lease } from './client-lease.js'
 import { boundsOf, bytesOf, Entry, type Keys, type Text } from './keys.js'
+import type { Lease } from './lease/lease.js'
 
 /** A condition on a key. `is` is the comparison operator, `=` by default. */
 export type Condition = Readonly<{ key: Text }> &

@@ -18,8 +18,8 @@ import {
   writeSync,
 } from 'node:fs'
 import { dirname } from 'node:path'
-import { failpoint } from '../base/failpoints.js'
 import { failureText } from '../base/failure-text.js'
+import { failpoint } from '../base/fault-injection/failpoints.js'
 import type {
   Disk,
   DiskDone,

@@ -1,12 +1,12 @@
 /** What gofail's HTTP server answers. */
-import { TERMS_CHARACTERS_MAX } from '../base/failpoint-terms.js'
+import { TERMS_CHARACTERS_MAX } from '../base/fault-injection/failpoint-terms.js'
 import {
   armFailpoint,
   disarmFailpoint,
   FAILPOINT_NAMES,
   failpointErrors,
   failpointStatus,
-} from '../base/failpoints.js'
+} from '../base/fault-injection/failpoints.js'
 
 /** A request that arms all failpoints at once is no longer, in bytes. */
 export const FAILPOINT_BODY_BYTES_MAX = 64 * TERMS_CHARACTERS_MAX

@@ -1,6 +1,10 @@
 import { writeSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
-import { armFailpoint, enableFailpoints, failpointErrors } from '../base/failpoints.js'
+import {
+  armFailpoint,
+  enableFailpoints,
+  failpointErrors,
+} from '../base/fault-injection/failpoints.js'
 import {
   answerFailpointRequest,
   FAILPOINT_BODY_BYTES_MAX,

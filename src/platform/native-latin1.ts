@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { useLatin1Decoder, useLatin1Encoder } from '../base/latin1.js'
+import { useLatin1Decoder, useLatin1Encoder } from '../base/bytes/latin1.js'
 
 /** Replaces the portable latin1 codec for keys with the faster one of Node.js. Call at startup. */
 export function installNativeLatin1(): void {

@@ -10,7 +10,7 @@ import {
   type TLSSocket,
 } from 'node:tls'
 
-import { opensslCipherName } from '../base/cipher-suites.js'
+import { opensslCipherName } from '../base/net/cipher-suites.js'
 import type { Log } from '../ports/log.js'
 import { endOf } from './certificate-end.js'
 import { nameProblem, namesOf } from './certificate-names.js'

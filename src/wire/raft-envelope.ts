@@ -6,11 +6,11 @@
 import { type RequestId, requestId } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { Codec } from './codec.js'
-import { BACK_BYTES, claimPadding, FRONT_BYTES, PADDED_BYTES_MIN } from './message-room.js'
-import { SlabWriter } from './piece-writer.js'
+import { BACK_BYTES, claimPadding, FRONT_BYTES, PADDED_BYTES_MIN } from './padded-buffer.js'
 import { InternalRaftRequest, RequestHeader } from './raft-request.js'
 import { Reader, WireError } from './reader.js'
 import type { PutRequest } from './rpc.js'
+import { SlabWriter } from './slab-writer.js'
 import { V2Request } from './v2-request.js'
 import { Writer } from './writer.js'
 

@@ -1,4 +1,4 @@
-import { textFromBytes } from '../base/byte-text.js'
+import { textFromBytes } from '../base/bytes/byte-text.js'
 import { MAX_COUNTER } from './max-counter.js'
 
 /** The bytes are not a valid protobuf encoding of the message that was expected. */

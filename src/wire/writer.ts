@@ -1,6 +1,6 @@
-import { bytesFromText } from '../base/byte-text.js'
+import { bytesFromText } from '../base/bytes/byte-text.js'
+import { copyToSlab } from '../base/bytes/slab.js'
 import { invariant } from '../base/invariant.js'
-import { copyToSlab } from '../base/slab.js'
 
 const words = new Uint32Array(2)
 const wide = new BigUint64Array(words.buffer)

@@ -3,9 +3,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { DaemonError, type ErrorCode, type ErrorDefinition, errors } from '../../src/base/errors.js'
-import { GRPC_CODES } from '../../src/base/grpc-codes.js'
+import { GRPC_CODES } from '../../src/base/net/grpc-codes.js'
 import { errorsPage } from '../../tools/generate/errors-docs.js'
-import { golden } from '../app/config/golden.js'
+import { golden } from '../config/golden.js'
 
 const catalogue = Object.entries(errors) as readonly [ErrorCode, ErrorDefinition][]
 

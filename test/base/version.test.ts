@@ -7,7 +7,7 @@ import {
   PROJECT_VERSION,
   SERVER_VERSION,
 } from '../../src/base/version.js'
-import { golden } from '../app/config/golden.js'
+import { golden } from '../config/golden.js'
 
 test('the API is that of the server version, and not older than what we can join', () => {
   expect(SERVER_VERSION).toMatch(/^3\.\d\.\d+$/)

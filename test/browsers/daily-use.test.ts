@@ -1,10 +1,10 @@
 // Goal: what unit tests prove of values, finding and moving keys also reaches the page. Method: Chromium on one member.
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startBrowser } from '../interop/support/browser.js'
+import { startBrowser } from '../interop/support/clients/browser.js'
 import { Cluster } from '../interop/support/cluster.js'
-import { putMany } from '../interop/support/many-keys.js'
 import { describeWith } from '../interop/support/requirements.js'
+import { putMany } from '../interop/support/scenarios/many-keys.js'
 import { keepPicture } from './pictures.js'
 
 describeWith(['daemon', 'chromium', 'etcdctl'], 'the console in daily use', () => {

@@ -2,10 +2,10 @@
 // keys, then with one member down, then with users. Each view is opened wide and on a telephone, and walked with the Tab key.
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startBrowser } from '../interop/support/browser.js'
+import { startBrowser } from '../interop/support/clients/browser.js'
 import { Cluster } from '../interop/support/cluster.js'
-import { putMany } from '../interop/support/many-keys.js'
 import { describeWith } from '../interop/support/requirements.js'
+import { putMany } from '../interop/support/scenarios/many-keys.js'
 import { keepPicture } from './pictures.js'
 
 /** Each view, and what it shows once it has its data. */

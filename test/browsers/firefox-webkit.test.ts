@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
-import { putMany } from '../interop/support/many-keys.js'
 import { describeWith } from '../interop/support/requirements.js'
+import { putMany } from '../interop/support/scenarios/many-keys.js'
 import { until } from '../interop/support/until.js'
 import {
   BrowserProcesses,

@@ -1,7 +1,7 @@
 // Goal: a timeout beyond the eight digits of `grpc-timeout` is usable. Method: a call to a member in this process.
 import { expect, onTestFinished, test } from 'vitest'
 import { connect } from '../../src/client/index.js'
-import { startWith } from '../app/flags/running.js'
+import { startWith } from '../config/every-flag/running.js'
 
 test('a call with a timeout of 290 years succeeds', async () => {
   const { url } = await startWith([])

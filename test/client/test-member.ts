@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Etcd, type EtcdOptions } from '../../src/app/daemon/etcd.js'
+import { Etcd, type EtcdOptions } from '../../src/server/etcd.js'
 
 export interface TestMember {
   readonly url: string

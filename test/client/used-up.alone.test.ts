@@ -2,16 +2,16 @@
 // the last number.
 import { beforeEach, expect, test, vi } from 'vitest'
 import { connect } from '../../src/client/simple-client.js'
-import type { ClientSessionOptions } from '../../src/net/http2/client-session.js'
+import type { ClientSessionOptions } from '../../src/net/http2/client/session.js'
 import { startMember } from './test-member.js'
 
 const LAST_ID = 2 ** 31 - 1
 const sessions: unknown[] = []
 beforeEach(() => sessions.splice(0))
 
-vi.mock('../../src/net/http2/client-session.js', async (importOriginal) => {
+vi.mock('../../src/net/http2/client/session.js', async (importOriginal) => {
   const { ClientSession } =
-    await importOriginal<typeof import('../../src/net/http2/client-session.js')>()
+    await importOriginal<typeof import('../../src/net/http2/client/session.js')>()
   return {
     ClientSession: class extends ClientSession {
       constructor(options: ClientSessionOptions) {

@@ -1,7 +1,7 @@
+import { V3Client } from '../interop/support/clients/v3-client.js'
 import type { Cluster } from '../interop/support/cluster.js'
 import type { MemberProcess } from '../interop/support/member-process.js'
 import { pause } from '../interop/support/until.js'
-import { V3Client } from '../interop/support/v3-client.js'
 import { describeEvent } from './watched-log.js'
 
 /** How long a new watch may take to show its first events, in milliseconds. */

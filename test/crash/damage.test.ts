@@ -16,11 +16,11 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { V3Client } from '../interop/support/clients/v3-client.js'
 import { Cluster } from '../interop/support/cluster.js'
 import type { MemberProcess } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { until } from '../interop/support/until.js'
-import { V3Client } from '../interop/support/v3-client.js'
 
 const WRITES = 300
 /** Enough for one more snapshot. */

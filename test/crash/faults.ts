@@ -1,6 +1,6 @@
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { bytesFromLatin1 } from '../../src/base/latin1.js'
+import { bytesFromLatin1 } from '../../src/base/bytes/latin1.js'
 import { DeleteRangeRequest } from '../../src/wire/rpc.js'
 import type { MemberProcess } from '../interop/support/member-process.js'
 import { pause } from '../interop/support/until.js'

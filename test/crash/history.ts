@@ -1,4 +1,4 @@
-import type { KeyValue } from '../interop/support/v3-client.js'
+import type { KeyValue } from '../interop/support/clients/v3-client.js'
 
 interface Acknowledged {
   readonly key: string

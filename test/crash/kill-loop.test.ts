@@ -3,11 +3,11 @@
 // killed with SIGKILL and started again, or, every fifth round, removed, wiped and added again. TEST_SEED repeats
 // the choice of members.
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { prefixEnd, V3Client } from '../interop/support/clients/v3-client.js'
 import { Cluster } from '../interop/support/cluster.js'
 import type { MemberProcess } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
-import { prefixEnd, V3Client } from '../interop/support/v3-client.js'
 import { testSeed } from '../support/test-seed.mjs'
 import { History } from './history.js'
 import { createRandom, pick } from './random.js'

@@ -1,9 +1,9 @@
+import { bytesFromLatin1, latin1FromBytes } from '../../src/base/bytes/latin1.js'
 import type { Revision } from '../../src/base/ids.js'
-import { bytesFromLatin1, latin1FromBytes } from '../../src/base/latin1.js'
 import * as rpc from '../../src/wire/rpc.js'
 import { pause } from '../interop/support/until.js'
-import { describeResponse } from '../simulation/describe-response.js'
 import type { ClientRequest, History, Operation } from '../simulation/history.js'
+import { describeResponse } from '../simulation/report/describe-response.js'
 import { pick, type Random } from './random.js'
 import { RawClient } from './raw-client.js'
 

@@ -1,4 +1,4 @@
-import { type Event, V3Client } from '../interop/support/v3-client.js'
+import { type Event, V3Client } from '../interop/support/clients/v3-client.js'
 import { describeEvent } from './history.js'
 import { type Revisions, WatchedStream } from './watched-stream.js'
 

@@ -1,9 +1,9 @@
 // Goal: what the fault loop is judged by finds what it must find. Method: histories and events made by hand, right ones
 // and ones with a single mistake in them.
 import { expect, test } from 'vitest'
-import { bytesFromLatin1 } from '../../src/base/latin1.js'
+import { bytesFromLatin1 } from '../../src/base/bytes/latin1.js'
 import * as rpc from '../../src/wire/rpc.js'
-import type { Event } from '../interop/support/v3-client.js'
+import type { Event } from '../interop/support/clients/v3-client.js'
 import { History, type Operation } from '../simulation/history.js'
 import { replayCheck } from '../simulation/linearizability/replay-check.js'
 import { searchCheck } from '../simulation/linearizability/windows.js'

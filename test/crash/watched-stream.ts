@@ -4,7 +4,7 @@ import {
   type V3Client,
   type WatchResponse,
   type WatchStream,
-} from '../interop/support/v3-client.js'
+} from '../interop/support/clients/v3-client.js'
 import { describeEvent } from './history.js'
 
 export interface WatchedStreamOptions {

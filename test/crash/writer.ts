@@ -1,5 +1,5 @@
+import { V3Client } from '../interop/support/clients/v3-client.js'
 import { pause } from '../interop/support/until.js'
-import { V3Client } from '../interop/support/v3-client.js'
 import type { History } from './history.js'
 
 /** How long one attempt may take, and the pause after one that failed, in milliseconds. */

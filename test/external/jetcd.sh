@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds jetcd-client, a program that exercises every part of the Java client jetcd, for test/interop/clients-java.test.ts.
+# Builds jetcd-client, a program that exercises every part of the Java client jetcd, for test/interop/clients/java.test.ts.
 # Needs Java 17 and Maven. Usage: test/external/jetcd.sh DIRECTORY, then jetcd-client URL
 set -euo pipefail
 readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)

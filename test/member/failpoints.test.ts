@@ -6,7 +6,7 @@ import {
   disarmFailpoint,
   enableFailpoints,
   FAILPOINT_NAMES,
-} from '../../src/base/failpoints.js'
+} from '../../src/base/fault-injection/failpoints.js'
 import { leaseId } from '../../src/base/ids.js'
 import { MemberGroup } from './member-group.js'
 import { TestClient } from './watch/test-client.js'

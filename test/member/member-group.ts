@@ -1,13 +1,9 @@
 /** Whole members in one process, on disks in memory. Their time passes only when the test says so. */
-import {
-  bootstrapCluster,
-  joinCluster,
-  restart,
-  type WalLocation,
-} from '../../src/app/daemon/find-start.js'
+
 import { type MemberId, NO_MEMBER } from '../../src/base/ids.js'
 import type { Caller } from '../../src/core/auth/authorise.js'
 import { Membership } from '../../src/core/membership/membership.js'
+import type { ProposalOutcome } from '../../src/member/admission/pending-proposals.js'
 import { composeMember } from '../../src/member/compose/compose-member.js'
 import type {
   CompositionSettings,
@@ -15,10 +11,15 @@ import type {
 } from '../../src/member/compose/member-composition.js'
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
-import type { MemberObserver } from '../../src/member/member-observer.js'
-import type { LeaderCalls } from '../../src/member/member-parts.js'
-import type { ProposalOutcome } from '../../src/member/proposals.js'
+import type { MemberObserver } from '../../src/member/observe/member-observer.js'
+import type { LeaderCalls } from '../../src/member/ports.js'
 import type { PeerEvents, PeerNetwork, SnapshotBody } from '../../src/ports/peer-network.js'
+import {
+  bootstrapCluster,
+  joinCluster,
+  restart,
+  type WalLocation,
+} from '../../src/server/bootstrap/find-start.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import type { Operation } from '../../src/wire/raft-envelope.js'
 import type { Message } from '../../src/wire/raftpb.js'

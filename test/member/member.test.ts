@@ -2,9 +2,9 @@
 // a clock that the test moves.
 import { describe, expect, test } from 'vitest'
 import { idToHex, leaseId, memberId, revision } from '../../src/base/ids.js'
-import { CLUSTER_VERSION_PATH, memberAttributesPath } from '../../src/base/v2-paths.js'
-import type { MembershipOutcome } from '../../src/member/membership-service.js'
-import type { ProposalOutcome } from '../../src/member/proposals.js'
+import { CLUSTER_VERSION_PATH, memberAttributesPath } from '../../src/base/v2/paths.js'
+import type { ProposalOutcome } from '../../src/member/admission/pending-proposals.js'
+import type { MembershipOutcome } from '../../src/member/cluster/membership-service.js'
 import { ClusterVersionSetRequest } from '../../src/wire/raft-request.js'
 import * as rpc from '../../src/wire/rpc.js'
 import { V2Request } from '../../src/wire/v2-request.js'

@@ -11,7 +11,7 @@ import {
   FAILPOINT_NAMES,
   failpoint,
   failpointStatus,
-} from '../../src/base/failpoints.js'
+} from '../../src/base/fault-injection/failpoints.js'
 import { type FailpointServer, installFailpoints } from '../../src/platform/failpoint-server.js'
 
 const PROGRAM = new URL('../../dist/platform/failpoint-worker.js', import.meta.url)
@@ -132,7 +132,7 @@ test('what the environment cannot mean is refused', async () => {
 test('every name stands somewhere in the source, and in the docs', () => {
   const root = new URL('../../', import.meta.url).pathname
   const source = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts') && !name.endsWith('base/failpoints.ts'))
+    .filter((name) => name.endsWith('.ts') && !name.endsWith('base/fault-injection/failpoints.ts'))
     .map((name) => readFileSync(join(root, 'src', name), 'utf8'))
     .join('\n')
   const docs = readFileSync(join(root, 'docs/testing.md'), 'utf8')

@@ -133,7 +133,7 @@ describe('levels per package', () => {
     lines({ packageLevels: new Map(Object.entries(levels)) }, (log) => {
       log.debug(callSite('store/wal/wal.ts:1') ?? 'wal debug')
       log.info(callSite('member/member.ts:1') ?? 'member info')
-      log.info(callSite('member/entry-applier.ts:1') ?? 'added member')
+      log.info(callSite('member/apply/entry-applier.ts:1') ?? 'added member')
       log.warn(callSite('member/member.ts:1') ?? 'member warning')
       log.info('of no known place')
     }).map((line) => (JSON.parse(line) as { msg: string }).msg)

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path'
 import { getCiphers } from 'node:tls'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { opensslCipherName } from '../../src/base/cipher-suites.js'
+import { opensslCipherName } from '../../src/base/net/cipher-suites.js'
 import { selfSignedCertificate } from '../../src/platform/self-signed.js'
 import { opensslCiphers, TlsIdentity, type TlsOptions } from '../../src/platform/tls.js'
 import { MemoryLog } from '../api/v2/memory-log.js'

@@ -49,7 +49,7 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
   })
 
   test('HTTP/2 sockets are read', async () => {
-    const { readSocket } = await import('../../src/net/http2/socket-reader.js')
+    const { readSocket } = await import('../../src/runtime/socket-reader.js')
     expect(await usesDataEvents(readSocket)).toBe(!isEnabled)
   })
 
@@ -65,7 +65,7 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
   })
 
   test('a collection is forced only with tuning', async () => {
-    const { collectGarbage } = await import('../../src/platform/garbage.js')
+    const { collectGarbage } = await import('../../src/runtime/garbage-collection.js')
     const profiler = new GCProfiler()
     profiler.start()
     collectGarbage('major')
@@ -87,12 +87,12 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
   })
 
   test('the heap is tuned only with tuning', async () => {
-    const { tuneHeapGrowth } = await import('../../src/app/daemon/heap-room.js')
+    const { tuneHeapGrowth } = await import('../../src/runtime/heap-growth.js')
     expect(tuneHeapGrowth() !== undefined).toBe(isEnabled)
   })
 
   test('a child process holds a listening socket only with tuning', async () => {
-    const { BacklogKeeper } = await import('../../src/platform/backlog-keeper.js')
+    const { BacklogKeeper } = await import('../../src/runtime/backlog-keeper.js')
     const server = await listening()
     const keeper = BacklogKeeper.hold(server)
     expect(server.listening).toBe(!isEnabled)

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { COVERAGE, COVERAGE_SEEDS, everything, NIGHTLY_SEEDS, unhit } from './coverage.js'
-import { reportFailure } from './failure-report.js'
+import { reportFailure } from './report/failure-report.js'
 import { runSimulation } from './simulation.js'
 import type { Mark } from './world/marks.js'
 

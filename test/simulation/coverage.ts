@@ -1,4 +1,4 @@
-import { BUGGIFY_SITES, COVERAGE_MARKS } from '../../src/base/buggify.js'
+import { BUGGIFY_SITES, COVERAGE_MARKS } from '../../src/base/fault-injection/buggify.js'
 import { FAULTS, type SimulationOptions, swarm } from './options.js'
 import { REACHED_FAILPOINTS } from './simulated-seam.js'
 import { type Mark, WORLD_MARKS } from './world/marks.js'

@@ -1,7 +1,7 @@
 import { leaseId } from '../../src/base/ids.js'
 import { SERVER_VERSION } from '../../src/base/version.js'
 import type { Member } from '../../src/member/member.js'
-import type { LeaderCalls } from '../../src/member/member-parts.js'
+import type { LeaderCalls } from '../../src/member/ports.js'
 import type { SimulatedNode } from './node.js'
 import type { SimulatedNetwork } from './world/network.js'
 import type { World } from './world/world.js'

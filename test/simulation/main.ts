@@ -2,10 +2,10 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { type Arguments, parseArguments, USAGE, UsageError } from './arguments.js'
 import { everything, NIGHTLY_SEEDS, unhit } from './coverage.js'
-import { reportFailure } from './failure-report.js'
 import { searchKnownBugs } from './known-bugs/search.js'
 import { completed, type SimulationOptions, swarm } from './options.js'
-import { namesIn, shrink, without } from './shrink.js'
+import { reportFailure } from './report/failure-report.js'
+import { namesIn, shrink, without } from './report/shrink.js'
 import { type RunResult, runSimulation } from './simulation.js'
 import type { Mark } from './world/marks.js'
 

@@ -1,14 +1,6 @@
 import { SimpleTokens } from '../../src/api/v3/tokens/simple-tokens.js'
-import {
-  bootstrapCluster,
-  isBlank,
-  joinCluster,
-  restart,
-  type WalLocation,
-} from '../../src/app/daemon/find-start.js'
-import { type OnEnd, restoreVerified } from '../../src/app/daemon/restore-verified.js'
 import type { ClusterId, MemberId } from '../../src/base/ids.js'
-import { memberAttributesPath } from '../../src/base/v2-paths.js'
+import { memberAttributesPath } from '../../src/base/v2/paths.js'
 import { type ClusterMember, encodeAttributes } from '../../src/core/membership/cluster-member.js'
 import type { Membership } from '../../src/core/membership/membership.js'
 import type { MemoryStorage } from '../../src/core/raft/memory-storage.js'
@@ -18,11 +10,19 @@ import { makeDurableDirectory } from '../../src/member/compose/durable-directory
 import type { CompositionSettings } from '../../src/member/compose/member-composition.js'
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
-import type { MemberWal } from '../../src/member/member-parts.js'
+import type { MemberWal } from '../../src/member/ports.js'
 import { StoreDamaged } from '../../src/platform/leveldb/level-check.js'
 import type { Scheduler } from '../../src/ports/clock.js'
 import type { Log } from '../../src/ports/log.js'
 import type { PeerEvents } from '../../src/ports/peer-network.js'
+import {
+  bootstrapCluster,
+  isBlank,
+  joinCluster,
+  restart,
+  type WalLocation,
+} from '../../src/server/bootstrap/find-start.js'
+import { type OnEnd, restoreVerified } from '../../src/server/startup/restore-verified.js'
 import { SnapshotError } from '../../src/store/snapshot/snapshot-error.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import { WalError } from '../../src/store/wal/wal-error.js'

@@ -3,14 +3,14 @@ import {
   type CoverageMark,
   type SimulationSeam,
   setSimulationSeam,
-} from '../../src/base/buggify.js'
+} from '../../src/base/fault-injection/buggify.js'
 import {
   armFailpoint,
   disarmFailpoint,
   enableFailpoints,
   FAILPOINT_NAMES,
   type FailpointName,
-} from '../../src/base/failpoints.js'
+} from '../../src/base/fault-injection/failpoints.js'
 import { InvariantViolation } from '../../src/base/invariant.js'
 import type { Prng } from './world/prng.js'
 import type { World } from './world/world.js'

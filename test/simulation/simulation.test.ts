@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { testSeed } from '../support/test-seed.mjs'
-import { reportFailure } from './failure-report.js'
 import { completed, type SimulationOptions, swarm } from './options.js'
+import { reportFailure } from './report/failure-report.js'
 import { runSimulation } from './simulation.js'
 
 // Goal: whole clusters keep etcd's promises under every fault that the simulated world has, and what a seed does it does

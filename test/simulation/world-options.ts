@@ -1,4 +1,4 @@
-import { BUGGIFY_SITES, type BuggifySite } from '../../src/base/buggify.js'
+import { BUGGIFY_SITES, type BuggifySite } from '../../src/base/fault-injection/buggify.js'
 import type { Prng } from './world/prng.js'
 
 /** How two sides of a partition are chosen. */
@@ -11,7 +11,7 @@ export type WallKind = (typeof WALL_KINDS)[number]
 
 /** What else is drawn of a run's world. */
 export interface WorldOptions {
-  /** Sites of `src/base/buggify.ts` that are on; each then fires in a quarter of its passes. */
+  /** Sites of `src/base/fault-injection/buggify.ts` that are on; each then fires in a quarter of its passes. */
   readonly buggify: readonly BuggifySite[]
   readonly partitionMode: PartitionMode
   /** A partition lasts so long at least. */

@@ -5,7 +5,7 @@
  */
 import { Duplex } from 'node:stream'
 import { GrpcServer } from '../../src/net/grpc/server.js'
-import { writeField } from '../../src/net/http2/hpack-encoder.js'
+import { writeField } from '../../src/net/http2/hpack/encoder.js'
 import { FLAG, FRAME, PREFACE } from '../../src/net/http2/protocol.js'
 import type { RpcMethod } from '../../src/ports/rpc.js'
 import { Writer } from '../../src/wire/writer.js'

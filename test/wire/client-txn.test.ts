@@ -1,10 +1,10 @@
 // Goal: however deep a client nests transactions, reading them ends, and what can be served is served. Method: levels
 // counted out, given to all that looks at a transaction.
 import { expect, test } from 'vitest'
-import { KeyNamespace } from '../../src/app/proxy/grpc/key-namespace.js'
 import { txnCost } from '../../src/core/apply/request-cost.js'
-import { checkTxnRequest } from '../../src/core/mvcc/txn-checks.js'
-import { applyTxn } from '../../src/core/mvcc/txn-request.js'
+import { checkTxnRequest } from '../../src/core/mvcc/txn/txn-checks.js'
+import { applyTxn } from '../../src/core/mvcc/txn/txn-request.js'
+import { KeyNamespace } from '../../src/proxy/grpc/key-namespace.js'
 import { ClientTxnRequest, TOO_DEEP_TXN, TXN_NESTING_MAX } from '../../src/wire/client-txn.js'
 import { preEncoded } from '../../src/wire/codec.js'
 import { PutRequest, RequestOp, TxnRequest, TxnResponse } from '../../src/wire/rpc.js'

@@ -1,10 +1,10 @@
 // Goal: entries cross between us and a real etcd. Method: what etcd 3.4.23 wrote into its log (kept by
-// test/interop/wire-entries.test.ts) is opened and written again; generated operations make the round trip.
+// test/interop/storage/wire-entries.test.ts) is opened and written again; generated operations make the round trip.
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { leaseId, requestId } from '../../src/base/ids.js'
-import { allocatePadded } from '../../src/wire/message-room.js'
+import { allocatePadded } from '../../src/wire/padded-buffer.js'
 import {
   type EntryRequest,
   isKeyChange,

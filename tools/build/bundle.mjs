@@ -40,7 +40,7 @@ const WORKERS = [
   'platform/leveldb/database-worker.js',
   'platform/leveldb/take-over-worker.js',
   'platform/leveldb/log-watch-worker.js',
-  'app/threads/client-thread.js',
+  'server/workers/client-thread.js',
 ]
 
 function isExternal(id, importer) {
@@ -72,7 +72,7 @@ rmSync(folder, { recursive: true, force: true })
 const daemon = bundleProgram(
   {
     input: {
-      etcd: join(dist, 'app/daemon/etcd-main.js'),
+      etcd: join(dist, 'cmd/etcd/etcd-main.js'),
       index: join(dist, 'index.js'),
       client: join(dist, 'client/index.js'),
       'client-grpc-js': join(dist, 'client/grpc-js.js'),
@@ -90,7 +90,7 @@ const daemon = bundleProgram(
   },
 )
 /** The command-line tools and their entry points. */
-const TOOLS = { etcdctl: 'app/ctl/etcdctl-main.js', etcdutl: 'app/utl/etcdutl-main.js' }
+const TOOLS = { etcdctl: 'cmd/etcdctl/etcdctl-main.js', etcdutl: 'cmd/etcdutl/etcdutl-main.js' }
 const tools = Object.entries(TOOLS).map(([name, main]) =>
   bundleProgram(
     {

@@ -119,7 +119,7 @@ function tidyFile(src: string, file: string): Finding[] {
         findings.push(`${where}: ${pattern.source}; use ${instead}`)
     }
     if (!isComment(line) && OWN_ANSWER.test(line) && !MAY_WRITE_ANSWERS.test(relative(src, file)))
-      findings.push(`${where}: ${OWN_ANSWER.source}; use net/http1/answer.ts`)
+      findings.push(`${where}: ${OWN_ANSWER.source}; use net/http1/response/send.ts`)
     if (!hasTimers && !isComment(line) && OWN_TIMER.test(line))
       findings.push(`${where}: ${OWN_TIMER.source}; import it from ${TIMERS}.js`)
     if (layer !== undefined && layer.pure !== '' && !isComment(line)) {

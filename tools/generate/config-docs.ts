@@ -1,11 +1,11 @@
-import { type Limitation, limitationOf } from '../../src/app/config/availability.js'
-import { gateEntries } from '../../src/app/config/feature-gates.js'
+import { type Limitation, limitationOf } from '../../src/config/flags/availability.js'
+import { gateEntries } from '../../src/config/flags/feature-gates.js'
 import {
   environmentName,
   type FlagDefinition,
   yamlPath,
-} from '../../src/app/config/flag-definition.js'
-import { flagGroups } from '../../src/app/config/flag-table.js'
+} from '../../src/config/flags/flag-definition.js'
+import { flagGroups } from '../../src/config/flags/flag-table.js'
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
 
@@ -74,8 +74,8 @@ export function configurationDocument(): string {
   const lines = [
     '# Configuration',
     '',
-    'Made from the flag table in `src/app/config`; do not edit. To rewrite it:',
-    '`UPDATE_GOLDEN=1 npx vitest run --project unit test/app/config/flag-table.test.ts`.',
+    'Made from the flag table in `src/config`; do not edit. To rewrite it:',
+    '`UPDATE_GOLDEN=1 npx vitest run --project unit test/config/flags/flag-table.test.ts`.',
     '',
     'Each setting is a flag (`--name value`, `-name=value`), an environment variable, or a key of the',
     'YAML file named by `--config-file`; with a file, flags and variables are ignored. A flag and a',

@@ -1,8 +1,8 @@
 /** Generates docs/errors.md from the error catalogues. */
 import { type ErrorDefinition, errors } from '../../src/base/errors.js'
-import { GRPC_CODES } from '../../src/base/grpc-codes.js'
-import { v2AuthErrors } from '../../src/base/v2-auth-errors.js'
-import { v2Errors } from '../../src/base/v2-errors.js'
+import { GRPC_CODES } from '../../src/base/net/grpc-codes.js'
+import { v2AuthErrors } from '../../src/base/v2/auth-errors.js'
+import { v2Errors } from '../../src/base/v2/errors.js'
 
 const HEAD = `# Errors
 

@@ -1,15 +1,15 @@
 /** Generates docs/etcdctl.md from the command definitions. */
 
-import { type Command, type CommandPath, nameOf } from '../../src/app/command-line/command.js'
-import type { Flag } from '../../src/app/command-line/flag.js'
-import { defaultText, isListed, sortedCommands } from '../../src/app/command-line/usage.js'
-import { GLOBAL_FLAGS } from '../../src/app/ctl/global-flags.js'
-import { etcdctl } from '../../src/app/ctl/program.js'
+import { type Command, type CommandPath, nameOf } from '../../src/cli/command.js'
+import type { Flag } from '../../src/cli/flag.js'
+import { defaultText, isListed, sortedCommands } from '../../src/cli/usage.js'
+import { etcdctl } from '../../src/cmd/etcdctl/program.js'
+import { GLOBAL_FLAGS } from '../../src/cmd/etcdctl/session/global-flags.js'
 
 const HEAD = `# etcdctl
 
-Made from the commands in \`src/app/ctl\`; do not edit. To rewrite it:
-\`UPDATE_GOLDEN=1 npx vitest run --project unit test/app/ctl/docs.test.ts\`.
+Made from the commands in \`src/cmd/etcdctl\`; do not edit. To rewrite it:
+\`UPDATE_GOLDEN=1 npx vitest run --project unit test/cmd/etcdctl/docs.test.ts\`.
 
 Commands, flags, variables, texts and exit codes are those of etcdctl 3.7. It works with members of this project and of etcd 3.4 or later.
 What etcdctl had until 3.5 and \`etcdutl\` has now still works, with a line about that: \`snapshot restore\`, \`snapshot status\` and \`defrag --data-dir\`.

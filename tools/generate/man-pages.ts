@@ -1,20 +1,15 @@
 /** Generates the man pages in docs/man/ from the flag and command definitions. */
 
-import { type Command, type CommandPath, nameOf } from '../../src/app/command-line/command.js'
-import type { Flag } from '../../src/app/command-line/flag.js'
-import {
-  defaultText,
-  groupedCommands,
-  isListed,
-  sortedCommands,
-} from '../../src/app/command-line/usage.js'
-import { limitationOf } from '../../src/app/config/availability.js'
-import { environmentName, type FlagDefinition } from '../../src/app/config/flag-definition.js'
-import { flagGroups } from '../../src/app/config/flag-table.js'
-import { GLOBAL_FLAGS } from '../../src/app/ctl/global-flags.js'
-import { etcdctl } from '../../src/app/ctl/program.js'
-import { etcdutl } from '../../src/app/utl/commands.js'
 import { SERVER_VERSION } from '../../src/base/version.js'
+import { type Command, type CommandPath, nameOf } from '../../src/cli/command.js'
+import type { Flag } from '../../src/cli/flag.js'
+import { defaultText, groupedCommands, isListed, sortedCommands } from '../../src/cli/usage.js'
+import { etcdctl } from '../../src/cmd/etcdctl/program.js'
+import { GLOBAL_FLAGS } from '../../src/cmd/etcdctl/session/global-flags.js'
+import { etcdutl } from '../../src/cmd/etcdutl/commands.js'
+import { limitationOf } from '../../src/config/flags/availability.js'
+import { environmentName, type FlagDefinition } from '../../src/config/flags/flag-definition.js'
+import { flagGroups } from '../../src/config/flags/flag-table.js'
 
 /** Escapes text for roff. */
 const plain = (text: string): string =>

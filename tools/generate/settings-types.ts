@@ -1,6 +1,6 @@
-import type { FlagDefinition } from '../../src/app/config/flag-definition.js'
-import { deprecatedFlags } from '../../src/app/config/flag-table.js'
-import { settingFlags } from '../../src/app/config/settings-argv.js'
+import type { FlagDefinition } from '../../src/config/flags/flag-definition.js'
+import { deprecatedFlags } from '../../src/config/flags/flag-table.js'
+import { settingFlags } from '../../src/config/settings-argv.js'
 
 const LINE_LENGTH = 100
 
@@ -55,7 +55,7 @@ export function settingsTypes(): string {
   return [
     '/**',
     ' * Made from the flag table; do not edit. To rewrite it:',
-    ' * `UPDATE_GOLDEN=1 npx vitest run --project unit test/app/config/settings-argv.test.ts`.',
+    ' * `UPDATE_GOLDEN=1 npx vitest run --project unit test/config/settings-argv.test.ts`.',
     ' */',
     '',
     '/** The flags of `etcd` as settings. A duration is a number of ms, or a text such as `5m`. */',

@@ -10,7 +10,7 @@ import {
   sendMethodNotAllowed,
   sendResponse,
   sendTextResponse,
-} from '../../net/http1/answer.js'
+} from '../../net/http1/response/send.js'
 
 /** The files below `/console/` and their content types. */
 const TYPES: Readonly<Record<string, string>> = {

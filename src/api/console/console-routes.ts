@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { headersOf } from '../../net/http1/page-reply.js'
+import { headersOf } from '../../net/http1/response/fastify-reply.js'
 import type { ConsolePage } from './console-page.js'
 
 /** Registers `/console/`, subject to the common access rules. */

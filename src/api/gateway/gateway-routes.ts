@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { parseTarget } from '../../net/http1/go-path.js'
-import { headersOf, sendRedirect } from '../../net/http1/page-reply.js'
-import { redirectTo, redirectToClean } from '../../net/http1/redirect.js'
+import { parseTarget } from '../../net/http1/request/go-path.js'
+import { headersOf, sendRedirect } from '../../net/http1/response/fastify-reply.js'
+import { redirectTo, redirectToClean } from '../../net/http1/response/redirect.js'
 import type { Gateway } from './json-gateway.js'
 
 /** Registers `/v3/` and its older name `/v3beta/`, subject to the common access rules. */

@@ -1,6 +1,6 @@
 import { decodeBase64Into } from '../../runtime/base64.js'
 import type { Writer } from '../../wire/writer.js'
-import { JsonError } from './json-text.js'
+import { JsonError } from './json-parser.js'
 
 const NON_BASE64 = /[^A-Za-z0-9+/]/
 const UNPADDED = [/^[A-Za-z0-9+/]*$/, /^[A-Za-z0-9_-]*$/]

@@ -5,25 +5,25 @@ import type { MemoryCallOptions, ResponseReceiver } from '../../net/grpc/memory-
 import type { CalledMethod, MemoryChannel } from '../../net/grpc/memory-channel.js'
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
-import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/answer.js'
 import type { PostRoutes } from '../../net/http1/fast-path/routes.js'
-import { readBody } from '../../net/http1/read-body.js'
-import { NodeReply, type Reply } from '../../net/http1/reply.js'
+import { readBody } from '../../net/http1/request/read-body.js'
+import { NodeReply, type Reply } from '../../net/http1/response/reply.js'
+import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/response/send.js'
 import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import { callOptionsOf, fastPathOptionsOf } from './call-options.js'
+import { CallSlots } from './call-slots.js'
+import { sendChunkedJson } from './chunked-response.js'
 import {
   failureBody,
   failureHeaders,
   httpStatusOf,
   SUCCESS_HEADERS,
   sendFailure,
-} from './answers.js'
-import { callOptionsOf, fastPathOptionsOf } from './call-options.js'
-import { CallSlots } from './call-places.js'
-import { destroyOnHalfClose } from './client-end.js'
-import { sendChunkedJson } from './json-pieces.js'
+} from './error-responses.js'
+import { destroyOnHalfClose } from './half-close.js'
+import { JsonError } from './json-parser.js'
 import { encodeRequestShared } from './json-request.js'
 import { messageText } from './json-response.js'
-import { JsonError } from './json-text.js'
 import { OpenCalls } from './open-calls.js'
 import { openApiDocument } from './openapi.js'
 import { METHOD_OF_PATH } from './paths.js'

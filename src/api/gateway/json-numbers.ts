@@ -1,5 +1,5 @@
 /** Integers of JSON requests, as Go's protojson reads them: in quotes or not, `1e3` too. */
-import type { JsonNode } from './json-text.js'
+import type { JsonNode } from './json-parser.js'
 
 /** A protobuf integer type and its range. */
 export interface IntegerRange {

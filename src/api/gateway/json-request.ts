@@ -15,7 +15,7 @@ import {
   type JsonNode,
   JsonReader,
   objectOfStrings,
-} from './json-text.js'
+} from './json-parser.js'
 
 /** The name and field table of a message's codec. */
 export type MessageTable = Pick<Codec<unknown, unknown>, 'name' | 'fields'>

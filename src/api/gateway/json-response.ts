@@ -6,7 +6,7 @@ import { invariant } from '../../base/invariant.js'
 import { encodeBase64 } from '../../runtime/base64.js'
 import type { Field } from '../../wire/codec.js'
 import { Reader } from '../../wire/reader.js'
-import { quoteJson } from './answers.js'
+import { quoteJson } from './error-responses.js'
 import { jsonFieldsOf } from './json-names.js'
 import type { MessageTable } from './json-request.js'
 

@@ -1,10 +1,10 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { invariant } from '../../base/invariant.js'
-import { goRuntimeFamilies } from './go-runtime.js'
+import { goRuntimeFamilies } from './go-runtime-metrics.js'
 import { FAMILIES, type Family, type MetricName } from './metric-families.js'
 import { familiesOf, metricsText } from './metrics-text.js'
 import { PlainHistogram } from './plain-histogram.js'
-import { collectProcessMetrics } from './process-figures.js'
+import { collectProcessMetrics } from './process-metrics.js'
 
 type Labels = Readonly<Record<string, string | number>>
 /** Node.js cannot query the limit. This is the value that Go reports for "unlimited". */

@@ -1,10 +1,10 @@
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { redactArguments } from '../../base/shown-arguments.js'
-import { TEXT_TYPE } from '../../net/http1/answer.js'
-import { sendNotAllowed, sendText } from '../../net/http1/page-reply.js'
-import { acceptsGzip } from '../../net/http1/takes-gzip.js'
+import { redactArguments } from '../../base/format/redact-arguments.js'
+import { acceptsGzip } from '../../net/http1/request/accept-encoding.js'
+import { sendNotAllowed, sendText } from '../../net/http1/response/fastify-reply.js'
+import { TEXT_TYPE } from '../../net/http1/response/send.js'
 import {
   checkHealth,
   type HealthSource,

@@ -2,7 +2,6 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { HeaderList } from '../../net/http1/answer.js'
 import {
   type Body,
   type ChunkListener,
@@ -11,10 +10,11 @@ import {
   NodeReply,
   type Reply,
   type Requester,
-} from '../../net/http1/reply.js'
+} from '../../net/http1/response/reply.js'
+import type { HeaderList } from '../../net/http1/response/send.js'
 import type { AuditSink } from '../../ports/audit.js'
+import type { CertificateNames } from './authorization.js'
 import { KEYS_PREFIX } from './key-request.js'
-import type { CertificateNames } from './v2-access.js'
 
 /** Keys and other names are truncated to these lengths, in characters. */
 const KEY_LENGTH_MAX = 1024

@@ -3,8 +3,8 @@ import {
   createV2AuthError,
   type V2AuthError,
   type V2AuthErrorCode,
-} from '../../base/v2-auth-errors.js'
-import type { V2Error } from '../../base/v2-errors.js'
+} from '../../base/v2/auth-errors.js'
+import type { V2Error } from '../../base/v2/errors.js'
 
 export type AuthProblem =
   | { readonly kind: 'refused'; readonly refusal: V2AuthError }

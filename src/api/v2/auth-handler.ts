@@ -1,12 +1,17 @@
 /** /v2/auth: users, roles, and enabling authentication. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureText } from '../../base/failure-text.js'
-import { quoteGo } from '../../base/go-json.js'
+import { quoteGo } from '../../base/format/go-json.js'
 import { exhaustive } from '../../base/invariant.js'
-import { createV2AuthError, type V2AuthErrorCode } from '../../base/v2-auth-errors.js'
+import { createV2AuthError, type V2AuthErrorCode } from '../../base/v2/auth-errors.js'
 import { parseRoleRequest, parseUserRequest } from '../../core/auth/v2-json.js'
 import { encodeRole, isEmptyPermissions, type V2Role } from '../../core/auth/v2-role.js'
 import { encodeUser, type V2User } from '../../core/auth/v2-user.js'
+import { addGoQuery, Form } from '../../net/http1/request/go-form.js'
+import type { Target } from '../../net/http1/request/go-path.js'
+import { HttpCaller } from '../../net/http1/request/http-caller.js'
+import { FORM_BYTES_MAX, readBody } from '../../net/http1/request/read-body.js'
+import { NodeReply } from '../../net/http1/response/reply.js'
 import {
   type HeaderList,
   JSON_TYPE,
@@ -14,18 +19,13 @@ import {
   sendMethodNotAllowed,
   sendResponse,
   sendTextResponse,
-} from '../../net/http1/answer.js'
-import { addGoQuery, Form } from '../../net/http1/go-form.js'
-import type { Target } from '../../net/http1/go-path.js'
-import { HttpCaller } from '../../net/http1/http-caller.js'
-import { FORM_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
-import { NodeReply } from '../../net/http1/reply.js'
+} from '../../net/http1/response/send.js'
 import type { Log } from '../../ports/log.js'
 import { AuthFailure } from './auth-failure.js'
 import type { AuthStore } from './auth-store.js'
-import { sendV2Error } from './key-answer.js'
+import type { Access, Verdict } from './authorization.js'
+import { sendV2Error } from './key-response.js'
 import type { V2Source } from './source.js'
-import type { Access, Verdict } from './v2-access.js'
 
 export const AUTH_PREFIX = '/v2/auth'
 

@@ -5,9 +5,9 @@
  */
 
 import type { WaitingCaller } from '../../base/caller-gone.js'
-import { compareGo } from '../../base/go-json.js'
-import type { V2AuthErrorCode } from '../../base/v2-auth-errors.js'
-import { V2_CODES, type V2ErrorCode } from '../../base/v2-errors.js'
+import { compareGo } from '../../base/format/go-json.js'
+import type { V2AuthErrorCode } from '../../base/v2/auth-errors.js'
+import { V2_CODES, type V2ErrorCode } from '../../base/v2/errors.js'
 import { parseStoredRole, parseStoredUser } from '../../core/auth/v2-json.js'
 import {
   DEFAULT_GUEST_ROLE,

@@ -4,9 +4,9 @@
  * does, so that a mixed cluster stays consistent.
  */
 import type { WaitingCaller } from '../../base/caller-gone.js'
-import { compareGo } from '../../base/go-json.js'
-import { V2_CODES, type V2ErrorCode } from '../../base/v2-errors.js'
-import { AUTH_NAMESPACE } from '../../base/v2-paths.js'
+import { compareGo } from '../../base/format/go-json.js'
+import { V2_CODES, type V2ErrorCode } from '../../base/v2/errors.js'
+import { AUTH_NAMESPACE } from '../../base/v2/paths.js'
 import type { V2Event } from '../../core/v2store/event.js'
 import type { V2Result } from '../../core/v2store/operations.js'
 import { type V2Operation, V2Request } from '../../wire/v2-request.js'

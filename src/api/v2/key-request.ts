@@ -1,7 +1,7 @@
 /** Parses a request to /v2/keys into a v2 operation. */
-import { createV2Error, type V2Error, type V2ErrorCode } from '../../base/v2-errors.js'
-import { KEYS_NAMESPACE } from '../../base/v2-paths.js'
-import { type Form, parseGoBool, parseGoUint64 } from '../../net/http1/go-form.js'
+import { createV2Error, type V2Error, type V2ErrorCode } from '../../base/v2/errors.js'
+import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
+import { type Form, parseGoBool, parseGoUint64 } from '../../net/http1/request/go-form.js'
 import type { V2Operation } from '../../wire/v2-request.js'
 
 export const KEYS_PREFIX = '/v2/keys'

@@ -1,5 +1,5 @@
 /** Parses and validates the peer URLs of a membership change, with etcd's error texts. */
-import { compareGo, quoteGo } from '../../base/go-json.js'
+import { compareGo, quoteGo } from '../../base/format/go-json.js'
 
 export type PeerUrls =
   | { readonly kind: 'urls'; readonly urls: readonly string[] }

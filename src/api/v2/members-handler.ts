@@ -1,9 +1,12 @@
 /** /v2/members and /v2/machines. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { compareGo, quoteGo, quoteGoList } from '../../base/go-json.js'
+import { compareGo, quoteGo, quoteGoList } from '../../base/format/go-json.js'
 import { idToHex, type MemberId, memberId, parseHexId } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
+import { HttpCaller } from '../../net/http1/request/http-caller.js'
+import { JSON_BYTES_MAX, readBody } from '../../net/http1/request/read-body.js'
+import { NodeReply } from '../../net/http1/response/reply.js'
 import {
   type HeaderList,
   JSON_TYPE,
@@ -12,14 +15,11 @@ import {
   sendMethodNotAllowed,
   sendResponse,
   sendTextResponse,
-} from '../../net/http1/answer.js'
-import { HttpCaller } from '../../net/http1/http-caller.js'
-import { JSON_BYTES_MAX, readBody } from '../../net/http1/read-body.js'
-import { NodeReply } from '../../net/http1/reply.js'
+} from '../../net/http1/response/send.js'
 import { sendNotAuthorized } from './auth-handler.js'
+import type { Access } from './authorization.js'
 import { parsePeerUrls } from './member-urls.js'
 import type { V2MembershipOutcome, V2Source } from './source.js'
-import type { Access } from './v2-access.js'
 
 export const MEMBERS_PREFIX = '/v2/members'
 

@@ -1,5 +1,5 @@
 /** The bodies of /v2/stats/self and /v2/stats/leader. */
-import { quoteGo } from '../../base/go-json.js'
+import { quoteGo } from '../../base/format/go-json.js'
 import { idToHex } from '../../base/ids.js'
 import type { V2Source } from './source.js'
 import { formatGoDuration, formatLocalTime } from './statistics.js'

@@ -10,7 +10,7 @@ import type {
   UnaryMethod,
 } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
-import type { Caller } from './access.js'
+import type { Caller } from './auth/access.js'
 import {
   type CheckedMethod,
   checkCall,
@@ -18,7 +18,7 @@ import {
   type LearnerRule,
   mayBeNewToken,
   recheckWhenCaughtUp,
-} from './call-chain.js'
+} from './call-checks.js'
 import type { ProposalOutcome } from './served-member.js'
 import type { ServiceContext } from './service-context.js'
 

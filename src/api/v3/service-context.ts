@@ -1,9 +1,9 @@
 import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
-import type { Access } from './access.js'
-import type { ResponseMemoryBudget } from './answer-room.js'
-import type { ClientVersionCounts } from './client-requests.js'
-import type { LoginThrottle } from './login-delays.js'
+import type { Access } from './auth/access.js'
+import type { LoginThrottle } from './auth/login-throttle.js'
+import type { ClientVersionCounts } from './client-version-counts.js'
+import type { ResponseMemoryBudget } from './kv/response-memory-budget.js'
 import type { ServedMember } from './served-member.js'
 import type { TokenProvider } from './tokens/token-provider.js'
 

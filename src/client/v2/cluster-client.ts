@@ -1,7 +1,7 @@
 /** The v2 API client: fails over between endpoints, and reports errors like Go's client. */
 import { type IncomingHttpHeaders, request, STATUS_CODES } from 'node:http'
-import { escapePath } from '../../net/http1/go-path.js'
-import { readWhole } from '../../net/http1/read-body.js'
+import { escapePath } from '../../net/http1/request/go-path.js'
+import { readWhole } from '../../net/http1/request/read-body.js'
 import { isReadMethod, whenConnected } from '../../net/http1/resend.js'
 import { setTimeout } from '../../platform/timers.js'
 import { callErrorText, isTlsFailure, type Route } from './http-route.js'

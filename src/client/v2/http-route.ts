@@ -4,9 +4,9 @@ import type { RequestOptions } from 'node:http'
 import { isIP, type Socket } from 'node:net'
 import { dial, networkErrorText } from '../../net/peer/dial.js'
 import { handshakeErrorText } from '../../platform/handshake-error.js'
-import type { TlsDialer } from '../client-tls.js'
-import { tunnelTo } from '../http-tunnel.js'
-import { type Environment, httpProxy, proxyUrlTo, targetOf } from '../proxy-settings.js'
+import { tunnelTo } from '../transport/http-tunnel.js'
+import { type Environment, httpProxy, proxyUrlTo, targetOf } from '../transport/proxy-settings.js'
+import type { TlsDialer } from '../transport/tls.js'
 
 /** The request target and the connection for a URL. */
 export type Route = (url: URL) => RequestOptions

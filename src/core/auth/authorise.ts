@@ -2,10 +2,11 @@
  * Authorization by the rules of etcd 3.5. Each request is checked before it is proposed, and again
  * when its entry is applied.
  */
+
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
-import { latin1FromBytes } from '../../base/latin1.js'
 import type { OperationRequest, V3Request } from '../../wire/raft-envelope.js'
 import type { RequestHeader } from '../../wire/raft-request.js'
 import type { PutRequest, RequestOp, TxnRequest, WatchCreateRequest } from '../../wire/rpc.js'

@@ -3,7 +3,7 @@
  * roles, whose name encodes the invite. As a result every member has it, including etcd members,
  * only the hash of its password is stored, and only root can create one.
  */
-import { base64FromBytes, bytesFromBase64 } from '../../base/base64.js'
+import { base64FromBytes, bytesFromBase64 } from '../../base/bytes/base64.js'
 
 export interface Invite {
   /** Unique among invites; letters and digits. */

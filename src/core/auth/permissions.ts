@@ -1,5 +1,5 @@
 /** The permissions of roles: how a list of them changes, and which keys they cover. */
-import { latin1FromBytes } from '../../base/latin1.js'
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { Permission } from '../../wire/mvccpb.js'
 import { KeyRanges, keyRange } from './key-ranges.js'
 

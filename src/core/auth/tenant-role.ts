@@ -3,7 +3,7 @@
  * tenant's prefix and limits. As a result every member has it, including etcd members, and only
  * root can change it.
  */
-import { bytesFromText, textFromBytes } from '../../base/byte-text.js'
+import { bytesFromText, textFromBytes } from '../../base/bytes/byte-text.js'
 import type { Permission } from '../../wire/mvccpb.js'
 
 /** The limits that a tenant can have. An absent limit means unlimited. */

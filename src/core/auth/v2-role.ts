@@ -2,8 +2,8 @@
  * Roles of the v2 API: which keys may be read and written. The tree and responses use the same JSON
  * for a role.
  */
-import { compareGo, quoteGo, quoteGoList } from '../../base/go-json.js'
-import { createV2AuthError, type V2AuthError } from '../../base/v2-auth-errors.js'
+import { compareGo, quoteGo, quoteGoList } from '../../base/format/go-json.js'
+import { createV2AuthError, type V2AuthError } from '../../base/v2/auth-errors.js'
 
 /** The role that may do everything; it is not in the tree. */
 export const ROOT_ROLE_NAME = 'root'

@@ -1,6 +1,6 @@
 /** Users of the v2 API: a password's hash and the names of roles. */
-import { compareGo, quoteGo } from '../../base/go-json.js'
-import { createV2AuthError, type V2AuthError } from '../../base/v2-auth-errors.js'
+import { compareGo, quoteGo } from '../../base/format/go-json.js'
+import { createV2AuthError, type V2AuthError } from '../../base/v2/auth-errors.js'
 import { encodeStrings, type GoStrings, ROOT_ROLE_NAME, sameStrings } from './v2-role.js'
 
 /** Authentication cannot be enabled without this user, which always has the root role. */

@@ -2,8 +2,8 @@
  * Users and roles of the v3 API as etcd keeps them: buckets `auth`, `authUsers` and `authRoles`.
  * The bytes are etcd's own, so that databases and hashes agree between members of both kinds.
  */
-import { bytesFromText, textFromBytes } from '../../base/byte-text.js'
-import { latin1FromBytes } from '../../base/latin1.js'
+import { bytesFromText, textFromBytes } from '../../base/bytes/byte-text.js'
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { Role, User } from '../../wire/mvccpb.js'
 
 export type AuthBucket = 'auth' | 'authUsers' | 'authRoles'

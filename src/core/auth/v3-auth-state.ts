@@ -1,9 +1,9 @@
-import { bytesFromBase64 } from '../../base/base64.js'
-import { bytesFromText } from '../../base/byte-text.js'
+import { bytesFromBase64 } from '../../base/bytes/base64.js'
+import { bytesFromText } from '../../base/bytes/byte-text.js'
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { ErrorCode } from '../../base/errors.js'
-import { compareGo } from '../../base/go-json.js'
+import { compareGo } from '../../base/format/go-json.js'
 import { invariant } from '../../base/invariant.js'
-import { latin1FromBytes } from '../../base/latin1.js'
 import type { Permission, Role, User } from '../../wire/mvccpb.js'
 import type {
   AuthRoleGrantPermissionRequest,

@@ -1,15 +1,16 @@
 /**
  * A member of the cluster, its id, and its JSON as Go writes it.
  */
+
+import { sha1Id } from '../../base/bytes/sha1.js'
 import {
   compareGo,
   type ExactJson,
   parseExactJson,
   quoteGo,
   quoteGoList,
-} from '../../base/go-json.js'
+} from '../../base/format/go-json.js'
 import { type ClusterId, clusterId, idToHex, type MemberId, memberId } from '../../base/ids.js'
-import { sha1Id } from '../../base/sha1.js'
 
 /** What raft needs of a member. */
 export interface RaftAttributes {

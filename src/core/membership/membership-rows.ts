@@ -1,5 +1,5 @@
 /** The membership in the backend: buckets members, members_removed, cluster. */
-import { parseExactJson, quoteGo } from '../../base/go-json.js'
+import { parseExactJson, quoteGo } from '../../base/format/go-json.js'
 import { idToHex, type MemberId, memberId, parseHexId } from '../../base/ids.js'
 import { type ClusterMember, encodeMember, parseMember } from './cluster-member.js'
 import {

@@ -2,7 +2,7 @@
  * The membership in the v2 tree: `/0/members`, `/0/removed_members`, `/0/version`.
  */
 import type { MemberId } from '../../base/ids.js'
-import { V2_CODES } from '../../base/v2-errors.js'
+import { V2_CODES } from '../../base/v2/errors.js'
 import {
   CLUSTER_VERSION_PATH,
   MEMBERS_PATH,
@@ -12,7 +12,7 @@ import {
   REMOVED_MEMBERS_PATH,
   raftAttributesPath,
   removedMemberPath,
-} from '../../base/v2-paths.js'
+} from '../../base/v2/paths.js'
 import {
   type Attributes,
   type ClusterMember,

@@ -3,7 +3,7 @@
  * entries only, and written to the v2 tree and the backend in the same step.
  */
 import type { ErrorCode } from '../../base/errors.js'
-import { compareGo } from '../../base/go-json.js'
+import { compareGo } from '../../base/format/go-json.js'
 import { type ClusterId, idToHex, type MemberId } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
 import type { ConfChange } from '../../wire/raftpb.js'

@@ -1,4 +1,4 @@
-import { failpoint } from '../../base/failpoints.js'
+import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { hashRows, type KeyValueHash } from './hash-kv.js'
 import { encodeRowKey } from './row-key.js'
 import type { StoreState } from './store-state.js'

@@ -1,5 +1,5 @@
-import { crc32c } from '../../base/crc32c.js'
-import { NO_SLOT } from './key-index.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { NO_SLOT } from './key-index/key-index.js'
 import { encodeRowKey, ROW_KEY_BYTES, TOMBSTONE_KEY_BYTES, writeRevision } from './row-key.js'
 import type { Row } from './rows.js'
 import type { StoreState } from './store-state.js'

@@ -1,5 +1,5 @@
-import { NO_SLOT } from './key-index.js'
-import { endBound } from './range-query.js'
+import { NO_SLOT } from './key-index/key-index.js'
+import { endBound } from './range/range-query.js'
 import type { StoreEvent } from './store-event.js'
 import type { StoreState } from './store-state.js'
 

@@ -3,12 +3,12 @@ import { invariant } from '../../base/invariant.js'
 import { Compaction, compactionMeta } from './compaction.js'
 import { type EventsOutcome, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
-import { InflightHashes } from './hash-runs.js'
-import { IndexPartReader, IndexPartWriter } from './index-parts.js'
-import { NO_SLOT } from './key-index.js'
+import { InflightHashes } from './inflight-hashes.js'
+import { NO_SLOT } from './key-index/key-index.js'
+import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import { LiveBytes } from './live-bytes.js'
-import { RangeCursor } from './range-cursor.js'
+import { RangeCursor } from './range/range-cursor.js'
 import {
   type KeysPage,
   type RangeOutcome,
@@ -17,17 +17,17 @@ import {
   readableRevision,
   readKeysPage,
   readRange,
-} from './range-query.js'
-import { addRowToIndex, type PreloadedIndex } from './read-index.js'
-import type { IndexedRows, IndexParts, RestoreTarget } from './restore-target.js'
+} from './range/range-query.js'
+import { IndexPartReader, IndexPartWriter } from './restore/index-parts.js'
+import { addRowToIndex, type PreloadedIndex } from './restore/preloaded-index.js'
+import type { IndexedRows, IndexParts, RestoreTarget } from './restore/restore-target.js'
 import { readMain } from './row-key.js'
 import type { Row, RowStore } from './rows.js'
-import type { HashSeed } from './slot-table.js'
 import { STORE_CLOSED } from './store-closed.js'
 import type { StoreCounts } from './store-counts.js'
 import type { StoreEvent } from './store-event.js'
 import { NEVER_COMPACTED, StoreState } from './store-state.js'
-import { WriteTransaction } from './write-transaction.js'
+import { WriteTransaction } from './txn/write-transaction.js'
 
 export interface MvccStoreOptions {
   readonly rows: RowStore

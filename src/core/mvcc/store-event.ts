@@ -1,5 +1,5 @@
+import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { type Revision, revision } from '../../base/ids.js'
-import { bytesFromLatin1 } from '../../base/latin1.js'
 import type { Row } from './rows.js'
 import { encodeKeyValue, readStoredKey, readStoredMetadata } from './stored-key-value.js'
 

@@ -1,9 +1,9 @@
 import { invariant } from '../../base/invariant.js'
-import { KeyIndex } from './key-index.js'
+import { KeyIndex } from './key-index/key-index.js'
+import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
-import type { RestoringIndex } from './read-index.js'
+import type { RestoringIndex } from './restore/preloaded-index.js'
 import type { RowStore } from './rows.js'
-import type { HashSeed } from './slot-table.js'
 import { StoreCounts } from './store-counts.js'
 
 /** What etcd reports as the compacted revision of a store that never was compacted. */

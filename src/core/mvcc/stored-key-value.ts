@@ -1,9 +1,9 @@
+import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import { type LeaseId, leaseId, type Revision, revision } from '../../base/ids.js'
-import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
 import { type Encodable, preEncoded } from '../../wire/codec.js'
 import { KeyValue } from '../../wire/mvccpb.js'
-import { SlabWriter } from '../../wire/piece-writer.js'
 import { Reader } from '../../wire/reader.js'
+import { SlabWriter } from '../../wire/slab-writer.js'
 
 const rows = new SlabWriter()
 /** Maximum size of the tags, lengths and numbers of a KeyValue. */

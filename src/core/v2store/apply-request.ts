@@ -1,6 +1,6 @@
 /** Applies committed v2 entries to the v2 store, by etcd's rules. */
 import type { MemberId } from '../../base/ids.js'
-import { CLUSTER_VERSION_PATH, parseMemberAttributesPath } from '../../base/v2-paths.js'
+import { CLUSTER_VERSION_PATH, parseMemberAttributesPath } from '../../base/v2/paths.js'
 import type { V2Operation } from '../../wire/v2-request.js'
 import { rejectsDirectoryUpdate } from './directory-update.js'
 import type { V2Event } from './event.js'

@@ -4,7 +4,7 @@
  * API error. The outcome must follow from the Raft log alone, so that etcd members and members of
  * this program keep identical trees.
  */
-import { CLUSTER_VERSION_PATH } from '../../base/v2-paths.js'
+import { CLUSTER_VERSION_PATH } from '../../base/v2/paths.js'
 import type { V2Operation } from '../../wire/v2-request.js'
 import type { V2Store } from './store.js'
 

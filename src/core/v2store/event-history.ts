@@ -1,6 +1,6 @@
 /** The most recent events of the whole tree, in a ring buffer that is part of snapshots. */
-import { Quoter } from '../../base/go-json.js'
-import { createV2Error, V2_CODES, type V2Error } from '../../base/v2-errors.js'
+import { Quoter } from '../../base/format/go-json.js'
+import { createV2Error, V2_CODES, type V2Error } from '../../base/v2/errors.js'
 import { encodeV2Event, type V2Event, writeFileEvent } from './event.js'
 import { isLongValue, type WriteText } from './text-bytes.js'
 

@@ -2,8 +2,8 @@
  * The result of an operation on the v2 tree. The same event is the response to the client, an item
  * of the history, and the notification for watchers.
  */
-import { isPlainText, Quoter } from '../../base/go-json.js'
-import { formatRfc3339Nano } from '../../base/rfc3339.js'
+import { isPlainText, Quoter } from '../../base/format/go-json.js'
+import { formatRfc3339Nano } from '../../base/format/rfc3339.js'
 import { type WriteText, writeQuoted } from './text-bytes.js'
 
 /** The action, with etcd's names. */

@@ -1,5 +1,5 @@
 /** Parses JSON that consists mostly of long strings, without holding all of it in one string. */
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 
 /** Shorter JSON is decoded as a whole. */
 const LARGE_BYTES_MIN = 1024 ** 2

@@ -1,5 +1,5 @@
 /** A node of the v2 tree: a file or a directory. Changed by the store only. */
-import { compareGo, isPlainText } from '../../base/go-json.js'
+import { compareGo, isPlainText } from '../../base/format/go-json.js'
 import { invariant } from '../../base/invariant.js'
 import type { V2NodeView } from './event.js'
 import { nameOf } from './node-path.js'

@@ -1,5 +1,5 @@
 /** Options and results of the v2 store's operations. Types only. */
-import type { V2Error } from '../../base/v2-errors.js'
+import type { V2Error } from '../../base/v2/errors.js'
 import type { V2Event } from './event.js'
 
 export type V2Result =

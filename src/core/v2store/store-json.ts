@@ -1,8 +1,8 @@
 /**
  * The v2 store as JSON: what snapshots of etcd 2.x to 3.7 carry, key by key.
  */
-import { compareGo, quoteExact } from '../../base/go-json.js'
-import { formatRfc3339Nano, parseRfc3339 } from '../../base/rfc3339.js'
+import { compareGo, quoteExact } from '../../base/format/go-json.js'
+import { formatRfc3339Nano, parseRfc3339 } from '../../base/format/rfc3339.js'
 import type { V2Action, V2Event, V2NodeView } from './event.js'
 import { EventHistory } from './event-history.js'
 import { parseLargeJson } from './large-json.js'

@@ -4,8 +4,8 @@
  * wall clock in Unix milliseconds), which affects only the displayed TTLs.
  */
 import { invariant } from '../../base/invariant.js'
-import { createV2Error, V2_CODES, type V2Error, type V2ErrorCode } from '../../base/v2-errors.js'
-import { AUTH_NAMESPACE, CLUSTER_NAMESPACE, KEYS_NAMESPACE } from '../../base/v2-paths.js'
+import { createV2Error, V2_CODES, type V2Error, type V2ErrorCode } from '../../base/v2/errors.js'
+import { AUTH_NAMESPACE, CLUSTER_NAMESPACE, KEYS_NAMESPACE } from '../../base/v2/paths.js'
 import type { V2Action, V2Event, V2NodeView } from './event.js'
 import { type Expiry, TreeNode } from './node.js'
 import { cleanPath, nameOf } from './node-path.js'

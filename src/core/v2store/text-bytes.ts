@@ -1,5 +1,5 @@
 /** Encodes text as UTF-8 without ever holding it in memory as one string. */
-import { isPlainText, quoteExact } from '../../base/go-json.js'
+import { isPlainText, quoteExact } from '../../base/format/go-json.js'
 import { invariant } from '../../base/invariant.js'
 
 /** Receives the next chunk of text. No chunk ends inside a surrogate pair. */

@@ -1,6 +1,6 @@
 /** The v2 tree: finding, creating and removing nodes, and the heap of nodes with a TTL. */
 import { invariant } from '../../base/invariant.js'
-import { createV2Error, V2_CODES, type V2Error } from '../../base/v2-errors.js'
+import { createV2Error, V2_CODES, type V2Error } from '../../base/v2/errors.js'
 import { type Expiry, TreeNode } from './node.js'
 import { childPath, nameOf } from './node-path.js'
 import { TtlHeap } from './ttl-heap.js'

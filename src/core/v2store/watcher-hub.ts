@@ -1,6 +1,6 @@
 /** The v2 watchers, and the event history that serves watches starting in the past. */
 import { invariant } from '../../base/invariant.js'
-import type { V2Error } from '../../base/v2-errors.js'
+import type { V2Error } from '../../base/v2/errors.js'
 import type { V2Event } from './event.js'
 import { EventHistory } from './event-history.js'
 import { isHiddenBelow } from './node-path.js'

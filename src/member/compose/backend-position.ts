@@ -1,9 +1,10 @@
 /** Reads a backend's Raft position and membership, and builds a snapshot from them. */
-import { parseExactJson } from '../../base/go-json.js'
+
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
+import { parseExactJson } from '../../base/format/go-json.js'
 import { type LogIndex, logIndex, memberId, type Term, term } from '../../base/ids.js'
-import { latin1FromBytes } from '../../base/latin1.js'
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
-import { MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../base/v2-paths.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
+import { MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../base/v2/paths.js'
 import { readMembershipRows } from '../../core/membership/membership-rows.js'
 import {
   type StoredMembership,

@@ -5,8 +5,8 @@ import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
 import { WalError } from '../../store/wal/wal-error.js'
 import type { Snapshot } from '../../wire/raftpb.js'
-import type { Done, MemberWal } from '../member-parts.js'
-import { DiskLatency } from './disk-pace.js'
+import type { Done, MemberWal } from '../ports.js'
+import { DiskLatency } from './disk-latency.js'
 
 /**
  * Maximum entries of an inline write. A small write is faster inline than through the thread pool.

@@ -1,6 +1,6 @@
-import { bytesFromText } from '../../base/byte-text.js'
+import { bytesFromText } from '../../base/bytes/byte-text.js'
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { invariant } from '../../base/invariant.js'
-import { latin1FromBytes } from '../../base/latin1.js'
 import { prefixEnd } from '../../base/prefix-end.js'
 import type { Tenant } from '../../core/auth/tenant-role.js'
 

@@ -1,5 +1,5 @@
 /** Estimates how much a request would add to the usage of each tenant whose keys it changes. */
-import { latin1FromBytes } from '../../base/latin1.js'
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { LiveBytes } from '../../core/mvcc/live-bytes.js'
 import type { OperationRequest } from '../../wire/raft-envelope.js'
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from '../../wire/rpc.js'

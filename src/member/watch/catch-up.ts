@@ -1,8 +1,8 @@
-import { buggify, mark } from '../../base/buggify.js'
+import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import { CatchUpBatch } from './catch-up-batch.js'
 import { contentOfFields, type EventDelivery } from './event-delivery.js'
-import type { PermissionRecheck } from './rights-check.js'
+import type { PermissionRecheck } from './permission-recheck.js'
 import { SharedEvent } from './shared-event.js'
 import type { EventsOutcome, WatchHistory } from './watch-history.js'
 import {
@@ -14,7 +14,7 @@ import {
   WATCHERS_PER_PASS_MAX,
 } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
-import type { WatcherSets } from './watcher-places.js'
+import type { WatcherSets } from './watcher-sets.js'
 
 export interface CatchUpOptions {
   readonly history: WatchHistory

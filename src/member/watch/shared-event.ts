@@ -1,4 +1,4 @@
-import { copyToSlab } from '../../base/slab.js'
+import { copyToSlab } from '../../base/bytes/slab.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import { Writer } from '../../wire/writer.js'
 

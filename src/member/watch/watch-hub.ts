@@ -3,10 +3,10 @@ import type { StoreEvent, StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import { CatchUp } from './catch-up.js'
 import { type EventContent, EventDelivery } from './event-delivery.js'
+import { PermissionRecheck } from './permission-recheck.js'
 import { ProgressSchedule } from './progress-schedule.js'
 import { RecentEvents } from './recent-events.js'
 import { ResponseEncoder, type ResponseOrigin } from './response-encoder.js'
-import { PermissionRecheck } from './rights-check.js'
 import { SharedEvent } from './shared-event.js'
 import type { WatchHistory } from './watch-history.js'
 import {
@@ -20,7 +20,7 @@ import {
 import type { WatchObserver } from './watch-observer.js'
 import { type WatchHost, WatchStream, type WatchStreamOptions } from './watch-stream.js'
 import type { Watcher } from './watcher.js'
-import { WatcherSets } from './watcher-places.js'
+import { WatcherSets } from './watcher-sets.js'
 
 /** Limits the number of watches. */
 export interface WatchLimits {

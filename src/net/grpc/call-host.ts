@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { PeerCertificate, RpcObserver } from '../../ports/rpc.js'
 import type { DeadlineWheel } from './deadline-wheel.js'
-import type { GrpcLimits } from './grpc-limits.js'
+import type { GrpcLimits } from './limits.js'
 import type { AssemblyBudget } from './partial-message.js'
 
 /** What all calls of a server share. */

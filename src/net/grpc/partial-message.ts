@@ -1,8 +1,8 @@
 import type { RpcFailure } from '../../ports/rpc.js'
-import { allocatePadded } from '../../wire/message-room.js'
+import { allocatePadded } from '../../wire/padded-buffer.js'
 import { messageTooLarge, TOO_MANY_UNFINISHED } from './call-failures.js'
-import type { GrpcLimits } from './grpc-limits.js'
 import { messageLength, PREFIX_BYTES } from './length-prefixed-message.js'
+import type { GrpcLimits } from './limits.js'
 
 /** Minimum size of the first buffer, unless the whole message is smaller. */
 const FIRST_BUFFER_BYTES = 32_768

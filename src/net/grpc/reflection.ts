@@ -7,7 +7,7 @@ import {
   ReflectionResponse,
   type ReflectionResponseInit,
 } from '../../wire/grpc-reflection.js'
-import { MethodTable } from './request-head.js'
+import { MethodTable } from './request-headers.js'
 import { STATUS } from './status.js'
 import { bidiStreamMethod } from './typed-methods.js'
 

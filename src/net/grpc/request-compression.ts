@@ -1,7 +1,7 @@
 import { constants, gunzipSync } from 'node:zlib'
 import { failureText } from '../../base/failure-text.js'
 import type { RpcFailure } from '../../ports/rpc.js'
-import type { MessageEncoding } from './request-head.js'
+import type { MessageEncoding } from './request-headers.js'
 import { STATUS } from './status.js'
 
 /** Decompresses a request message whose compression flag is not 0, or returns grpc-go's failure. */

@@ -17,8 +17,8 @@ import {
   SECOND_REQUEST,
 } from './call-failures.js'
 import type { CallHost } from './call-host.js'
+import { ChunkSender } from './chunk-sender.js'
 import type { DeadlineEntry } from './deadline-wheel.js'
-import { ChunkSender } from './piece-sender.js'
 import { STATUS } from './status.js'
 
 const reader = new Reader(new Uint8Array(0))

@@ -1,7 +1,11 @@
 import type { IncomingMessage } from 'node:http'
 import type { FastifyInstance } from 'fastify'
-import { createHttpAccess, type HttpAccessOptions, withoutPort } from '../../base/http-access.js'
-import { sendText } from './page-reply.js'
+import {
+  createHttpAccess,
+  type HttpAccessOptions,
+  withoutPort,
+} from '../../base/net/http-access.js'
+import { sendText } from './response/fastify-reply.js'
 
 export interface AccessControlOptions extends Omit<HttpAccessOptions, 'isSecure'> {
   readonly onRejectedHost: (host: string) => void

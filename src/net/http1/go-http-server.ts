@@ -13,8 +13,8 @@ import {
 } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { allowHalfOpenHttp } from '../../runtime/http-internals.js'
-import { omitKeepAliveHeaders } from './answer.js'
-import { canonicalName } from './canonical-name.js'
+import { canonicalName } from './canonical-header-name.js'
+import { omitKeepAliveHeaders } from './response/send.js'
 
 /**
  * Idle timeout of an HTTP/1 connection, ms: five minutes, as in etcd. Go clients reuse connections,

@@ -1,4 +1,4 @@
-import type { Http2Limits } from './http2-limits.js'
+import type { Http2Limits } from './limits.js'
 
 /** Constants of RFC 9113 (frame types, flags, settings, error codes) and connection errors. */
 

@@ -1,8 +1,8 @@
+import { POOLED_BYTES_MIN } from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
-import { POOLED_BYTES_MIN } from '../../base/lent-parts.js'
 import type { Writer } from '../../wire/writer.js'
+import { type Sender, writeFrameHeader } from './framing/sender.js'
 import { ERROR, FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from './protocol.js'
-import { type Sender, writeFrameHeader } from './sender.js'
 
 /** Receives what the client sends on one stream. */
 export interface StreamConsumer {

@@ -2,7 +2,7 @@
  * What a member asks others before and beside consensus.
  */
 import { failureText } from '../../base/failure-text.js'
-import { parseExactJson } from '../../base/go-json.js'
+import { parseExactJson } from '../../base/format/go-json.js'
 import { type ClusterId, clusterId, type MemberId, memberId, parseHexId } from '../../base/ids.js'
 import type { DialOptions } from './dial.js'
 import { MEMBER_ID_HEADER } from './peer-headers.js'

@@ -1,20 +1,20 @@
 /** The server's side of `/raft…` on the peer port. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureText } from '../../base/failure-text.js'
+import { formatRfc3339Nano } from '../../base/format/rfc3339.js'
 import { idToHex, type MemberId, memberId, parseHexId } from '../../base/ids.js'
-import { unmapIpv4 } from '../../base/plain-address.js'
-import { formatRfc3339Nano } from '../../base/rfc3339.js'
+import { unmapIpv4 } from '../../base/net/unmap-ipv4.js'
 import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../base/version.js'
 import { Message } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'
+import { readWhole } from '../http1/request/read-body.js'
+import { beginPeerStream, sendPeerMessage, sendPeerText } from '../http1/response/peer-response.js'
 import {
   contentLengthHeader,
   sendEmptyResponse,
   TEXT_TYPE,
   writeRawResponse,
-} from '../http1/answer.js'
-import { beginPeerStream, sendPeerMessage, sendPeerText } from '../http1/member-answer.js'
-import { readWhole } from '../http1/read-body.js'
+} from '../http1/response/send.js'
 import { incompatibility } from './compatibility.js'
 import {
   areDifferentHistories,

@@ -3,7 +3,7 @@
  * members.
  */
 import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
-import { readWhole } from '../http1/read-body.js'
+import { readWhole } from '../http1/request/read-body.js'
 import { isReadMethod, isResetOfReusedSocket } from '../http1/resend.js'
 import { type DialOptions, dial, networkErrorText } from './dial.js'
 

@@ -1,6 +1,6 @@
-import { goDuration } from '../../base/go-duration.js'
+import { goDuration } from '../../base/format/go-duration.js'
+import { parseRfc3339 } from '../../base/format/rfc3339.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
-import { parseRfc3339 } from '../../base/rfc3339.js'
 import type { PeerAgent } from './dial.js'
 import type { PeerContext } from './peer-context.js'
 import { callPeer } from './peer-request.js'

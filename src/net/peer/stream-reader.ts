@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
-import { failpoint } from '../../base/failpoints.js'
 import { failureText } from '../../base/failure-text.js'
+import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { LogFields } from '../../ports/log.js'
 import type { Message } from '../../wire/raftpb.js'

@@ -1,5 +1,5 @@
-import { latin1FromBytes } from '../../base/latin1.js'
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { checkTable, type Damage, scanLog, sequencesOf } from './level-format.js'

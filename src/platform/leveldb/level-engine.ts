@@ -2,7 +2,7 @@ import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { failureText } from '../../base/failure-text.js'
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import type {
   Completion,
   CompletionWith,

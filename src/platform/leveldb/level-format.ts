@@ -2,7 +2,7 @@
  * What is on disk in a LevelDB directory: its logs and manifests are records with a checksum each,
  * its tables are blocks with one. Read here, and written by src/platform/leveldb/level-builder.ts.
  */
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 import { Cursor } from './level-cursor.js'
 
 /** Of a log: no record's part goes over the end of one. */

@@ -1,5 +1,5 @@
-import { crc32c } from '../../base/crc32c.js'
-import { bytesFromLatin1 } from '../../base/latin1.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { Writer } from '../../wire/writer.js'
 import { LOG_BLOCK_BYTES, masked, RECORD_HEADER_BYTES } from './level-format.js'
 import type { WrittenTable } from './table-writer.js'

@@ -1,4 +1,4 @@
-import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
+import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { Database } from './level-iterator.js'
 import type { Manifest } from './manifest-reader.js'
 

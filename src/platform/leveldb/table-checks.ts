@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import { builtProgram } from '../built-program.js'
 import { statPath } from '../stat-path.js'
 import { isTable, type TableFile } from './level-check.js'

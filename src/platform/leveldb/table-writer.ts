@@ -1,4 +1,4 @@
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 import { Writer } from '../../wire/writer.js'
 import { masked, TABLE_MAGIC } from './level-format.js'
 import { KEY_TAIL_BYTES } from './sorted-run.js'

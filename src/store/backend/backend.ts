@@ -1,17 +1,17 @@
 import type { LogIndex, Term } from '../../base/ids.js'
-import type { RestoreTarget } from '../../core/mvcc/restore-target.js'
+import type { RestoreTarget } from '../../core/mvcc/restore/restore-target.js'
 import type { Completion, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
+import { BackendSnapshots } from './backend-snapshots.js'
 import { BatchWriter } from './batch-writer.js'
 import { type Bucket, WHOLE_RANGE } from './buckets.js'
 import { defragment } from './defragment.js'
-import { IndexPersister } from './index-keeper.js'
+import { IndexPersister } from './index-persister.js'
+import type { PreloadedRows } from './preloaded-rows.js'
 import { ReadGate } from './read-gate.js'
-import type { PreloadedRows } from './read-rows.js'
 import { RecentRows } from './recent-rows.js'
 import { RowTotals } from './row-totals.js'
 import { SmallBuckets } from './small-buckets.js'
 import { StoredRows } from './stored-rows.js'
-import { BackendSnapshots } from './whole-store.js'
 
 export interface BackendOptions {
   readonly engine: KeyValueEngine

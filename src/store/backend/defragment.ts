@@ -1,4 +1,4 @@
-import { failpointText, passFailpoint } from '../../base/failpoints.js'
+import { failpointText, passFailpoint } from '../../base/fault-injection/failpoints.js'
 import type { Completion, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { WHOLE_RANGE } from './buckets.js'
 import type { ReadGate } from './read-gate.js'

@@ -1,5 +1,5 @@
-import { crc32c } from '../../base/crc32c.js'
-import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { BUCKETS, type Bucket, bucketByte, WHOLE_RANGE } from './buckets.js'
 

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import type { IndexedRows } from '../../core/mvcc/restore-target.js'
+import type { IndexedRows } from '../../core/mvcc/restore/restore-target.js'
 import { ROW_KEY_BYTES } from '../../core/mvcc/row-key.js'
 import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import { tombstoneBytes } from '../../core/mvcc/stored-key-value.js'

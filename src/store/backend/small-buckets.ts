@@ -1,5 +1,5 @@
+import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import { invariant } from '../../base/invariant.js'
-import { bytesFromLatin1, latin1FromBytes } from '../../base/latin1.js'
 import type { EngineBatch, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { type Bucket, bucketByte, bucketRange, engineKey } from './buckets.js'
 

@@ -1,4 +1,4 @@
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 import type {
   Completion,
   EngineEntry,

@@ -1,5 +1,5 @@
-import { buggify } from '../../base/buggify.js'
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { buggify } from '../../base/fault-injection/buggify.js'
 import type { LogIndex } from '../../base/ids.js'
 import type { EngineEntry, EngineIterator, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'

@@ -1,5 +1,5 @@
-import { buggify } from '../../base/buggify.js'
-import { failpoint } from '../../base/failpoints.js'
+import { buggify } from '../../base/fault-injection/buggify.js'
+import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
 import type { BulkTombstones, RowCursor, RowStore } from '../../core/mvcc/rows.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'

@@ -1,4 +1,4 @@
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 
 /** The backend's files hold invalid data. The message says which data, and how to recover. */
 export class UnreadableStore extends Error {

@@ -1,4 +1,4 @@
-import { copyToSlab } from '../../base/slab.js'
+import { copyToSlab } from '../../base/bytes/slab.js'
 
 /** Revisions with a larger sub revision are not cached, because the map key packs main and sub. */
 const SUBS = 1024

@@ -1,13 +1,13 @@
 import type { BoltEntry } from './bolt-file.js'
+import { BucketPlan, PAGE_BYTES } from './bucket-plan.js'
+import { LeafWriter } from './leaf-writer.js'
 import {
   assignBucketPages,
   headerPages,
   INLINE_BYTES_MAX,
   leafBytes,
   type PlannedBucket,
-} from './bolt-pages.js'
-import { BucketPlan, PAGE_BYTES } from './bucket-plan.js'
-import { LeafWriter } from './leaf-writer.js'
+} from './page-encoder.js'
 
 /** One bucket of a database that is to be written. */
 export interface BucketSource {

@@ -1,4 +1,4 @@
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 import { SnapshotFile } from '../../wire/disk-messages.js'
 import { Snapshot } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'

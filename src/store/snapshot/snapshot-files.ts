@@ -1,4 +1,4 @@
-import { mark } from '../../base/buggify.js'
+import { mark } from '../../base/fault-injection/buggify.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Clock } from '../../ports/clock.js'

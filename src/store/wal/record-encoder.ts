@@ -1,4 +1,4 @@
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 import { invariant } from '../../base/invariant.js'
 import { entrySize, varintSize } from '../../core/raft/entry-size.js'
 import { WalSnapshot } from '../../wire/disk-messages.js'

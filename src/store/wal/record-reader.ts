@@ -1,4 +1,4 @@
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 import { invariant } from '../../base/invariant.js'
 import { WalRecord } from '../../wire/disk-messages.js'
 import { WireError } from '../../wire/reader.js'
@@ -10,7 +10,7 @@ import {
   SECTOR_BYTES,
 } from './record.js'
 import type { SegmentWindow } from './segment-window.js'
-import { isStartOfRecord, isTornRecord, isZeroToSectorEnd } from './torn.js'
+import { isStartOfRecord, isTornRecord, isZeroToSectorEnd } from './torn-write.js'
 import { WalError } from './wal-error.js'
 
 /** Where reading ended. */

@@ -1,5 +1,5 @@
+import { copyToSlab } from '../../base/bytes/slab.js'
 import type { LogIndex, Term } from '../../base/ids.js'
-import { copyToSlab } from '../../base/slab.js'
 import type { Disk } from '../../ports/disk.js'
 import { WalSnapshot } from '../../wire/disk-messages.js'
 import { Entry, HardState } from '../../wire/raftpb.js'

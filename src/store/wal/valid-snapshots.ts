@@ -1,4 +1,4 @@
-import { crc32c } from '../../base/crc32c.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
 import type { LogIndex } from '../../base/ids.js'
 import type { Disk } from '../../ports/disk.js'
 import { WalRecord, WalSnapshot } from '../../wire/disk-messages.js'
@@ -13,7 +13,7 @@ import {
 } from './record.js'
 import { decodeRecord, listSegments, type WalPosition } from './replay.js'
 import { segmentsFrom } from './segment-name.js'
-import { hasZeroSector, isTornRecord } from './torn.js'
+import { hasZeroSector, isTornRecord } from './torn-write.js'
 import { WalError } from './wal-error.js'
 
 const NOTHING = new Uint8Array(0)

@@ -1,4 +1,4 @@
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 
 /** Why a WAL cannot be opened or written. The messages are etcd's where etcd has one. */
 export const walErrorTexts = {

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { serveWebSocket } from '../../../src/api/gateway/web-sockets.js'
-import { OPCODE, WebSocketClient } from '../../interop/support/web-socket.js'
+import { OPCODE, WebSocketClient } from '../../interop/support/clients/web-socket.js'
 
 const MESSAGE_BYTES_MAX = 100_000
 const LINE = 'x'.repeat(MESSAGE_BYTES_MAX)

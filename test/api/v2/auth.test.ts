@@ -1,14 +1,14 @@
 // Goal: users and roles are managed and enforced where the table beside etcd
-// (test/interop/v2-auth-table.test.ts) cannot look: failures of the log, certificates, clients that
+// (test/interop/v2/auth-table.test.ts) cannot look: failures of the log, certificates, clients that
 // leave, both lanes. Method: the API over a store without raft.
 import { once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { AuthStore } from '../../../src/api/v2/auth-store.js'
-import { Access } from '../../../src/api/v2/v2-access.js'
-import { createV2Error } from '../../../src/base/v2-errors.js'
-import { parseBasicAuth } from '../../../src/net/http1/basic-auth.js'
-import type { Requester } from '../../../src/net/http1/reply.js'
+import { Access } from '../../../src/api/v2/authorization.js'
+import { createV2Error } from '../../../src/base/v2/errors.js'
+import { parseBasicAuth } from '../../../src/net/http1/request/basic-auth.js'
+import type { Requester } from '../../../src/net/http1/response/reply.js'
 import type { CheckOutcome, HashOutcome, Passwords } from '../../../src/ports/passwords.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
 import { createStore } from './local-source.js'

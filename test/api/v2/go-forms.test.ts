@@ -3,11 +3,16 @@
 import { describe, expect, test } from 'vitest'
 import { parsePeerUrls } from '../../../src/api/v2/member-urls.js'
 import { formatGoDuration, formatLocalTime } from '../../../src/api/v2/statistics.js'
-import { createHttpAccess } from '../../../src/base/http-access.js'
-import { addGoQuery, Form, parseGoBool, parseGoUint64 } from '../../../src/net/http1/go-form.js'
-import { cleanMuxPath, escapePath, parseTarget } from '../../../src/net/http1/go-path.js'
-import { parseMediaType } from '../../../src/net/http1/media-type.js'
-import { redirectPage } from '../../../src/net/http1/redirect.js'
+import { createHttpAccess } from '../../../src/base/net/http-access.js'
+import {
+  addGoQuery,
+  Form,
+  parseGoBool,
+  parseGoUint64,
+} from '../../../src/net/http1/request/go-form.js'
+import { cleanMuxPath, escapePath, parseTarget } from '../../../src/net/http1/request/go-path.js'
+import { parseMediaType } from '../../../src/net/http1/request/media-type.js'
+import { redirectPage } from '../../../src/net/http1/response/redirect.js'
 
 /** A form that also keeps what was put into it. */
 class ShownForm extends Form {

@@ -1,9 +1,9 @@
 // Goal: requests about keys by example, and what only happens with a cluster in trouble. Method: fastify's inject over a
-// real store without raft. The full table runs beside etcd in test/interop/v2-table.test.ts.
+// real store without raft. The full table runs beside etcd in test/interop/v2/request-table.test.ts.
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { FORM_BYTES_MAX } from '../../../src/net/http1/read-body.js'
+import { FORM_BYTES_MAX } from '../../../src/net/http1/request/read-body.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
 
 type Method = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE' | 'PATCH' | 'OPTIONS'

@@ -5,14 +5,14 @@ import dns from 'node:dns'
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { tlsDialer } from '../../../src/client/client-tls.js'
+import { tlsDialer } from '../../../src/client/transport/tls.js'
 import {
   ClusterClient,
   type ClusterClientOptions,
   V2Unavailable,
 } from '../../../src/client/v2/cluster-client.js'
 import { defaultRoute } from '../../../src/client/v2/http-route.js'
-import { nextEvent, requestKey } from '../../../src/client/v2/v2-keys.js'
+import { nextEvent, requestKey } from '../../../src/client/v2/keys.js'
 import { REFUSING_URL as AWAY, REFUSING_ADDRESS } from '../refusing-url.js'
 
 const servers: Server[] = []

@@ -1,7 +1,7 @@
 // Goal: a tenant is what its role says, whatever else the role holds, also between the two entries of a change. Method:
 // permissions made by the code itself, and by hand.
 import { expect, test } from 'vitest'
-import { bytesFromText } from '../../../src/base/byte-text.js'
+import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import {
   isTenantName,
   TENANTS_MAX,

@@ -6,7 +6,7 @@ import {
   disarmFailpoint,
   enableFailpoints,
   FAILPOINT_NAMES,
-} from '../../../src/base/failpoints.js'
+} from '../../../src/base/fault-injection/failpoints.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { compacted, hashKvOf, openFixture, put, remove } from '../../store/backend/store-fixture.js'
 

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
-import type { RangeChunk, RangeCursor } from '../../../src/core/mvcc/range-cursor.js'
+import type { RangeChunk, RangeCursor } from '../../../src/core/mvcc/range/range-cursor.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {

@@ -1,4 +1,4 @@
-import { crc32c } from '../../../src/base/crc32c.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import type { Row } from '../../../src/core/mvcc/rows.js'
 import { bytes, type Fixture } from '../../store/backend/store-fixture.js'
 

@@ -2,12 +2,12 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { leaseId, type Revision, revision } from '../../../src/base/ids.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
-import { checkRangeRequest, evaluateRange } from '../../../src/core/mvcc/range-request.js'
+import { checkRangeRequest, evaluateRange } from '../../../src/core/mvcc/range/range-request.js'
 import {
   checkDeleteRangeRequest,
   checkPutRequest,
   checkTxnRequest,
-} from '../../../src/core/mvcc/txn-checks.js'
+} from '../../../src/core/mvcc/txn/txn-checks.js'
 import {
   applyDeleteRange,
   applyPut,
@@ -15,7 +15,7 @@ import {
   isReadOnlyTxn,
   isSerializableTxn,
   readTxn,
-} from '../../../src/core/mvcc/txn-request.js'
+} from '../../../src/core/mvcc/txn/txn-request.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
 import type { Encodable } from '../../../src/wire/codec.js'
 import {

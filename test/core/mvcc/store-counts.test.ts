@@ -2,7 +2,7 @@
 // Method: requests one after the other; the figures are those of an etcd 3.5.33 that was asked the same.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
-import { applyDeleteRange, applyPut, applyTxn } from '../../../src/core/mvcc/txn-request.js'
+import { applyDeleteRange, applyPut, applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
 import {
   Compare,
   DeleteRangeRequest,

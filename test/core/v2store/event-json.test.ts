@@ -2,8 +2,8 @@
 // Method: random trees of nodes against a naive twin that fills an object and prints it.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { isPlainText, Quoter } from '../../../src/base/go-json.js'
-import { formatRfc3339Nano } from '../../../src/base/rfc3339.js'
+import { isPlainText, Quoter } from '../../../src/base/format/go-json.js'
+import { formatRfc3339Nano } from '../../../src/base/format/rfc3339.js'
 import {
   encodeV2Event,
   type V2Event,

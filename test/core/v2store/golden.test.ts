@@ -1,5 +1,5 @@
 // Goal: our JSON is etcd's, byte for byte. Method: the log of an etcd 3.4.23 and the snapshot it made of it
-// (both written by test/interop/v2store-snap.test.ts with UPDATE_GOLDEN=1) are replayed and compared.
+// (both written by test/interop/v2/store-snapshot.test.ts with UPDATE_GOLDEN=1) are replayed and compared.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'

@@ -1,6 +1,6 @@
 // Goal: the rules of the v2 API. Method: one operation at a time; answers and errors as etcd 3.4.23 gave them.
 import { describe, expect, test } from 'vitest'
-import { encodeV2Error } from '../../../src/base/v2-errors.js'
+import { encodeV2Error } from '../../../src/base/v2/errors.js'
 import { encodeV2Event, isCreation } from '../../../src/core/v2store/event.js'
 import type { SetOptions, V2Result } from '../../../src/core/v2store/operations.js'
 import { V2Store } from '../../../src/core/v2store/store.js'

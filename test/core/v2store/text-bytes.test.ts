@@ -1,7 +1,7 @@
 // Goal: a text that is written in pieces has the bytes of the whole, in an array of just that length. Method: texts around the
 // size up to which one pass is enough, with characters of one to four bytes across it.
 import { expect, test } from 'vitest'
-import { Quoter } from '../../../src/base/go-json.js'
+import { Quoter } from '../../../src/base/format/go-json.js'
 import { encodeV2Event, type V2NodeView, writeFileEvent } from '../../../src/core/v2store/event.js'
 import { V2Store } from '../../../src/core/v2store/store.js'
 import { bytesOfText } from '../../../src/core/v2store/text-bytes.js'

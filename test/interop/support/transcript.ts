@@ -1,11 +1,11 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { V3Client } from './clients/v3-client.js'
 import { temporaryFolder } from './cluster.js'
 import { etcdctl, PATIENCE } from './etcdctl.js'
 import { type MemberKind, MemberProcess } from './member-process.js'
 import { ProxyProcess } from './proxy-process.js'
 import { untilReady } from './until.js'
-import { V3Client } from './v3-client.js'
 
 /**
  * One command line of etcdctl (blanks separate, single quotes group), and what belongs to it. `$NAME` stands for

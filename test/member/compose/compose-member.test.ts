@@ -1,9 +1,9 @@
 // Goal: the parts of a member work together: snapshots that it saves, sends and takes over, its files, and its watchers.
 // Method: whole members in memory, with a clock that the test moves.
 import { expect, test } from 'vitest'
-import { restart } from '../../../src/app/daemon/find-start.js'
+import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
-import type { MembershipOutcome } from '../../../src/member/membership-service.js'
+import { restart } from '../../../src/server/bootstrap/find-start.js'
 import { linesOf, MemberGroup, observedOf } from '../member-group.js'
 import { TestClient } from '../watch/test-client.js'
 

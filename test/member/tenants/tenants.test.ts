@@ -1,7 +1,7 @@
 // Goal: tenants are held to their limits whatever a request looks like, and what they use is what their keys take.
 // Method: a whole member in memory; tenants are made as `etcdctl tenant` makes them.
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { bytesFromText } from '../../../src/base/byte-text.js'
+import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import { leaseId } from '../../../src/base/ids.js'
 import { prefixEnd } from '../../../src/base/prefix-end.js'
 import { type Tenant, tenantChange, tenantRole } from '../../../src/core/auth/tenant-role.js'

@@ -1,6 +1,7 @@
 /** A naive store to watch: all its past in one list, reads that end when the test says so. */
+
+import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { type Revision, revision } from '../../../src/base/ids.js'
-import { bytesFromLatin1 } from '../../../src/base/latin1.js'
 import type { StoreEvent } from '../../../src/core/mvcc/store-event.js'
 import type { EventsOutcome, WatchHistory } from '../../../src/member/watch/watch-history.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'

@@ -1,6 +1,7 @@
 /** A client of one watch stream: a sink that can be slow, and what it has read so far. */
+
+import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import type { Revision } from '../../../src/base/ids.js'
-import { bytesFromLatin1 } from '../../../src/base/latin1.js'
 import type { WatchHub } from '../../../src/member/watch/watch-hub.js'
 import type { WatchSink } from '../../../src/member/watch/watch-sink.js'
 import type { WatchStream, WatchStreamOptions } from '../../../src/member/watch/watch-stream.js'

@@ -3,7 +3,7 @@
  * store.
  */
 import { describe, expect, test, vi } from 'vitest'
-import { latin1FromBytes } from '../../../src/base/latin1.js'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import {
   CONTROL_BYTES_MAX,
   passMs,

@@ -1,11 +1,11 @@
 /** The hub over the real store, with real leases: what fits by type here fits in behaviour too. */
 import { expect, test } from 'vitest'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { clusterId, leaseId, memberId, NO_LEASE, term } from '../../../src/base/ids.js'
-import { latin1FromBytes } from '../../../src/base/latin1.js'
 import { Lessor } from '../../../src/core/lease/lessor.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type { Row, RowCursor, RowStore } from '../../../src/core/mvcc/rows.js'
-import type { WriteTransaction } from '../../../src/core/mvcc/write-transaction.js'
+import type { WriteTransaction } from '../../../src/core/mvcc/txn/write-transaction.js'
 import { WatchHub } from '../../../src/member/watch/watch-hub.js'
 import type { WatchSink } from '../../../src/member/watch/watch-sink.js'
 import type { StreamCall } from '../../../src/ports/rpc.js'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DEFAULT_GRPC_LIMITS } from '../../../src/net/grpc/grpc-limits.js'
+import { DEFAULT_GRPC_LIMITS } from '../../../src/net/grpc/limits.js'
 import { PartialMessage } from '../../../src/net/grpc/partial-message.js'
 
 const bytesOf = (length: number, ...body: number[]): Uint8Array =>

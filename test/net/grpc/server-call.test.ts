@@ -1,10 +1,8 @@
 // Goal: a handler sees the same call on every transport: HTTP/2, in-process, and relayed by a worker thread.
 // Method: one set of cases for all three. The handlers only record what they are told, and each case drives the call.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { CallDispatcher } from '../../../src/app/threads/call-dispatcher.js'
-import { CallRelay } from '../../../src/app/threads/call-relay.js'
-import { parseEndpoint } from '../../../src/client/endpoint.js'
-import { NetworkChannel } from '../../../src/client/network-channel.js'
+import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
+import { NetworkChannel } from '../../../src/client/transport/network-channel.js'
 import type { CalledMethod, ClientStream } from '../../../src/net/grpc/client-channel.js'
 import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
 import type {
@@ -15,8 +13,10 @@ import type {
   StreamCall,
   UnaryCall,
 } from '../../../src/ports/rpc.js'
+import { CallDispatcher } from '../../../src/server/workers/call-dispatcher.js'
+import { CallRelay } from '../../../src/server/workers/call-relay.js'
 import type { Codec } from '../../../src/wire/codec.js'
-import { linkPair } from '../../app/threads/link-pair.js'
+import { linkPair } from '../../server/workers/link-pair.js'
 import { Note, type NoteValue, startEchoServer } from './echo-service.js'
 
 type Called = CalledMethod<NoteValue, NoteValue>

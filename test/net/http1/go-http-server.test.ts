@@ -1,5 +1,5 @@
 // Goal: Node's server keeps the manners of Go's where the comparison with etcd
-// (test/interop/http-heads.test.ts) cannot look. Method: raw bytes to a server of its own.
+// (test/interop/api/http-headers.test.ts) cannot look. Method: raw bytes to a server of its own.
 import { once } from 'node:events'
 import type { Server } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server as SocketServer } from 'node:net'

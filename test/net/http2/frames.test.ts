@@ -1,11 +1,11 @@
 /** However a connection's bytes are cut into chunks, the same frames come out; and what caches remember. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { HeaderBlockCache } from '../../../src/net/http2/block-cache.js'
-import { ClosedStreams } from '../../../src/net/http2/closed-streams.js'
-import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
-import { FrameReader } from '../../../src/net/http2/frame-reader.js'
+import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
+import { FrameReader } from '../../../src/net/http2/framing/frame-reader.js'
 import { PREFACE } from '../../../src/net/http2/protocol.js'
+import { ClosedStreams } from '../../../src/net/http2/server/closed-streams.js'
+import { HeaderBlockCache } from '../../../src/net/http2/server/header-block-cache.js'
 import { frame } from './raw-client.js'
 
 interface Seen {

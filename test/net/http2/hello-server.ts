@@ -1,10 +1,10 @@
 /** The engine with the smallest application: every request is answered 200 and `hello` once it is whole. */
 import { type AddressInfo, createServer } from 'node:net'
-import { Http2Connection, type LimitViolation } from '../../../src/net/http2/connection.js'
-import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
-import { writeField } from '../../../src/net/http2/hpack-encoder.js'
-import { DEFAULT_HTTP2_LIMITS, type Http2Limits } from '../../../src/net/http2/http2-limits.js'
+import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
+import { writeField } from '../../../src/net/http2/hpack/encoder.js'
+import { DEFAULT_HTTP2_LIMITS, type Http2Limits } from '../../../src/net/http2/limits.js'
 import type { RequestFields } from '../../../src/net/http2/request-fields.js'
+import { Http2Connection, type LimitViolation } from '../../../src/net/http2/server/connection.js'
 import type { Http2Stream, StreamConsumer } from '../../../src/net/http2/stream.js'
 import { Writer } from '../../../src/wire/writer.js'
 

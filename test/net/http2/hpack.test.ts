@@ -1,9 +1,9 @@
 /** HPACK against the examples of RFC 7541 appendix C, and what must not decode. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { HpackDecoder } from '../../../src/net/http2/hpack-decoder.js'
-import { writeField, writeInteger } from '../../../src/net/http2/hpack-encoder.js'
-import { decodeHuffman, encodeHuffman, huffmanBytes } from '../../../src/net/http2/huffman.js'
+import { HpackDecoder } from '../../../src/net/http2/hpack/decoder.js'
+import { writeField, writeInteger } from '../../../src/net/http2/hpack/encoder.js'
+import { decodeHuffman, encodeHuffman, huffmanBytes } from '../../../src/net/http2/hpack/huffman.js'
 import { Writer } from '../../../src/wire/writer.js'
 
 const hex = (text: string): Uint8Array => Buffer.from(text.replace(/\s/g, ''), 'hex')

@@ -1,7 +1,7 @@
 /** A client that sends exactly the bytes that a test wants and reads back frames. */
 import { connect, type Socket } from 'node:net'
-import { HpackDecoder } from '../../../src/net/http2/hpack-decoder.js'
-import { writeField } from '../../../src/net/http2/hpack-encoder.js'
+import { HpackDecoder } from '../../../src/net/http2/hpack/decoder.js'
+import { writeField } from '../../../src/net/http2/hpack/encoder.js'
 import { ERROR, FLAG, FRAME, PREFACE } from '../../../src/net/http2/protocol.js'
 import { Writer } from '../../../src/wire/writer.js'
 

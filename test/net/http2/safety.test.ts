@@ -1,6 +1,6 @@
 /** Hostile and broken clients: each kind of flood ends its connection, memory stays bounded, others go on. */
 import { afterEach, describe, expect, test } from 'vitest'
-import type { Http2Limits } from '../../../src/net/http2/http2-limits.js'
+import type { Http2Limits } from '../../../src/net/http2/limits.js'
 import { type HelloServer, startHelloServer } from './hello-server.js'
 import {
   block,

@@ -3,12 +3,12 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { acquireBuffer, clearBufferPool } from '../../../src/base/lent-parts.js'
-import { FlushQueue } from '../../../src/net/http2/flush-queue.js'
+import { acquireBuffer, clearBufferPool } from '../../../src/base/bytes/buffer-pool.js'
+import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
+import { Sender } from '../../../src/net/http2/framing/sender.js'
+import { TrafficCounters } from '../../../src/net/http2/framing/traffic-counters.js'
 import { FRAME_HEADER_BYTES } from '../../../src/net/http2/protocol.js'
-import { Sender } from '../../../src/net/http2/sender.js'
 import { Http2Stream, type StreamConsumer, type StreamHost } from '../../../src/net/http2/stream.js'
-import { TrafficCounters } from '../../../src/net/http2/traffic.js'
 
 /** Ends with a frame that is referenced. */
 const PART_BYTES = 60_000

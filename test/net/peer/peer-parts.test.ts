@@ -1,6 +1,6 @@
 /** Goal: the small rules of the transport. Method: examples. */
 import { describe, expect, test } from 'vitest'
-import { goDuration } from '../../../src/base/go-duration.js'
+import { goDuration } from '../../../src/base/format/go-duration.js'
 import { incompatibility, supportsStreams } from '../../../src/net/peer/compatibility.js'
 import { networkErrorText } from '../../../src/net/peer/dial.js'
 import { isPeerUrl, UrlPicker } from '../../../src/net/peer/url-picker.js'

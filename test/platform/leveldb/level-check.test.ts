@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { crc32c } from '../../../src/base/crc32c.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
 import {
   checkLevelDirectory,

@@ -2,8 +2,13 @@
 import { expect } from 'vitest'
 import type { Cluster } from '../../interop/support/cluster.js'
 import type { MemberKind, MemberProcess } from '../../interop/support/member-process.js'
+import {
+  enableV2Auth,
+  fillV2,
+  treeOf,
+  usersOf,
+} from '../../interop/support/scenarios/v2-content.js'
 import { until } from '../../interop/support/until.js'
-import { enableV2Auth, fillV2, treeOf, usersOf } from '../../interop/support/v2-content.js'
 import { etcdctlOf, isAtLeast } from './versions.js'
 
 /** A member persists its key index once 10,000 rows are missing from it. Each round writes more than that. */

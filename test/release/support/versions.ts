@@ -8,7 +8,7 @@ import {
   onPath,
   ROOT,
 } from '../../interop/support/member-process.js'
-import { ofClusterVersion } from '../../interop/support/v2-content.js'
+import { ofClusterVersion } from '../../interop/support/scenarios/v2-content.js'
 
 /** The etcdctl that belongs to a version. It matters where the client encodes the stored data, as for tenants. */
 export const etcdctlOf = (kind: MemberKind): string =>

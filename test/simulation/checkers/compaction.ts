@@ -1,6 +1,6 @@
 import type { Member } from '../../../src/member/member.js'
-import { readAt } from '../describe-store.js'
 import type { SimulatedNode } from '../node.js'
+import { readAt } from '../report/describe-store.js'
 import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 import type { CommitHistory } from './commit-history.js'

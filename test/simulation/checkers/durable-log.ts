@@ -1,4 +1,4 @@
-import { crc32c } from '../../../src/base/crc32c.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { WalRecord, WalSnapshot } from '../../../src/wire/disk-messages.js'
 import { Entry, HardState } from '../../../src/wire/raftpb.js'
 import type { SimulatedDisk } from '../world/disk.js'

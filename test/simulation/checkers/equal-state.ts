@@ -1,4 +1,4 @@
-import { latin1FromBytes } from '../../../src/base/latin1.js'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import type { Applied } from '../../../src/core/apply/state-machine.js'
 import type { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { StoreEvent } from '../../../src/core/mvcc/store-event.js'

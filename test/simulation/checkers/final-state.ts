@@ -1,6 +1,6 @@
-import { readAt } from '../describe-store.js'
 import type { Model } from '../linearizability/model.js'
 import type { SimulatedNode } from '../node.js'
+import { readAt } from '../report/describe-store.js'
 
 /** Revisions between the compacted and the newest that are compared. */
 const SAMPLES = 20

@@ -1,4 +1,4 @@
-import { crc32c } from '../../../src/base/crc32c.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { LOCAL_APPEND_THREAD } from '../../../src/core/raft/message.js'
 import type { RawNode, Ready } from '../../../src/core/raft/raw-node.js'
 import type { Member } from '../../../src/member/member.js'

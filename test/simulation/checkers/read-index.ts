@@ -1,4 +1,4 @@
-import { latin1FromBytes } from '../../../src/base/latin1.js'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import type { Ready } from '../../../src/core/raft/raw-node.js'
 import type { Operation } from '../history.js'
 import type { SimulatedNode } from '../node.js'

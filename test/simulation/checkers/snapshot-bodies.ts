@@ -1,4 +1,4 @@
-import { latin1FromBytes } from '../../../src/base/latin1.js'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import type { Message } from '../../../src/wire/raftpb.js'
 import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'

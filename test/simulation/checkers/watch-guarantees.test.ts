@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { logIndex, requestId, revision, term } from '../../../src/base/ids.js'
-import { bytesFromLatin1 } from '../../../src/base/latin1.js'
 import { sealEncoded } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { Model } from '../linearizability/model.js'

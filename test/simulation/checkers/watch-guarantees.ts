@@ -1,5 +1,5 @@
-import { describeKeyValue } from '../describe-response.js'
 import type { Model, ModelEvent } from '../linearizability/model.js'
+import { describeKeyValue } from '../report/describe-response.js'
 import type { WatchedEvent, WatchNews, WatchRecord } from '../workload/watch-client.js'
 
 /**

@@ -1,4 +1,4 @@
-import { LeaderSuspicion } from '../../../src/member/leader-doubts.js'
+import { LeaderSuspicion } from '../../../src/member/admission/leader-suspicion.js'
 import { drawFirst } from '../options.js'
 import { type RunResult, runSimulation } from '../simulation.js'
 import { Prng } from '../world/prng.js'

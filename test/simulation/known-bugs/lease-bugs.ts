@@ -1,6 +1,6 @@
-import { ProposalAdmission } from '../../../src/member/intake.js'
-import { MemberLifecycle } from '../../../src/member/member-life.js'
-import { LinearizableReads } from '../../../src/member/reads.js'
+import { ProposalAdmission } from '../../../src/member/admission/proposal-admission.js'
+import { LinearizableReads } from '../../../src/member/linearizable-reads.js'
+import { MemberLifecycle } from '../../../src/member/member-lifecycle.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
 

@@ -1,4 +1,4 @@
-import { SnapshotExchange } from '../../../src/member/snapshot-exchange.js'
+import { SnapshotExchange } from '../../../src/member/snapshot/snapshot-exchange.js'
 import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
 import { POWER, replaced, shaped } from './tools.js'

@@ -1,6 +1,6 @@
 import { LOCAL_APPEND_THREAD } from '../../../src/core/raft/message.js'
 import type { RaftMessage, RawNode, Ready } from '../../../src/core/raft/raw-node.js'
-import type { MemberWal } from '../../../src/member/member-parts.js'
+import type { MemberWal } from '../../../src/member/ports.js'
 import type { NodeAdapter, SimulatedNode } from '../node.js'
 import type { FaultKind, SimulationOptions, WorkKind } from '../options.js'
 

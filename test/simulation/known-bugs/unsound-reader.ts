@@ -1,4 +1,4 @@
-import { crc32c } from '../../../src/base/crc32c.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { readFrameHeader } from '../../../src/store/wal/record.js'
 import { WalRecord } from '../../../src/wire/disk-messages.js'
 

@@ -1,4 +1,4 @@
-import { latin1FromBytes } from '../../../src/base/latin1.js'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../src/wire/rpc.js'
 import type { Operation } from '../history.js'
 import type { WatchRecord } from '../workload/watch-client.js'

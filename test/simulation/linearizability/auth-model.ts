@@ -1,4 +1,4 @@
-import { latin1FromBytes } from '../../../src/base/latin1.js'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import type { V3Request } from '../../../src/wire/raft-envelope.js'
 import type { RequestOp, TxnRequest } from '../../../src/wire/rpc.js'
 

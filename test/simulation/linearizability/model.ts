@@ -1,4 +1,4 @@
-import { latin1FromBytes } from '../../../src/base/latin1.js'
+import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { txnCost } from '../../../src/core/apply/request-cost.js'
 import { openEntry, type V3Request } from '../../../src/wire/raft-envelope.js'
 import type { Entry } from '../../../src/wire/raftpb.js'
@@ -14,8 +14,8 @@ import {
   describePrevious,
   describeRange,
   type PlainKeyValue,
-} from '../describe-response.js'
-import { WORK_FROM, WORK_TO } from '../describe-store.js'
+} from '../report/describe-response.js'
+import { WORK_FROM, WORK_TO } from '../report/describe-store.js'
 import { AuthModel } from './auth-model.js'
 
 /** A key at one revision; without a value it is gone. */

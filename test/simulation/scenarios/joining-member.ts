@@ -1,14 +1,14 @@
 import type { MembershipOutcome } from '../../../src/api/v3/served-member.js'
+import type { MemberId } from '../../../src/base/ids.js'
 import {
   type ClusterCalls,
   joinAsLearner,
   type RunningCluster,
-} from '../../../src/app/join/enter-cluster.js'
-import { JoinFailure } from '../../../src/app/join/join-failure.js'
-import { promoteWhenCaughtUp } from '../../../src/app/join/promotion.js'
-import type { MemberId } from '../../../src/base/ids.js'
+} from '../../../src/join/join-cluster.js'
+import { JoinFailure } from '../../../src/join/join-failure.js'
+import { promoteWhenCaughtUp } from '../../../src/join/promotion.js'
 import type { Member } from '../../../src/member/member.js'
-import { KeptLog } from '../../app/join/test-cluster.js'
+import { KeptLog } from '../../join/test-cluster.js'
 import type { SimulatedNode } from '../node.js'
 import type { Scenario } from './scenario.js'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { bytesFromLatin1 } from '../../../src/base/latin1.js'
+import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { PutRequest } from '../../../src/wire/rpc.js'
 import { PLAIN_WORLD } from '../world-options.js'
 import { Scenario } from './scenario.js'

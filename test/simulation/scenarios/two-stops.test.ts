@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { bytesFromLatin1 } from '../../../src/base/latin1.js'
+import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { PutRequest } from '../../../src/wire/rpc.js'
 import type { SimulatedNode } from '../node.js'
 import { drawFirst } from '../options.js'

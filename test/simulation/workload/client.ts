@@ -1,5 +1,5 @@
+import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { leaseId, type Revision, revision } from '../../../src/base/ids.js'
-import { bytesFromLatin1 } from '../../../src/base/latin1.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import type { Rights } from '../checkers/rights.js'
 import type { ClientOutcome, ClientRequest, History, Operation } from '../history.js'

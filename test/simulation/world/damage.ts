@@ -1,5 +1,5 @@
 import { FRAME_HEADER_BYTES, readFrameHeader } from '../../../src/store/wal/record.js'
-import { hasZeroSector } from '../../../src/store/wal/torn.js'
+import { hasZeroSector } from '../../../src/store/wal/torn-write.js'
 import type { SimulatedDisk } from './disk.js'
 import type { Prng } from './prng.js'
 

@@ -1,4 +1,4 @@
-import { copyToSlab } from '../../../src/base/slab.js'
+import { copyToSlab } from '../../../src/base/bytes/slab.js'
 import type {
   Disk,
   DiskDone,

@@ -1,5 +1,5 @@
-import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/latin1.js'
-import { copyToSlab } from '../../../src/base/slab.js'
+import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/bytes/latin1.js'
+import { copyToSlab } from '../../../src/base/bytes/slab.js'
 import type {
   Completion,
   CompletionWith,

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/latin1.js'
+import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'

@@ -1,5 +1,5 @@
-import { crc32c } from '../../../src/base/crc32c.js'
-import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/latin1.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
+import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { scanLog } from '../../../src/platform/leveldb/level-format.js'
 import { readManifest } from '../../../src/platform/leveldb/manifest-reader.js'
 import type { Disk } from '../../../src/ports/disk.js'

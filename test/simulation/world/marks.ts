@@ -1,5 +1,5 @@
-import type { BuggifySite, CoverageMark } from '../../../src/base/buggify.js'
-import type { FailpointName } from '../../../src/base/failpoints.js'
+import type { BuggifySite, CoverageMark } from '../../../src/base/fault-injection/buggify.js'
+import type { FailpointName } from '../../../src/base/fault-injection/failpoints.js'
 import type { FaultKind } from '../options.js'
 
 /** What a run comes across beside the faults that are struck: in the world, and in what checkers look at. */

@@ -1,5 +1,5 @@
+import { copyToSlab } from '../../../src/base/bytes/slab.js'
 import type { MemberId } from '../../../src/base/ids.js'
-import { copyToSlab } from '../../../src/base/slab.js'
 import type { PeerEvents, PeerNetwork, SnapshotBody } from '../../../src/ports/peer-network.js'
 import { Message } from '../../../src/wire/raftpb.js'
 import type { NetworkOptions } from '../options.js'

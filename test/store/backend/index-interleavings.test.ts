@@ -2,7 +2,7 @@
 // Method: random histories over a few keys, with one revision per part; after each restart the store is compared with a model.
 import fc from 'fast-check'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { setSimulationSeam } from '../../../src/base/buggify.js'
+import { setSimulationSeam } from '../../../src/base/fault-injection/buggify.js'
 import { leaseId } from '../../../src/base/ids.js'
 import type { EngineEntry } from '../../../src/ports/key-value-engine.js'
 import { bucketRange } from '../../../src/store/backend/buckets.js'

@@ -1,5 +1,5 @@
 // Goal: etcd's database file is read as bbolt reads it, and a damaged one is refused. Method: files that are built page by
-// page; a real one of Debian's etcd is read in test/interop/disaster-recovery.test.ts.
+// page; a real one of Debian's etcd is read in test/interop/storage/disaster-recovery.test.ts.
 import { expect, test } from 'vitest'
 import { BoltFile } from '../../../src/store/bolt/bolt-file.js'
 import { boltImage } from './bolt-image.js'

@@ -1,7 +1,7 @@
 // Goal: what is saved waits in batches that each belong to one segment, and its bytes are counted. Method: batches of a new
 // log that are never written.
 import { expect, test, vi } from 'vitest'
-import { createWalFiles } from '../../../src/store/wal/open-log.js'
+import { createWalFiles } from '../../../src/store/wal/open-wal.js'
 import { RecordBatches } from '../../../src/store/wal/record-batches.js'
 import { LAZY_BYTES_MAX } from '../../../src/store/wal/wal-options.js'
 import { MemoryDisk } from './memory-disk.js'

@@ -1,6 +1,6 @@
 // Goal: a record is whole wherever the buffer ends. Method: buffers of every small size, beside the codec of records.
 import { expect, test } from 'vitest'
-import { crc32c } from '../../../src/base/crc32c.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { RecordEncoder } from '../../../src/store/wal/record-encoder.js'
 import { Writer } from '../../../src/wire/writer.js'
 import { frameOf } from './segment-bytes.js'

@@ -1,5 +1,5 @@
 /** Segments put together record by record, with right checksums, also as no writer would. */
-import { crc32c } from '../../../src/base/crc32c.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { logIndex } from '../../../src/base/ids.js'
 import { writeFrameHeader } from '../../../src/store/wal/record.js'
 import { segmentName } from '../../../src/store/wal/segment-name.js'

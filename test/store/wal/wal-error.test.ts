@@ -1,6 +1,6 @@
 // Goal: an error of the log has etcd's text, and says where the damage is and what to do. Method: examples.
 import { expect, test } from 'vitest'
-import { REPLACE_MEMBER_HINT } from '../../../src/base/replace-member.js'
+import { REPLACE_MEMBER_HINT } from '../../../src/base/replace-member-hint.js'
 import { WalError } from '../../../src/store/wal/wal-error.js'
 
 test('an error has the text of its code, and a cause only when it was given one', () => {

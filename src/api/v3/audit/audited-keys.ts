@@ -1,5 +1,5 @@
 /** Extracts the keys and names of a request for the audit log, never values or passwords. */
-import { textFromBytes } from '../../../base/byte-text.js'
+import { textFromBytes } from '../../../base/bytes/byte-text.js'
 import { idToHex } from '../../../base/ids.js'
 import type { AuditedRange } from '../../../ports/audit.js'
 import type * as rpc from '../../../wire/rpc.js'

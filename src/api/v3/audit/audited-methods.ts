@@ -2,7 +2,7 @@
  * Wraps the v3 methods to write the caller, the operation and the outcome to the audit log. The
  * wrapper is outside the authorization checks, so rejected calls are logged too.
  */
-import { GRPC_CODES } from '../../../base/grpc-codes.js'
+import { GRPC_CODES } from '../../../base/net/grpc-codes.js'
 import type { AuditedRange, AuditSink } from '../../../ports/audit.js'
 import type {
   CallContext,
@@ -13,7 +13,7 @@ import type {
   UnaryCall,
 } from '../../../ports/rpc.js'
 import type { WatchCreateRequest, WatchRequest } from '../../../wire/rpc.js'
-import type { Access } from '../access.js'
+import type { Access } from '../auth/access.js'
 import { observedCall } from '../observed-call.js'
 import { auditedNames, auditedRanges } from './audited-keys.js'
 

@@ -9,7 +9,7 @@ import type {
 import { CapturedCall, type CapturedCallInit } from '../../../wire/capturepb.js'
 import { type CallEnded, observedCall } from '../observed-call.js'
 import type { ServedMember } from '../served-member.js'
-import { redactedRequest } from './shown-request.js'
+import { redactedRequest } from './redacted-request.js'
 
 type Listener = (call: CapturedCall) => void
 type Settable<Method> = { -readonly [Name in keyof Method]: Method[Name] }

@@ -1,11 +1,11 @@
-import { bytesFromLatin1, latin1FromBytes } from '../../../base/latin1.js'
+import { bytesFromLatin1, latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { prefixEnd } from '../../../base/prefix-end.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import { type SpacePart, SpaceRequest, SpaceResponse } from '../../../wire/overviewpb.js'
 import { RangeRequest } from '../../../wire/rpc.js'
+import { checkPermission, clientOf } from '../auth/permission-checks.js'
 import { failureOf, unary } from '../method.js'
-import { checkPermission, clientOf } from '../permission.js'
 import type { ServiceContext } from '../service-context.js'
 import { SpaceParts } from './space-parts.js'
 

@@ -9,8 +9,7 @@
  */
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { HttpAccess } from '../../../base/http-access.js'
-import type { HeaderList } from '../answer.js'
+import type { HttpAccess } from '../../../base/net/http-access.js'
 import {
   type Body,
   type ChunkListener,
@@ -19,7 +18,8 @@ import {
   KEEP_ALIVE_MS,
   type Reply,
   toHeaderList,
-} from '../reply.js'
+} from '../response/reply.js'
+import type { HeaderList } from '../response/send.js'
 import { HeaderCache, headerText } from './header-cache.js'
 import { PartialRequest } from './partial-request.js'
 import { HEADERS_END, SimpleRequestParser, withEscapedTarget } from './request-parser.js'

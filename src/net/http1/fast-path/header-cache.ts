@@ -1,6 +1,6 @@
 /** Formats the response headers of the fast path, and caches the parts that rarely change. */
 import { STATUS_CODES } from 'node:http'
-import { type HeaderList, JSON_TYPE } from '../answer.js'
+import { type HeaderList, JSON_TYPE } from '../response/send.js'
 
 const STATUS_LINES = new Map(
   Object.entries(STATUS_CODES).map(([code, text]) => [

@@ -3,8 +3,8 @@
  * decides whether it is valid HTTP.
  */
 
-import { type FormKind, formKind } from '../form-body.js'
-import { ETCD_AUTHORIZATION } from '../own-credentials.js'
+import { ETCD_AUTHORIZATION } from '../request/etcd-authorization.js'
+import { type FormKind, formKind } from '../request/form-body.js'
 
 /** The headers that the fast path uses. */
 export interface SimpleHeaders {

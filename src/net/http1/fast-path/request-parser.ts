@@ -1,10 +1,10 @@
 /** Parses the requests that the fast path serves from the raw bytes of a connection. */
-import type { HttpAccess } from '../../../base/http-access.js'
-import type { HeaderList } from '../answer.js'
-import { bufferText } from '../buffer-text.js'
-import { type FormBody, parseFormBody } from '../form-body.js'
-import { Form } from '../go-form.js'
-import { cleanMuxPath, parseTarget, type Target } from '../go-path.js'
+import type { HttpAccess } from '../../../base/net/http-access.js'
+import { bufferText } from '../request/buffer-text.js'
+import { type FormBody, parseFormBody } from '../request/form-body.js'
+import { Form } from '../request/go-form.js'
+import { cleanMuxPath, parseTarget, type Target } from '../request/go-path.js'
+import type { HeaderList } from '../response/send.js'
 import { parseSimpleHeaders, type SimpleHeaders } from './header-parser.js'
 
 /** A request with longer headers goes to Node's parser, which has its own limit. */

@@ -1,8 +1,9 @@
 /** The routes that an API can put on the fast path. Node's HTTP server serves all others. */
-import type { HeaderList } from '../answer.js'
-import type { FormBody } from '../form-body.js'
-import type { Target } from '../go-path.js'
-import type { Reply } from '../reply.js'
+
+import type { FormBody } from '../request/form-body.js'
+import type { Target } from '../request/go-path.js'
+import type { Reply } from '../response/reply.js'
+import type { HeaderList } from '../response/send.js'
 
 /** A complete GET, HEAD, PUT, POST or DELETE request. */
 export interface FormRequest {

@@ -2,10 +2,10 @@
 // in memory through audited methods, at every level.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { auditedMethods } from '../../../../src/api/v3/audit/audited-methods.js'
-import { auditLine } from '../../../../src/app/daemon/audit-log.js'
 import { leaseId } from '../../../../src/base/ids.js'
 import { MemoryChannel } from '../../../../src/net/grpc/memory-channel.js'
 import type { AuditEntry, AuditLevel } from '../../../../src/ports/audit.js'
+import { auditLine } from '../../../../src/server/auth/audit-log.js'
 import * as rpc from '../../../../src/wire/rpc.js'
 import { LockRequest, LockResponse } from '../../../../src/wire/v3lockpb.js'
 import { until } from '../../../interop/support/until.js'

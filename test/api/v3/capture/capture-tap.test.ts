@@ -1,7 +1,7 @@
 // Goal: a capture costs nothing when there is none, shows each call once, and is for root alone.
 import { expect, test } from 'vitest'
+import { requiredPermission } from '../../../../src/api/v3/auth/method-permissions.js'
 import { CaptureTap } from '../../../../src/api/v3/capture/capture-tap.js'
-import { requiredPermission } from '../../../../src/api/v3/method-rights.js'
 import type { RpcMethod, UnaryCall } from '../../../../src/ports/rpc.js'
 import type { CapturedCall } from '../../../../src/wire/capturepb.js'
 import { PutRequest, PutResponse } from '../../../../src/wire/rpc.js'

@@ -1,0 +1,147 @@
+/** Authenticates and authorizes v2 requests while v2 authentication is enabled. */
+import type { Duplex } from 'node:stream'
+import { allows, GUEST_ROLE_NAME, type KeyAccess, ROOT_ROLE_NAME } from '../../core/auth/v2-role.js'
+import type { V2User } from '../../core/auth/v2-user.js'
+import { parseBasicAuth } from '../../net/http1/request/basic-auth.js'
+import type { Requester } from '../../net/http1/response/reply.js'
+import type { Log } from '../../ports/log.js'
+import { AuthFailure } from './auth-failure.js'
+import type { AuthStore } from './auth-store.js'
+
+/** The common names in a connection's verified certificate chain, starting with the client's. */
+export type CertificateNames = (socket: Duplex) => readonly string[]
+
+export interface AccessOptions {
+  readonly store: AuthStore
+  readonly log: Log
+  /** Only with --client-cert-auth: then a certificate may name the user. */
+  readonly certificateNames?: CertificateNames | undefined
+  /** Called with the user name that a request claims; its password may be wrong. */
+  readonly onNamed?: ((requester: Requester, user: string) => void) | undefined
+}
+
+/**
+ * The result of an authorization check. `overloaded` means that too many password checks are
+ * queued; the request may succeed later.
+ */
+export type Verdict = 'allowed' | 'denied' | 'overloaded'
+
+/** The authenticated user, if any. */
+type Identity =
+  | { readonly kind: 'user'; readonly user: V2User }
+  | { readonly kind: 'nobody' }
+  | { readonly kind: 'overloaded' }
+
+const NOBODY: Identity = { kind: 'nobody' }
+
+/** The result of a lookup in the auth store, or `undefined` if it fails. */
+function maybe<T>(lookup: () => T): T | undefined {
+  try {
+    return lookup()
+  } catch (thrown) {
+    if (thrown instanceof AuthFailure) return undefined
+    throw thrown
+  }
+}
+
+export class Access {
+  readonly #store: AuthStore
+  readonly #log: Log
+  readonly #certificateNames: CertificateNames | undefined
+  readonly #onNamed: AccessOptions['onNamed']
+
+  constructor(options: AccessOptions) {
+    this.#store = options.store
+    this.#log = options.log
+    this.#certificateNames = options.certificateNames
+    this.#onNamed = options.onNamed
+  }
+
+  /** Whether v2 authentication is enabled. */
+  get isEnforced(): boolean {
+    return this.#store.isEnabled
+  }
+
+  /** Whether the caller may change members, users and roles. `path` is for the server log. */
+  async mayAdminister(requester: Requester, path: string): Promise<Verdict> {
+    if (!this.isEnforced) return 'allowed'
+    const hasNoPassword = requester.authorization === '' && this.#certificateNames !== undefined
+    const identity = hasNoPassword
+      ? this.#byCertificate(requester)
+      : await this.#byPassword(requester)
+    if (identity.kind !== 'user') return identity.kind === 'nobody' ? 'denied' : identity.kind
+    const { user } = identity
+    if (user.roles?.includes(ROOT_ROLE_NAME) === true) return 'allowed'
+    this.#log.warn('a user does not have root role for resource', {
+      'root-user': user.user,
+      'root-role-name': ROOT_ROLE_NAME,
+      'resource-path': path,
+    })
+    return 'denied'
+  }
+
+  /** Whether the caller may access a key. An anonymous caller is a guest. */
+  async mayUse(requester: Requester, access: KeyAccess): Promise<Verdict> {
+    if (!this.isEnforced) return 'allowed'
+    const hasNoPassword = requester.authorization === ''
+    const identity = hasNoPassword
+      ? this.#byCertificate(requester)
+      : await this.#byPassword(requester)
+    if (identity.kind === 'overloaded') return identity.kind
+    if (identity.kind === 'user') return this.#mayUser(identity.user, access)
+    return hasNoPassword ? this.#mayGuest(access) : 'denied'
+  }
+
+  #mayUser({ user, roles }: V2User, access: KeyAccess): Verdict {
+    const isAllowed = (roles ?? []).some((name) => {
+      const role = maybe(() => this.#store.role(name))
+      return role !== undefined && allows(role, access)
+    })
+    if (isAllowed) return 'allowed'
+    this.#log.warn('invalid access for user on key', { 'user-name': user, key: access.key })
+    return 'denied'
+  }
+
+  /** As in etcd, a guest's recursive request needs no permission for the keys below the key. */
+  #mayGuest(access: KeyAccess): Verdict {
+    const role = maybe(() => this.#store.role(GUEST_ROLE_NAME))
+    if (role === undefined) return 'denied'
+    if (allows(role, { ...access, isRecursive: false })) return 'allowed'
+    this.#log.warn('invalid access for a guest role on key', {
+      'role-name': GUEST_ROLE_NAME,
+      key: access.key,
+    })
+    return 'denied'
+  }
+
+  async #byPassword(requester: Requester): Promise<Identity> {
+    const credentials = parseBasicAuth(requester.authorization)
+    if (credentials === undefined) {
+      this.#log.warn('malformed basic auth encoding')
+      return NOBODY
+    }
+    this.#onNamed?.(requester, credentials.user)
+    const user = maybe(() => this.#store.user(credentials.user))
+    if (user === undefined) return NOBODY
+    const outcome = await this.#store.checkPassword(user, credentials.password)
+    if (outcome.kind !== 'checked') {
+      const error = outcome.kind === 'busy' ? 'too many password checks are queued' : outcome.reason
+      this.#log.warn('failed to check a password', { 'user-name': user.user, error })
+      return { kind: 'overloaded' }
+    }
+    if (outcome.isRight) return { kind: 'user', user }
+    this.#log.warn('incorrect password', { 'user-name': credentials.user })
+    return NOBODY
+  }
+
+  /** The first common name in the certificate chain that is a user. */
+  #byCertificate(requester: Requester): Identity {
+    for (const name of this.#certificateNames?.(requester.socket) ?? []) {
+      const user = maybe(() => this.#store.user(name))
+      if (user === undefined) continue
+      this.#onNamed?.(requester, name)
+      return { kind: 'user', user }
+    }
+    return NOBODY
+  }
+}

@@ -1,0 +1,186 @@
+/** Routes all of /v2 on Node's request and response objects, from within fastify or before it. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { HttpAccess } from '../../base/net/http-access.js'
+import { requestedHost } from '../../net/http1/access-control.js'
+import { parseTarget, type Target } from '../../net/http1/request/go-path.js'
+import { redirectToClean, sendRedirectResponse } from '../../net/http1/response/redirect.js'
+import {
+  type HeaderList,
+  JSON_TYPE,
+  sendBadRequest,
+  sendMessageResponse,
+  sendMethodNotAllowed,
+  sendResponse,
+  sendTextResponse,
+  TEXT_TYPE,
+} from '../../net/http1/response/send.js'
+import type { Log } from '../../ports/log.js'
+import type { Passwords } from '../../ports/passwords.js'
+import { AUDIT_BLOCKED, V2Audit, type V2AuditOptions } from './audit.js'
+import { AUTH_PREFIX, AuthHandler } from './auth-handler.js'
+import { AuthStore } from './auth-store.js'
+import { Access, type CertificateNames } from './authorization.js'
+import type { KeyMetrics } from './key-metrics.js'
+import { KEYS_PREFIX } from './key-request.js'
+import { KeysHandler } from './keys-handler.js'
+import { MEMBERS_PREFIX, MembersHandler, machinesText } from './members-handler.js'
+import type { V2Source } from './source.js'
+import { leaderStatsJson, selfStatsJson } from './stats-json.js'
+
+const STATS_PREFIX = '/v2/stats'
+const NO_HEADERS: HeaderList = []
+
+const isBelow = (path: string, prefix: string): boolean =>
+  path.startsWith(prefix) && (path.length === prefix.length || path[prefix.length] === '/')
+
+export interface V2HandlerOptions {
+  readonly source: V2Source
+  readonly passwords: Passwords
+  readonly log: Log
+  /** Only with --client-cert-auth. */
+  readonly certificateNames?: CertificateNames | undefined
+  readonly metrics?: KeyMetrics | undefined
+  /** `undefined` disables audit logging. */
+  readonly audit?: V2AuditOptions | undefined
+}
+
+export class V2Handler {
+  readonly #source: V2Source
+  readonly #keys: KeysHandler
+  readonly #members: MembersHandler
+  readonly #auth: AuthHandler
+  readonly #access: Access
+  readonly #audit: V2Audit | undefined
+
+  constructor(options: V2HandlerOptions) {
+    const { source, passwords, log, certificateNames, metrics } = options
+    const audit = options.audit && new V2Audit(options.audit)
+    const onNamed = audit?.named.bind(audit)
+    const store = new AuthStore({ source, passwords, log })
+    const access = new Access({ store, log, certificateNames, onNamed })
+    this.#source = source
+    this.#access = access
+    this.#audit = audit
+    this.#keys = new KeysHandler(source, access, { metrics, audit })
+    this.#members = new MembersHandler(source, access)
+    this.#auth = new AuthHandler({ source, store, access, log })
+  }
+
+  /** The route for the HTTP/1 fast path. */
+  get keys(): KeysHandler {
+    return this.#keys
+  }
+
+  /** Whether v2 authentication is disabled, so that every caller may use all keys. */
+  get isOpen(): boolean {
+    return !this.#access.isEnforced
+  }
+
+  /** Number of open watches. */
+  get waiterCount(): number {
+    return this.#keys.waiters.count
+  }
+
+  /** Ends all watches, at shutdown. */
+  close(): void {
+    this.#keys.waiters.closeAll()
+  }
+
+  /**
+   * Serves a request for a path under /v2, or one that Go's mux would redirect to its clean path,
+   * and returns true. Returns false for any other request. `baseHeaders` go into every response.
+   */
+  maybeHandle(
+    request: IncomingMessage,
+    response: ServerResponse,
+    baseHeaders: HeaderList = NO_HEADERS,
+  ): boolean {
+    const url = request.url ?? '/'
+    const target = parseTarget(url)
+    if (target === undefined) {
+      sendBadRequest(response)
+      return true
+    }
+    const redirect = redirectToClean(request.method, target)
+    if (redirect !== undefined) {
+      sendRedirectResponse(response, baseHeaders, redirect)
+      return true
+    }
+    if (!isBelow(target.path, '/v2')) return false
+    this.#dispatch(request, response, target, baseHeaders)
+    return true
+  }
+
+  /**
+   * Like `maybeHandle`, but runs before fastify, whose router rejects some paths that Go accepts,
+   * such as escapes that are not UTF-8. Returns false for requests that the access rules respond
+   * to.
+   */
+  maybeHandleFirst(
+    request: IncomingMessage,
+    response: ServerResponse,
+    access: HttpAccess,
+  ): boolean {
+    const { origin } = request.headers
+    const baseHeaders =
+      request.method === 'OPTIONS' ? undefined : access(requestedHost(request), origin)
+    return baseHeaders !== undefined && this.maybeHandle(request, response, baseHeaders)
+  }
+
+  #dispatch(
+    request: IncomingMessage,
+    response: ServerResponse,
+    target: Target,
+    baseHeaders: HeaderList,
+  ): void {
+    const { path } = target
+    if (isBelow(path, KEYS_PREFIX)) {
+      this.#keys.handle(request, response, target, baseHeaders)
+      return
+    }
+    if (this.#audit?.isBlocked) {
+      sendMessageResponse(response, 503, baseHeaders, AUDIT_BLOCKED)
+      return
+    }
+    this.#audit?.auditRequest(request, response, path)
+    if (isBelow(path, MEMBERS_PREFIX)) this.#members.handle(request, response, path, baseHeaders)
+    else if (path === '/v2/machines') this.#machines(request, response, baseHeaders)
+    else if (isBelow(path, STATS_PREFIX)) this.#stats(request, response, path, baseHeaders)
+    else if (isBelow(path, AUTH_PREFIX)) this.#auth.handle(request, response, target, baseHeaders)
+    else sendTextResponse(response, 404, baseHeaders, '404 page not found')
+  }
+
+  #machines(request: IncomingMessage, response: ServerResponse, baseHeaders: HeaderList): void {
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      sendMethodNotAllowed(response, baseHeaders, 'GET,HEAD')
+      return
+    }
+    const text = machinesText(this.#source.members())
+    sendResponse(response, 200, [...baseHeaders, 'Content-Type', TEXT_TYPE], text)
+  }
+
+  #stats(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+    baseHeaders: HeaderList,
+  ): void {
+    const endpoint = path.slice(STATS_PREFIX.length)
+    if (endpoint !== '/self' && endpoint !== '/leader' && endpoint !== '/store') {
+      sendTextResponse(response, 404, baseHeaders, '404 page not found')
+      return
+    }
+    if (request.method !== 'GET') {
+      sendMethodNotAllowed(response, baseHeaders, 'GET')
+      return
+    }
+    const json =
+      endpoint === '/self'
+        ? selfStatsJson(this.#source)
+        : endpoint === '/leader'
+          ? leaderStatsJson(this.#source)
+          : this.#source.store().statisticsJson()
+    if (json === undefined) sendMessageResponse(response, 403, baseHeaders, 'not current leader')
+    else sendResponse(response, 200, [...baseHeaders, 'Content-Type', JSON_TYPE], json)
+  }
+}

@@ -1,0 +1,87 @@
+/** Encodes and sends the responses of /v2/keys. */
+import { Quoter } from '../../base/format/go-json.js'
+import { encodeV2Error, type V2Error, v2HttpStatus } from '../../base/v2/errors.js'
+import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
+import { encodeV2Event, isCreation, type V2Event, V2EventChunks } from '../../core/v2store/event.js'
+import type { IndexHeaders, Reply } from '../../net/http1/response/reply.js'
+import { type HeaderList, JSON_TYPE } from '../../net/http1/response/send.js'
+import type { V2Source } from './source.js'
+
+/** Actions whose nodes `noValueOnSuccess` leaves out. */
+const WRITES: ReadonlySet<string> = new Set(['set', 'create', 'update', 'compareAndSwap'])
+
+/** Characters per chunk of a directory listing. A value is never split. */
+const CHUNK_LENGTH = 64 * 1024
+
+/** Strips the internal namespace from the path in an error: `/1/a` → `/a`. */
+const shownCause = (cause: string): string =>
+  cause.startsWith(KEYS_NAMESPACE) ? cause.slice(KEYS_NAMESPACE.length) : cause
+
+/** Sends a v2 error with its HTTP status and index header. */
+export function sendV2Error(reply: Reply, headers: HeaderList, error: V2Error): void {
+  const shown = { ...error, cause: shownCause(error.cause) }
+  const more = ['Content-Type', JSON_TYPE, 'X-Etcd-Index', String(error.index)]
+  reply.send(v2HttpStatus(error), headers, more, `${encodeV2Error(shown)}\n`)
+}
+
+/** Sends a v2 event with its index headers. */
+export function sendV2Event(
+  reply: Reply,
+  headers: HeaderList,
+  event: V2Event,
+  options: { readonly source: V2Source; readonly noValueOnSuccess: boolean },
+): void {
+  const { source } = options
+  if (event.action === 'get' && event.node.nodes !== undefined) {
+    sendListing(reply, headers, event, source)
+    return
+  }
+  const isBare = options.noValueOnSuccess && WRITES.has(event.action)
+  const quoter = new Quoter()
+  const body = isBare ? `{"action":"${event.action}"}\n` : eventLine(event, quoter)
+  reply.sendWithIndexes(isCreation(event) ? 201 : 200, headers, indexesOf(event, source), {
+    body,
+    isAscii: quoter.isAscii,
+  })
+}
+
+const indexesOf = (event: V2Event, source: V2Source): IndexHeaders => ({
+  etcdIndex: event.etcdIndex,
+  raftIndex: source.raftIndex(),
+  term: source.term(),
+})
+
+/** Sends a directory listing; a large one in chunks, with backpressure. */
+function sendListing(reply: Reply, headers: HeaderList, event: V2Event, source: V2Source): void {
+  const text = new V2EventChunks(event, KEYS_NAMESPACE)
+  const first = text.next(CHUNK_LENGTH)
+  const indexes = indexesOf(event, source)
+  if (text.isEnd) {
+    reply.sendWithIndexes(200, headers, indexes, { body: `${first}\n`, isAscii: text.isAscii })
+    return
+  }
+  let isDone = false
+  const sendMore = (): void => {
+    while (!isDone && !writer.needsDrain) {
+      const next = text.next(CHUNK_LENGTH)
+      isDone = text.isEnd
+      if (isDone) writer.end(`${next}\n`)
+      else writer.write(next)
+    }
+  }
+  const onClosed = (): void => {
+    isDone = true
+  }
+  const writer = reply.beginChunked(headers, indexes, { onClosed, onDrained: sendMore })
+  writer.write(first)
+  sendMore()
+}
+
+/**
+ * Encodes an event as one line. As in etcd, it omits the refresh flag. Afterwards `quoter` reports
+ * whether the line is ASCII.
+ */
+export function eventLine(event: V2Event, quoter = new Quoter()): string {
+  const shown = event.refresh ? { ...event, refresh: false } : event
+  return `${encodeV2Event(shown, KEYS_NAMESPACE, quoter)}\n`
+}

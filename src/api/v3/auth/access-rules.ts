@@ -1,0 +1,29 @@
+import { ANONYMOUS } from '../../../core/auth/authorise.js'
+import { checkInvite, inviteOfCaller } from '../cluster/invites.js'
+import type { ServedMember } from '../served-member.js'
+import type { Access } from './access.js'
+import { requiredPermission } from './method-permissions.js'
+
+type AuthorizingMember = Pick<ServedMember, 'auth' | 'authorise'>
+
+/** Authorization by the member's auth state, with every caller anonymous. */
+export function accessByMemberRules(member: AuthorizingMember): Access {
+  return {
+    authenticate: () => ANONYMOUS,
+    isTokenAhead: () => false,
+    authorise: (caller, path, request) => {
+      if (!member.auth.isEnabled) return undefined
+      const needed = requiredPermission(path, request)
+      if (needed === undefined) return undefined
+      const invite = inviteOfCaller(member, caller)
+      return invite ? checkInvite(invite, path) : member.authorise(caller, needed)
+    },
+  }
+}
+
+/** No authentication: every caller is anonymous and may do everything. */
+export const OPEN_ACCESS: Access = {
+  authenticate: () => ANONYMOUS,
+  isTokenAhead: () => false,
+  authorise: () => undefined,
+}

@@ -1,0 +1,94 @@
+/** The methods that set a password. The receiving member hashes it and proposes the hash. */
+import { isCallerGone } from '../../../base/caller-gone.js'
+import type { HashOutcome } from '../../../ports/passwords.js'
+import type { RpcFailure, RpcMethod, UnaryCall } from '../../../ports/rpc.js'
+import * as rpc from '../../../wire/rpc.js'
+import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
+import { whenAllowed } from './permission-checks.js'
+
+/** The error text of Go's bcrypt; etcd has no error code for it. */
+const TOO_LONG: RpcFailure = {
+  status: 2,
+  message: 'bcrypt: password length exceeds 72 bytes',
+}
+
+/** The password fields of the Raft entry. */
+interface ProposedPassword {
+  readonly password: string
+  readonly hashedPassword: string
+}
+
+export function passwordMethods(context: ServiceContext): RpcMethod[] {
+  const { member } = context
+  return [
+    unary(
+      context,
+      '/etcdserverpb.Auth/UserAdd',
+      { request: rpc.AuthUserAddRequest, response: rpc.AuthUserAddResponse },
+      (request, call, encoded, caller) => {
+        const requested = { operation: 'authUserAdd', request } as const
+        whenAllowed(context, call, { requested, encoded, caller }, (allowed) => {
+          const propose = (password: ProposedPassword): void => {
+            const proposed = rpc.AuthUserAddRequest.encode({ ...request, ...password })
+            member.propose('authUserAdd', proposed, replyWithOutcome(context, call), allowed, call)
+          }
+          // An empty name is rejected at apply time, so there is nothing to hash.
+          const needsNone = request.name === '' || request.options?.noPassword === true
+          if (needsNone) propose({ password: '', hashedPassword: '' })
+          else withPassword(context, request.password, call, propose)
+        })
+      },
+    ),
+    unary(
+      context,
+      '/etcdserverpb.Auth/UserChangePassword',
+      {
+        request: rpc.AuthUserChangePasswordRequest,
+        response: rpc.AuthUserChangePasswordResponse,
+      },
+      (request, call, encoded, caller) => {
+        const requested = { operation: 'authUserChangePassword', request } as const
+        whenAllowed(context, call, { requested, encoded, caller }, (allowed) => {
+          const propose = (password: ProposedPassword): void => {
+            const proposed = rpc.AuthUserChangePasswordRequest.encode({ ...request, ...password })
+            member.propose(
+              'authUserChangePassword',
+              proposed,
+              replyWithOutcome(context, call),
+              allowed,
+              call,
+            )
+          }
+          if (request.password === '') propose(request)
+          else withPassword(context, request.password, call, propose)
+        })
+      },
+    ),
+  ]
+}
+
+/**
+ * Passes the password fields of the Raft entry to `proceed`, or fails the call. etcd 3.4 knows only
+ * the plaintext field, and would create a user without a password from a hash. So while the cluster
+ * version is below 3.5, the entry carries the plaintext and each member hashes it.
+ */
+function withPassword(
+  { member, passwords }: Pick<ServiceContext, 'member' | 'passwords'>,
+  password: string,
+  call: Pick<UnaryCall<unknown>, 'fail' | 'isCancelled' | 'isAbandoned'>,
+  proceed: (proposed: ProposedPassword) => void,
+): void {
+  const { version } = member.membership
+  if (version !== undefined && version.major === 3 && version.minor < 5) {
+    proceed({ password, hashedPassword: '' })
+    return
+  }
+  const onHashed = (outcome: HashOutcome): void => {
+    if (isCallerGone(call)) call.fail(failureOf('CANCELED'))
+    else if (outcome.kind === 'hash')
+      proceed({ password: '', hashedPassword: Buffer.from(outcome.hash).toString('base64') })
+    else if (outcome.kind === 'too-long') call.fail(TOO_LONG)
+    else call.fail(failureOf(outcome.kind === 'busy' ? 'TOO_MANY_REQUESTS' : 'INTERNAL'))
+  }
+  passwords.hash(password, onHashed, call)
+}

@@ -1,0 +1,145 @@
+/**
+ * The checks that every v3 call passes before its handler, on any transport: admission,
+ * authentication and authorization. Metrics are recorded by the transports, which report to an
+ * RpcObserver: only they know when a response is complete.
+ */
+import type { ErrorCode } from '../../base/errors.js'
+import { ANONYMOUS } from '../../core/auth/authorise.js'
+import type { CallContext, RequestListener } from '../../ports/rpc.js'
+import type { Codec } from '../../wire/codec.js'
+import type { Caller } from './auth/access.js'
+import type { ServiceContext } from './service-context.js'
+
+/** Whether a learner serves the method. */
+export type LearnerRule = 'refused-on-learner' | 'allowed-on-learner'
+
+/** What the checks need to know about a method. */
+export interface CheckedMethod {
+  readonly path: string
+  readonly type: 'unary' | 'stream'
+  readonly learnerRule: LearnerRule
+}
+
+/**
+ * Checks a call with a single request. Returns the caller, or the error that rejects the call. If
+ * `mayBeNewToken` holds for the error, the call should be checked again later.
+ */
+export function checkCall(
+  context: ServiceContext,
+  method: CheckedMethod,
+  call: CallContext,
+  request: unknown,
+): Caller | ErrorCode {
+  const caller = admit(context, method, call) ?? callerOf(context, method, call, request)
+  const { scheduler } = context.responseBudget
+  if (scheduler.heavyClient !== undefined && typeof caller !== 'string')
+    scheduler.onRequest(caller.username || call.remoteAddress)
+  return caller
+}
+
+/** Whether the call was rejected for a token that this member may not have applied yet. */
+export const mayBeNewToken = (
+  { access }: ServiceContext,
+  call: CallContext,
+  refusal: string,
+): boolean => refusal === 'INVALID_AUTH_TOKEN' && access.isTokenAhead(call)
+
+/** Checks the caller again once this member has caught up. `request` must stay valid until then. */
+export function recheckWhenCaughtUp(
+  context: ServiceContext,
+  method: CheckedMethod,
+  call: CallContext,
+  { request, settle }: { request: unknown; settle: (caller: Caller | ErrorCode) => void },
+): void {
+  context.member.linearize((failure) => {
+    // Skip the handler of a cancelled call: it would never get the cancellation event.
+    if (!call.isCancelled) settle(failure ?? callerOf(context, method, call, request))
+  })
+}
+
+/**
+ * Authenticates and authorizes a call. As in etcd, an invalid token matters only if the method
+ * needs a permission, so a client with an expired token can still log in.
+ */
+function callerOf(
+  { access }: ServiceContext,
+  { path }: CheckedMethod,
+  call: CallContext,
+  request: unknown,
+): Caller | ErrorCode {
+  const found = access.authenticate(call)
+  const caller = typeof found === 'string' ? ANONYMOUS : found
+  const refusal = access.authorise(caller, path, request)
+  if (refusal === undefined) return caller
+  return typeof found === 'string' ? found : refusal
+}
+
+/**
+ * Limits on the requests that a stream buffers while its token is unknown. Exceeding one fails the
+ * call.
+ */
+const BUFFERED_REQUESTS_MAX = 1000
+const BUFFERED_BYTES_MAX = 1 << 20
+
+interface OpenedStream<Request> {
+  readonly codec: Codec<Request, unknown>
+  /** Returns the handler's listener, or one that ignores requests if the call is rejected. */
+  open(refusal: ErrorCode | undefined): RequestListener<Request>
+}
+
+/**
+ * Checks a call with a request stream. The handler authorizes each request, because permissions can
+ * change during the stream.
+ */
+export function checkStreamCall<Request>(
+  context: ServiceContext,
+  method: CheckedMethod,
+  call: CallContext,
+  { codec, open }: OpenedStream<Request>,
+): RequestListener<Request> {
+  const refusal = admit(context, method, call)
+  if (refusal !== undefined || !context.access.isTokenAhead(call)) return open(refusal)
+  const buffered: Uint8Array[] = []
+  let bufferedBytes = 0
+  let isEnded = false
+  let listener: RequestListener<Request> | undefined
+  context.member.linearize((failure) => {
+    if (listener !== undefined || call.isCancelled) return
+    listener = open(failure)
+    for (const encoded of buffered) listener.onRequest(codec.decode(encoded))
+    if (isEnded) listener.onRequestsEnd()
+  })
+  return {
+    onRequest: (request) => {
+      if (listener !== undefined) {
+        listener.onRequest(request)
+        return
+      }
+      const encoded = codec.encode(request)
+      bufferedBytes += encoded.length
+      // The first request may be as large as any request.
+      const isTooMuch = buffered.length > 0 && bufferedBytes > BUFFERED_BYTES_MAX
+      if (isTooMuch || buffered.length >= BUFFERED_REQUESTS_MAX) {
+        buffered.length = 0
+        listener = open('TOO_MANY_REQUESTS')
+      } else buffered.push(encoded)
+    },
+    onRequestsEnd: () => {
+      isEnded = true
+      listener?.onRequestsEnd()
+    },
+  }
+}
+
+/** Whether this member can serve the call now. Also counts it by client API version. */
+function admit(
+  { member, clientRequests }: ServiceContext,
+  { type, learnerRule }: CheckedMethod,
+  call: CallContext,
+): ErrorCode | undefined {
+  if (!member.isServing) return 'STOPPED'
+  if (learnerRule === 'refused-on-learner' && member.isLearner) return 'LEARNER_RPC_NOT_SUPPORTED'
+  clientRequests.add(type, call)
+  if (member.leaderId === 0n && call.metadata('hasleader') === 'true') return 'NO_LEADER'
+  return undefined
+}

@@ -1,0 +1,40 @@
+/** Handlers and errors of the Lock and Election services, which are built on other v3 calls. */
+import { failureOfHandler } from '../../../net/grpc/call-failures.js'
+import type { MemoryChannel } from '../../../net/grpc/memory-channel.js'
+import { RpcError } from '../../../net/grpc/rpc-error.js'
+import { STATUS } from '../../../net/grpc/status.js'
+import type { RpcFailure, UnaryCall } from '../../../ports/rpc.js'
+import type { Codec } from '../../../wire/codec.js'
+import type { ServiceContext } from '../method.js'
+import { DelegatedCalls } from './delegated-calls.js'
+
+/** Fails the call as etcd's Lock and Election services do: with the status UNKNOWN. */
+export function throwUnknown(message: string): never {
+  throw new RpcError({ status: STATUS.UNKNOWN, message })
+}
+
+/** The status for an error that the work of a call threw. */
+export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcFailure {
+  if (!(error instanceof RpcError)) {
+    return failureOfHandler(error, (thrown) => onError?.(thrown))
+  }
+  const { status, message } = error
+  return { status: status === STATUS.CANCELLED ? status : STATUS.UNKNOWN, message }
+}
+
+/** Creates the handler of a unary method that is implemented by other calls. */
+export function composedHandler<Request, Response>(
+  context: ServiceContext,
+  channel: MemoryChannel,
+  codec: Codec<Request, unknown>,
+  work: (calls: DelegatedCalls, request: Request) => Promise<Response>,
+): (request: Request, call: UnaryCall<Response>, bytes: Uint8Array) => void {
+  return (_request, call, bytes) => {
+    // The decoded request refers to bytes that are valid only until this function returns.
+    const request = codec.decode(Uint8Array.from(bytes))
+    work(new DelegatedCalls(channel, call), request).then(
+      (response) => call.reply(response),
+      (error) => call.fail(failureOfWork(context, error)),
+    )
+  }
+}

@@ -1,0 +1,114 @@
+import type { LeaseId, Revision } from '../../../base/ids.js'
+import type { MemoryCallOptions } from '../../../net/grpc/memory-call.js'
+import type { CalledMethod, MemoryChannel } from '../../../net/grpc/memory-channel.js'
+import { RpcError } from '../../../net/grpc/rpc-error.js'
+import { STATUS } from '../../../net/grpc/status.js'
+import type { CallContext } from '../../../ports/rpc.js'
+import type { Codec, Encodable } from '../../../wire/codec.js'
+import * as rpc from '../../../wire/rpc.js'
+
+/** Metadata that identifies the caller, and marks its certificate as a gateway's. */
+const IDENTITY = ['token', 'authorization', 'grpcgateway-accept'] as const
+/** TTL of the lease granted to a caller that has none, as in etcd's sessions. */
+const TTL_SECONDS = 60
+
+const method = <Request, Response>(
+  name: string,
+  request: Codec<unknown, Request>,
+  response: Codec<Response, never>,
+): CalledMethod<Request, Response> => ({ path: `/etcdserverpb.${name}`, request, response })
+
+const RANGE = method('KV/Range', rpc.RangeRequest, rpc.RangeResponse)
+const TXN = method('KV/Txn', rpc.TxnRequest, rpc.TxnResponse)
+const DELETE = method('KV/DeleteRange', rpc.DeleteRangeRequest, rpc.DeleteRangeResponse)
+const GRANT = method('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse)
+const WATCH = method('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
+
+type RangeInit = Encodable<typeof rpc.RangeRequest>
+type WatchInit = Encodable<typeof rpc.WatchCreateRequest>
+
+/** Makes v3 calls on behalf of the client whose call is being served. */
+export class DelegatedCalls {
+  readonly #channel: MemoryChannel
+  readonly #call: CallContext
+  readonly #identity: MemoryCallOptions
+  readonly #cancelled = new AbortController()
+
+  constructor(channel: MemoryChannel, call: CallContext) {
+    this.#channel = channel
+    this.#call = call
+    const metadata: Record<string, string> = {}
+    for (const key of IDENTITY) {
+      const value = call.metadata(key)
+      if (value !== undefined) metadata[key] = value
+    }
+    const { remoteAddress, peerCertificate } = call
+    this.#identity = { metadata, remoteAddress, peerCertificate }
+    call.onCancel(() => this.cancel())
+  }
+
+  /** Cancels the calls in flight, except those of `txnToCompletion` and `cleanupTxn`. */
+  cancel(): void {
+    this.#cancelled.abort()
+  }
+
+  get isCancelled(): boolean {
+    return this.#cancelled.signal.aborted
+  }
+
+  /** Runs `work` when the client has cancelled. */
+  onCancel(work: () => void): void {
+    this.#cancelled.signal.addEventListener('abort', work, { once: true })
+  }
+
+  range(request: RangeInit): Promise<rpc.RangeResponse> {
+    return this.#channel.unary(RANGE, request, this.#cancellable())
+  }
+
+  /** A write that is cancelled with the client's call. */
+  txn(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
+    return this.#channel.unary(TXN, request, this.#cancellable())
+  }
+
+  /**
+   * A write that may have to be undone. It is dropped if the client leaves before it is proposed;
+   * otherwise its result is returned even after a cancellation.
+   */
+  txnToCompletion(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
+    return this.#channel.unary(TXN, request, { ...this.#identity, client: this.#call })
+  }
+
+  /** A write that cleans up after the client, so it is made even if the client has left. */
+  cleanupTxn(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
+    return this.#channel.unary(TXN, request, this.#identity)
+  }
+
+  delete(key: Uint8Array): Promise<rpc.DeleteRangeResponse> {
+    return this.#channel.unary(DELETE, { key }, this.#cancellable())
+  }
+
+  /** The caller's lease, or a new one if it has none. */
+  async leaseOf(lease: LeaseId): Promise<LeaseId> {
+    if (lease !== 0n) return lease
+    return (await this.#channel.unary(GRANT, { TTL: TTL_SECONDS }, this.#cancellable())).ID
+  }
+
+  /**
+   * Watches from a revision. Ends if that revision is compacted; the caller must then read again.
+   */
+  async *watch(create: WatchInit & { startRevision: Revision }): AsyncGenerator<rpc.WatchResponse> {
+    const stream = this.#channel.stream(WATCH, this.#cancellable())
+    await stream.send({ createRequest: rpc.WatchCreateRequest.create(create) })
+    for await (const response of stream.responses) {
+      if (response.compactRevision > 0) return
+      if (response.canceled) {
+        throw new RpcError({ status: STATUS.UNKNOWN, message: response.cancelReason })
+      }
+      yield response
+    }
+  }
+
+  #cancellable(): MemoryCallOptions {
+    return { ...this.#identity, client: this.#call, signal: this.#cancelled.signal }
+  }
+}

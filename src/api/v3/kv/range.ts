@@ -1,0 +1,138 @@
+/**
+ * Serves range requests. Small ranges are read at once. Large ones are read in slices, with other
+ * requests served in between, and sent with backpressure.
+ */
+import { revision } from '../../../base/ids.js'
+import type { KeysPage, ReadFailure } from '../../../core/mvcc/range/range-query.js'
+import {
+  evaluationOf,
+  isInKeyOrder,
+  type RangeReply,
+} from '../../../core/mvcc/range/range-request.js'
+import type { RpcFailure } from '../../../ports/rpc.js'
+import { preEncodedBytes, preEncodedField } from '../../../wire/codec.js'
+import { checkPermission, clientOf } from '../auth/permission-checks.js'
+import { failureOf, type ServiceContext } from '../method.js'
+import { bufferedKeyValues } from './key-value-sources.js'
+import { CHUNKED_BYTES_MIN, ChunkedRange, framedBytes } from './large-range.js'
+import type { RangeCall } from './range-call.js'
+import { SlicedRange } from './sliced-range.js'
+
+/** Largest limit that is read at once, if the memory budget fits that many maximum-size values. */
+const DIRECT_LIMIT_MAX = 1000
+/** Ranges with a larger limit are queued under load: each takes a fraction of a millisecond. */
+const FEW_KEYS_MAX = 100
+
+/** Serves a range: a small one at once, a list through the fair scheduler. */
+export function serveRange(context: ServiceContext, range: RangeCall): void {
+  const { member, responseBudget } = context
+  const { request, query, call } = range
+  const isList = request.limit > FEW_KEYS_MAX && query.end !== ''
+  if (!isList || responseBudget.scheduler.isFree) {
+    readRange(context, range)
+    return
+  }
+  const read = (): void => {
+    if (call.isCancelled) return
+    if (member.isServing) readRange(context, range)
+    else failRange(context, range, failureOf('STOPPED'))
+  }
+  responseBudget.scheduler.begin(read, clientOf(context, call))
+}
+
+/** Reads at once if the response is certain to be small, and in slices otherwise. */
+function readRange(context: ServiceContext, range: RangeCall): void {
+  const { member, responseBudget, requestBytesMax } = context
+  const { request, query, call, startedMs } = range
+  const refusal = checkPermission(context, call, {
+    operation: 'query',
+    key: query.key,
+    end: query.end,
+  })
+  if (refusal !== undefined) {
+    failRange(context, range, failureOf(refusal))
+    return
+  }
+  const { store } = member
+  store.counts.ranges++
+  const limit = query.limit ?? 0
+  const isSmall =
+    query.end === '' ||
+    query.isCountOnly === true ||
+    (limit > 0 &&
+      limit <= DIRECT_LIMIT_MAX &&
+      limit <= responseBudget.valuesThatFit(requestBytesMax))
+  const isPage = isSmall && query.end !== '' && query.isKeysOnly === true && !request.countOnly
+  if (isPage && isInKeyOrder(request)) {
+    const page = store.keysPage({ ...query, limit: request.limit }, CHUNKED_BYTES_MIN)
+    if (page !== undefined) {
+      replyKeys(context, range, page)
+      return
+    }
+  }
+  if (isSmall) {
+    const evaluation = evaluationOf(request, store.range(query))
+    if (evaluation.kind === 'failed') failRange(context, range, failureOf(evaluation.code))
+    else {
+      replyRange(context, call, evaluation.reply, evaluation.revision)
+      member.rangeServed(request, query, startedMs, evaluation)
+    }
+    return
+  }
+  const cursor = store.openRange(query)
+  if ('kind' in cursor) failRange(context, range, failureOf(cursor.code))
+  else {
+    const fail = (failure: RpcFailure): void => failRange(context, range, failure)
+    new SlicedRange({ ...range, context, cursor, fail }).read()
+  }
+}
+
+/** Responds to a keys-only range from already encoded keys, without reading values. */
+function replyKeys(context: ServiceContext, range: RangeCall, page: KeysPage | ReadFailure): void {
+  const { member } = context
+  const { request, call, startedMs, query } = range
+  if (page.kind === 'failed') {
+    failRange(context, range, failureOf(page.code))
+    return
+  }
+  const { fields, returned, count, revision: at } = page
+  const more = count > returned
+  const header = member.header(revision(at))
+  call.reply({ header, kvs: preEncodedField(fields), more, count })
+  member.rangeServed(request, query, startedMs, {
+    reply: { header: undefined, kvs: [], more, count },
+    revision: at,
+    sent: { count: returned, framedBytes: fields.length },
+  })
+}
+
+/** Fails a range and reports the failure to the member's metrics. */
+export function failRange(
+  { member }: ServiceContext,
+  { call, startedMs }: RangeCall,
+  failure: RpcFailure,
+): void {
+  call.fail(failure)
+  member.readEnded('range', false, startedMs)
+}
+
+function replyRange(
+  context: ServiceContext,
+  call: RangeCall['call'],
+  reply: RangeReply,
+  at: number,
+): void {
+  const header = context.member.header(revision(at))
+  const bytes = preEncodedBytes(reply.kvs)
+  if (bytes < CHUNKED_BYTES_MIN) {
+    call.reply({ header, kvs: reply.kvs, more: reply.more, count: reply.count })
+    return
+  }
+  const { responseBudget } = context
+  const kvs = [...(reply.kvs as readonly unknown[] as readonly Uint8Array[])]
+  responseBudget.reserve(bytes)
+  const scheduler = responseBudget.scheduler.forClient(clientOf(context, call))
+  const source = bufferedKeyValues(kvs, scheduler, (taken) => responseBudget.release(taken))
+  const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
+  call.reply(new ChunkedRange({ header, more: reply.more, count: reply.count }, source, framed))
+}

@@ -1,0 +1,106 @@
+import { createHash } from 'node:crypto'
+import { failureText } from '../../../base/failure-text.js'
+import { humanSize } from '../../../base/format/human-size.js'
+import { storageVersionText } from '../../../core/membership/membership-rows.js'
+import type { DatabaseFile } from '../../../ports/key-value-engine.js'
+import type { RpcMethod, StreamCall } from '../../../ports/rpc.js'
+import type { Encodable } from '../../../wire/codec.js'
+import * as rpc from '../../../wire/rpc.js'
+import { Writer } from '../../../wire/writer.js'
+import { failureOf, type ServiceContext, serverStream } from '../method.js'
+
+type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
+
+/** Bytes of the file in one message, as etcd sends them. */
+const BLOB_BYTES = 32 * 1024
+
+/**
+ * Maintenance.Snapshot: streams the backend as an etcd database file, followed by its SHA-256, with
+ * which `etcdctl snapshot save` verifies the file.
+ */
+export function snapshotMethod(context: ServiceContext): RpcMethod {
+  return serverStream(
+    context,
+    '/etcdserverpb.Maintenance/Snapshot',
+    { request: rpc.SnapshotRequest, response: rpc.SnapshotResponse },
+    (_request, call) => {
+      const { member } = context
+      const { backend, membership } = member
+      // The storage version in the file. There is none before 3.6.
+      const version = storageVersionText(membership.version) ?? ''
+      const fail = (error: unknown): void => {
+        // A shutdown, or a snapshot that replaces the backend, aborts its readers.
+        const isClosed = !member.isServing || member.backend !== backend
+        call.fail(isClosed ? failureOf('STOPPED') : { status: 2, message: failureText(error) })
+      }
+      const cancel = backend.whole.openDatabaseFile((failure, file) => {
+        if (file === undefined) {
+          fail(failure)
+          return
+        }
+        const onClosed = member.beginWork('store-snapshot')
+        const size = humanSize(file.bytes)
+        const sent = { 'total-bytes': file.bytes, size, 'storage-version': version }
+        context.log?.info('sending database snapshot to client', sent)
+        sendFile(file, version, call)
+          .then((isComplete) => {
+            if (isComplete) context.log?.info('successfully sent database snapshot to client', sent)
+          })
+          .catch(fail)
+          .finally(() => {
+            file.close()
+            onClosed()
+          })
+      })
+      call.onCancel(cancel)
+    },
+    'allowed-on-learner',
+  )
+}
+
+/** Resolves to whether the whole file was sent. */
+async function sendFile(file: DatabaseFile, version: string, call: Call): Promise<boolean> {
+  const hash = file.sum === undefined ? createHash('sha256') : undefined
+  const drained = (): Promise<void> =>
+    new Promise((resolve) => {
+      call.onDrain(resolve)
+      call.onCancel(resolve)
+    })
+  let remainingBytes = file.bytes
+  while (!call.isCancelled) {
+    const part = await file.next()
+    if (part === undefined) {
+      call.send({ remainingBytes: 0, blob: hash?.digest() ?? file.sum?.(), version })
+      call.end()
+      return true
+    }
+    for (let at = 0; at < part.length && !call.isCancelled; at += BLOB_BYTES) {
+      const blob = part.subarray(at, at + BLOB_BYTES)
+      hash?.update(blob)
+      remainingBytes -= blob.length
+      const canSendMore = call.sendEncoded([blobPrefix(remainingBytes, version, blob.length), blob])
+      if (!canSendMore && !call.isCancelled) await drained()
+    }
+  }
+  return false
+}
+
+const REMAINING_TAG = (2 << 3) | 0
+const BLOB_TAG = (3 << 3) | 2
+const VERSION_TAG = (4 << 3) | 2
+
+/** Encodes a SnapshotResponse up to its blob. The blob comes last, so it is sent without a copy. */
+function blobPrefix(remainingBytes: number, version: string, blobBytes: number): Uint8Array {
+  const writer = new Writer(32)
+  if (remainingBytes > 0) {
+    writer.byte(REMAINING_TAG)
+    writer.counter(remainingBytes)
+  }
+  if (version !== '') {
+    writer.byte(VERSION_TAG)
+    writer.string(version)
+  }
+  writer.byte(BLOB_TAG)
+  writer.uint32(blobBytes)
+  return writer.view()
+}

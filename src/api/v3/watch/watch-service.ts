@@ -1,0 +1,38 @@
+import type { RpcMethod } from '../../../ports/rpc.js'
+import type { Encodable } from '../../../wire/codec.js'
+import * as rpc from '../../../wire/rpc.js'
+import type { LeaderGuard } from '../leader-guard.js'
+import { bidiStream, failureOf, type ServiceContext } from '../method.js'
+import { watchPermissions } from './watch-permissions.js'
+
+/** The Watch service. The hub encodes responses itself, once for all watchers. */
+export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMethod[] {
+  return [
+    bidiStream<rpc.WatchRequest, Encodable<typeof rpc.WatchResponse>>(
+      context,
+      '/etcdserverpb.Watch/Watch',
+      { request: rpc.WatchRequest, response: rpc.WatchResponse },
+      (call) => {
+        const stream = context.member.hub.open({ sink: call, ...watchPermissions(context, call) })
+        const release = guard.watch(call, () => {
+          stream.close()
+          call.fail(failureOf('NO_LEADER'))
+        })
+        call.onCancel(() => {
+          release()
+          stream.close()
+        })
+        return {
+          onRequest: (request) => {
+            if (stream.onRequest(request) === 'taken') return
+            release()
+            stream.close()
+            call.fail(failureOf('TOO_MANY_REQUESTS'))
+          },
+          // As in etcd, events continue after a half-close, until the client cancels.
+          onRequestsEnd: () => undefined,
+        }
+      },
+    ),
+  ]
+}

@@ -1,0 +1,122 @@
+import { randomBytes } from 'node:crypto'
+import type { LogIndex } from '../base/ids.js'
+import type { ArchivePosition } from './archive-position.js'
+import type { BackupTarget } from './backup-target.js'
+import { type BackupFiles, groupBackupFiles, startName } from './file-names.js'
+
+/** A contiguous run of archived entries, written by one incarnation of a data directory. */
+export interface Chain {
+  id: string
+  /** The chain that this one continues; undefined if the archive has none. */
+  parent: ChainParent | undefined
+  /**
+   * - `resumed`: an earlier process wrote it, and a copy of the directory may have continued it.
+   * - `new`: its start file has not been written yet.
+   * - `started`: its files may be written.
+   */
+  state: 'resumed' | 'new' | 'started'
+  /** Set while `startChain` runs. */
+  starting: Promise<void> | undefined
+}
+
+export interface ChainParent {
+  readonly chain: Chain
+  readonly last: number
+  /** Whether entries are missing between the two chains. */
+  readonly hasGap: boolean
+}
+
+export const newChain = (parent?: ChainParent): Chain => ({
+  id: randomBytes(4).toString('hex'),
+  parent,
+  state: 'new',
+  starting: undefined,
+})
+
+/** A chain that an earlier process wrote. */
+export const knownChain = (id: string, state: 'resumed' | 'started'): Chain => ({
+  id,
+  state,
+  parent: undefined,
+  starting: undefined,
+})
+
+/** Compares member ids only, which are the same in all copies of a data directory. */
+export const isSameMember = (one: string, other: string): boolean =>
+  one.split('.', 1)[0] === other.split('.', 1)[0]
+
+/** The last index of each chain of a member and of its copies, keyed by `MEMBER-CHAIN`. */
+export function chainEnds(files: BackupFiles, member: string): Readonly<Record<string, number>> {
+  const ends: Record<string, number> = {}
+  const add = (key: string, end: number): void => {
+    ends[key] = Math.max(ends[key] ?? 0, end)
+  }
+  for (const log of files.logs) {
+    if (isSameMember(log.member, member)) add(`${log.member}-${log.chain}`, log.last)
+  }
+  for (const position of files.positions) {
+    if (isSameMember(position.member, member))
+      add(`${position.member}-${position.chain}`, position.index)
+  }
+  return ends
+}
+
+export interface ChainOwner {
+  readonly target: BackupTarget
+  readonly memberId: string
+  /** The archive position that the previous process saved. */
+  readonly saved: ArchivePosition | undefined
+  /** The last index in the member's WAL at startup. */
+  readonly logEnd: LogIndex
+}
+
+/**
+ * Ensures that the archive records the parent of a chain. A resumed chain is continued, unless the
+ * archive has entries of it that this data directory lacks or that another directory wrote. In that
+ * case the directory was rolled back or copied, and a new timeline starts here.
+ */
+export function startChain(chain: Chain, owner: ChainOwner, signal: AbortSignal): Promise<void> {
+  if (chain.state === 'started') return Promise.resolve()
+  chain.starting ??= start(chain, owner, signal).finally(() => {
+    chain.starting = undefined
+  })
+  return chain.starting
+}
+
+async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Promise<void> {
+  const { memberId, saved, target } = owner
+  const files = groupBackupFiles(await target.list(signal))
+  if (chain.state === 'resumed' && saved !== undefined && hasDiverged(files, saved, owner)) {
+    const before = knownChain(saved.chain, 'started')
+    const { id, parent, state } = newChain({ chain: before, last: saved.last, hasGap: false })
+    Object.assign(chain, { id, parent, state })
+  }
+  const { id, parent } = chain
+  if (parent !== undefined) {
+    await startChain(parent.chain, owner, signal)
+    const { last, hasGap } = parent
+    const name = startName({ member: memberId, chain: id, parent: parent.chain.id, last, hasGap })
+    const content = [Buffer.from(JSON.stringify({ seen: chainEnds(files, memberId) }))]
+    await target.write(name, async () => content.pop(), signal)
+  }
+  chain.state = 'started'
+}
+
+function hasDiverged(
+  files: BackupFiles,
+  saved: ArchivePosition,
+  { memberId, logEnd }: ChainOwner,
+): boolean {
+  const isOfChain = ({ chain, member }: { readonly chain: string; readonly member: string }) =>
+    chain === saved.chain && isSameMember(member, memberId)
+  return (
+    // Another chain continues this one, perhaps from a copy of this directory.
+    files.starts.some(
+      ({ member, parent }) => parent === saved.chain && isSameMember(member, memberId),
+    ) ||
+    // Compares with the WAL, not with the saved position: a crash may have come between a file and
+    // the position update, or between a snapshot and the entries before it.
+    files.logs.some((log) => isOfChain(log) && (log.last > logEnd || log.member !== memberId)) ||
+    files.positions.some((one) => isOfChain(one) && (one.index > logEnd || one.member !== memberId))
+  )
+}

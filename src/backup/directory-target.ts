@@ -1,0 +1,104 @@
+import { createReadStream } from 'node:fs'
+import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { BackupTarget, NextChunk } from './backup-target.js'
+import { CHECKSUM_BYTES, verifyChecksum, withChecksum } from './checksum.js'
+import { assertFreeSpace, type DataDisk } from './disk-reserve.js'
+import { parseBackupName } from './file-names.js'
+
+/** Size of one read, bytes. */
+const READ_BYTES = 1024 * 1024
+const UNFINISHED = '.part'
+
+/** Backups in a local directory. Without a member it is read-only. */
+export class DirectoryTarget implements BackupTarget {
+  readonly displayName: string
+  /** Only this member's incomplete files are removed: other members may be writing theirs. */
+  readonly #member: string | undefined
+  readonly #dataDisk: DataDisk | undefined
+  #cleaned: Promise<void> | undefined
+
+  /** `dataDisk` is the disk on which the member itself must not run out of space. */
+  constructor(directory: string, member?: string, dataDisk?: DataDisk) {
+    this.displayName = directory
+    this.#member = member
+    this.#dataDisk = dataDisk
+  }
+
+  /** Creates the directory if it is missing, and removes once the incomplete files of a crash. */
+  async #prepare(): Promise<void> {
+    if (this.#member === undefined) return
+    await mkdir(this.displayName, { recursive: true, mode: 0o700 })
+    this.#cleaned ??= this.#removeUnfinished().catch((error: unknown) => {
+      // An unreadable directory may be repaired while the member runs.
+      this.#cleaned = undefined
+      throw error
+    })
+    await this.#cleaned
+  }
+
+  async #removeUnfinished(): Promise<void> {
+    for (const name of await readdir(this.displayName)) {
+      if (!name.endsWith(UNFINISHED)) continue
+      const parsed = parseBackupName(name.slice(0, -UNFINISHED.length))
+      if (parsed !== undefined && parsed.member === this.#member) await this.remove(name)
+    }
+  }
+
+  async list(): Promise<readonly string[]> {
+    await this.#prepare()
+    return readdir(this.displayName)
+  }
+
+  async write(name: string, next: NextChunk, signal: AbortSignal): Promise<number> {
+    await this.#prepare()
+    const path = join(this.displayName, name)
+    const unfinished = path + UNFINISHED
+    let bytes = -CHECKSUM_BYTES
+    try {
+      const file = await open(unfinished, 'w', 0o600)
+      try {
+        for await (const block of withChecksum(next, signal)) {
+          if (this.#dataDisk !== undefined) await assertFreeSpace(this.displayName, this.#dataDisk)
+          await file.appendFile(block)
+          bytes += block.length
+        }
+        await file.sync()
+      } finally {
+        await file.close()
+      }
+      // Verify what was written by reading it back.
+      await verifyChecksum(this.read(name + UNFINISHED, signal), path)
+      await rename(unfinished, path)
+      await syncDirectory(this.displayName)
+    } catch (error) {
+      await rm(unfinished, { force: true })
+      throw error
+    }
+    return bytes
+  }
+
+  read(name: string, signal?: AbortSignal): AsyncIterable<Buffer> {
+    return createReadStream(join(this.displayName, name), {
+      highWaterMark: READ_BYTES,
+      ...(signal && { signal }),
+    })
+  }
+
+  remove(name: string): Promise<void> {
+    return rm(join(this.displayName, name), { force: true })
+  }
+
+  close(): void {
+    // No file stays open between calls.
+  }
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r')
+  try {
+    await directory.sync()
+  } finally {
+    await directory.close()
+  }
+}

@@ -1,0 +1,25 @@
+/** A marker file among the backups that records when one of them was last restored. */
+
+import type { BackupTarget } from './backup-target.js'
+import { timeOf, timeText } from './file-names.js'
+
+const MARKER = /^restored-(\d{8}T\d{6}\.\d{3}Z)$/
+
+const timesIn = (names: readonly string[]): readonly (readonly [name: string, timeMs: number])[] =>
+  names.flatMap((name) => {
+    const time = MARKER.exec(name)?.[1]
+    return time === undefined ? [] : [[name, timeOf(time)] as const]
+  })
+
+/** The time of the last restore, given the file names of the directory; 0 if there was none. */
+export const lastRestoreMs = (names: readonly string[]): number =>
+  Math.max(0, ...timesIn(names).map(([, timeMs]) => timeMs))
+
+/** Records a successful restore and removes the older markers. */
+export async function writeRestoreMarker(target: BackupTarget, nowMs: number): Promise<void> {
+  const earlier = timesIn(await target.list())
+  const parts = [new TextEncoder().encode('a backup of this folder was restored\n')]
+  const { signal } = new AbortController()
+  await target.write(`restored-${timeText(nowMs)}`, async () => parts.pop(), signal)
+  for (const [name] of earlier) await target.remove(name)
+}

@@ -1,0 +1,249 @@
+import { createHash } from 'node:crypto'
+import { homedir } from 'node:os'
+import { failureText } from '../base/failure-text.js'
+import type { BackupTarget, NextChunk } from './backup-target.js'
+import { CHECKSUM_BYTES, verifyChecksum, withChecksum } from './checksum.js'
+import { parseBackupName } from './file-names.js'
+import { parseS3Location, type S3Location } from './s3-location.js'
+import { loadS3Sdk, type S3Client, type S3Sdk } from './s3-sdk.js'
+
+/** Size of one part of a multipart upload, which is buffered in memory. S3 allows 10,000 parts. */
+const PART_BYTES = 8 * 1024 * 1024
+
+/** Connect timeout, ms. */
+const CONNECT_TIMEOUT_MS = 5000
+/** Socket inactivity timeout, ms. */
+const SOCKET_TIMEOUT_MS = 30_000
+
+/** How many times an interrupted download is resumed. */
+const RESUMES_MAX = 5
+
+/** Opens `s3://bucket/prefix`. `member` is the member that writes to it. */
+export async function openS3Target(location: string, member?: string): Promise<BackupTarget> {
+  const sdk = loadS3Sdk()
+  setMissingHome()
+  const parsed = parseS3Location(location, await configuredEndpoint(sdk))
+  const client = new sdk.S3Client({
+    forcePathStyle: parsed.isPathStyle,
+    ...(parsed.endpoint !== undefined && { endpoint: parsed.endpoint }),
+    ...(parsed.region !== undefined && { region: parsed.region }),
+    // Many servers support only MD5, and each file carries its own SHA-256.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    // Without timeouts, an unresponsive server would block the request, and shutdown, forever.
+    requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SOCKET_TIMEOUT_MS },
+  })
+  return new S3Target({ sdk, client, location: parsed, member })
+}
+
+/** The endpoint from AWS's variables and configuration file, as the SDK resolves it. */
+async function configuredEndpoint(sdk: S3Sdk): Promise<string | undefined> {
+  const client = new sdk.S3Client({})
+  try {
+    const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = process.env
+    // SDK versions before 2025 resolve it later and do not expose it.
+    const { serviceConfiguredEndpoint: ask } = client.config ?? {}
+    return ask === undefined ? (AWS_ENDPOINT_URL_S3 ?? AWS_ENDPOINT_URL) : await ask()
+  } finally {
+    client.destroy()
+  }
+}
+
+/** The SDK looks for AWS's files in the home directory, and fails if the user has none. */
+function setMissingHome(): void {
+  try {
+    homedir()
+  } catch {
+    process.env.HOME = '/nonexistent'
+  }
+}
+
+interface S3TargetParts {
+  readonly sdk: S3Sdk
+  readonly client: S3Client
+  readonly location: S3Location
+  readonly member: string | undefined
+}
+
+class S3Target implements BackupTarget {
+  readonly displayName: string
+  readonly #parts: S3TargetParts
+  #cleaned: Promise<void> | undefined
+
+  constructor(parts: S3TargetParts) {
+    this.#parts = parts
+    this.displayName = `s3://${parts.location.bucket}/${parts.location.prefix}`
+  }
+
+  async list(signal?: AbortSignal): Promise<readonly string[]> {
+    const { sdk, client, location } = this.#parts
+    const names: string[] = []
+    let ContinuationToken: string | undefined
+    do {
+      const page = await client.send(
+        new sdk.ListObjectsV2Command({
+          Bucket: location.bucket,
+          Prefix: `${location.prefix}etcd-`,
+          ...(ContinuationToken !== undefined && { ContinuationToken }),
+        }),
+        { ...(signal && { abortSignal: signal }) },
+      )
+      for (const { Key = '' } of page.Contents ?? []) names.push(Key.slice(location.prefix.length))
+      ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined
+    } while (ContinuationToken !== undefined)
+    return names
+  }
+
+  async write(name: string, next: NextChunk, signal: AbortSignal): Promise<number> {
+    this.#cleaned ??= this.#abortUnfinished(signal)
+    await this.#cleaned
+    const bytes = await this.#upload(name, withChecksum(next, signal), signal)
+    try {
+      await verifyChecksum(this.read(name, signal), this.displayName + name)
+    } catch (error) {
+      // A shutdown aborts only the verification: the server has checked the MD5 of each part.
+      if (!signal.aborted) await this.remove(name)
+      throw error
+    }
+    return bytes - CHECKSUM_BYTES
+  }
+
+  async *read(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+    let bytes = 0
+    for (let resumes = 0; ; ) {
+      try {
+        for await (const part of await this.#body(name, bytes, signal)) {
+          bytes += part.length
+          yield part
+        }
+        return
+      } catch (error) {
+        // A download that never started is not retried: the cause would be the same.
+        if (bytes === 0 || signal?.aborted === true) throw error
+        resumes += 1
+        if (resumes <= RESUMES_MAX) continue
+        throw new Error(
+          `the download of ${this.displayName}${name} broke off after ${bytes} bytes, ${resumes} times ` +
+            `in all (${failureText(error)}): check the connection and run the command again`,
+          { cause: error },
+        )
+      }
+    }
+  }
+
+  /** The content of a file from byte offset `start`. */
+  async #body(
+    name: string,
+    start: number,
+    signal: AbortSignal | undefined,
+  ): Promise<AsyncIterable<Uint8Array>> {
+    const { sdk, client } = this.#parts
+    const range = start === 0 ? {} : { Range: `bytes=${start}-` }
+    const command = new sdk.GetObjectCommand({ ...this.#at(name), ...range })
+    const { Body } = await client.send(command, { ...(signal && { abortSignal: signal }) })
+    if (Body === undefined) throw new Error(`${this.displayName}${name} has no content`)
+    return Body
+  }
+
+  async remove(name: string): Promise<void> {
+    const { sdk, client } = this.#parts
+    await client.send(new sdk.DeleteObjectCommand(this.#at(name)))
+  }
+
+  close(): void {
+    this.#parts.client.destroy()
+  }
+
+  #at(name: string): { readonly Bucket: string; readonly Key: string } {
+    const { bucket, prefix } = this.#parts.location
+    return { Bucket: bucket, Key: prefix + name }
+  }
+
+  /** Uploads a small file in one request, and a larger one in parts, buffering one at a time. */
+  async #upload(
+    name: string,
+    blocks: AsyncIterable<Buffer>,
+    abortSignal: AbortSignal,
+  ): Promise<number> {
+    const { sdk, client } = this.#parts
+    const at = this.#at(name)
+    let uploadId: string | undefined
+    const etags: { readonly ETag: string | undefined; readonly PartNumber: number }[] = []
+    const sendPart = async (Body: Buffer): Promise<void> => {
+      if (uploadId === undefined) {
+        const begun = await client.send(new sdk.CreateMultipartUploadCommand(at), { abortSignal })
+        uploadId = begun.UploadId
+      }
+      const PartNumber = etags.length + 1
+      const { ETag } = await client.send(
+        new sdk.UploadPartCommand({ ...at, ...withMd5(Body), PartNumber, UploadId: uploadId }),
+        { abortSignal },
+      )
+      etags.push({ ETag, PartNumber })
+    }
+    let total = 0
+    try {
+      // All parts except the last have the same size, which some servers require.
+      let rest: Buffer[] = []
+      let bytes = 0
+      for await (const block of blocks) {
+        rest.push(block)
+        bytes += block.length
+        total += block.length
+        // The remainder goes into the next part, so that the last part is never empty.
+        if (bytes <= PART_BYTES) continue
+        const whole = Buffer.concat(rest)
+        await sendPart(whole.subarray(0, PART_BYTES))
+        rest = [whole.subarray(PART_BYTES)]
+        bytes -= PART_BYTES
+      }
+      const last = Buffer.concat(rest)
+      if (etags.length === 0) {
+        await client.send(new sdk.PutObjectCommand({ ...at, ...withMd5(last) }), { abortSignal })
+        return total
+      }
+      await sendPart(last)
+      await client.send(
+        new sdk.CompleteMultipartUploadCommand({
+          ...at,
+          UploadId: uploadId,
+          MultipartUpload: { Parts: etags },
+        }),
+        { abortSignal },
+      )
+    } catch (error) {
+      if (uploadId !== undefined) await this.#abort(at.Key, uploadId)
+      throw error
+    }
+    return total
+  }
+
+  /** The parts of an upload that a crash interrupted are billed until the upload is aborted. */
+  async #abortUnfinished(abortSignal: AbortSignal): Promise<void> {
+    const { sdk, client, location, member } = this.#parts
+    const own = { Bucket: location.bucket, Prefix: `${location.prefix}etcd-${member}-` }
+    // Some servers cannot list uploads. Backups work without this cleanup.
+    const listed = await client
+      .send(new sdk.ListMultipartUploadsCommand(own), { abortSignal })
+      .catch(() => undefined)
+    for (const { Key = '', UploadId } of listed?.Uploads ?? []) {
+      const parsed = parseBackupName(Key.slice(location.prefix.length))
+      if (parsed?.member === member && UploadId !== undefined) await this.#abort(Key, UploadId)
+    }
+  }
+
+  async #abort(Key: string, UploadId: string): Promise<void> {
+    const { sdk, client, location } = this.#parts
+    const upload = { Bucket: location.bucket, Key, UploadId }
+    // If the server is unreachable, the next start aborts the upload.
+    const abortSignal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
+    await client
+      .send(new sdk.AbortMultipartUploadCommand(upload), { abortSignal })
+      .catch(() => undefined)
+  }
+}
+
+const withMd5 = (Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: string } => ({
+  Body,
+  ContentMD5: createHash('md5').update(Body).digest('base64'),
+})

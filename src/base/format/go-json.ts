@@ -1,0 +1,298 @@
+/**
+ * JSON as Go's encoding/json writes and reads it, for data where exact bytes or 64-bit numbers
+ * matter: the v2 store in snapshots, members in Raft entries, and `/members` between members.
+ */
+import { bytesFromText } from '../bytes/byte-text.js'
+import { invariant } from '../invariant.js'
+
+/** Maximum nesting depth of parsed JSON. Members nest three deep; Go's own limit is 10,000. */
+export const JSON_DEPTH_MAX = 64
+
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const SHORT_ESCAPES: Readonly<Record<number, string>> = {
+  [QUOTE]: '\\"',
+  [BACKSLASH]: '\\\\',
+  10: '\\n',
+  13: '\\r',
+  9: '\\t',
+}
+
+const hex4 = (code: number): string => `\\u${code.toString(16).padStart(4, '0')}`
+
+/** The escape for one UTF-16 unit, or undefined if Go needs none. The caller handles surrogates. */
+function escapeOf(code: number): string | undefined {
+  const short = SHORT_ESCAPES[code]
+  if (short !== undefined) return short
+  const isHtml = code === 0x3c || code === 0x3e || code === 0x26
+  const isLineSeparator = code === 0x2028 || code === 0x2029
+  return code < 0x20 || isHtml || isLineSeparator ? hex4(code) : undefined
+}
+
+const isHighSurrogate = (code: number): boolean => code >= 0xd800 && code <= 0xdbff
+const isLowSurrogate = (code: number): boolean => code >= 0xdc00 && code <= 0xdfff
+
+/** Matches any UTF-16 unit that may need escaping, as the complement of those that never do. */
+const NEEDS_ESCAPE = /[^ !#-%'-;=?-[\]-\u2027\u202a-\ud7ff\ue000-\uffff]/
+
+/**
+ * How to write a byte that is not valid UTF-8 (see `textFromBytes`). `shown` writes `\ufffd`, as Go
+ * does. `kept` writes the escape of its lone surrogate, so that this program can read it back. Go
+ * reads both as U+FFFD.
+ */
+export type RawBytes = 'shown' | 'kept'
+
+/**
+ * A JSON string as Go writes it: `<`, `>`, `&`, U+2028 and U+2029 are escaped, other text is not.
+ * Backspace and form feed get the long form, as every Go before 1.22 does. A byte that is not UTF-8
+ * becomes `\ufffd`. Cost: one pass.
+ */
+export const quoteGo = (text: string): string => quote(text, 'shown')
+
+/** Like `quoteGo`, but lossless: a byte that is not UTF-8 can be read back (see RawBytes). */
+export const quoteExact = (text: string): string => quote(text, 'kept')
+
+function quote(text: string, rawBytes: RawBytes): string {
+  if (!NEEDS_ESCAPE.test(text)) return `"${text}"`
+  let out = '"'
+  let flushed = 0
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (isHighSurrogate(code) && isLowSurrogate(text.charCodeAt(at + 1))) {
+      at++
+      continue
+    }
+    const isLone = isHighSurrogate(code) || isLowSurrogate(code)
+    const lone = rawBytes === 'shown' ? '\\ufffd' : hex4(code)
+    const written = isLone ? lone : escapeOf(code)
+    if (written === undefined) continue
+    out += text.slice(flushed, at) + written
+    flushed = at + 1
+  }
+  return `${out}${text.slice(flushed)}"`
+}
+
+/** Matches any UTF-16 unit other than ASCII that needs no escaping. */
+const NOT_PLAIN = /[^ !#-%'-;=?-[\]-~]/
+const NOT_ASCII = /[\x80-\uffff]/
+
+/** Whether `text` is ASCII that needs no escaping, which is the common case. Cost: one pass. */
+export const isPlainText = (text: string): boolean => !NOT_PLAIN.test(text)
+
+/** Quotes the strings of one JSON document, and tracks whether the output is all ASCII. */
+export class Quoter {
+  /** Whether all output so far is ASCII, so that its UTF-8 size equals its length. */
+  isAscii = true
+  readonly #rawBytes: RawBytes
+
+  constructor(rawBytes: RawBytes = 'shown') {
+    this.#rawBytes = rawBytes
+  }
+
+  /** As quoteGo, or as quoteExact where raw bytes are kept. */
+  quote(text: string): string {
+    if (isPlainText(text)) return `"${text}"`
+    const quoted = quote(text, this.#rawBytes)
+    if (this.isAscii && NOT_ASCII.test(quoted)) this.isAscii = false
+    return quoted
+  }
+}
+
+/** A JSON array of strings, in the given order. */
+export const quoteGoList = (texts: readonly string[]): string => `[${texts.map(quoteGo).join(',')}]`
+
+/** Whether the unit at `at` stands for a byte that is not UTF-8. */
+const isRawByte = (text: string, at: number): boolean =>
+  isLowSurrogate(text.charCodeAt(at)) && !(at > 0 && isHighSurrogate(text.charCodeAt(at - 1)))
+
+/** This many code units from the first difference are enough to compare two strings' bytes. */
+const DIFFERING_UNITS_MAX = 4
+
+function compareBytes(a: Uint8Array, b: Uint8Array): number {
+  const at = a.findIndex((byte, index) => byte !== b[index])
+  return at === -1 || at >= b.length ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? 0)
+}
+
+/**
+ * Orders strings as Go does, by their bytes. UTF-16 order differs only where one side has a
+ * surrogate: a pair stands for a code point above all others, a lone one for its byte.
+ */
+export function compareGo(a: string, b: string): number {
+  if (a === b) return 0
+  const length = Math.min(a.length, b.length)
+  for (let at = 0; at < length; at++) {
+    const left = a.charCodeAt(at)
+    const right = b.charCodeAt(at)
+    if (left === right) continue
+    if (isRawByte(a, at) || isRawByte(b, at)) {
+      const [restOfA, restOfB] = [a, b].map((text) =>
+        bytesFromText(text.slice(at, at + DIFFERING_UNITS_MAX)),
+      )
+      invariant(restOfA !== undefined && restOfB !== undefined, 'both strings have a remainder')
+      return compareBytes(restOfA, restOfB) < 0 ? -1 : 1
+    }
+    const leftIsSurrogate = left >= 0xd800 && left <= 0xdfff
+    const rightIsSurrogate = right >= 0xd800 && right <= 0xdfff
+    if (leftIsSurrogate !== rightIsSurrogate) return leftIsSurrogate ? 1 : -1
+    return left < right ? -1 : 1
+  }
+  return a.length < b.length ? -1 : 1
+}
+
+/**
+ * Parsed JSON. Integers are bigints, so that 64-bit ids keep all their bits; other numbers are
+ * numbers.
+ */
+export type ExactJson =
+  | null
+  | boolean
+  | string
+  | number
+  | bigint
+  | readonly ExactJson[]
+  | ReadonlyMap<string, ExactJson>
+
+const WHITESPACE = ' \t\n\r'
+const NUMBER = /-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/y
+
+class ParseError extends Error {}
+
+class ExactParser {
+  readonly #text: string
+  #at = 0
+
+  constructor(text: string) {
+    this.#text = text
+  }
+
+  /** Parses the first value and ignores the rest of the input. */
+  first(): ExactJson {
+    return this.#value(0)
+  }
+
+  document(): ExactJson {
+    const value = this.first()
+    this.#skipSpace()
+    if (this.#at !== this.#text.length) throw new ParseError('text after the value')
+    return value
+  }
+
+  #skipSpace(): void {
+    while (this.#at < this.#text.length && WHITESPACE.includes(this.#text.charAt(this.#at))) {
+      this.#at++
+    }
+  }
+
+  #peek(): string {
+    this.#skipSpace()
+    return this.#text.charAt(this.#at)
+  }
+
+  #expect(token: string): void {
+    this.#skipSpace()
+    if (!this.#text.startsWith(token, this.#at)) throw new ParseError(`expected ${token}`)
+    this.#at += token.length
+  }
+
+  #value(depth: number): ExactJson {
+    if (depth > JSON_DEPTH_MAX) throw new ParseError('nested too deep')
+    switch (this.#peek()) {
+      case '{':
+        return this.#object(depth)
+      case '[':
+        return this.#array(depth)
+      case '"':
+        return this.#string()
+      case 't':
+        this.#expect('true')
+        return true
+      case 'f':
+        this.#expect('false')
+        return false
+      case 'n':
+        this.#expect('null')
+        return null
+      default:
+        return this.#number()
+    }
+  }
+
+  #object(depth: number): ExactJson {
+    const out = new Map<string, ExactJson>()
+    this.#expect('{')
+    if (this.#peek() === '}') {
+      this.#at++
+      return out
+    }
+    for (;;) {
+      this.#skipSpace()
+      const key = this.#string()
+      this.#expect(':')
+      out.set(key, this.#value(depth + 1))
+      if (this.#peek() !== ',') break
+      this.#at++
+    }
+    this.#expect('}')
+    return out
+  }
+
+  #array(depth: number): ExactJson {
+    const out: ExactJson[] = []
+    this.#expect('[')
+    if (this.#peek() === ']') {
+      this.#at++
+      return out
+    }
+    for (;;) {
+      out.push(this.#value(depth + 1))
+      if (this.#peek() !== ',') break
+      this.#at++
+    }
+    this.#expect(']')
+    return out
+  }
+
+  #string(): string {
+    const start = this.#at
+    if (this.#text.charAt(start) !== '"') throw new ParseError('expected a string')
+    let end = start + 1
+    for (; end < this.#text.length; end++) {
+      const code = this.#text.charCodeAt(end)
+      if (code === QUOTE) break
+      if (code === BACKSLASH) end++
+    }
+    this.#at = end + 1
+    const parsed: unknown = JSON.parse(this.#text.slice(start, end + 1))
+    invariant(typeof parsed === 'string', 'a quoted JSON text is a string')
+    return parsed
+  }
+
+  #number(): ExactJson {
+    NUMBER.lastIndex = this.#at
+    const match = NUMBER.exec(this.#text)
+    if (match === null) throw new ParseError('expected a value')
+    this.#at += match[0].length
+    const isInteger = match[1] === undefined && match[2] === undefined
+    return isInteger ? BigInt(match[0]) : Number(match[0])
+  }
+}
+
+/**
+ * Parses JSON without losing bits of integers; `undefined` when the text is not JSON or nests too
+ * deep.
+ */
+export const parseExactJson = (text: string): ExactJson | undefined =>
+  tryParse(() => new ExactParser(text).document())
+
+/** Like `parseExactJson`, but parses only the first value and ignores the rest. */
+export const parseFirstExactJson = (text: string): ExactJson | undefined =>
+  tryParse(() => new ExactParser(text).first())
+
+function tryParse(parse: () => ExactJson): ExactJson | undefined {
+  try {
+    return parse()
+  } catch (thrown) {
+    if (thrown instanceof ParseError || thrown instanceof SyntaxError) return undefined
+    throw thrown
+  }
+}

@@ -1,0 +1,82 @@
+import { isatty } from 'node:tty'
+import { bytesFromText, textFromBytes } from '../base/bytes/byte-text.js'
+import { ERR, IN, OUT, writeAll } from './standard-output.js'
+
+/** The size of a terminal, in characters. */
+export interface Screen {
+  readonly rows: number
+  readonly columns: number
+}
+
+/**
+ * Standard input and output of a command. Strings can carry arbitrary bytes (see `textFromBytes`),
+ * so binary keys and values pass through unchanged.
+ */
+export interface Console {
+  out(text: string): void
+  err(text: string): void
+  /** All of standard input. */
+  readAll(): Promise<string>
+  /** The next line, including its newline. Undefined at end of input, even after a partial line. */
+  readLine(): Promise<string | undefined>
+  /** Whether standard output and standard error are both terminals. */
+  readonly isTerminal: boolean
+  /** The terminal size; undefined unless input and output are both terminals. */
+  readonly screen: Screen | undefined
+}
+
+/** The console of this process. */
+export class ProcessConsole implements Console {
+  #input: AsyncIterator<Uint8Array> | undefined
+  #read: Uint8Array = new Uint8Array(0)
+
+  get isTerminal(): boolean {
+    return isatty(OUT) && isatty(ERR)
+  }
+
+  get screen(): Screen | undefined {
+    if (!this.isTerminal || !isatty(IN)) return undefined
+    const { rows, columns } = process.stdout
+    // Some terminals report a size of 0: nothing can be drawn on them.
+    return rows > 0 && columns > 0 ? { rows, columns } : undefined
+  }
+
+  out(text: string): void {
+    writeAll(OUT, bytesFromText(text))
+  }
+
+  err(text: string): void {
+    writeAll(ERR, bytesFromText(text))
+  }
+
+  async readAll(): Promise<string> {
+    while (await this.#readMore()) {
+      // Reads until the input ends.
+    }
+    const all = textFromBytes(this.#read)
+    this.#read = new Uint8Array(0)
+    return all
+  }
+
+  async readLine(): Promise<string | undefined> {
+    for (let from = 0; ; ) {
+      const end = this.#read.indexOf(0x0a, from)
+      if (end >= 0) {
+        const line = textFromBytes(this.#read.subarray(0, end + 1))
+        this.#read = this.#read.subarray(end + 1)
+        return line
+      }
+      from = this.#read.length
+      if (!(await this.#readMore())) return undefined
+    }
+  }
+
+  /** Reads the next chunk. Returns false at end of input. */
+  async #readMore(): Promise<boolean> {
+    this.#input ??= process.stdin[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>
+    const { done, value } = await this.#input.next()
+    if (done === true) return false
+    this.#read = Buffer.concat([this.#read, value])
+    return true
+  }
+}

@@ -1,0 +1,183 @@
+import { STATUS } from '../../net/grpc/status.js'
+import { monotonicMs, sleep } from '../../platform/timers.js'
+import type { EtcdClient } from '../client.js'
+import { ClientError } from '../client-error.js'
+import { onDeadline } from '../deadline.js'
+import { Lease } from '../lease/lease.js'
+import type { Condition } from '../transaction.js'
+import {
+  changeValue,
+  joinQueue,
+  leaveQueue,
+  type WaiterKey,
+  waitUntilFirst,
+} from './waiter-queue.js'
+
+/** The default TTL of the lease: the time until the lock of a crashed holder is free. */
+const TTL_SECONDS = 15
+/** Delay before a retry after a transient error. */
+const RETRY_DELAY_MS = 100
+
+/** Statuses that are safe to retry: a lease has one key in a queue, however often it joins. */
+const TRANSIENT: readonly number[] = [STATUS.DEADLINE_EXCEEDED, STATUS.UNAVAILABLE]
+
+const EXPIRED = { status: STATUS.FAILED_PRECONDITION, message: 'session is expired' } as const
+
+export interface AcquireOptions {
+  /** The TTL of the lease: the time until others can take over after a crash. Default: 15. */
+  readonly ttlSeconds?: number
+  /** A lease to use. Several locks and elections can share one. Default: a new lease. */
+  readonly lease?: Lease
+  /** How long to wait, in ms. Default: forever. */
+  readonly timeoutMs?: number
+  readonly signal?: AbortSignal
+}
+
+export interface AcquireRequest {
+  readonly name: Uint8Array
+  /** The value of the key, which other clients can read. */
+  readonly value: Uint8Array
+  /** Give up instead of waiting if another key is ahead. */
+  readonly isNonBlocking?: boolean
+  /** Timeout of each call. */
+  readonly callTimeoutMs: number
+}
+
+/** The ownership of a lock or a leadership: the oldest key of a queue, while its lease is valid. */
+export class LockOwnership {
+  readonly waiterKey: WaiterKey
+  readonly #lease: Lease
+  readonly #isOwnLease: boolean
+  readonly #callOptions: { readonly timeoutMs: number }
+
+  private constructor(place: WaiterKey, lease: Lease, isOwnLease: boolean, timeoutMs: number) {
+    this.waiterKey = place
+    this.#lease = lease
+    this.#isOwnLease = isOwnLease
+    this.#callOptions = { timeoutMs }
+  }
+
+  /**
+   * Resolves once no key is ahead. Resolves to undefined if one is, and the request is
+   * non-blocking.
+   */
+  static async acquire(
+    client: EtcdClient,
+    wanted: AcquireRequest,
+    options: AcquireOptions,
+  ): Promise<LockOwnership | undefined> {
+    const { ttlSeconds = TTL_SECONDS, timeoutMs = Number.POSITIVE_INFINITY, signal } = options
+    const { callTimeoutMs } = wanted
+    const deadline = { untilMs: monotonicMs() + timeoutMs, signal }
+    const granting = {
+      timeoutMs: Math.min(callTimeoutMs, timeoutMs),
+      ...(signal === undefined ? {} : { signal }),
+    }
+    const lease = options.lease ?? (await Lease.grant(client, ttlSeconds, granting))
+    const ending = new AbortController()
+    let cause: ClientError | undefined
+    const endWith = (failure: ConstructorParameters<typeof ClientError>[0]): void => {
+      cause ??= new ClientError(failure)
+      ending.abort()
+    }
+    const releases = [
+      onDeadline(deadline, endWith),
+      onDeadline({ untilMs: Number.POSITIVE_INFINITY, signal: lease.lost }, () => endWith(EXPIRED)),
+    ]
+    const isOwnLease = options.lease === undefined
+    const waiter = new Waiter(client, wanted, lease, ending.signal)
+    try {
+      const isOurs = await waiter.wait()
+      // The response may have arrived after the lease was lost.
+      if (lease.lost.aborted) throw new ClientError(EXPIRED)
+      if (isOurs && waiter.waiterKey !== undefined)
+        return new LockOwnership(waiter.waiterKey, lease, isOwnLease, callTimeoutMs)
+      await leave(waiter.waiterKey, lease, isOwnLease, callTimeoutMs)
+      return undefined
+    } catch (error) {
+      // If this fails too, the lease expires after its TTL.
+      await leave(waiter.waiterKey, lease, isOwnLease, callTimeoutMs).catch(() => undefined)
+      throw cause ?? error
+    } finally {
+      for (const release of releases) release()
+    }
+  }
+
+  /** Aborted when the ownership may have been lost without a release. */
+  get lost(): AbortSignal {
+    return this.#lease.lost
+  }
+
+  /**
+   * A transaction condition that is true while the ownership lasts. It does not depend on clocks.
+   */
+  get held(): Condition {
+    const { key, createdAt: createRevision } = this.waiterKey
+    return { key, createRevision }
+  }
+
+  /** Changes the value of the key. Returns false if the ownership was lost. */
+  async change(value: Uint8Array): Promise<boolean> {
+    return !this.lost.aborted && (await changeValue(this.waiterKey, value, this.#callOptions))
+  }
+
+  async release(): Promise<void> {
+    await leave(this.waiterKey, this.#lease, this.#isOwnLease, this.#callOptions.timeoutMs)
+  }
+}
+
+async function leave(
+  place: WaiterKey | undefined,
+  lease: Lease,
+  isOwnLease: boolean,
+  timeoutMs: number,
+): Promise<void> {
+  if (isOwnLease) await lease.revoke({ timeoutMs })
+  // A key that existed before belongs to the caller that created it, so it is not deleted here.
+  else if (place?.earlierValue === undefined && place !== undefined)
+    await leaveQueue(place, { timeoutMs })
+}
+
+/** Waits in a queue, and retries after transient errors. */
+class Waiter {
+  waiterKey: WaiterKey | undefined
+  readonly #client: EtcdClient
+  readonly #request: AcquireRequest
+  readonly #lease: Lease
+  readonly #signal: AbortSignal
+
+  constructor(client: EtcdClient, wanted: AcquireRequest, lease: Lease, signal: AbortSignal) {
+    this.#client = client
+    this.#request = wanted
+    this.#lease = lease
+    this.#signal = signal
+  }
+
+  /** Whether the key has become the oldest of the queue. */
+  async wait(): Promise<boolean> {
+    for (;;) {
+      try {
+        return await this.#try()
+      } catch (thrown) {
+        const { status } = ClientError.from(thrown)
+        if (this.#signal.aborted || !TRANSIENT.includes(status)) throw thrown
+        await sleep(RETRY_DELAY_MS, this.#signal)
+      }
+    }
+  }
+
+  async #try(): Promise<boolean> {
+    const { name, value, isNonBlocking, callTimeoutMs: timeoutMs } = this.#request
+    const wanted = { name, value, lease: this.#lease.id }
+    // Not cancelled by the signal: a key that was created must be known, so that it can be deleted.
+    this.waiterKey ??= await joinQueue(this.#client, wanted, { timeoutMs })
+    const { earlierValue, isFirst } = this.waiterKey
+    if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0)
+      await changeValue(this.waiterKey, value, { timeoutMs })
+    this.#signal.throwIfAborted()
+    if (isFirst) return true
+    if (isNonBlocking === true) return false
+    if (await waitUntilFirst(this.waiterKey, { timeoutMs, signal: this.#signal })) return true
+    throw new ClientError(EXPIRED)
+  }
+}

@@ -1,0 +1,64 @@
+import { errors } from '../../base/errors.js'
+import { leaseId } from '../../base/ids.js'
+import type { EtcdClient } from '../client.js'
+import { ClientError } from '../client-error.js'
+import { METHODS } from '../methods.js'
+import { grantLease } from './grant-lease.js'
+import type { KeepAlive } from './keep-alive.js'
+import { LeaseLife } from './lease-life.js'
+
+/** The timeout of a call. */
+export type CallTimeout = Readonly<{ timeoutMs?: number }>
+
+/** A lease that is kept alive until it is revoked or lost. Its keys are deleted when it expires. */
+export class Lease {
+  readonly id: bigint
+  readonly #client: EtcdClient
+  readonly #keepAlive: KeepAlive
+  readonly #life: LeaseLife
+  readonly #callOptions: CallTimeout
+
+  private constructor(client: EtcdClient, id: bigint, life: LeaseLife, callOptions: CallTimeout) {
+    this.id = id
+    this.#client = client
+    this.#callOptions = callOptions
+    this.#life = life
+    this.#keepAlive = client.keepAlive(id, { life })
+  }
+
+  /** `signal` cancels the request. */
+  static async grant(
+    client: EtcdClient,
+    ttlSeconds: number,
+    { signal, ...callOptions }: CallTimeout & Readonly<{ signal?: AbortSignal }>,
+  ): Promise<Lease> {
+    const options = { ...callOptions, ...(signal === undefined ? {} : { signal }) }
+    const { id, expiresAtMs } = await grantLease(client, ttlSeconds, options)
+    return new Lease(client, id, new LeaseLife(expiresAtMs), callOptions)
+  }
+
+  /**
+   * Aborted when the lease has expired, or may have: its TTL has elapsed since the last successful
+   * renewal was sent. Reading `aborted` checks the clock, so it is never stale. `revoke` does not
+   * abort it.
+   */
+  get lost(): AbortSignal {
+    return this.#life.lost
+  }
+
+  /**
+   * Revokes the lease and deletes its keys. A lease that has already expired is not an error. If no
+   * server is reachable, the lease expires after its TTL.
+   */
+  async revoke(options: CallTimeout = {}): Promise<void> {
+    this.#life.leave()
+    this.#keepAlive.cancel()
+    // The id is random, so a retry cannot revoke another client's lease.
+    const callOptions = { ...this.#callOptions, ...options, isIdempotent: true }
+    try {
+      await this.#client.call(METHODS.leaseRevoke, { ID: leaseId(this.id) }, callOptions)
+    } catch (error) {
+      if (ClientError.from(error).message !== errors.LEASE_NOT_FOUND.message) throw error
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import { STATUS } from '../../net/grpc/status.js'
+import { monotonicMs } from '../../platform/timers.js'
+import { ClientError } from '../client-error.js'
+import { CANCELLED, CLOSED, type Deadline, onDeadline } from '../deadline.js'
+import type { Connection } from './endpoint-connection.js'
+
+/** The connections to a cluster. Calls are distributed round-robin over the ready ones. */
+export class Connections {
+  #connections: readonly Connection[] = []
+  /** Removed connections that still have calls in flight. */
+  #draining: readonly Connection[] = []
+  #nextIndex = 0
+  #isClosed = false
+  readonly #waiting = new Set<() => void>()
+
+  /** Replaces the connections. A removed one finishes its calls and gets no new ones. */
+  set(connections: readonly Connection[]): void {
+    const removed = this.#connections.filter((one) => !connections.includes(one))
+    for (const one of removed) one.drain()
+    this.#draining = [...this.#draining, ...removed].filter(({ isDrained: isOver }) => !isOver)
+    this.#connections = connections
+    this.onChange()
+  }
+
+  get all(): readonly Connection[] {
+    return this.#connections
+  }
+
+  /** Called when the state of a connection changes. */
+  readonly onChange = (): void => {
+    for (const wake of [...this.#waiting]) wake()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.set([])
+    for (const one of this.#draining) one.close()
+  }
+
+  /**
+   * The next ready connection. Waits for one until the deadline, and then rejects with the last
+   * connection error.
+   */
+  async next(deadline: Deadline): Promise<Connection> {
+    for (;;) {
+      if (this.#isClosed) throw new ClientError(CLOSED)
+      const ready = this.#ready()
+      if (ready !== undefined) return ready
+      if (deadline.signal?.aborted === true) throw new ClientError({ ...CANCELLED, isUnsent: true })
+      if (monotonicMs() >= deadline.untilMs) throw this.#failure()
+      await this.#change(deadline)
+    }
+  }
+
+  #ready(): Connection | undefined {
+    const all = this.#connections
+    for (const one of all) one.open()
+    for (let step = 0; step < all.length; step += 1) {
+      const one = all[(this.#nextIndex + step) % all.length]
+      if (one?.isReady !== true) continue
+      this.#nextIndex = (this.#nextIndex + step + 1) % all.length
+      return one
+    }
+    return undefined
+  }
+
+  #failure(): ClientError {
+    const last = this.#connections.find(({ failure }) => failure !== undefined)?.failure
+    const message = `latest balancer error: ${last?.message ?? 'no connection in time'}`
+    return new ClientError({ status: STATUS.DEADLINE_EXCEEDED, message, isUnsent: true }, last)
+  }
+
+  #change(deadline: Deadline): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        release()
+        this.#waiting.delete(wake)
+        resolve()
+      }
+      this.#waiting.add(wake)
+      const release = onDeadline(deadline, wake)
+    })
+  }
+}

@@ -1,0 +1,183 @@
+import type {
+  CalledMethod,
+  ClientCallOptions,
+  ClientChannel,
+  ClientStream,
+} from '../../net/grpc/client-channel.js'
+import { STATUS } from '../../net/grpc/status.js'
+import { requestBlock } from '../../net/http2/client/request-headers.js'
+import { monotonicMs } from '../../platform/timers.js'
+import { ClientError } from '../client-error.js'
+import { anySignal, type Deadline, deadlineOf } from '../deadline.js'
+import { Connections } from './connections.js'
+import type { Endpoint } from './endpoint.js'
+import { Connection, type ConnectionOptions } from './endpoint-connection.js'
+import { NetworkCall } from './network-call.js'
+
+export interface NetworkChannelOptions {
+  /** The connection options for an endpoint. */
+  readonly connectionTo: (endpoint: Endpoint) => ConnectionOptions
+  readonly requestBytesMax: number
+  readonly responseBytesMax: number
+  /** Whether the requests of unary calls are compressed (gzip). Default false. */
+  readonly isCompressed?: boolean
+}
+
+const compress = (message: Uint8Array): Promise<Uint8Array> =>
+  new Promise((resolve, reject) => {
+    // Loaded on first use, to keep the start of etcdctl fast.
+    const { gzip } = process.getBuiltinModule('node:zlib')
+    gzip(message, (error, result) => (error === null ? resolve(result) : reject(error)))
+  })
+
+const USER_AGENT = 'etcd-client-node'
+/** Maximum attempts of a call that certainly reached no server. */
+const UNSENT_MAX = 5
+/** The largest `grpc-timeout` in milliseconds: it has eight digits. */
+const TIMEOUT_MS_MAX = 99_999_999
+
+/** A channel that calls the servers of a cluster over gRPC. */
+export class NetworkChannel implements ClientChannel {
+  readonly #options: NetworkChannelOptions
+  readonly #connections = new Connections()
+
+  constructor(endpoints: readonly Endpoint[], options: NetworkChannelOptions) {
+    this.#options = options
+    this.setEndpoints(endpoints)
+  }
+
+  /** Connections to endpoints that remain in the list are kept. */
+  setEndpoints(endpoints: readonly Endpoint[]): void {
+    const { connectionTo } = this.#options
+    this.#connections.set(
+      endpoints.map(
+        (endpoint) =>
+          this.#connections.all.find((one) => one.endpoint.text === endpoint.text) ??
+          new Connection(endpoint, connectionTo(endpoint), this.#connections.onChange),
+      ),
+    )
+  }
+
+  close(): void {
+    this.#connections.close()
+  }
+
+  async unary<Request, Response>(
+    called: CalledMethod<Request, Response>,
+    request: Request,
+    options: ClientCallOptions = {},
+  ): Promise<Response> {
+    const encoded = this.#encode(called, request)
+    const { isCompressed = false } = this.#options
+    const message = isCompressed ? await compress(encoded) : encoded
+    const coding = isCompressed ? { 'grpc-encoding': 'gzip' } : {}
+    const deadline = deadlineOf(options)
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        const call = await this.#begin(called.path, { ...options.metadata, ...coding }, deadline)
+        options.onSent?.()
+        call.finish(message, isCompressed)
+        return called.response.decode(await onlyMessage(call))
+      } catch (error) {
+        const failure = ClientError.from(error)
+        const isSafe = failure.isUnsent && failure.status === STATUS.UNAVAILABLE
+        if (!isSafe || attempt === UNSENT_MAX) throw failure
+      }
+    }
+  }
+
+  stream<Request, Response>(
+    called: CalledMethod<Request, Response>,
+    options: ClientCallOptions = {},
+  ): ClientStream<Request, Response> {
+    const ended = new AbortController()
+    const signal = anySignal(options.signal, ended.signal)
+    const deadline = deadlineOf({ ...options, signal })
+    const opening = this.#begin(called.path, options.metadata, deadline)
+    // The reader of the responses receives the error.
+    const opened = opening.catch(() => undefined)
+    return {
+      send: async (request) => {
+        const message = this.#encode(called, request)
+        await (await opened)?.send(message)
+      },
+      end: async () => (await opened)?.finish(),
+      responses: responsesOf(opening, called, () => ended.abort()),
+      cancel: () => ended.abort(),
+    }
+  }
+
+  #encode<Request>(called: CalledMethod<Request, unknown>, request: Request): Uint8Array {
+    const message = called.request.encode(request)
+    const { requestBytesMax } = this.#options
+    if (message.length <= requestBytesMax) return message
+    throw new ClientError({
+      status: STATUS.RESOURCE_EXHAUSTED,
+      message: `trying to send message larger than max (${message.length} vs. ${requestBytesMax})`,
+    })
+  }
+
+  async #begin(
+    path: string,
+    metadata: ClientCallOptions['metadata'],
+    deadline: Deadline,
+  ): Promise<NetworkCall> {
+    let connection = await this.#connections.next(deadline)
+    // The connection may have closed before this function resumed.
+    while (!connection.isReady) connection = await this.#connections.next(deadline)
+    const hasDeadline = deadline.untilMs !== Number.POSITIVE_INFINITY
+    const block = requestBlock(
+      {
+        ':method': 'POST',
+        ':scheme': connection.isTls ? 'https' : 'http',
+        ':authority': connection.endpoint.authority,
+        ':path': path,
+      },
+      {
+        te: 'trailers',
+        'content-type': 'application/grpc',
+        'user-agent': USER_AGENT,
+        ...(hasDeadline ? { 'grpc-timeout': timeoutText(deadline.untilMs - monotonicMs()) } : {}),
+        ...metadata,
+      },
+    )
+    const { responseBytesMax } = this.#options
+    const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
+    call.setDeadline(deadline)
+    return call
+  }
+}
+
+function timeoutText(leftMs: number): string {
+  const wholeMs = Math.max(1, Math.ceil(leftMs))
+  if (wholeMs <= TIMEOUT_MS_MAX) return `${wholeMs}m`
+  // Eight digits of seconds are more than three years.
+  return `${Math.min(Math.ceil(wholeMs / 1000), TIMEOUT_MS_MAX)}S`
+}
+
+/** The single response of a unary call, once its status is OK. */
+async function onlyMessage(call: NetworkCall): Promise<Uint8Array> {
+  const message = await call.next()
+  if (message !== undefined && (await call.next()) === undefined) return message
+  throw new ClientError({
+    status: STATUS.INTERNAL,
+    message: `the server answered with ${message === undefined ? 'no' : 'more than one'} message`,
+  })
+}
+
+async function* responsesOf<Response>(
+  opening: Promise<NetworkCall>,
+  called: CalledMethod<never, Response>,
+  cancel: () => void,
+): AsyncGenerator<Response, void, void> {
+  try {
+    const call = await opening
+    for (;;) {
+      const message = await call.next()
+      if (message === undefined) return
+      yield called.response.decode(message)
+    }
+  } finally {
+    cancel()
+  }
+}

@@ -1,0 +1,62 @@
+import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
+import { certificatesIn } from '../../platform/certificate-path.js'
+import { connectTls } from '../../platform/connect-tls.js'
+import { outgoingContext, outgoingTls } from '../../platform/outgoing-tls.js'
+import { serverNameProblem } from './server-name.js'
+
+/** The client's certificate and trusted CAs, as paths of PEM files or as PEM data. */
+export interface ClientTls {
+  /** The CAs that may sign a server's certificate. Default: the system's CAs. */
+  readonly caFile?: string | undefined
+  /** The client certificate and its key, for mutual TLS. Set both or neither. */
+  readonly certFile?: string | undefined
+  readonly keyFile?: string | undefined
+  /** The same three as PEM data. They take precedence over the files. */
+  readonly ca?: string | Buffer | undefined
+  readonly cert?: string | Buffer | undefined
+  readonly key?: string | Buffer | undefined
+  /** Skip the verification of the server's certificate. For tests only. */
+  readonly skipVerify?: boolean | undefined
+  /** The name that a server's certificate must have. Default: the endpoint's host. */
+  readonly serverName?: string | undefined
+}
+
+/** Opens one TLS connection. */
+export type TlsDialer = (options: ConnectionOptions) => TLSSocket
+
+/**
+ * Throws if a file cannot be read, or if the certificate and key do not match. Files that have
+ * changed are reloaded for the next connection.
+ */
+export function tlsDialer(tls: ClientTls): TlsDialer {
+  const { skipVerify = false, serverName = '' } = tls
+  const current = [tls.ca, tls.cert, tls.key].some((pem) => pem !== undefined)
+    ? fromPem(tls)
+    : fromFiles(tls)
+  const named = serverName === '' ? {} : { servername: serverName }
+  return (options) => {
+    const all = { ...options, ...current(), ...named, checkServerIdentity: serverNameProblem }
+    return skipVerify ? connect(all) : connectTls(all, () => certificatesIn(String(all.ca ?? '')))
+  }
+}
+
+function fromPem({ ca, cert, key, skipVerify = false }: ClientTls): () => ConnectionOptions {
+  const secureContext = outgoingContext({ ca, cert, key })
+  const common = { secureContext, rejectUnauthorized: !skipVerify }
+  return () => (ca === undefined ? common : { ...common, ca })
+}
+
+function fromFiles(tls: ClientTls): () => ConnectionOptions {
+  const { caFile = '', certFile = '', keyFile = '', skipVerify = false } = tls
+  if ((certFile === '') !== (keyFile === ''))
+    throw new Error(`KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`)
+  return outgoingTls({
+    certFile,
+    keyFile,
+    trustedCaFile: caFile,
+    skipVerification: skipVerify,
+    minVersion: 'TLS1.2',
+    maxVersion: undefined,
+    cipherSuites: [],
+  })
+}

@@ -1,0 +1,122 @@
+import { errors } from '../../base/errors.js'
+import { STATUS } from '../../net/grpc/status.js'
+import { setTimeout } from '../../platform/timers.js'
+import type { WatchResponse } from '../../wire/rpc.js'
+import type { Calls } from '../calls.js'
+import { bareReason, type ClientError } from '../client-error.js'
+import { METHODS } from '../methods.js'
+import type { StreamMetadata } from '../shared-by-metadata.js'
+import { type Watcher, WatchStream } from './watch-stream.js'
+
+/** Bounds of the exponential backoff before a stream is reopened. */
+const BACKOFF_MS_MIN = 10
+const BACKOFF_MS_MAX = 1000
+/** Servers limit the watches per stream. Further watches get another stream. */
+const WATCHES_PER_STREAM_MAX = 10_000
+
+/** Whether resuming on another stream is pointless, by the rules of etcd's client. */
+const isFinal = ({ status, message, isUnsent }: ClientError): boolean =>
+  message === errors.NO_LEADER.message ||
+  status === STATUS.CANCELLED ||
+  (!isUnsent && status !== STATUS.UNAVAILABLE && status !== STATUS.INTERNAL)
+
+/**
+ * Multiplexes the watches with equal metadata over one stream, because servers limit the streams
+ * per connection. A broken stream is reopened for all of its watches.
+ */
+export class WatchGroup {
+  readonly #calls: Calls
+  readonly #metadata: StreamMetadata
+  readonly #watchesPerStreamMax: number
+  readonly #streams = new Set<WatchStream>()
+  readonly #streamOf = new Map<Watcher, WatchStream>()
+  /** Watchers that wait for the next stream. */
+  readonly #waiting = new Set<Watcher>()
+  #reopening: NodeJS.Timeout | undefined
+  #backoffMs = BACKOFF_MS_MIN
+
+  constructor(
+    calls: Calls,
+    metadata: StreamMetadata,
+    watchesPerStreamMax = WATCHES_PER_STREAM_MAX,
+  ) {
+    this.#calls = calls
+    this.#metadata = metadata
+    this.#watchesPerStreamMax = watchesPerStreamMax
+  }
+
+  get isIdle(): boolean {
+    return this.#streamOf.size === 0 && this.#waiting.size === 0
+  }
+
+  add(watcher: Watcher): void {
+    if (this.#reopening === undefined) this.#assign(watcher)
+    else this.#waiting.add(watcher)
+  }
+
+  /** A stream closes when its last watcher is removed. */
+  remove(watcher: Watcher): void {
+    this.#waiting.delete(watcher)
+    const stream = this.#streamOf.get(watcher)
+    this.#streamOf.delete(watcher)
+    stream?.remove(watcher)
+    if (stream?.size === 0) stream.end()
+    if (!this.isIdle) return
+    clearTimeout(this.#reopening)
+    this.#reopening = undefined
+  }
+
+  requestProgress(watcher: Watcher): void {
+    this.#streamOf.get(watcher)?.requestProgress(watcher)
+  }
+
+  #assign(watcher: Watcher): void {
+    const hasCapacity = ({ size }: WatchStream): boolean => size < this.#watchesPerStreamMax
+    const stream = [...this.#streams].find(hasCapacity) ?? this.#open()
+    this.#streamOf.set(watcher, stream)
+    stream.add(watcher)
+  }
+
+  #open(): WatchStream {
+    const stream = new WatchStream({
+      stream: this.#calls.stream(METHODS.watch, this.#metadata),
+      retriesElsewhere: (response) => this.#isRefusedToken(stream, response),
+      onEnd: (remaining, error) => this.#onEnd(stream, remaining, error),
+    })
+    this.#streams.add(stream)
+    return stream
+  }
+
+  /** Whether a watch was rejected because the token of its stream has expired. */
+  #isRefusedToken({ openedMs }: WatchStream, { cancelReason }: WatchResponse): boolean {
+    const reason = bareReason(cancelReason)
+    if (this.#calls.isTokenRejected(reason, openedMs, this.#metadata)) return true
+    // etcd 3.4 reports an expired token as a permission error.
+    return reason === errors.PERMISSION_DENIED.message && this.#calls.hasOldToken(openedMs)
+  }
+
+  #onEnd(stream: WatchStream, remaining: readonly Watcher[], error: ClientError | undefined): void {
+    this.#streams.delete(stream)
+    for (const watcher of remaining) this.#streamOf.delete(watcher)
+    if (error !== undefined && isFinal(error)) {
+      for (const watcher of remaining) watcher.onFailed(error)
+      return
+    }
+    for (const watcher of remaining) this.#waiting.add(watcher)
+    if (this.#waiting.size === 0 || this.#reopening !== undefined) return
+    this.#reopening = setTimeout(() => this.#reopen(), this.#backoffMs)
+    this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX)
+  }
+
+  #reopen(): void {
+    this.#reopening = undefined
+    const waiting = [...this.#waiting]
+    this.#waiting.clear()
+    for (const watcher of waiting) this.#assign(watcher)
+  }
+
+  /** A watch was established, which resets the backoff. */
+  onWatching(): void {
+    this.#backoffMs = BACKOFF_MS_MIN
+  }
+}

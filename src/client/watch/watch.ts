@@ -1,0 +1,187 @@
+import { type Revision, revision } from '../../base/ids.js'
+import type { Encodable } from '../../wire/codec.js'
+import type { Event } from '../../wire/mvccpb.js'
+import { WatchCreateRequest, type WatchResponse } from '../../wire/rpc.js'
+import type { CallOptions } from '../calls.js'
+import { ClientError } from '../client-error.js'
+import { CANCELLED, onDeadline } from '../deadline.js'
+import type { WatchGroup } from './watch-group.js'
+import type { Watcher } from './watch-stream.js'
+
+/**
+ * Unread event bytes above which a watch is paused. It is cancelled on the server, and resumes once
+ * the reader has caught up, so that it does not block other watches on the stream.
+ */
+const UNREAD_BYTES_MAX = 4 << 20
+/** Estimated memory of an event, apart from its keys and values. */
+const EVENT_BYTES = 200
+
+export type WatchOptions = Omit<CallOptions, 'timeoutMs'>
+
+export interface WatchHost {
+  readonly group: WatchGroup
+  /** Aborted when the client closes. */
+  readonly closing: AbortSignal
+}
+
+const bytesOf = ({ kv, prevKv }: Event): number =>
+  [kv, prevKv].reduce((sum, one) => sum + (one?.key.length ?? 0) + (one?.value.length ?? 0), 0)
+
+const sizeOf = ({ events }: WatchResponse): number =>
+  events.reduce((sum, event) => sum + EVENT_BYTES + bytesOf(event), EVENT_BYTES)
+
+/**
+ * The events of a key range, in order. After a lost connection the watch resumes, without gaps or
+ * duplicates. It starts immediately, and only one loop may iterate over it.
+ */
+export class Watch implements AsyncIterable<WatchResponse>, Watcher {
+  readonly #group: WatchGroup
+  readonly #request: WatchCreateRequest
+  readonly #releases: (() => void)[] = []
+  readonly #created: Promise<WatchResponse>
+  #onCreated: (response: WatchResponse | ClientError) => void = () => undefined
+  /** The lowest revision of the next event; 0 until the first response arrives. */
+  #next: Revision
+  #fragments: readonly Event[] = []
+  #unread: WatchResponse[] = []
+  #unreadBytes = 0
+  #state: 'starting' | 'watching' | 'paused' | 'finished' = 'starting'
+  #wantsProgress = false
+  /** The error that ended the watch. Earlier responses are delivered first. */
+  #failure: ClientError | undefined
+  #isCancelled = false
+  #wake: (() => void) | undefined
+
+  constructor(
+    { group, closing }: WatchHost,
+    request: Encodable<typeof WatchCreateRequest>,
+    { signal }: WatchOptions,
+  ) {
+    this.#group = group
+    this.#request = WatchCreateRequest.create(request)
+    this.#next = this.#request.startRevision
+    this.#created = new Promise((resolve, reject) => {
+      this.#onCreated = (response) =>
+        response instanceof ClientError ? reject(response) : resolve(response)
+    })
+    // The reader of the events receives the error.
+    this.#created.catch(() => undefined)
+    const untilMs = Number.POSITIVE_INFINITY
+    this.#releases.push(
+      onDeadline({ untilMs, signal: closing }, () => this.cancel()),
+      onDeadline({ untilMs, signal }, () => this.onFailed(new ClientError(CANCELLED))),
+    )
+    if (this.#state === 'finished') this.#finish()
+    else group.add(this)
+  }
+
+  /**
+   * Resolves once the server has created the watch: every later change is delivered. If the
+   * response says `canceled` instead, it is the last one.
+   */
+  created(): Promise<WatchResponse> {
+    return this.#created
+  }
+
+  /** Requests a progress notification: the revision up to which all events were sent. */
+  async requestProgress(): Promise<void> {
+    await this.#created
+    this.#wantsProgress = true
+    if (this.#state === 'watching') this.#group.requestProgress(this)
+  }
+
+  /** Cancels the watch and ends the loop that reads it. Closing the client does the same. */
+  cancel(): void {
+    this.#isCancelled = true
+    this.#onCreated(new ClientError(CANCELLED))
+    this.#finish()
+  }
+
+  /**
+   * The server's responses, with fragments reassembled. The last one may say `canceled` with a
+   * reason, such as a compacted revision. Rejects with a ClientError.
+   */
+  async *[Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void, void> {
+    try {
+      while (!this.#isCancelled) {
+        const received = this.#unread
+        this.#unread = []
+        for (const response of received) {
+          this.#unreadBytes -= sizeOf(response)
+          yield response
+          if (response.canceled || this.#isCancelled) return
+        }
+        if (this.#unread.length > 0) continue
+        if (this.#failure !== undefined) throw this.#failure
+        if (this.#state === 'paused') {
+          this.#state = 'starting'
+          this.#group.add(this)
+        }
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve
+        })
+      }
+    } finally {
+      this.cancel()
+    }
+  }
+
+  get wanted(): WatchCreateRequest {
+    return { ...this.#request, startRevision: this.#next }
+  }
+
+  onCreated(response: WatchResponse): void {
+    if (response.canceled) {
+      this.#finish()
+      this.#push(response)
+    } else {
+      this.#state = 'watching'
+      this.#group.onWatching()
+      this.#fragments = []
+      // From here on no event is missed, even if the stream breaks before the first one.
+      if (this.#next === 0) this.#next = revision((response.header?.revision ?? 0) + 1)
+      if (this.#wantsProgress) this.#group.requestProgress(this)
+    }
+    this.#onCreated(response)
+  }
+
+  onResponse(response: WatchResponse): void {
+    const events = this.#fragments.concat(response.events)
+    this.#fragments = response.fragment ? events : []
+    if (response.fragment) return
+    const last = events.at(-1)?.kv?.modRevision
+    // A response without events means that everything up to its revision was sent.
+    const seen = last ?? response.header?.revision ?? 0
+    if (seen >= this.#next) this.#next = revision(seen + 1)
+    if (response.canceled) this.#finish()
+    this.#push({ ...response, events })
+    if (this.#unreadBytes <= UNREAD_BYTES_MAX || this.#state !== 'watching') return
+    this.#state = 'paused'
+    this.#group.remove(this)
+  }
+
+  // The watch does not advance to this revision: older servers respond before all events are sent.
+  onProgress(response: WatchResponse): void {
+    this.#wantsProgress = false
+    this.#push(response)
+  }
+
+  onFailed(error: ClientError): void {
+    this.#failure ??= error
+    this.#onCreated(error)
+    this.#finish()
+  }
+
+  #push(response: WatchResponse): void {
+    this.#unread.push(response)
+    this.#unreadBytes += sizeOf(response)
+    this.#wake?.()
+  }
+
+  #finish(): void {
+    this.#state = 'finished'
+    for (const release of this.#releases.splice(0)) release()
+    this.#group.remove(this)
+    this.#wake?.()
+  }
+}

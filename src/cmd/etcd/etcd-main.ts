@@ -1,0 +1,53 @@
+import { readFileSync } from 'node:fs'
+import { parseServerConfig } from '../../config/parse-config.js'
+import { detectDefaultHost } from '../../config/sources/default-host.js'
+import { installNativeLatin1 } from '../../platform/native-latin1.js'
+import { sizeThreadPool } from '../../platform/thread-pool.js'
+import { disableRuntimeTuning } from '../../runtime/tuning.js'
+import { logNotices, openLog } from './open-log.js'
+import { printOutcome } from './process-exit.js'
+import { findCommand } from './sub-commands.js'
+
+// For the launcher, which knows when startup is over and when it uses the code cache.
+export { optimizeEarly, withDefaultV8Flags } from '../../runtime/early-optimization.js'
+
+const FAILED_EXIT_CODE = 1
+
+const readBytes = (path: string): Uint8Array => readFileSync(path)
+const readText = (path: string): string => readFileSync(path, 'utf8')
+
+/** The entry point of the `etcd` command. `argv` excludes the program name. */
+export async function main(argv: readonly string[]): Promise<void> {
+  sizeThreadPool(process.env)
+  installNativeLatin1()
+  // `etcd help gateway` is `etcd gateway --help`.
+  const isHelp = argv[0] === 'help' && argv.length === 2
+  const command = findCommand(isHelp ? argv[1] : argv[0])
+  if (command !== undefined) {
+    const run = await command()
+    await run(isHelp ? ['--help'] : argv.slice(1))
+    return
+  }
+  const outcome = parseServerConfig(argv, process.env, readBytes, () => detectDefaultHost(readText))
+  if (outcome.kind === 'print') {
+    printOutcome(outcome)
+    return
+  }
+  const log = openLog(outcome.kind === 'run' ? outcome.config.log : undefined)
+  if (log === undefined) {
+    process.exitCode = FAILED_EXIT_CODE
+    return
+  }
+  logNotices(log, outcome.notices)
+  if (outcome.kind === 'refuse') {
+    process.stderr.write(outcome.stderr ?? '')
+    process.exitCode = outcome.exitCode
+    return
+  }
+  if (!outcome.config.runtimeTuning) disableRuntimeTuning()
+  // Loaded lazily, so that `--version`, flag errors and subcommands do not pay for the server.
+  const { verifyBackendEarly } = await import('./early-verification.js')
+  const checks = verifyBackendEarly(outcome.config)
+  const { runDaemon } = await import('./run-daemon.js')
+  await runDaemon(outcome.config, log, checks)
+}

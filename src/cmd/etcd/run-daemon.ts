@@ -1,0 +1,159 @@
+import { Metrics } from '../../api/ops/metrics.js'
+import { failureText } from '../../base/failure-text.js'
+import { InvariantViolation } from '../../base/invariant.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import { startOrRejoin } from '../../join/rejoin.js'
+import { nodeDisk } from '../../platform/disk.js'
+import { installFailpoints } from '../../platform/failpoint-server.js'
+import { failureWithOwner } from '../../platform/folder-owner.js'
+import type { TableThreads } from '../../platform/leveldb/table-threads.js'
+import type { ProcessLog } from '../../platform/log.js'
+import { takeRootPassword } from '../../server/auth/root-password.js'
+import {
+  type DataDirectoryKind,
+  identifyDataDirectory,
+  removeEmptyMemberDirectory,
+  UnlistableDirectoryError,
+} from '../../server/datadir/data-directory.js'
+import { EtcdServer } from '../../server/etcd-server.js'
+import { withHealthSocket } from './health-socket.js'
+import { logNotices } from './open-log.js'
+import { exitOnEarlySignals, exitOnUncaughtErrors, stopOnSignals } from './process-exit.js'
+import { proxyFallback, shouldFallBackToProxy, startFailure } from './start-failure.js'
+import { notifySystemd } from './systemd.js'
+import { initialPeerUrls, startV2Proxy } from './v2-proxy-command.js'
+
+const FAILED_EXIT_CODE = 1
+/** The permission bits of group and others. */
+const OTHERS = 0o077
+
+/**
+ * Runs a member or a proxy until the process exits. `checks` are threads that are already verifying
+ * the backend.
+ */
+export async function runDaemon(
+  config: ServerConfig,
+  log: ProcessLog,
+  checks?: TableThreads,
+): Promise<void> {
+  exitOnUncaughtErrors(log)
+  exitOnEarlySignals()
+  try {
+    await installFailpoints(process.env)
+  } catch (error) {
+    process.stdout.write(`${failureText(error)}\n`)
+    log.fatal('failed to install failpoints', { error: failureText(error) })
+    log.flush()
+    process.exit(FAILED_EXIT_CODE)
+  }
+  // LevelDB creates files with the default mode. The server log's files are already open.
+  process.umask(process.umask() | OTHERS)
+  const kind = directoryKind(config, log)
+  try {
+    await serve(config, kind, log, checks)
+  } catch (error) {
+    if (error instanceof InvariantViolation) throw error
+    logNotices(log, startFailure(error, config))
+    log.flush()
+    process.exit(FAILED_EXIT_CODE)
+  }
+  notifySystemd(log)
+}
+
+/** Exits if the directory cannot be read or holds both member and proxy data. */
+function directoryKind({ dataDir }: ServerConfig, log: ProcessLog): DataDirectoryKind {
+  try {
+    return identifyDataDirectory(nodeDisk, dataDir, log)
+  } catch (error) {
+    const text = failureWithOwner(error)
+    if (error instanceof UnlistableDirectoryError)
+      log.fatal('failed to list data directory', { dir: dataDir, error: text })
+    else log.fatal(text)
+    log.flush()
+    process.exit(FAILED_EXIT_CODE)
+  }
+}
+
+/** Runs as member or proxy according to the data directory, or to the flags if it is empty. */
+async function serve(
+  config: ServerConfig,
+  kind: DataDirectoryKind,
+  log: ProcessLog,
+  checks: TableThreads | undefined,
+): Promise<void> {
+  if (kind === 'proxy' || (kind === 'empty' && config.v2Proxy.mode !== 'off')) {
+    await serveAsProxy(config, log)
+    return
+  }
+  try {
+    await serveAsMember(config, log, checks)
+  } catch (error) {
+    if (kind !== 'empty' || !shouldFallBackToProxy(error, config)) throw error
+    logNotices(log, proxyFallback(error))
+    removeEmptyMemberDirectory(config.dataDir)
+    await serveAsProxy(config, log)
+  }
+}
+
+async function serveAsProxy(config: ServerConfig, log: ProcessLog): Promise<void> {
+  const findPeerUrls = (): Promise<readonly string[]> => initialPeerUrls(config, log)
+  const proxy = await startV2Proxy({ config, log, findPeerUrls })
+  stopOnSignals(() => proxy.stop(), log)
+}
+
+async function serveAsMember(
+  config: ServerConfig,
+  log: ProcessLog,
+  checks: TableThreads | undefined,
+): Promise<void> {
+  let server: EtcdServer | undefined
+  const metrics = new Metrics()
+  metrics.onScrape(() => {
+    for (const [output, lines] of log.lostLines()) {
+      metrics.set('etcd_server_log_lines_lost_total', lines, { output })
+    }
+  })
+  const served = withHealthSocket(config, process.env)
+  const rootPassword = takeRootPassword(process.env)
+  let unused = checks
+  server = await startOrRejoin({
+    config,
+    log,
+    disk: nodeDisk,
+    onEnd: (reason, message) => void end(server, log, reason, message),
+    start: (onEnd) => {
+      const earlyVerification = unused
+      // A member that rejoins has a new backend, so the threads are used only once.
+      unused = undefined
+      return EtcdServer.start({
+        config: served,
+        log,
+        metrics,
+        rootPassword,
+        isAlone: true,
+        onEnd,
+        earlyVerification,
+      })
+    },
+  })
+  const started = server
+  stopOnSignals(() => started.stop(), log)
+}
+
+async function end(
+  server: EtcdServer | undefined,
+  log: ProcessLog,
+  reason: 'failed' | 'removed',
+  message: string,
+): Promise<void> {
+  if (reason === 'failed') {
+    log.fatal(message)
+    log.flush()
+    process.exit(FAILED_EXIT_CODE)
+  }
+  log.warn('server error', { error: message })
+  log.warn('data-dir used by this member must be removed')
+  await server?.stop()
+  log.flush()
+  process.exit(0)
+}

@@ -1,0 +1,19 @@
+import { failureText } from '../../../../base/failure-text.js'
+import { fetchMetrics } from '../../metrics/fetch.js'
+import type { Settings } from '../../session/session.js'
+
+const METRIC = 'process_resident_memory_bytes'
+const TIMEOUT_MS = 30_000
+
+/** The resident memory of the first endpoint's process from its metrics, or an error message. */
+export async function residentBytes({ endpoints, tls }: Settings): Promise<number | string> {
+  const [endpoint = ''] = endpoints
+  let text: string
+  try {
+    text = await fetchMetrics(endpoint, { tls, timeoutMs: TIMEOUT_MS })
+  } catch (error) {
+    return `fetch error: ${failureText(error)}`
+  }
+  const found = new RegExp(`^${METRIC} +(\\S+)$`, 'm').exec(text)?.[1]
+  return found === undefined ? `could not find: ${METRIC}` : Number(found)
+}

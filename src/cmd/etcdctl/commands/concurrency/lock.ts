@@ -1,0 +1,74 @@
+import { textFromBytes } from '../../../../base/bytes/byte-text.js'
+import type { Command } from '../../../../cli/command.js'
+import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
+import { numberFlag } from '../../../../cli/flag.js'
+import { ClientError } from '../../../../client/client-error.js'
+import { METHODS } from '../../../../client/methods.js'
+import { RangeRequest } from '../../../../wire/rpc.js'
+import type { Run, Session } from '../../session/session.js'
+import { untilSignal } from '../../session/signals.js'
+import { rangeOutput } from '../kv/get.js'
+import { acquireOwnership } from './ownership.js'
+
+/** Default lease TTL: how long a lock outlives its holder. */
+const TTL_S = 10
+
+async function run(session: Session): Promise<void> {
+  const [name, ...command] = session.args
+  if (name === undefined) {
+    throw badArguments('lock takes a lock name argument and an optional command to execute')
+  }
+  try {
+    await untilSignal((ended) => hold(session, { name, command, ended }))
+  } catch (error) {
+    if (error instanceof CommandFailure) throw error
+    throw new CommandFailure(ClientError.from(error).goText, EXIT.error, error)
+  }
+}
+
+interface LockRequest {
+  readonly name: string
+  readonly command: readonly string[]
+  readonly ended: AbortSignal
+}
+
+async function hold(session: Session, { name, command, ended }: LockRequest): Promise<void> {
+  const client = await session.client()
+  const ownership = await acquireOwnership(client, {
+    name,
+    ended,
+    value: '',
+    ttlSeconds: session.flags.number('ttl'),
+    expired: 'mutex: session is expired',
+  })
+  const { key } = ownership
+  const { header, kvs, ...rest } = await client.call(METHODS.range, RangeRequest.create({ key }))
+  if (kvs.length === 0) throw new CommandFailure('mutex: session is expired')
+  if (command.length > 0) {
+    const { runChild } = await import('../../session/child-process.js')
+    // As in etcd's etcdctl, the child keeps running if the lock is lost. A warning is logged.
+    const warn = (): void =>
+      session.log('warn', 'session expired: another client may hold the lock now', { lock: name })
+    ownership.lost.addEventListener('abort', warn)
+    const failure = await runChild(command, {
+      ETCD_LOCK_KEY: textFromBytes(key),
+      ETCD_LOCK_REV: String(header?.revision ?? 0),
+      ...session.environment,
+    })
+    ownership.lost.removeEventListener('abort', warn)
+    await ownership.release()
+    if (failure === undefined) return
+    throw new CommandFailure(failure.text, failure.exitCode ?? EXIT.error)
+  }
+  const form = { isHex: session.flags.isOn('hex') }
+  session.print(rangeOutput({ header, kvs, ...rest }, form))
+  if (await ownership.isLost()) throw new CommandFailure('session expired')
+  await ownership.release()
+}
+
+export const lockCommand: Command<Run> = {
+  use: 'lock <lockname> [exec-command arg1 arg2 ...]',
+  short: 'Acquires a named lock',
+  flags: [numberFlag('ttl', 'timeout for session', TTL_S)],
+  run,
+}

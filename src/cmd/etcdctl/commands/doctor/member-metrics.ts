@@ -1,0 +1,59 @@
+import { type Histogram, quantileBetween } from '../../metrics/parse.js'
+
+interface Sample {
+  readonly labels: Readonly<Record<string, string>>
+  readonly value: number
+}
+
+const LINE = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
+const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
+
+const labelsOf = (text: string): Readonly<Record<string, string>> =>
+  Object.fromEntries([...text.matchAll(LABEL)].map(([, name = '', value = '']) => [name, value]))
+
+/** All metrics of one member, parsed from the Prometheus text format. */
+export class MemberMetrics {
+  readonly #samples = new Map<string, Sample[]>()
+
+  constructor(page: string) {
+    for (const [, name = '', labels = '', value] of page.matchAll(LINE)) {
+      const samples = this.#samples.get(name) ?? []
+      samples.push({ labels: labelsOf(labels), value: Number(value) })
+      this.#samples.set(name, samples)
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.#samples.size === 0
+  }
+
+  samples(name: string): readonly Sample[] {
+    return this.#samples.get(name) ?? []
+  }
+
+  /** Summed over all labels. Undefined if the member does not export the metric. */
+  value(name: string): number | undefined {
+    const samples = this.#samples.get(name)
+    return samples?.reduce((sum, { value }) => sum + value, 0)
+  }
+
+  /**
+   * The `share` quantile of all observations since startup, in the histogram's unit. Undefined with
+   * fewer than `fewest` observations, which would not be meaningful.
+   */
+  quantile(
+    name: string,
+    share: number,
+    { fewest = 100, ...wanted }: { readonly fewest?: number; readonly To?: string } = {},
+  ): number | undefined {
+    const buckets = new Map<number, number>()
+    for (const { labels, value } of this.samples(`${name}_bucket`)) {
+      if (wanted.To !== undefined && labels.To !== wanted.To) continue
+      const upTo = labels.le === '+Inf' ? Number.POSITIVE_INFINITY : Number(labels.le)
+      buckets.set(upTo, (buckets.get(upTo) ?? 0) + value)
+    }
+    const counts: Histogram = buckets
+    if ((counts.get(Number.POSITIVE_INFINITY) ?? 0) < fewest) return undefined
+    return quantileBetween(undefined, counts, share)
+  }
+}

@@ -1,0 +1,167 @@
+import { revision } from '../../../../base/ids.js'
+import type { Command } from '../../../../cli/command.js'
+import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
+import { numberFlag, switchFlag, textFlag } from '../../../../cli/flag.js'
+import { goQuote } from '../../../../cli/go-value.js'
+import type { ParsedArgs } from '../../../../cli/parse-args.js'
+import { fieldLine, type Printable } from '../../../../cli/printable.js'
+import { METHODS } from '../../../../client/methods.js'
+import { RangeRequest, RangeResponse } from '../../../../wire/rpc.js'
+import { keyRangeOf } from '../../arguments/key-range.js'
+import {
+  headerFields,
+  type KeyValueForm,
+  keyValueFields,
+  keyValueText,
+} from '../../output/fields.js'
+import { messageOutput } from '../../output/message.js'
+import { page } from '../../output/pager.js'
+import { hintAtV2 } from '../../session/other-api-hints.js'
+import type { Run, Session } from '../../session/session.js'
+import { awaitFirstChunk, mergeChunks, rangeChunks } from './range-stream.js'
+
+/** Output is flushed when it reaches this length. */
+const PART_LENGTH = 1 << 16
+
+const ORDERS: Readonly<Record<string, RangeRequest['sortOrder']>> = {
+  '': 'NONE',
+  ASCEND: 'ASCEND',
+  DESCEND: 'DESCEND',
+}
+const TARGETS: Readonly<Record<string, RangeRequest['sortTarget']>> = {
+  '': 'KEY',
+  CREATE: 'CREATE',
+  KEY: 'KEY',
+  MODIFY: 'MOD',
+  VALUE: 'VALUE',
+  VERSION: 'VERSION',
+}
+
+function chosen<Choice>(
+  choices: Readonly<Record<string, Choice>>,
+  given: string,
+  what: string,
+): Choice {
+  const choice = choices[given.toUpperCase()]
+  if (choice !== undefined) return choice
+  throw new CommandFailure(`bad sort ${what} ${given}`, EXIT.badFeature)
+}
+
+/** Builds the request of `get`. Also used by `txn`. */
+export function rangeRequestOf({ values: flags, args }: ParsedArgs): RangeRequest {
+  const range = keyRangeOf(flags, args, 'get')
+  const isKeysOnly = flags.isOn('keys-only')
+  const isCountOnly = flags.isOn('count-only')
+  if (isKeysOnly && isCountOnly) {
+    throw badArguments(
+      '`--keys-only` and `--count-only` cannot be set at the same time, choose one',
+    )
+  }
+  const consistency = flags.text('consistency')
+  if (consistency !== 'l' && consistency !== 's') {
+    const text = `unknown consistency flag ${goQuote(consistency)}`
+    throw new CommandFailure(text, EXIT.badFeature)
+  }
+  const order = chosen(ORDERS, flags.text('order'), 'order')
+  const sortTarget = chosen(TARGETS, flags.text('sort-by'), 'target')
+  for (const of of ['Create', 'Mod']) {
+    const [min, max] = ['min', 'max'].map((end) => flags.number(`${end}-${of.toLowerCase()}-rev`))
+    if (min !== undefined && max !== undefined && max > 0 && min > max) {
+      const text = `getMin${of}Rev(=${min}) > getMax${of}Rev(=${max})`
+      throw new CommandFailure(text, EXIT.badFeature)
+    }
+  }
+  return RangeRequest.create({
+    ...range,
+    limit: flags.number('limit'),
+    revision: revision(Math.max(flags.number('rev'), 0)),
+    sortTarget,
+    // This is the natural order. Requesting it would make the server buffer all keys first.
+    sortOrder: sortTarget === 'KEY' && order === 'ASCEND' ? 'NONE' : order,
+    serializable: consistency === 's',
+    minCreateRevision: revision(flags.number('min-create-rev')),
+    maxCreateRevision: revision(flags.number('max-create-rev')),
+    minModRevision: revision(flags.number('min-mod-rev')),
+    maxModRevision: revision(flags.number('max-mod-rev')),
+    keysOnly: isKeysOnly,
+    countOnly: isCountOnly,
+  })
+}
+
+export const rangeText = ({ kvs }: RangeResponse, form: KeyValueForm): string =>
+  kvs.map((kv) => keyValueText(kv, form)).join('')
+
+export const rangeFields = ({ header, kvs, more, count }: RangeResponse, isHex: boolean): string =>
+  headerFields(header, isHex) +
+  kvs.map((kv) => keyValueFields(kv, isHex)).join('') +
+  fieldLine('More', more) +
+  fieldLine('Count', count)
+
+export const rangeOutput = (response: RangeResponse, form: KeyValueForm): Printable =>
+  messageOutput(RangeResponse, response, {
+    simple: () => rangeText(response, form),
+    fields: (isHex) => rangeFields(response, isHex),
+  })
+
+type Parts = AsyncIterable<RangeResponse> | readonly RangeResponse[]
+
+/** Yields the output in chunks: all keys together can exceed the maximum string length. */
+async function* textsOf(parts: Parts, form: KeyValueForm): AsyncGenerator<string, void, void> {
+  for await (const { kvs } of parts) {
+    let text = ''
+    for (const kv of kvs) {
+      text += keyValueText(kv, form)
+      if (text.length < PART_LENGTH) continue
+      yield text
+      text = ''
+    }
+    yield text
+  }
+}
+
+async function run(session: Session): Promise<void> {
+  const { flags } = session
+  const request = rangeRequestOf(session.words)
+  const parts: Parts = flags.isOn('stream')
+    ? await awaitFirstChunk(rangeChunks(session, request))
+    : [await session.call(METHODS.range, request)]
+  if (flags.isOn('count-only') && session.format !== 'fields') {
+    throw badArguments('--count-only is only for `--write-out=fields`')
+  }
+  const isValueOnly = flags.isOn('print-value-only')
+  if (isValueOnly && session.format !== 'simple') {
+    throw badArguments('print-value-only is only for `--write-out=simple`')
+  }
+  const form = { isHex: flags.isOn('hex'), isValueOnly }
+  if (session.format === 'simple') {
+    await page(session, textsOf(parts, form))
+    const isEmpty = Array.isArray(parts) && parts.every(({ kvs }) => kvs.length === 0)
+    if (isEmpty) await hintAtV2(session, { kind: 'key', key: session.args[0] ?? '' })
+  } else session.print(rangeOutput(await mergeChunks(parts), form))
+}
+
+export const getCommand: Command<Run> = {
+  use: 'get [options] <key> [range_end]',
+  short: 'Gets the key or a range of keys',
+  flags: [
+    textFlag('consistency', 'Linearizable(l) or Serializable(s)', 'l'),
+    textFlag('order', 'Order of results; ASCEND or DESCEND (ASCEND by default)'),
+    textFlag('sort-by', 'Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION'),
+    numberFlag('limit', 'Maximum number of results'),
+    switchFlag('prefix', 'Get keys with matching prefix'),
+    switchFlag(
+      'from-key',
+      'Get keys that are greater than or equal to the given key using byte compare',
+    ),
+    numberFlag('rev', 'Specify the kv revision'),
+    switchFlag('keys-only', 'Get only the keys'),
+    switchFlag('count-only', 'Get only the count'),
+    numberFlag('min-create-rev', 'Minimum create revision'),
+    numberFlag('max-create-rev', 'Maximum create revision'),
+    numberFlag('min-mod-rev', 'Minimum modification revision'),
+    numberFlag('max-mod-rev', 'Maximum modification revision'),
+    switchFlag('stream', 'Use the RangeStream RPC'),
+    switchFlag('print-value-only', 'Only write values when using the "simple" output format'),
+  ],
+  run,
+}

@@ -1,0 +1,118 @@
+import { bytesFromText } from '../../../../base/bytes/byte-text.js'
+import { NO_LEASE, type Revision, revision } from '../../../../base/ids.js'
+import { prefixEnd } from '../../../../base/prefix-end.js'
+import type { EtcdClient } from '../../../../client/client.js'
+import { ClientError } from '../../../../client/client-error.js'
+import { METHODS } from '../../../../client/methods.js'
+import type { Event, KeyValue } from '../../../../wire/mvccpb.js'
+import {
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+  WatchCreateRequest,
+} from '../../../../wire/rpc.js'
+
+/** Number of keys per range request. */
+const PAGE_KEYS = 1000
+const LOWEST = new Uint8Array(1)
+const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
+
+export interface MirrorOptions {
+  readonly from: EtcdClient
+  readonly to: EtcdClient
+  /** The source prefix, and the prefix that replaces it in the destination. */
+  readonly prefixes: { readonly from: string; readonly to: string }
+  /** Maximum operations per transaction. Up to that limit, one revision is one transaction. */
+  readonly txnOpsMax: number
+}
+
+/** Copies all keys to another cluster, then follows their changes. Leases are not copied. */
+export class Mirror {
+  readonly #options: MirrorOptions
+  readonly #prefix: Uint8Array
+  readonly #newPrefix: Uint8Array
+  /** Number of keys and changes copied so far. */
+  total = 0
+
+  constructor(options: MirrorOptions) {
+    this.#options = options
+    this.#prefix = bytesFromText(options.prefixes.from)
+    this.#newPrefix = bytesFromText(options.prefixes.to)
+  }
+
+  /** Runs until it fails. If `since` is positive, copies only the changes from that revision on. */
+  async run(since: number): Promise<void> {
+    const start = since > 0 ? since : (await this.#copyAll()) + 1
+    await this.#follow(revision(start))
+  }
+
+  get #range(): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
+    if (this.#prefix.length === 0) return { key: LOWEST, rangeEnd: LOWEST }
+    return { key: this.#prefix, rangeEnd: prefixEnd(this.#prefix) }
+  }
+
+  /** Copies all keys and returns the revision at which they were read. */
+  async #copyAll(): Promise<number> {
+    const { from, to } = this.#options
+    let { key, rangeEnd } = this.#range
+    let at: Revision | undefined
+    for (;;) {
+      const page = {
+        key,
+        rangeEnd,
+        limit: PAGE_KEYS,
+        ...(at === undefined ? {} : { revision: at }),
+      }
+      const { header, kvs, more } = await from.call(METHODS.range, RangeRequest.create(page))
+      at ??= header?.revision ?? revision(0)
+      for (const kv of kvs) {
+        await to.call(METHODS.put, this.#copyOf(kv))
+        this.total += 1
+      }
+      const last = kvs.at(-1)
+      if (!more || last === undefined) return at
+      key = Uint8Array.from([...last.key, 0])
+    }
+  }
+
+  async #follow(startRevision: Revision): Promise<void> {
+    const request = WatchCreateRequest.create({ ...this.#range, startRevision })
+    for await (const response of this.#options.from.watch(request)) {
+      if (response.compactRevision !== 0) {
+        throw new ClientError({ status: 11, message: COMPACTED })
+      }
+      let group: Event[] = []
+      for (const event of response.events) {
+        const isNext = event.kv?.modRevision !== group.at(-1)?.kv?.modRevision
+        if (isNext || group.length === this.#options.txnOpsMax) {
+          await this.#apply(group)
+          group = []
+        }
+        group.push(event)
+      }
+      await this.#apply(group)
+    }
+  }
+
+  async #apply(events: readonly Event[]): Promise<void> {
+    if (events.length === 0) return
+    const success = events.flatMap(({ type, kv }) => {
+      if (kv === undefined) return []
+      if (type === 'PUT') return [RequestOp.create({ requestPut: this.#copyOf(kv) })]
+      const requestDeleteRange = DeleteRangeRequest.create({ key: this.#newKey(kv.key) })
+      return [RequestOp.create({ requestDeleteRange })]
+    })
+    await this.#options.to.call(METHODS.txn, TxnRequest.create({ success }))
+    this.total += events.length
+  }
+
+  #copyOf({ key, value }: KeyValue): PutRequest {
+    return PutRequest.create({ key: this.#newKey(key), value, lease: NO_LEASE })
+  }
+
+  #newKey(key: Uint8Array): Uint8Array {
+    return Buffer.concat([this.#newPrefix, key.subarray(this.#prefix.length)])
+  }
+}

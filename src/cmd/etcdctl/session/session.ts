@@ -1,0 +1,198 @@
+import { failureText } from '../../../base/failure-text.js'
+import { type Command, type CommandPath, inheritedFlags } from '../../../cli/command.js'
+import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
+import type { Console } from '../../../cli/console.js'
+import type { FlagValues } from '../../../cli/flag.js'
+import { type OutputFormat, outputFormatOf } from '../../../cli/output-format.js'
+import type { ParsedArgs } from '../../../cli/parse-args.js'
+import { type Printable, printResult } from '../../../cli/printable.js'
+import { type ClientOptions, EtcdClient } from '../../../client/client.js'
+import { ClientError } from '../../../client/client-error.js'
+import type { CalledMethod } from '../../../net/grpc/memory-channel.js'
+import { STATUS } from '../../../net/grpc/status.js'
+import type { Log, LogFields } from '../../../ports/log.js'
+import { clientSettings } from './client-settings.js'
+import { applyVariables, type Environment, variableOf } from './environment.js'
+import type { LastAttempt } from './error-hints.js'
+
+export type Settings = Awaited<ReturnType<typeof clientSettings>>
+
+/** A command handler. It resolves on success and throws a CommandFailure otherwise. */
+export type Run = (session: Session) => Promise<void>
+
+/** How to report a failed call. */
+export interface FailureOptions {
+  readonly exitCode?: number
+  /** Builds the command's error message from the server's. */
+  readonly formatMessage?: (text: string) => string
+}
+
+export interface SessionOptions {
+  readonly commandPath: CommandPath<Run>
+  readonly read: ParsedArgs
+  readonly console: Console
+  readonly environment: Environment
+  /** Creates clients. Default: they connect over the network. */
+  readonly connect?: ((options: ClientOptions) => EtcdClient) | undefined
+  /** Sets the global flags that were not given. Default: from the environment. */
+  readonly applyDefaults?: ((flags: FlagValues) => void) | undefined
+}
+
+/** The context of a running command: its flags and arguments, the console, and cluster clients. */
+export class Session {
+  readonly flags: FlagValues
+  readonly args: readonly string[]
+  readonly words: ParsedArgs
+  readonly console: Console
+  readonly environment: Environment
+  readonly #options: SessionOptions
+  readonly #commandPath: CommandPath<Run>
+  readonly #connect: (options: ClientOptions) => EtcdClient
+  readonly #clients: EtcdClient[] = []
+  #settings: Promise<Settings> | undefined
+  #client: Promise<EtcdClient> | undefined
+  #form: OutputFormat = 'simple'
+  #lastAttempt: LastAttempt = { attempt: '', endpoints: [] }
+  /** Rejects when a background task fails the command. */
+  readonly ended: Promise<never>
+  /** Fails the command from a background task. */
+  readonly end: (why: unknown) => void
+
+  constructor(options: SessionOptions) {
+    const { commandPath, read, console, environment } = options
+    this.flags = read.values
+    this.args = read.args
+    this.words = read
+    this.console = console
+    this.environment = environment
+    this.#options = options
+    this.#commandPath = commandPath
+    this.#connect = options.connect ?? ((settings) => new EtcdClient(settings))
+    let end: (why: unknown) => void = () => undefined
+    this.ended = new Promise((_, reject) => {
+      end = reject
+    })
+    this.end = end
+    // It may reject after the command has ended.
+    this.ended.catch(() => undefined)
+  }
+
+  /** The root of the command tree that the running command belongs to. */
+  get program(): Command<Run> {
+    return this.#commandPath[0]
+  }
+
+  /** A new session with other flags and arguments. */
+  withWords(read: ParsedArgs): Session {
+    return new Session({ ...this.#options, read })
+  }
+
+  /** The connection settings. The first call reads the environment. */
+  settings(): Promise<Settings> {
+    this.#settings ??= this.#readSettings()
+    return this.#settings
+  }
+
+  async #readSettings(): Promise<Settings> {
+    const flags = inheritedFlags(this.#commandPath)
+    const { applyDefaults } = this.#options
+    applyDefaults?.(this.flags)
+    const problems =
+      applyDefaults === undefined ? applyVariables(flags, this.flags, this.environment) : []
+    for (const problem of problems) {
+      const { level, message, variable } = problem
+      this.log(level, message, { 'environment-variable': variable })
+      if (level === 'fatal') throw new CommandFailure('')
+    }
+    if (this.flags.isOn('debug')) {
+      for (const { name, type } of flags) {
+        this.console.err(`${variableOf(name)}=${this.flags.shown(name, type)}\n`)
+      }
+    }
+    const settings = await clientSettings(this.flags, this.console)
+    this.#lastAttempt = { attempt: '', endpoints: settings.endpoints }
+    this.#form = outputFormatOf(this.flags)
+    return settings
+  }
+
+  /** The shared client for all endpoints. */
+  client(): Promise<EtcdClient> {
+    this.#client ??= this.settings().then((settings) => this.connectTo(settings))
+    return this.#client
+  }
+
+  /** Creates another client, which is closed with the session. */
+  connectTo(settings: ClientOptions): EtcdClient {
+    try {
+      const client = this.#connect({ ...settings, log: this.#logOf(settings) })
+      this.#clients.push(client)
+      return client
+    } catch (error) {
+      const text = failureText(error)
+      const isNowhere = settings.endpoints?.length === 0
+      throw new CommandFailure(text, isNowhere ? EXIT.badConnection : EXIT.badArguments, error)
+    }
+  }
+
+  /** Logs each failed attempt as etcd's client does. In a terminal, only records it for a hint. */
+  #logOf(settings: ClientOptions): Log {
+    const endpoints = [settings.endpoints ?? []].flat()
+    const warn = (message: string, fields: LogFields = {}): void => {
+      const { error = '' } = fields
+      this.#lastAttempt = { attempt: String(error), endpoints }
+      if (!this.console.isTerminal) this.log('warn', message, { logger: 'etcd-client', ...fields })
+    }
+    const silent = (): void => undefined
+    return { isDebugEnabled: false, debug: silent, info: silent, warn, error: warn }
+  }
+
+  /** The endpoints in use and the error of the last failed attempt. */
+  get lastAttempt(): LastAttempt {
+    return this.#lastAttempt
+  }
+
+  /** Makes a unary call within `--command-timeout`. An error fails the command. */
+  async call<Request, Response>(
+    method: CalledMethod<Request, Response>,
+    request: Request,
+    form: FailureOptions = {},
+  ): Promise<Response> {
+    const client = await this.client()
+    try {
+      return await client.call(method, request, { timeoutMs: this.flags.number('command-timeout') })
+    } catch (error) {
+      throw this.failureOf(error, form)
+    }
+  }
+
+  /** Converts the error of a call to a CommandFailure. */
+  failureOf(
+    error: unknown,
+    { exitCode = EXIT.error, formatMessage = (text) => text }: FailureOptions = {},
+  ): CommandFailure {
+    const failure = ClientError.from(error)
+    // With a user, a deadline error counts as a login timeout.
+    const isLate = failure.status === STATUS.DEADLINE_EXCEEDED && this.flags.text('user') !== ''
+    if (isLate) return new CommandFailure(failure.goText, EXIT.badConnection, failure)
+    return new CommandFailure(formatMessage(failure.goText), exitCode, failure)
+  }
+
+  get format(): OutputFormat {
+    return this.#form
+  }
+
+  /** Prints a result in the `--write-out` format. */
+  print(answer: Printable): void {
+    printResult(this.console, answer, this.#form, this.flags.isOn('hex'))
+  }
+
+  /** Writes a log line to standard error in the format of etcd's client. */
+  log(level: 'info' | 'warn' | 'fatal', msg: string, fields: LogFields = {}): void {
+    const ts = new Date().toISOString().replace('Z', '000Z')
+    this.console.err(`${JSON.stringify({ level, ts, msg, ...fields })}\n`)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.close()))
+  }
+}

@@ -1,0 +1,144 @@
+import { chownSync, closeSync, fstatSync, openSync, readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { failureText } from '../../../base/failure-text.js'
+import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
+import { promised, promisedVoid } from '../../../member/compose/promised.js'
+import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
+import { readAhead } from '../../../platform/read-ahead.js'
+import { statPath } from '../../../platform/stat-path.js'
+import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
+import type { Log } from '../../../ports/log.js'
+import { BUCKETS, type Bucket } from '../../../store/backend/buckets.js'
+import { rowsOf } from '../../../store/backend/database-file.js'
+import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
+import { openEngine } from '../../../store/backend/open-engine.js'
+import { BoltFile } from '../../../store/bolt/bolt-file.js'
+import { lockDatabase, type StoreAccess } from './file-lock.js'
+import type { StoredRows } from './stored-rows.js'
+
+/** A bbolt file, open for reading. */
+export interface OpenedDatabase extends StoredRows {
+  readonly file: BoltFile
+}
+
+/** Paths within a data directory. */
+export const databasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db')
+export const snapPath = (dataDir: string): string => join(dataDir, 'member', 'snap')
+export const walPath = (dataDir: string): string => join(dataDir, 'member', 'wal')
+
+/** Throws Go's `stat` error if the path does not exist. */
+export function assertExists(path: string): void {
+  try {
+    statSync(path)
+  } catch (error) {
+    throw goFailure('stat', path, error)
+  }
+}
+
+/** Opens a bbolt file. Waits for etcd's lock, unless the caller already holds it. */
+export async function openDatabase(
+  path: string,
+  access: Pick<StoreAccess, 'lockTimeoutMs'> | 'locked' = {},
+): Promise<OpenedDatabase> {
+  const descriptor = openFile(path)
+  try {
+    if (access !== 'locked') {
+      await lockDatabase(descriptor, { path, kind: 'shared' }, access.lockTimeoutMs)
+    }
+    const bytes = fstatSync(descriptor).size
+    const file = new BoltFile(readAhead(descriptor, { path, bytes }), bytes)
+    return {
+      file,
+      bytes: file.meta.highWater * file.meta.pageBytes,
+      buckets: file.buckets(),
+      rows: (bucket) => file.entries(bucket),
+      close: async () => closeSync(descriptor),
+    }
+  } catch (error) {
+    closeSync(descriptor)
+    throw error
+  }
+}
+
+function openFile(path: string): number {
+  try {
+    return openSync(path, 'r')
+  } catch (error) {
+    throw goFailure('open', path, error)
+  }
+}
+
+/** Whether a data directory has a LevelDB backend. etcd's bbolt file may still exist next to it. */
+export function hasLevelDbBackend(dataDir: string): boolean {
+  return [LIVE, INSTALLING].some(
+    (name) => statPath(join(dataDir, 'member', name))?.isDirectory() === true,
+  )
+}
+
+/** LevelDB's errors when another process has the backend open. */
+const HELD = /LOCK: Resource temporarily unavailable|LOCK: already held/
+
+/** A LevelDB backend, opened exclusively. */
+export interface OpenedEngine extends StoredRows {
+  readonly engine: KeyValueEngine
+}
+
+/** Opens the LevelDB backend of a stopped member. */
+export async function openLevelDbBackend(dataDir: string, log: Log): Promise<OpenedEngine> {
+  const directory = join(dataDir, 'member')
+  const engines = new LevelEngines(directory, log)
+  const opened = await promised<{ readonly engine: KeyValueEngine }>((done) =>
+    openEngine(engines, done),
+  ).catch(async (error: unknown) => {
+    await engines.close()
+    if (!HELD.test(failureText(error))) throw error
+    throw new CommandFailure(`${dataDir} is in use: stop the member that runs on it first`)
+  })
+  const { engine } = opened
+  await engines.verified()
+  const snapshot = engine.snapshot()
+  return {
+    engine,
+    bytes: directoryBytes(join(directory, LIVE)),
+    buckets: BUCKETS,
+    rows: (bucket) => rowsOf(engine, bucket as Bucket, snapshot),
+    close: async () => {
+      snapshot.close()
+      await promisedVoid((done) => engine.close(done))
+      await engines.close()
+      restoreOwnership(join(directory, LIVE))
+    },
+  }
+}
+
+/**
+ * Changes the owner of the backend's files to that of its directory. LevelDB creates files even for
+ * reading; if root owned them, the member's user could no longer open the backend.
+ */
+function restoreOwnership(directory: string): void {
+  if (process.getuid?.() !== 0) return
+  const { uid, gid } = statSync(directory)
+  for (const name of readdirSync(directory)) chownSync(join(directory, name), uid, gid)
+}
+
+const directoryBytes = (directory: string): number =>
+  readdirSync(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
+
+/** Opens the backend of a data directory, in either format. */
+export function openBackendOf(
+  dataDir: string,
+  access: StoreAccess,
+): Promise<OpenedDatabase | OpenedEngine> {
+  return hasLevelDbBackend(dataDir)
+    ? openLevelDbBackend(dataDir, access.log)
+    : openDatabase(databasePath(dataDir), access)
+}
+
+/** Opens a path argument: a bbolt file or a data directory. */
+export function openBackendAt(
+  path: string,
+  access: StoreAccess,
+): Promise<OpenedDatabase | OpenedEngine> {
+  const isDirectory = statPath(path)?.isDirectory() === true
+  return isDirectory ? openBackendOf(path, access) : openDatabase(path, access)
+}

@@ -1,0 +1,44 @@
+import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
+import { clusterRequestOf } from '../../../core/v2store/apply-request.js'
+import { V2Store } from '../../../core/v2store/store.js'
+import { nodeDisk } from '../../../platform/disk.js'
+import type { Log } from '../../../ports/log.js'
+import { openEntry } from '../../../wire/raft-envelope.js'
+import type { Entry } from '../../../wire/raftpb.js'
+import { readMemberLog } from './member-files.js'
+
+const IN_STORE = 'detected custom content in v2store'
+const IN_LOG = 'detected custom v2 content in WAL records'
+const IN_BOTH = 'detected custom v2 content in both v2store and WAL records'
+
+/** Whether an entry changes keys of the v2 API, which etcd 3.6 cannot read. */
+function isCustom(entry: Entry): boolean {
+  if (entry.type !== 'EntryNormal' || entry.data.length === 0) return false
+  const opened = openEntry(entry.data)
+  return opened.kind === 'v2' && clusterRequestOf(opened.request) === undefined
+}
+
+/** Throws if the v2 store or the WAL has v2 content other than cluster metadata. */
+export function checkV2Content(paths: {
+  readonly snapDir: string
+  readonly walDir: string
+  readonly log: Log
+}): void {
+  if (nodeDisk.stat(paths.walDir) === undefined) {
+    throw goFailure('open', paths.walDir, { code: 'ENOENT' })
+  }
+  if (!nodeDisk.list(paths.walDir).some((name) => name.endsWith('.wal'))) return
+  const { snapshot, entries } = readMemberLog(paths)
+  const tree = new V2Store()
+  if (snapshot !== undefined) {
+    const recovered = tree.recover(snapshot.data)
+    if (recovered.kind === 'unreadable') {
+      throw new CommandFailure(`failed to recover v2store from snapshot: ${recovered.reason}`)
+    }
+  }
+  const isInStore = !tree.holdsOnlyClusterData
+  const isInLog = entries.some(isCustom)
+  if (isInStore && isInLog) throw new CommandFailure(IN_BOTH)
+  if (isInStore) throw new CommandFailure(IN_STORE)
+  if (isInLog) throw new CommandFailure(IN_LOG)
+}

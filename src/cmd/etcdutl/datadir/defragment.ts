@@ -1,0 +1,88 @@
+import {
+  chownSync,
+  closeSync,
+  fstatSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { humanSize } from '../../../base/format/human-size.js'
+import { promisedVoid } from '../../../member/compose/promised.js'
+import { nodeDisk } from '../../../platform/disk.js'
+import type { Log } from '../../../ports/log.js'
+import { WHOLE_RANGE } from '../../../store/backend/buckets.js'
+import { LIVE } from '../../../store/backend/engine-names.js'
+import { lockDatabase, type StoreAccess } from '../backend/file-lock.js'
+import {
+  databasePath,
+  hasLevelDbBackend,
+  openDatabase,
+  openLevelDbBackend,
+  snapPath,
+} from '../backend/open-backend.js'
+import { type BucketChange, changedBuckets } from '../backend/stored-rows.js'
+import { writeDatabase } from './write-files.js'
+
+/** Frees the disk space of deleted rows. The member must be stopped. */
+export async function defragment(dataDir: string, access: StoreAccess): Promise<void> {
+  const { log } = access
+  const isOwn = hasLevelDbBackend(dataDir)
+  const path = isOwn ? join(dataDir, 'member', LIVE) : databasePath(dataDir)
+  log.info('defragmenting', { path, ...sizeOf(path) })
+  if (isOwn) await compactOwn(dataDir, log)
+  else await rewriteDatabase(dataDir, new Map(), access)
+  log.info('finished defragmenting directory', { path, ...sizeOf(path) })
+}
+
+function sizeOf(path: string): Readonly<Record<string, unknown>> {
+  const found = statSync(path)
+  const bytes = found.isDirectory()
+    ? readdirSync(path).reduce((sum, name) => sum + statSync(join(path, name)).size, 0)
+    : found.size
+  return { 'current-db-size-bytes': bytes, 'current-db-size': humanSize(bytes) }
+}
+
+async function compactOwn(dataDir: string, log: Log): Promise<void> {
+  const store = await openLevelDbBackend(dataDir, log)
+  try {
+    await promisedVoid((done) => store.engine.compactRange(WHOLE_RANGE, done))
+  } finally {
+    await store.close()
+  }
+}
+
+/**
+ * Rewrites a bbolt file with these changes to a temporary file, then renames it into place. A crash
+ * leaves either the old or the new file.
+ */
+export async function rewriteDatabase(
+  dataDir: string,
+  changes: ReadonlyMap<string, BucketChange>,
+  { lockTimeoutMs }: StoreAccess,
+): Promise<void> {
+  const path = databasePath(dataDir)
+  const unfinished = join(snapPath(dataDir), `db.tmp.${process.pid}`)
+  const guard = openSync(path, 'r+')
+  try {
+    await lockDatabase(guard, { path, kind: 'exclusive' }, lockTimeoutMs)
+    const store = await openDatabase(path, 'locked')
+    try {
+      await writeDatabase(unfinished, changedBuckets(store, changes))
+    } finally {
+      await store.close()
+    }
+    const { uid, gid } = fstatSync(guard)
+    // When root runs this, the member's user must still be able to open the file.
+    if (process.getuid?.() === 0) chownSync(unfinished, uid, gid)
+    renameSync(unfinished, path)
+    nodeDisk.syncDirectory(snapPath(dataDir))
+  } catch (error) {
+    rmSync(unfinished, { force: true })
+    throw error
+  } finally {
+    closeSync(guard)
+  }
+}

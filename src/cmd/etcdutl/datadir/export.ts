@@ -1,0 +1,117 @@
+import { existsSync, readdirSync } from 'node:fs'
+import { idToHex } from '../../../base/ids.js'
+import { invariant } from '../../../base/invariant.js'
+import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
+import {
+  compareVersions,
+  formatVersion,
+  parseVersion,
+  type Version,
+} from '../../../core/membership/cluster-version.js'
+import { nodeDisk } from '../../../platform/disk.js'
+import type { Log } from '../../../ports/log.js'
+import { WalMetadata } from '../../../wire/disk-messages.js'
+import type { EtcdVersion } from '../backend/etcd-versions.js'
+import {
+  databasePath,
+  hasLevelDbBackend,
+  openLevelDbBackend,
+  snapPath,
+} from '../backend/open-backend.js'
+import { statusOf } from '../backend/status.js'
+import { storageVersionChange } from '../backend/storage-version.js'
+import {
+  type BucketChange,
+  changedBuckets,
+  counterOf,
+  type StoredRows,
+  textRow,
+  valueAt,
+} from '../backend/stored-rows.js'
+import { checkV2Content } from './check-v2store.js'
+import { LoweredLog } from './lower-version.js'
+import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
+import { assertOutputNamed, removeIncomplete } from './new-directory.js'
+import { writeDataDirectory } from './write-files.js'
+
+export interface ExportOptions {
+  readonly dataDir: string
+  readonly walDir: string
+  /** The new data directory; must be empty or absent. */
+  readonly to: string
+  readonly toWalDir: string
+  readonly version: EtcdVersion
+}
+
+/** What was exported, for the message to the user. */
+export interface Exported {
+  readonly memberId: string
+  readonly clusterId: string
+  readonly revision: number
+  readonly rows: number
+}
+
+function assertFree(directory: string): void {
+  if (!existsSync(directory)) return
+  if (nodeDisk.stat(directory)?.kind === 'directory' && readdirSync(directory).length === 0) return
+  throw new CommandFailure(`${JSON.stringify(directory)} exists and is not an empty directory`)
+}
+
+/** Backend changes for etcd version `own`, which rejects higher cluster versions. */
+async function changesFor(
+  store: StoredRows,
+  own: Version,
+): Promise<ReadonlyMap<string, BucketChange>> {
+  const stored = await valueAt(store, 'cluster', 'clusterVersion')
+  const cluster = stored === undefined ? undefined : parseVersion(new TextDecoder().decode(stored))
+  if (cluster !== undefined && compareVersions(cluster, own) <= 0) {
+    return new Map([['meta', storageVersionChange(cluster)]])
+  }
+  const puts = [textRow('clusterVersion', formatVersion(own))]
+  return new Map<string, BucketChange>([
+    ['cluster', { isEmptied: true, puts }],
+    ['meta', storageVersionChange(own)],
+  ])
+}
+
+/**
+ * Converts a data directory of this project to etcd's format. The result is the same member of the
+ * same cluster, with its WAL, keys, revisions, leases, users and v2 keys. The source is not
+ * modified. The member must be stopped, and only one of the two directories may be used afterwards.
+ */
+export async function exportDirectory(options: ExportOptions, log: Log): Promise<Exported> {
+  const { dataDir, walDir, to, version } = options
+  assertOutputNamed(to, 'to')
+  if (!hasLevelDbBackend(dataDir)) {
+    if (!existsSync(databasePath(dataDir))) throw goFailure('stat', dataDir, { code: 'ENOENT' })
+    throw new CommandFailure(`${dataDir} is already in etcd's format and needs no export`)
+  }
+  removeIncomplete(to)
+  assertFree(to)
+  assertFree(options.toWalDir)
+  const snapDir = snapPath(dataDir)
+  if (version === '3.6' || version === '3.7') checkV2Content({ snapDir, walDir, log })
+  const store = await openLevelDbBackend(dataDir, log)
+  try {
+    const read = readMemberLog({ snapDir, walDir, log })
+    const applied = counterOf(await valueAt(store, 'meta', 'consistent_index'))
+    assertStoreFits(read, applied)
+    const own = parseVersion(`${version}.0`)
+    invariant(own !== undefined, 'each version that can be named is one')
+    const changes = await changesFor(store, own)
+    const lowered = new LoweredLog(own)
+    const { snapshot } = read
+    const paths = { dataDir: to, walDir: options.toWalDir, log }
+    await writeDataDirectory(paths, changedBuckets(store, changes), () => ({
+      metadata: read.metadata,
+      hardState: provenState(read, applied),
+      entries: read.entries.map((entry) => lowered.entry(entry)),
+      snapshot: snapshot === undefined ? undefined : lowered.snapshot(snapshot),
+    }))
+    const { revision, rows } = await statusOf(store)
+    const { NodeID, ClusterID } = WalMetadata.decode(read.metadata)
+    return { memberId: idToHex(NodeID), clusterId: idToHex(ClusterID), revision, rows }
+  } finally {
+    await store.close()
+  }
+}

@@ -1,0 +1,102 @@
+/** Handlers for the commands that work on the data directory of a stopped member. */
+import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
+import type { ParsedArgs } from '../../../cli/parse-args.js'
+import { ETCD_VERSIONS } from '../backend/etcd-versions.js'
+import {
+  assertExists,
+  databasePath,
+  hasLevelDbBackend,
+  snapPath,
+  walPath,
+} from '../backend/open-backend.js'
+import type { CommandContext } from '../context/command-context.js'
+import { backUp, backupOptionsOf } from './backup.js'
+import { checkV2Content } from './check-v2store.js'
+import { defragment } from './defragment.js'
+import { exportDirectory } from './export.js'
+import { migrate } from './migrate.js'
+import { parseTarget } from './migration-plan.js'
+import { verifyDirectory } from './verify.js'
+
+/** Throws etcd's error if the directory has no backend. */
+export function assertStore(dataDir: string): void {
+  if (!hasLevelDbBackend(dataDir)) assertExists(databasePath(dataDir))
+}
+
+export async function defrag({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
+  const dataDir = values.text('data-dir')
+  try {
+    assertStore(dataDir)
+    await defragment(dataDir, tools)
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error)
+    throw new CommandFailure(`Failed to defragment etcd data[${dataDir}] (${reason})`)
+  }
+}
+
+export async function backup({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
+  const options = backupOptionsOf(values)
+  assertStore(options.dataDir)
+  await backUp(options, tools)
+}
+
+export async function checkV2Store(
+  { values }: ParsedArgs,
+  { terminal, log }: CommandContext,
+): Promise<void> {
+  const dataDir = values.text('data-dir')
+  const walDir = values.text('wal-dir') || walPath(dataDir)
+  checkV2Content({ snapDir: snapPath(dataDir), walDir, log })
+  terminal.out('No custom content found in both v2store and WAL records.\n')
+}
+
+export async function exportTo(
+  { args, values }: ParsedArgs,
+  { terminal, log }: CommandContext,
+): Promise<void> {
+  const [dataDir] = args
+  if (dataDir === undefined || args.length !== 1) {
+    throw new CommandFailure('export requires exactly one data directory', EXIT.badArguments)
+  }
+  const given = values.text('etcd-version')
+  const version = ETCD_VERSIONS.find((one) => one === given)
+  if (version === undefined) {
+    const known = ETCD_VERSIONS.join(', ')
+    const reason = `--etcd-version must be one of ${known}, got ${JSON.stringify(given)}`
+    throw new CommandFailure(reason, EXIT.badArguments)
+  }
+  const to = values.text('to')
+  const done = await exportDirectory(
+    {
+      dataDir,
+      to,
+      version,
+      walDir: values.text('wal-dir') || walPath(dataDir),
+      toWalDir: values.text('to-wal-dir') || walPath(to),
+    },
+    log,
+  )
+  terminal.out(
+    `Exported member ${done.memberId} of cluster ${done.clusterId} at revision ${done.revision} ` +
+      `to ${to}\nStart etcd ${version} on it with the flags of this member, ` +
+      'and do not start the old directory again.\n',
+  )
+}
+
+export async function migrateTo({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
+  const dataDir = values.text('data-dir')
+  const target = parseTarget(values.text('target-version'))
+  assertStore(dataDir)
+  await migrate({ dataDir, target, isForced: values.isOn('force') }, tools)
+}
+
+export async function verify({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
+  const dataDir = values.text('data-dir')
+  assertStore(dataDir)
+  const walDir = values.text('wal-dir') || walPath(dataDir)
+  const found = await verifyDirectory({ dataDir, walDir }, tools)
+  tools.terminal.out(
+    `${dataDir} is consistent: revision ${found.revision}, ${found.rows} rows, backend at ` +
+      `entry ${found.consistentIndex}, WAL up to entry ${found.lastIndex}\n`,
+  )
+}

@@ -1,0 +1,134 @@
+import { idToHex } from '../../../base/ids.js'
+import { invariant } from '../../../base/invariant.js'
+import type { Printable } from '../../../cli/printable.js'
+import { entryText } from './entry-text.js'
+import { coverageOf, endOf, type Missing, missingIn, type Survivor } from './survivor.js'
+
+/** Number of lost writes listed per directory. The rest are only counted. */
+const NAMED_MAX = 5
+
+export interface Unreadable {
+  readonly dataDir: string
+  readonly why: string
+}
+
+export interface Findings {
+  /** The newest first; at least one. */
+  readonly survivors: readonly Survivor[]
+  readonly unreadable: readonly Unreadable[]
+  /** Whether this run also creates a new data directory. */
+  readonly isPrepared: boolean
+}
+
+const nameOf = ({ id, members }: Survivor): string =>
+  members.find((member) => member.id === id)?.name || idToHex(id)
+
+const counted = (count: number, one: string, more = `${one}s`): string =>
+  `${count} ${count === 1 ? one : more}`
+
+/** `put /a; put /b; and 7 more`. */
+function writesText({ count, entries }: Missing): string {
+  const texts = entries.flatMap((entry) => entryText(entry) ?? [])
+  const hidden = count - entries.length
+  const left = texts.length - NAMED_MAX
+  return [
+    ...texts.slice(0, NAMED_MAX),
+    ...(left > 0 ? [`and ${left} more`] : []),
+    ...(hidden > 0 ? [`and ${hidden} that only its snapshot has`] : []),
+  ].join('; ')
+}
+
+/** For each other survivor, the entries that are lost by choosing this one. */
+function lossesOf(survivor: Survivor, others: readonly Survivor[]) {
+  return others
+    .filter((other) => other !== survivor)
+    .map((other) => ({ other, missing: missingIn(survivor, other) }))
+    .filter(({ missing }) => missing.count > 0)
+}
+
+function lossText(survivor: Survivor, all: readonly Survivor[]): string {
+  if (all.length === 1) return ''
+  const losses = lossesOf(survivor, all)
+  if (losses.length === 0) return '  loses nothing that the others have\n'
+  return losses
+    .map(({ other, missing }) => {
+      const writes = writesText(missing)
+      return (
+        `  loses ${counted(missing.count, 'entry', 'entries')} of ${other.dataDir}, ` +
+        `${missing.committed} of them surely committed${writes === '' ? '' : `: ${writes}`}\n`
+      )
+    })
+    .join('')
+}
+
+function survivorText(survivor: Survivor): string {
+  const { applied, dataDir, keys, revision } = survivor
+  const { index, term } = endOf(survivor)
+  const unapplied = index - applied
+  const more = unapplied > 0 ? `, and ${unapplied} unapplied WAL entries` : ''
+  return (
+    `${dataDir}: member ${nameOf(survivor)}, term ${term}, entry ${index}, ` +
+    `revision ${revision} with ${counted(keys, 'key')}${more}\n`
+  )
+}
+
+function coverageText(newest: Survivor, survivors: readonly Survivor[]): string {
+  const { here, isQuorum, voters } = coverageOf(newest, survivors)
+  if (isQuorum)
+    return (
+      `These are ${here} of ${voters} voters, a quorum: restart them with their old flags, and ` +
+      'nothing is lost.\n'
+    )
+  return (
+    `These are ${here} of ${voters} voters. Writes that only the others had are lost with any ` +
+    'choice: try to recover their disks first.\n'
+  )
+}
+
+export function reportOf({ survivors, unreadable, isPrepared }: Findings): Printable {
+  const [newest] = survivors
+  invariant(newest !== undefined, 'there is a directory to report on')
+  const simple = (): string => {
+    const words = survivors.map(({ dataDir }) => dataDir).join(' ')
+    const command = `etcdutl rescue ${words} --data-dir NEW-DIR`
+    const next = `Make the directory of a new cluster from it:\n  ${command}\n`
+    return [
+      ...survivors.map((one) => `${survivorText(one)}${lossText(one, survivors)}`),
+      ...unreadable.map(({ dataDir, why }) => `${dataDir} cannot be read: ${why}\n`),
+      `\nThe newest is ${newest.dataDir}. ${coverageText(newest, survivors)}`,
+      isPrepared ? '' : next,
+    ].join('')
+  }
+  const rows = survivors.map((one) => {
+    const { index, term } = endOf(one)
+    const lost = Math.max(0, ...lossesOf(one, survivors).map(({ missing }) => missing.count))
+    const numbers = [term, index, one.applied, one.revision, one.keys, lost]
+    return [one.dataDir, nameOf(one), ...numbers.map(String)]
+  })
+  const header = ['directory', 'member', 'term', 'entry', 'applied', 'revision', 'keys', 'loses']
+  const json = (): string => {
+    const directories = survivors.map((one) => ({
+      dataDir: one.dataDir,
+      name: nameOf(one),
+      memberId: idToHex(one.id),
+      ...endOnly(one),
+      applied: one.applied,
+      revision: one.revision,
+      keys: one.keys,
+      lacks: lossesOf(one, survivors).map(({ other, missing }) => ({
+        of: other.dataDir,
+        entries: missing.count,
+        committed: missing.committed,
+        writes: missing.entries.flatMap((entry) => entryText(entry) ?? []),
+      })),
+    }))
+    const voters = coverageOf(newest, survivors)
+    return `${JSON.stringify({ newest: newest.dataDir, voters, directories, unreadable })}\n`
+  }
+  return { simple, json, table: () => ({ header, rows, isNamed: true }) }
+}
+
+const endOnly = (survivor: Survivor) => {
+  const { index, term } = endOf(survivor)
+  return { term, index }
+}

@@ -1,0 +1,282 @@
+import { existsSync, readdirSync } from 'node:fs'
+import { idToHex, logIndex, type MemberId, NO_MEMBER, term } from '../../../base/ids.js'
+import { CLUSTER_VERSION_PATH, MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../../base/v2/paths.js'
+import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
+import { checkInitialCluster, parseUrlsByName } from '../../../config/urls/initial-cluster.js'
+import { dnsResolver } from '../../../config/urls/resolve-host.js'
+import { parseServerUrls } from '../../../config/urls/server-url.js'
+import { bootstrapEntries } from '../../../core/membership/bootstrap.js'
+import { encodeMember } from '../../../core/membership/cluster-member.js'
+import { Membership } from '../../../core/membership/membership.js'
+import { saveNewMember } from '../../../core/membership/membership-tree.js'
+import { V2Store } from '../../../core/v2store/store.js'
+import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
+import { nodeDisk } from '../../../platform/disk.js'
+import type { Log } from '../../../ports/log.js'
+import {
+  assertRevisionFits,
+  BUMPED_REVISION_MAX,
+  markedRevision,
+} from '../../../server/datadir/revision-limit.js'
+import { WalMetadata } from '../../../wire/disk-messages.js'
+import { ConfState } from '../../../wire/raftpb.js'
+import type { StoreAccess } from '../backend/file-lock.js'
+import { databasePath, openDatabase, snapPath } from '../backend/open-backend.js'
+import {
+  type BucketChange,
+  changedBuckets,
+  counterBytes,
+  counterOf,
+  revisionBytes,
+  type StoredRows,
+  textRow,
+} from '../backend/stored-rows.js'
+import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js'
+import { writeDatabase, writeMemberLog } from '../datadir/write-files.js'
+import { type Changes, changesBackTo } from './past-revision.js'
+import { verifySnapshotSum } from './snapshot-file.js'
+
+export interface RestoreOptions {
+  readonly path: string
+  readonly name: string
+  readonly dataDir: string
+  readonly walDir: string
+  readonly peerUrls: string
+  readonly initialCluster: string
+  readonly token: string
+  readonly skipsHashCheck: boolean
+  readonly memoryMapBytes: number
+  /** Number of revisions to skip and mark as compacted; 0 for none. */
+  readonly bumpRevision: number
+  /** Drops changes after this revision; 0 keeps all. */
+  readonly toRevision: number
+  /** Drops changes after this time; undefined keeps all. */
+  readonly toTimeMs?: number | undefined
+}
+
+/** The membership of the new cluster, validated as at bootstrap. */
+async function membershipOf(options: RestoreOptions, log: Log): Promise<Membership> {
+  const own = parseServerUrls(options.peerUrls.split(','))
+  if (own.kind === 'refused') throw new CommandFailure(own.reason)
+  const members = parseUrlsByName(options.initialCluster)
+  if (members.kind === 'refused') throw new CommandFailure(members.reason)
+  const checked = await checkInitialCluster(
+    {
+      name: options.name,
+      initialCluster: {
+        text: options.initialCluster,
+        members: members.value,
+        problem: undefined,
+      },
+      initialClusterState: 'new',
+      initialAdvertisePeerUrls: own.value,
+    },
+    dnsResolver(log),
+  )
+  if (checked.kind === 'refused') throw new CommandFailure(checked.error)
+  const urls = [...checked.members].map(
+    ([name, list]) => [name, list.map(({ text }) => text)] as const,
+  )
+  const initial = Membership.fromInitialCluster({
+    urlsByName: new Map(urls),
+    token: options.token,
+  })
+  if (initial.kind === 'refused') throw new CommandFailure(initial.reason)
+  return initial.membership
+}
+
+function assertFree({ dataDir, walDir }: RestoreOptions): void {
+  removeIncomplete(dataDir)
+  let isFree = !existsSync(dataDir)
+  try {
+    // A freshly formatted volume contains `lost+found`.
+    isFree ||= readdirSync(dataDir).every((name) => name === 'lost+found')
+  } catch {
+    // A file or an unreadable directory cannot be used either.
+  }
+  if (!isFree) {
+    const shown = JSON.stringify(dataDir)
+    throw new CommandFailure(`data-dir ${shown} not empty or could not be read`)
+  }
+  if (existsSync(walDir)) throw new CommandFailure(`wal-dir ${JSON.stringify(walDir)} exists`)
+}
+
+/**
+ * The revision up to which the backend is compacted. Throws if it exceeds the supported maximum.
+ */
+async function compactedRevision(store: StoredRows, path: string): Promise<number> {
+  let compacted = 0
+  if (!store.buckets.includes('meta')) return compacted
+  for await (const row of store.rows('meta')) {
+    const marked = markedRevision(row)
+    assertRevisionFits(marked, { source: path })
+    compacted = Math.max(compacted, Number(marked))
+  }
+  return compacted
+}
+
+/** Raises the revision, so that clients never see a lower one than before the restore. */
+async function bumped(
+  store: StoredRows,
+  { by, compacted }: { readonly by: number; readonly compacted: number },
+  log: Log,
+): Promise<Changes> {
+  // A compaction may have removed the newest rows, if they were deletions.
+  let latest = compacted
+  for await (const { key } of store.rows('key')) latest = Math.max(latest, counterOf(key))
+  const revision = latest + by
+  if (revision > BUMPED_REVISION_MAX) {
+    throw new CommandFailure(
+      `--bump-revision is too large: the revision is ${latest} and can be raised to at most ` +
+        `${BUMPED_REVISION_MAX}; choose a value above the number of writes since the snapshot, ` +
+        'such as 1000000000',
+      EXIT.badArguments,
+    )
+  }
+  log.info('bumping latest revision', {
+    'latest-revision': latest,
+    'bump-amount': by,
+    'new-latest-revision': revision,
+  })
+  log.info('marking revision compacted', { revision })
+  const row = { key: revisionBytes(revision), value: new Uint8Array(0) }
+  return {
+    key: { puts: [row] },
+    meta: { puts: [textRow('scheduledCompactRev', revisionBytes(revision))] },
+  }
+}
+
+/** Changes that adapt the saved backend to the new cluster. */
+async function changesFor(
+  store: StoredRows,
+  membership: Membership,
+  options: RestoreOptions,
+  log: Log,
+): Promise<ReadonlyMap<string, BucketChange>> {
+  const { bumpRevision, toRevision } = options
+  const members = membership.members()
+  const compacted = await compactedRevision(store, options.path)
+  const past = toRevision > 0 ? await changesBackTo(store, toRevision, log) : {}
+  const bump = bumpRevision > 0 ? await bumped(store, { by: bumpRevision, compacted }, log) : {}
+  const position = [
+    textRow('consistent_index', counterBytes(members.length)),
+    textRow('term', counterBytes(1)),
+  ]
+  const rows = members.map((member) => textRow(idToHex(member.id), encodeMember(member)))
+  return new Map<string, BucketChange>([
+    ['key', { ...past.key, ...bump.key }],
+    ['lease', past.lease ?? {}],
+    ['members', { isEmptied: true, puts: rows }],
+    ['members_removed', { isEmptied: true }],
+    ['meta', { puts: [...(bump.meta?.puts ?? []), ...position] }],
+  ])
+}
+
+/** The v2 store without the members and version of the old cluster. */
+function keysOfV2(state: Uint8Array | undefined): V2Store {
+  const tree = new V2Store()
+  if (state === undefined) return tree
+  const recovered = tree.recover(state)
+  if (recovered.kind === 'unreadable') throw new CommandFailure(`v2 keys: ${recovered.reason}`)
+  for (const path of [MEMBERS_PATH, REMOVED_MEMBERS_PATH]) {
+    tree.delete({ path, nowMs: 0, isDirectory: true, isRecursive: true })
+  }
+  tree.delete({ path: CLUSTER_VERSION_PATH, nowMs: 0, isDirectory: false, isRecursive: false })
+  return tree
+}
+
+async function writeLog(
+  options: RestoreOptions,
+  { membership, tree }: { readonly membership: Membership; readonly tree: V2Store },
+  log: Log,
+): Promise<void> {
+  const members = membership.members()
+  const own = membership.memberByName(options.name)?.id ?? NO_MEMBER
+  for (const member of members) saveNewMember(tree, member)
+  const voters: readonly MemberId[] = members.map(({ id }) => id)
+  const [commit, first] = [logIndex(members.length), term(1)]
+  const confState = ConfState.create({ voters: [...voters] })
+  await writeMemberLog(
+    { snapDir: snapPath(options.dataDir), walDir: options.walDir, log },
+    {
+      metadata: WalMetadata.encode({ NodeID: own, ClusterID: membership.clusterId }),
+      entries: bootstrapEntries(members),
+      hardState: { term: first, vote: voters[0] ?? NO_MEMBER, commit },
+      snapshot: { data: tree.saveNoCopy(), metadata: { confState, index: commit, term: first } },
+    },
+  )
+}
+
+/** The initial state of a new cluster. */
+export interface RestoredContent {
+  readonly store: StoredRows
+  /** The v2 store in snapshot format, if there is one. */
+  readonly v2State: Uint8Array | undefined
+  /** Drops changes after this revision; 0 keeps all. */
+  readonly toRevision: number
+}
+
+async function openSnapshotFile(
+  options: RestoreOptions,
+  access: StoreAccess,
+): Promise<RestoredContent> {
+  const { path, skipsHashCheck, toRevision } = options
+  if (!skipsHashCheck) await verifySnapshotSum(path)
+  return { store: await openDatabase(path, access), v2State: undefined, toRevision }
+}
+
+async function writeRestored(
+  { store, v2State, toRevision }: RestoredContent,
+  membership: Membership,
+  options: RestoreOptions,
+  log: Log,
+): Promise<void> {
+  const tree = keysOfV2(v2State)
+  const changes = await changesFor(store, membership, { ...options, toRevision }, log)
+  makeDurableDirectory(nodeDisk, snapPath(options.dataDir))
+  await writeDatabase(databasePath(options.dataDir), changedBuckets(store, changes))
+  await writeLog(options, { membership, tree }, log)
+}
+
+/**
+ * Creates the data directory of one member of a new cluster. Keys, leases, users and revisions come
+ * from the snapshot, and the members from `--initial-cluster`. Both etcd and this project can start
+ * from it. The directory appears atomically, once everything is written.
+ */
+export async function restoreSnapshot(
+  options: RestoreOptions,
+  access: StoreAccess,
+  open: (
+    options: RestoreOptions,
+    access: StoreAccess,
+  ) => Promise<RestoredContent> = openSnapshotFile,
+): Promise<void> {
+  const { log } = access
+  const membership = await membershipOf(options, log)
+  assertFree(options)
+  const fields = {
+    path: options.path,
+    'wal-dir': options.walDir,
+    'data-dir': options.dataDir,
+    'snap-dir': snapPath(options.dataDir),
+    'initial-memory-map-size': options.memoryMapBytes,
+  }
+  log.info('restoring snapshot', fields)
+  await makeDataDirectory(options, async (paths) => {
+    const content = await open({ ...options, dataDir: paths.dataDir }, access)
+    try {
+      await writeRestored(content, membership, { ...options, ...paths }, log)
+    } finally {
+      await content.store.close()
+    }
+  })
+  for (const { id, peerUrls } of membership.members())
+    log.info('added member', {
+      'cluster-id': idToHex(membership.clusterId),
+      'local-member-id': '0',
+      'added-peer-id': idToHex(id),
+      'added-peer-peer-urls': peerUrls,
+      'added-peer-is-learner': false,
+    })
+  log.info('restored snapshot', fields)
+}

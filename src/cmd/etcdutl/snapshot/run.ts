@@ -1,0 +1,175 @@
+/** Handlers for the commands that work on snapshot files. */
+
+import { isObjectStore, openTarget } from '../../../backup/open-target.js'
+import { writeRestoreMarker } from '../../../backup/restore-marker.js'
+import { failureText } from '../../../base/failure-text.js'
+import { humanSize } from '../../../base/format/human-size.js'
+import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
+import { UsageError } from '../../../cli/flag-parser.js'
+import { outputFormatOf } from '../../../cli/output-format.js'
+import type { ParsedArgs } from '../../../cli/parse-args.js'
+import { fieldLine, type Printable, printResult } from '../../../cli/printable.js'
+import type { HashKvResult } from '../../../core/mvcc/mvcc-store.js'
+import { statPath } from '../../../platform/stat-path.js'
+import type { Log } from '../../../ports/log.js'
+import { hashOfKeys } from '../backend/offline-store.js'
+import { assertExists, openBackendAt, walPath } from '../backend/open-backend.js'
+import { assertIntact, type Status, statusOf } from '../backend/status.js'
+import type { CommandContext } from '../context/command-context.js'
+import { needsBackupSet, openPointInTime, splitPath } from './point-in-time.js'
+import { restoreSnapshot } from './restore.js'
+import { parseTargetTime } from './target-time.js'
+
+function onlyArgument({ args }: ParsedArgs, command: string): string {
+  const [path] = args
+  if (path === undefined || args.length !== 1) {
+    throw new CommandFailure(`${command} requires exactly one argument`, EXIT.badArguments)
+  }
+  return path
+}
+
+export function save(): Promise<void> {
+  return Promise.reject(
+    new CommandFailure(
+      'In order to download snapshot use: `etcdctl snapshot save ...`',
+      EXIT.badArguments,
+    ),
+  )
+}
+
+/** Output with a single row. `cells` is keyed by column title, `fields` by field name. */
+const rowOutput = (
+  cells: Readonly<Record<string, string>>,
+  fields: Readonly<Record<string, string | number>>,
+  json: unknown,
+): Printable => ({
+  simple: () => `${Object.values(cells).join(', ')}\n`,
+  table: () => ({ header: Object.keys(cells), rows: [Object.values(cells)] }),
+  fields: () =>
+    Object.entries(fields)
+      .map(([name, value]) => fieldLine(name, value))
+      .join(''),
+  json: () => `${JSON.stringify(json)}\n`,
+})
+
+const statusOutput = ({ hash, revision, totalKey, totalSize, version }: Status): Printable =>
+  rowOutput(
+    {
+      hash: hash.toString(16),
+      revision: String(revision),
+      'total keys': String(totalKey),
+      'total size': humanSize(totalSize),
+      version,
+    },
+    { Hash: hash, Revision: revision, Keys: totalKey, Size: totalSize, Version: version },
+    { hash, revision, totalKey, totalSize, version },
+  )
+
+const hashOutput = ({ hash, revision, compactRevision }: HashKvResult): Printable =>
+  rowOutput(
+    {
+      hash: String(hash),
+      'hash revision': String(revision),
+      'compact revision': String(compactRevision),
+    },
+    { Hash: hash, 'Hash revision': revision, 'Compact revision': compactRevision },
+    { hash, hashRevision: revision, compactRevision },
+  )
+
+export async function status(read: ParsedArgs, tools: CommandContext): Promise<void> {
+  const path = onlyArgument(read, 'snapshot status')
+  assertExists(path)
+  const form = outputFormatOf(read.values)
+  const store = await openBackendAt(path, tools)
+  try {
+    if ('file' in store) assertIntact(store)
+    printResult(tools.terminal, statusOutput(await statusOf(store)), form)
+  } finally {
+    await store.close()
+  }
+}
+
+/** The restore target. Revision 0 and an empty time select the latest state. */
+export interface RestoreLimit {
+  readonly revision: number
+  /** RFC 3339, or empty. */
+  readonly time: string
+}
+
+function timeOf({ revision, time }: RestoreLimit, log: Log): number | undefined {
+  if (time === '') return undefined
+  if (revision === 0) return parseTargetTime(time, Date.now(), log)
+  throw new CommandFailure('--to-revision and --to-time are mutually exclusive', EXIT.badArguments)
+}
+
+export async function restore(
+  read: ParsedArgs,
+  tools: CommandContext,
+  upTo: RestoreLimit = { revision: 0, time: '' },
+): Promise<void> {
+  const path = onlyArgument(read, 'snapshot restore')
+  const { values } = read
+  const bumpRevision = values.number('bump-revision')
+  if (bumpRevision > 0 !== values.isOn('mark-compacted')) {
+    const reason = '--mark-compacted required if --revision-bump > 0'
+    throw new CommandFailure(reason, EXIT.badArguments)
+  }
+  const name = values.text('name')
+  const dataDir = values.text('data-dir') || `${name}.etcd`
+  const toTimeMs = timeOf(upTo, tools.log)
+  const toRevision = upTo.revision
+  const needsLog = await needsBackupSet({ path, toRevision, toTimeMs })
+  await restoreSnapshot(
+    {
+      path,
+      name,
+      dataDir,
+      walDir: values.text('wal-dir') || walPath(dataDir),
+      peerUrls: values.text('initial-advertise-peer-urls'),
+      initialCluster: values.text('initial-cluster'),
+      token: values.text('initial-cluster-token'),
+      skipsHashCheck: values.isOn('skip-hash-check'),
+      memoryMapBytes: values.number('initial-memory-map-size'),
+      bumpRevision,
+      toRevision,
+      toTimeMs,
+    },
+    tools,
+    needsLog ? openPointInTime : undefined,
+  )
+  await recordRestore(path, tools.log)
+}
+
+/** Records that a member's automatic backups were restored, which `etcdctl doctor` checks. */
+async function recordRestore(path: string, log: Log): Promise<void> {
+  const { location, store, only } = splitPath(path)
+  const isDirectory = statPath(path)?.isDirectory() === true
+  if (!isDirectory && !isObjectStore(path) && store === undefined && only === undefined) return
+  try {
+    const target = await openTarget(location)
+    try {
+      await writeRestoreMarker(target, Date.now())
+    } finally {
+      target.close()
+    }
+  } catch (error) {
+    // Read-only access to the backups must be enough for a restore.
+    log.info('could not record the restore in the backup location', { error: failureText(error) })
+  }
+}
+
+export async function hashKv(read: ParsedArgs, tools: CommandContext): Promise<void> {
+  const [path] = read.args
+  if (path === undefined || read.args.length !== 1) {
+    throw new UsageError(`accepts 1 arg(s), received ${read.args.length}`)
+  }
+  const form = outputFormatOf(read.values)
+  assertExists(path)
+  const store = await openBackendAt(path, tools)
+  try {
+    const found = await hashOfKeys(store, read.values.number('rev'))
+    printResult(tools.terminal, hashOutput(found), form)
+  } finally {
+    await store.close()
+  }
+}

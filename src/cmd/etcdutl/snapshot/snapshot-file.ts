@@ -1,0 +1,50 @@
+import { createHash } from 'node:crypto'
+import { createReadStream, statSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
+import { progressLine } from '../../../cli/progress-line.js'
+
+const SUM_BYTES = 32
+/** Page sizes are multiples of this, so any remainder is the checksum. */
+const SECTOR_BYTES = 512
+const READ_BYTES = 1024 * 1024
+
+/**
+ * Verifies the SHA-256 at the end of a snapshot. `snapshot save` appends it; a database file from a
+ * data directory has none. Throws with etcd's texts.
+ */
+export async function verifySnapshotSum(path: string): Promise<void> {
+  let bytes = 0
+  try {
+    bytes = statSync(path).size
+  } catch (error) {
+    throw goFailure('open', path, error)
+  }
+  if (bytes % SECTOR_BYTES !== SUM_BYTES) {
+    throw new CommandFailure('snapshot missing hash but --skip-hash-check=false')
+  }
+  const end = bytes - SUM_BYTES
+  const hash = createHash('sha256')
+  // `end` of a stream is inclusive.
+  const progress = progressLine('checking the snapshot')
+  let done = 0
+  if (end > 0) {
+    for await (const part of createReadStream(path, { end: end - 1, highWaterMark: READ_BYTES })) {
+      hash.update(part)
+      done += (part as Buffer).length
+      progress.show(done, end)
+    }
+  }
+  progress.end()
+  const found = hash.digest()
+  const expected = Buffer.alloc(SUM_BYTES)
+  const file = await open(path, 'r')
+  try {
+    await file.read(expected, 0, SUM_BYTES, end)
+  } finally {
+    await file.close()
+  }
+  if (found.equals(expected)) return
+  const list = (sum: Buffer): string => `[${[...sum].join(' ')}]`
+  throw new CommandFailure(`expected sha256 ${list(expected)}, got ${list(found)}`)
+}

@@ -1,0 +1,114 @@
+import { redactArguments } from '../../base/format/redact-arguments.js'
+import { goQuote } from '../../cli/go-value.js'
+import { stripQuotes } from '../../cli/strip-quotes.js'
+import { environmentName, type FlagDefinition } from '../flags/flag-definition.js'
+import { type FlagName, findFlag, flagsInNameOrder } from '../flags/flag-table.js'
+import { type Notice, notice } from './notice.js'
+import type { Settings } from './settings.js'
+
+/** Environment variables by name; one that is not set is absent or `undefined`. */
+export type Environment = Readonly<Record<string, string | undefined>>
+
+const VERSION_VARIABLE = 'ETCD_VERSION'
+/** etcd requires this variable on unsupported architectures. It is accepted and ignored here. */
+const ARCHITECTURE_VARIABLE = 'ETCD_UNSUPPORTED_ARCH'
+const SHADOWED =
+  'conflicting environment variable is shadowed by corresponding command-line flag ' +
+  '(either unset environment variable or disable flag))'
+
+/**
+ * Settings whose quotes are part of the value: passwords, and directories, because an existing
+ * member may already have its data under the quoted name.
+ */
+const KEEPS_QUOTES: ReadonlySet<string> = new Set<FlagName>([
+  ...(['data-dir', 'wal-dir', 'backup-dir'] as const),
+  ...(['discovery-password', 'join-password'] as const),
+])
+
+const valueOfVariable = ({ name }: FlagDefinition, environment: Environment): string => {
+  const text = environment[environmentName(name)] ?? ''
+  return KEEPS_QUOTES.has(name) ? text : stripQuotes(text)
+}
+
+/** The result of reading the environment. The notices must be logged in every case. */
+export type EnvironmentOutcome =
+  | Readonly<{ kind: 'applied'; notices: readonly Notice[] }>
+  | Readonly<{ kind: 'conflict'; notices: readonly Notice[] }>
+  | Readonly<{ kind: 'refused'; notices: readonly Notice[]; error: string }>
+
+/**
+ * Sets each flag that is not on the command line from its environment variable. As in etcd, a
+ * conflict between flag and variable is fatal, an unknown `ETCD_` variable is a warning, and of
+ * several invalid values the last in flag name order is reported.
+ */
+export function applyEnvironment(settings: Settings, environment: Environment): EnvironmentOutcome {
+  const notices: Notice[] = []
+  const version = environment[VERSION_VARIABLE] ?? ''
+  if (version !== '') {
+    const fields = { key: VERSION_VARIABLE, value: version }
+    notices.push(notice('warn', 'cannot set special environment variable', fields))
+  }
+  const known = new Set<string>([VERSION_VARIABLE, ARCHITECTURE_VARIABLE])
+  const onCommandLine = flagsInNameOrder.filter(({ name }) => settings.isGiven(name))
+  for (const flag of onCommandLine) {
+    const variable = environmentName(flag.name)
+    if (known.has(variable)) continue
+    known.add(variable)
+    const text = valueOfVariable(flag, environment)
+    // An empty variable counts as not set, and an unread one has no effect.
+    if (text === '' || flag.variable === 'unread' || settings.has(flag, text)) continue
+    notices.push(notice('fatal', SHADOWED, { 'environment-variable': variable }))
+    return { kind: 'conflict', notices }
+  }
+  let error: string | undefined
+  for (const flag of flagsInNameOrder) {
+    const variable = environmentName(flag.name)
+    const text = valueOfVariable(flag, environment)
+    if (text === '' || known.has(variable) || flag.variable === 'unread') continue
+    if (isReplaced(settings, flag, environment)) continue
+    const reason = settings.setText(flag, text)
+    if (reason !== undefined && flag.variable === 'lenient') continue
+    known.add(variable)
+    if (reason !== undefined) {
+      error = `invalid value ${goQuote(text)} for ${variable}: ${reason}`
+      continue
+    }
+    const [, shown = ''] = redactArguments([`--${flag.name}`, text])
+    const fields = { 'variable-name': variable, 'variable-value': shown }
+    notices.push(notice('info', 'recognized and used environment variable', fields))
+  }
+  notices.push(...unknownVariables(environment, known))
+  return error === undefined ? { kind: 'applied', notices } : { kind: 'refused', notices, error }
+}
+
+/** The setting that replaced this one. If both variables are set, the newer one wins. */
+const successorOf = ({ successor = '' }: FlagDefinition): FlagDefinition | undefined =>
+  findFlag(successor)
+
+function isReplaced(settings: Settings, flag: FlagDefinition, environment: Environment): boolean {
+  const newer = successorOf(flag)
+  // --feature-gates holds many settings; `applyDeprecatedFlags` checks whether this is one of them.
+  if (newer === undefined || newer.kind === 'gates') return false
+  return settings.isGiven(newer.name) || valueOfVariable(newer, environment) !== ''
+}
+
+/** The root password, as etcd container images accept it. The server reads these elsewhere. */
+const PASSWORD_VARIABLES = ['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE']
+const isSecret = (variable: string): boolean => /PASSWORD|SECRET/.test(variable)
+
+/** A warning for each unused `ETCD_` variable, naming its replacement if there is one. */
+function unknownVariables(environment: Environment, known: ReadonlySet<string>): readonly Notice[] {
+  const notices: Notice[] = []
+  for (const [variable, text] of Object.entries(environment)) {
+    if (text === undefined || known.has(variable) || !variable.startsWith('ETCD_')) continue
+    if (PASSWORD_VARIABLES.includes(variable)) continue
+    const flag = flagsInNameOrder.find(({ name }) => environmentName(name) === variable)
+    const newer = flag === undefined ? undefined : successorOf(flag)
+    const fields = {
+      'environment-variable': isSecret(variable) ? variable : `${variable}=${text}`,
+      ...(newer === undefined ? {} : { 'replaced-by': environmentName(newer.name) }),
+    }
+    notices.push(notice('warn', 'unrecognized environment variable', fields))
+  }
+  return notices
+}

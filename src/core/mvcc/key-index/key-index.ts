@@ -1,0 +1,307 @@
+import { invariant } from '../../../base/invariant.js'
+import { CounterColumn, WordColumn } from './columns.js'
+import type { KeyHashList } from './key-hash.js'
+import { KeyTree } from './key-tree.js'
+import { KeyTreeBuilder } from './key-tree-builder.js'
+import { RevisionChains } from './revision-chains.js'
+import { type HashSeed, SlotTable } from './slot-table.js'
+import { sortedSlots } from './sorted-slots.js'
+
+/** No such key. */
+export const NO_SLOT = -1
+
+/** Keys of the index, each with the link of the revision to read. */
+export interface FoundKeys {
+  readonly slots: readonly number[]
+  readonly links: readonly number[]
+}
+
+/** A key of a persisted index, whose revisions have already been pushed onto the chains. */
+export interface PersistedKey {
+  readonly key: string
+  /** The key shares at least this many leading bytes with the previous key. */
+  readonly sharedBytes: number
+  readonly head: number
+  readonly createRevision: number
+  readonly version: number
+}
+
+/**
+ * Keys that are not in the list, the hash table and the tree yet, because bulk loading is faster.
+ */
+interface GatheredKeys {
+  readonly keys: KeyTreeBuilder
+  readonly hashes: KeyHashList
+}
+
+/**
+ * The in-memory index from keys to their revisions (etcd's treeIndex). Each key has a slot, a small
+ * integer that indexes the columns with its metadata. A key with one revision costs its string, an
+ * entry in the hash table and in the tree, and 48 bytes of columns.
+ */
+export class KeyIndex {
+  readonly chains = new RevisionChains()
+  readonly #keys: string[] = []
+  readonly #slots: SlotTable
+  /** The newest link of the key's chain; 0 = the slot is free. */
+  readonly #head = new WordColumn()
+  /** Create revision and version of a live key; 0 if its newest revision is a tombstone. */
+  readonly #created = new CounterColumn()
+  readonly #version = new CounterColumn()
+  readonly #ordered = new KeyTree((slot) => this.#version.get(slot) !== 0)
+  readonly #freeSlots: number[] = []
+  /** Keys of a persisted index, while it is being restored. */
+  #gathered: GatheredKeys | undefined
+  /** True until the tree is built, at the latest by `endRestore`. */
+  #isUnordered = true
+  #firstRewriteMain = 0
+
+  constructor(seed?: HashSeed) {
+    this.#slots = new SlotTable(this.#keys, seed)
+  }
+
+  /** The lowest main revision at which a compaction removes a restored row; 0 = none. */
+  get firstRewriteMain(): number {
+    return this.#firstRewriteMain
+  }
+
+  /** Records that a compaction at `main` or later removes a restored row. */
+  noteRewrite(main: number): void {
+    const first = this.#firstRewriteMain
+    if (first === 0 || main < first) this.#firstRewriteMain = main
+  }
+
+  /** Number of keys that are live at the newest revision. */
+  get liveCount(): number {
+    return this.#ordered.liveCount
+  }
+
+  /** Exclusive upper bound of the slots. */
+  get slotEnd(): number {
+    return this.#keys.length
+  }
+
+  slotOf(key: string): number {
+    return this.#slots.get(key)
+  }
+
+  keyOf(slot: number): string {
+    return this.#keys[slot] as string
+  }
+
+  isLive(slot: number): boolean {
+    return this.#version.get(slot) !== 0
+  }
+
+  createRevision(slot: number): number {
+    return this.#created.get(slot)
+  }
+
+  version(slot: number): number {
+    return this.#version.get(slot)
+  }
+
+  /** The newest link of the key; 0 = the slot is free. */
+  head(slot: number): number {
+    return this.#head.get(slot)
+  }
+
+  /** The link of the revision that is visible at `main`; 0 if the key is not live there. */
+  visibleAt(slot: number, main: number): number {
+    const link = this.chains.find(this.#head.get(slot), main)
+    return link === 0 || this.chains.isTombstone(link) ? 0 : link
+  }
+
+  /**
+   * Records a put. Returns the slot, of which `createRevision` and `version` are then up to date.
+   */
+  put(key: string, main: number, sub: number): number {
+    const slot = this.#slots.get(key)
+    if (slot === NO_SLOT) return this.#add(key, main, sub)
+    const version = this.#version.get(slot)
+    this.#head.set(slot, this.chains.push(this.#head.get(slot), main, sub, false))
+    if (version === 0) this.#created.set(slot, main)
+    this.#version.set(slot, version + 1)
+    if (version === 0) this.#ordered.addLive(key, 1)
+    return slot
+  }
+
+  /** Records the value size of the key's newest row. */
+  setRowBytes(slot: number, bytes: number): void {
+    this.chains.setRowBytes(this.#head.get(slot), bytes)
+  }
+
+  /** Records the deletion of a live key. */
+  delete(slot: number, main: number, sub: number): void {
+    invariant(this.#version.get(slot) !== 0, 'only a live key can be deleted')
+    this.#head.set(slot, this.chains.push(this.#head.get(slot), main, sub, true))
+    this.#created.set(slot, 0)
+    this.#version.set(slot, 0)
+    this.#ordered.addLive(this.keyOf(slot), -1)
+  }
+
+  /**
+   * Records the deletion of all live keys in [start, end), with sub revisions starting at `sub`.
+   * Returns their slots in key order. Much cheaper than calling `delete` for each.
+   */
+  deleteLive(start: string, end: string | undefined, main: number, sub: number): number[] {
+    const slots = this.#ordered.endLive(start, end)
+    let at = sub
+    for (const slot of slots) {
+      this.#head.set(slot, this.chains.push(this.#head.get(slot), main, at++, true))
+      this.#created.set(slot, 0)
+      this.#version.set(slot, 0)
+    }
+    return slots
+  }
+
+  /**
+   * Restores a key of a persisted index. Keys must arrive in order and before any row; returns
+   * false otherwise. The key can be looked up once the first row is restored, or after
+   * `endRestore`.
+   */
+  restoreKey({ key, sharedBytes, head, createRevision, version }: PersistedKey): boolean {
+    this.#gathered ??= { keys: new KeyTreeBuilder(), hashes: this.#slots.gather() }
+    const { keys, hashes } = this.#gathered
+    const slot = keys.count
+    if (!keys.maybeAppend(key, slot, version !== 0)) return false
+    hashes.add(key, sharedBytes)
+    this.#head.set(slot, head)
+    this.#created.set(slot, createRevision)
+    this.#version.set(slot, version)
+    return true
+  }
+
+  /**
+   * Restores a row read from disk. Rows arrive in revision order, followed by `endRestore`. Returns
+   * false if the persisted index already had the row.
+   */
+  restore(
+    key: string,
+    row: Readonly<{
+      main: number
+      sub: number
+      createRevision: number
+      version: number
+      bytes: number
+    }>,
+  ): boolean {
+    if (this.#gathered !== undefined) this.#endGathering(this.#gathered)
+    const found = this.#slots.get(key)
+    const isNew = found === NO_SLOT
+    if (!isNew && !this.chains.isBefore(this.#head.get(found), row.main, row.sub)) return false
+    const slot = isNew ? this.#takeSlot(key) : found
+    if (isNew) this.#slots.addLastLookup(slot)
+    else this.noteRewrite(row.main)
+    const isTombstone = row.version === 0
+    const wasLive = !isNew && this.#version.get(slot) !== 0
+    const head = isNew ? 0 : this.#head.get(slot)
+    this.#head.set(slot, this.chains.push(head, row.main, row.sub, isTombstone))
+    this.setRowBytes(slot, row.bytes)
+    this.#created.set(slot, isTombstone ? 0 : row.createRevision)
+    this.#version.set(slot, row.version)
+    if (this.#isUnordered) return true
+    if (isNew) this.#ordered.insert(key, slot)
+    else if (wasLive === isTombstone) this.#ordered.addLive(key, isTombstone ? -1 : 1)
+    return true
+  }
+
+  /**
+   * Sorts the restored keys in bulk, which is three times faster than inserting them one by one.
+   */
+  endRestore(): void {
+    if (this.#gathered !== undefined) this.#endGathering(this.#gathered)
+    if (!this.#isUnordered) return
+    const keys = new KeyTreeBuilder()
+    for (const slot of sortedSlots(this.#keys)) {
+      keys.append(this.keyOf(slot), slot, this.#version.get(slot) !== 0)
+    }
+    this.#order(keys)
+  }
+
+  #endGathering({ keys, hashes }: GatheredKeys): void {
+    this.#gathered = undefined
+    keys.listBySlot(this.#keys)
+    this.#slots.fill(hashes)
+    this.#order(keys)
+  }
+
+  #order(keys: KeyTreeBuilder): void {
+    this.#ordered.build(keys)
+    this.#isUnordered = false
+  }
+
+  /** Number of live keys in [start, end) at the newest revision; O(log n). */
+  countLive(start: string, end: string | undefined): number {
+    return this.#ordered.countLive(start, end)
+  }
+
+  /** The first `max` live keys of [start, end), in order, each with its newest link. */
+  newest(start: string, end: string | undefined, max: number): FoundKeys {
+    const slots = this.#ordered.liveSlots(start, end, max)
+    return { slots, links: this.#head.getAll(slots) }
+  }
+
+  /** Create revisions and versions of live keys. */
+  metadataOf(slots: readonly number[]): {
+    readonly created: number[]
+    readonly versions: number[]
+  } {
+    return { created: this.#created.getAll(slots), versions: this.#version.getAll(slots) }
+  }
+
+  /**
+   * Visits the keys of [start, end) in order, deleted ones included, until `visit` returns false.
+   */
+  walk(
+    start: string,
+    end: string | undefined,
+    visit: (key: string, slot: number) => boolean,
+  ): void {
+    this.#ordered.walk(start, end, visit)
+  }
+
+  /**
+   * Removes the revisions of one key that are invisible from `main` on; see
+   * RevisionChains.truncate.
+   */
+  compactSlot(
+    slot: number,
+    options: { readonly main: number; readonly keepsTombstone: boolean },
+    visit: (link: number) => void,
+  ): void {
+    const head = this.#head.get(slot)
+    if (head === 0) return
+    const isSettled = this.chains.previous(head) === 0 && !this.chains.isTombstone(head)
+    if (isSettled) return
+    const rest = this.chains.truncate(head, options, visit)
+    this.#head.set(slot, rest)
+    if (rest !== 0) return
+    const key = this.keyOf(slot)
+    this.#ordered.remove(key)
+    this.#slots.delete(key)
+    this.#keys[slot] = ''
+    this.#freeSlots.push(slot)
+  }
+
+  /** Whether the key in this slot has a row at or before `main`. */
+  hasRowAt(slot: number, main: number): boolean {
+    return this.chains.find(this.#head.get(slot), main) !== 0
+  }
+
+  #add(key: string, main: number, sub: number): number {
+    const slot = this.#takeSlot(key)
+    this.#slots.addLastLookup(slot)
+    this.#head.set(slot, this.chains.push(0, main, sub, false))
+    this.#created.set(slot, main)
+    this.#version.set(slot, 1)
+    this.#ordered.insert(key, slot)
+    return slot
+  }
+
+  #takeSlot(key: string): number {
+    const slot = this.#freeSlots.pop() ?? this.#keys.length
+    this.#keys[slot] = key
+    return slot
+  }
+}

@@ -1,0 +1,147 @@
+import { invariant } from '../../../base/invariant.js'
+import { hashOf, initialHashState, KeyHashList } from './key-hash.js'
+
+const SHARDS = 64
+const SHARD_BITS = 6
+const CELLS_MIN = 16
+
+/** Seed that makes key hashes unpredictable, so that no client can choose keys that collide. */
+export interface HashSeed {
+  readonly low: number
+  readonly high: number
+}
+
+/** The default seed. It is just as fast, but its collisions are predictable. */
+const DEFAULT_SEED: HashSeed = { low: 0x0706_0504, high: 0x0302_0100 }
+
+/** Open addressing with linear probing. Each cell holds a hash and a slot plus one (0 = free). */
+interface Shard {
+  cells: Int32Array
+  mask: number
+  used: number
+}
+
+/**
+ * Hash table from keys to slots. The keys stay in the caller's array. A cell costs 8 bytes outside
+ * the JavaScript heap, whereas a Map would add three words per key for the garbage collector to
+ * trace. Sharding keeps each resize small.
+ */
+export class SlotTable {
+  readonly #keys: readonly string[]
+  /** The initial hash state. */
+  readonly #start: Int32Array
+  readonly #shards: readonly Shard[] = Array.from({ length: SHARDS }, () => ({
+    cells: new Int32Array(CELLS_MIN * 2),
+    mask: CELLS_MIN - 1,
+    used: 0,
+  }))
+  /** Hash of the key last passed to `get`. */
+  #lastHash = 0
+
+  /** `keys[slot]` is the key of a slot, from before it is added until after it is deleted. */
+  constructor(keys: readonly string[], seed: HashSeed = DEFAULT_SEED) {
+    this.#keys = keys
+    this.#start = initialHashState(seed)
+  }
+
+  /** The key's slot; -1 when it is absent. */
+  get(key: string): number {
+    const hash = hashOf(key, this.#start, 0)
+    this.#lastHash = hash
+    const shard = this.#shardOf(hash)
+    const cell = this.#find(shard, hash, key)
+    return (shard.cells[cell * 2 + 1] as number) - 1
+  }
+
+  /** Starts collecting key hashes for `fill`. */
+  gather(): KeyHashList {
+    return new KeyHashList(this.#start)
+  }
+
+  /**
+   * Bulk-loads the empty table with distinct keys; the slot of each is the index of its hash. No
+   * shard grows meanwhile, and the short loop lets the CPU overlap many cache misses.
+   */
+  fill(gathered: KeyHashList): void {
+    const shards = this.#shards
+    invariant(
+      shards.every(({ used }) => used === 0),
+      'only an empty table is filled',
+    )
+    const hashes = gathered.all()
+    for (let slot = 0; slot < hashes.length; slot++) this.#shardOf(hashes[slot] as number).used++
+    for (const shard of shards) {
+      while (isOverloaded(shard, shard.used)) shard.mask = shard.mask * 2 + 1
+      // Fill it now: a page that is read before it is written causes two page faults.
+      shard.cells = new Int32Array((shard.mask + 1) * 2).fill(0)
+    }
+    for (let slot = 0; slot < hashes.length; slot++) {
+      const hash = hashes[slot] as number
+      put(this.#shardOf(hash), hash, slot + 1)
+    }
+  }
+
+  /** Adds the key that the last `get` did not find. */
+  addLastLookup(slot: number): void {
+    const shard = this.#shardOf(this.#lastHash)
+    if (isOverloaded(shard, shard.used + 1)) grow(shard)
+    shard.used++
+    put(shard, this.#lastHash, slot + 1)
+  }
+
+  /** Removes a key that must be present. */
+  delete(key: string): void {
+    const hash = hashOf(key, this.#start, 0)
+    const shard = this.#shardOf(hash)
+    const { cells, mask } = shard
+    let hole = this.#find(shard, hash, key)
+    invariant(cells[hole * 2 + 1] !== 0, 'a deleted key must be present')
+    // Backward-shift deletion: a search ends at the first free cell, so displaced entries move up.
+    for (let at = (hole + 1) & mask; cells[at * 2 + 1] !== 0; at = (at + 1) & mask) {
+      const home = ((cells[at * 2] as number) >>> SHARD_BITS) & mask
+      if (((at - home) & mask) < ((at - hole) & mask)) continue
+      cells[hole * 2] = cells[at * 2] as number
+      cells[hole * 2 + 1] = cells[at * 2 + 1] as number
+      hole = at
+    }
+    cells[hole * 2] = 0
+    cells[hole * 2 + 1] = 0
+    shard.used--
+  }
+
+  #shardOf(hash: number): Shard {
+    return this.#shards[hash & (SHARDS - 1)] as Shard
+  }
+
+  /** The cell of the key, or the free cell at which the search ends. */
+  #find(shard: Shard, hash: number, key: string): number {
+    const { cells, mask } = shard
+    let at = (hash >>> SHARD_BITS) & mask
+    for (;;) {
+      const slot = cells[at * 2 + 1] as number
+      if (slot === 0) return at
+      if (cells[at * 2] === hash && this.#keys[slot - 1] === key) return at
+      at = (at + 1) & mask
+    }
+  }
+}
+
+const isOverloaded = ({ mask }: Shard, used: number): boolean => used * 4 > (mask + 1) * 3
+
+function put(shard: Shard, hash: number, slotPlusOne: number): void {
+  const { cells, mask } = shard
+  let at = (hash >>> SHARD_BITS) & mask
+  while (cells[at * 2 + 1] !== 0) at = (at + 1) & mask
+  cells[at * 2] = hash
+  cells[at * 2 + 1] = slotPlusOne
+}
+
+function grow(shard: Shard): void {
+  const old = shard.cells
+  shard.cells = new Int32Array(old.length * 2)
+  shard.mask = shard.mask * 2 + 1
+  for (let at = 0; at < old.length; at += 2) {
+    const slotPlusOne = old[at + 1] as number
+    if (slotPlusOne !== 0) put(shard, old[at] as number, slotPlusOne)
+  }
+}

@@ -1,0 +1,187 @@
+import { type FoundKeys, NO_SLOT } from '../key-index/key-index.js'
+import type { StoreClosed } from '../store-closed.js'
+import type { StoreState } from '../store-state.js'
+import { withoutValue } from '../stored-key-value.js'
+import { encodeKeysField } from './keys-field.js'
+import { encodeKeysOnly } from './keys-only.js'
+
+/** The end that means "every key from the start on". */
+export const FROM_KEY = '\0'
+
+/** The keys to read, and the revision to read them at. Keys are latin1 strings. */
+export interface RangeQuery {
+  readonly key: string
+  /**
+   * Exclusive; '' = the key alone; '\0' = all keys from `key` on. An end at or below the key:
+   * nothing.
+   */
+  readonly end: string
+  /** Maximum number of key-values; 0 or less = all. The count ignores the limit. */
+  readonly limit?: number
+  /** 0 or less = the newest. */
+  readonly revision?: number
+  /** Only the count is wanted. */
+  readonly isCountOnly?: boolean
+  /** Omits the values. No row is read for a key's newest revision. */
+  readonly isKeysOnly?: boolean
+}
+
+export interface RangeResult {
+  readonly kind: 'range'
+  /** Encoded KeyValues in key order. */
+  readonly kvs: readonly Uint8Array[]
+  /** Number of live keys in the range at the revision, regardless of the limit. */
+  readonly count: number
+  /** The store's current revision, whatever revision was read. */
+  readonly revision: number
+}
+
+export interface RevisionFailure {
+  readonly kind: 'failed'
+  readonly code: 'COMPACTED' | 'FUTURE_REVISION'
+}
+export type ReadFailure = RevisionFailure | StoreClosed
+export type RangeOutcome = RangeResult | ReadFailure
+
+const COMPACTED: RevisionFailure = { kind: 'failed', code: 'COMPACTED' }
+const FUTURE: RevisionFailure = { kind: 'failed', code: 'FUTURE_REVISION' }
+
+/** The bound of an ordered walk: undefined = none. */
+export const endBound = (end: string): string | undefined => (end === FROM_KEY ? undefined : end)
+
+/** The revision that a query reads, or why it cannot. */
+export function readableRevision(
+  state: StoreState,
+  wanted: number,
+  current: number,
+): number | RevisionFailure {
+  if (wanted > current) return FUTURE
+  const revision = wanted <= 0 ? current : wanted
+  return revision < state.compactedRevision ? COMPACTED : revision
+}
+
+/** Reads a range synchronously. `current` is the newest revision that this reader may see. */
+export function readRange(state: StoreState, query: RangeQuery, current: number): RangeOutcome {
+  const at = readableRevision(state, query.revision ?? 0, current)
+  if (typeof at !== 'number') return at
+  if (query.end === '') return readOne(state, query, at, current)
+  const limit = query.limit ?? 0
+  const linksMax = query.isCountOnly === true ? 0 : limit > 0 ? limit : Number.POSITIVE_INFINITY
+  const found = collect(state, query, { at, current, linksMax })
+  const { readBudget } = state
+  const kvs =
+    query.isKeysOnly === true
+      ? keysOnlyOf(state, found, readBudget)
+      : readBudget === undefined
+        ? state.storedValues(found.links)
+        : valuesWithin(state, found.links, readBudget)
+  return { kind: 'range', kvs, count: found.count, revision: current }
+}
+
+/** Key-values without their values, up to the first one that exceeds the budget. */
+function keysOnlyOf(
+  state: StoreState,
+  found: FoundKeys,
+  budget: { bytes: number } | undefined,
+): readonly Uint8Array[] {
+  const indexed = encodeKeysOnly(state, found, budget?.bytes)
+  const kvs = indexed.map(
+    (kv, at) => kv ?? withoutValue(state.storedValue(found.links[at] as number)),
+  )
+  if (budget !== undefined) for (const { length } of kvs) budget.bytes -= length
+  return kvs
+}
+
+/** Key-values up to the first one that exceeds the budget. */
+function valuesWithin(
+  state: StoreState,
+  links: readonly number[],
+  budget: { bytes: number },
+): readonly Uint8Array[] {
+  const kvs: Uint8Array[] = []
+  for (const link of links) {
+    if (budget.bytes < 0) break
+    const kv = state.storedValue(link)
+    budget.bytes -= kv.length
+    kvs.push(kv)
+  }
+  return kvs
+}
+
+/** Keys without their values, encoded as in a RangeResponse. */
+export interface KeysPage {
+  readonly kind: 'keys'
+  /** The encoded `kvs` field: each key-value with its tag and length, in key order. */
+  readonly fields: Uint8Array
+  /** Number of key-values in `fields`. */
+  readonly returned: number
+  /** As in RangeResult. */
+  readonly count: number
+  readonly revision: number
+}
+
+/** Reads only keys, into one buffer. Returns undefined if `encodeKeysField` does. */
+export function readKeysPage(
+  state: StoreState,
+  query: RangeQuery,
+  bytesMax: number,
+): KeysPage | RevisionFailure | undefined {
+  const current = state.currentRevision
+  const at = readableRevision(state, query.revision ?? 0, current)
+  if (typeof at !== 'number') return at
+  const limit = query.limit ?? 0
+  const linksMax = limit > 0 ? limit : Number.POSITIVE_INFINITY
+  const found = collect(state, query, { at, current, linksMax })
+  const fields = encodeKeysField(state, found, bytesMax)
+  if (fields === undefined) return undefined
+  const { count, slots } = found
+  return { kind: 'keys', fields, returned: slots.length, count, revision: current }
+}
+
+function readOne(state: StoreState, query: RangeQuery, at: number, current: number): RangeResult {
+  const slot = state.index.slotOf(query.key)
+  const link = slot === NO_SLOT ? 0 : state.index.visibleAt(slot, at)
+  if (link === 0) return { kind: 'range', kvs: [], count: 0, revision: current }
+  const found = query.isCountOnly === true ? [] : [link]
+  const kvs =
+    query.isKeysOnly === true
+      ? keysOnlyOf(state, { slots: found.map(() => slot), links: found }, undefined)
+      : found.map((each) => state.storedValue(each))
+  return { kind: 'range', kvs, count: 1, revision: current }
+}
+
+interface Collected extends FoundKeys {
+  /** Number of live keys in the range at the revision. */
+  readonly count: number
+}
+
+/** The first live keys of a range, in order. */
+function collect(
+  state: StoreState,
+  query: RangeQuery,
+  bounds: Readonly<{ at: number; current: number; linksMax: number }>,
+): Collected {
+  const { index } = state
+  const end = endBound(query.end)
+  const { at, current, linksMax } = bounds
+  if (at === current) {
+    const { slots, links } = index.newest(query.key, end, linksMax)
+    const count = slots.length < linksMax ? slots.length : index.countLive(query.key, end)
+    return { slots, links, count }
+  }
+  // The tree counts only keys that are live now, so a past revision is counted key by key.
+  const slots: number[] = []
+  const links: number[] = []
+  let count = 0
+  index.walk(query.key, end, (_, slot) => {
+    const link = index.visibleAt(slot, at)
+    if (link === 0) return true
+    count++
+    if (links.length < linksMax) {
+      slots.push(slot)
+      links.push(link)
+    }
+    return true
+  })
+  return { slots, links, count }
+}

@@ -1,0 +1,187 @@
+import { latin1FromBytes } from '../../../base/bytes/latin1.js'
+import { type LeaseId, NO_LEASE, type Revision, revision } from '../../../base/ids.js'
+import { invariant } from '../../../base/invariant.js'
+import { NO_SLOT } from '../key-index/key-index.js'
+import { endBound, type RangeOutcome, type RangeQuery, readRange } from '../range/range-query.js'
+import type { BulkTombstones } from '../rows.js'
+import { deleteEvent, type StoreEvent, type StoreEvents } from '../store-event.js'
+import type { StoreState } from '../store-state.js'
+import { encodeKeyValue, encodeTombstone, tombstoneBytes } from '../stored-key-value.js'
+import { ChangeList } from './change-list.js'
+
+/** The result of a finished transaction. */
+export interface TransactionResult {
+  /** The store's revision now: one above the begin revision when there were changes. */
+  readonly revision: Revision
+  /** One event per change, in order. */
+  readonly events: StoreEvents
+}
+
+/**
+ * Changes that share one main revision. They are visible to this transaction's `range` immediately,
+ * and to all readers after `end`. There is no rollback, so requests must be validated first.
+ */
+export class WriteTransaction {
+  readonly #state: StoreState
+  readonly #onEnd: () => void
+  /** Revision of the store when the transaction began. */
+  readonly beginRevision: number
+  readonly #events: StoreEvent[] = []
+  /** Replaces `#events` after a bulk deletion. */
+  #list: ChangeList | undefined
+  #isOpen = true
+  /** Counters for `StoreCounts`. */
+  #ranges = 0
+  #puts = 0
+  #deletes = 0
+  #putBytes = 0
+
+  constructor(state: StoreState, onEnd: () => void) {
+    this.#state = state
+    this.#onEnd = onEnd
+    this.beginRevision = state.currentRevision
+  }
+
+  /** Number of changes so far. */
+  get changeCount(): number {
+    return this.#list?.length ?? this.#events.length
+  }
+
+  /** The revision for a response header at this point in the transaction. */
+  get revision(): Revision {
+    return revision(this.changeCount === 0 ? this.beginRevision : this.beginRevision + 1)
+  }
+
+  /** Counts reads that were made for this transaction before it began. */
+  addRanges(count: number): void {
+    this.#ranges += count
+  }
+
+  /** Reads a range; sees the changes made so far. */
+  range(query: RangeQuery): RangeOutcome {
+    invariant(this.#isOpen, 'a transaction that ended reads nothing')
+    this.#ranges++
+    return readRange(this.#state, query, this.revision)
+  }
+
+  /** Sets a key. The bytes are copied. Returns the new mod revision. */
+  put(key: Uint8Array, value: Uint8Array, lease: LeaseId): Revision {
+    invariant(this.#isOpen, 'a transaction that ended writes nothing')
+    this.#puts++
+    this.#putBytes += key.length + value.length
+    const { index, rows } = this.#state
+    const name = latin1FromBytes(key)
+    const main = this.beginRevision + 1
+    const sub = this.changeCount
+    const slot = index.put(name, main, sub)
+    const createRevision = revision(index.createRevision(slot))
+    const version = index.version(slot)
+    const modRevision = revision(main)
+    const kv = encodeKeyValue({ key, createRevision, modRevision, version, value, lease })
+    index.setRowBytes(slot, kv.length)
+    rows.appendRow(main, sub, false, kv)
+    const isCreate = version === 1
+    this.#add({ type: 'PUT', key: name, modRevision, sub, isCreate, kv })
+    this.#attachLease(name, lease, isCreate)
+    return modRevision
+  }
+
+  /** Deletes a range (see RangeQuery for `end`). Returns the number of deleted keys. */
+  deleteRange(key: string, end: string): number {
+    invariant(this.#isOpen, 'a transaction that ended writes nothing')
+    this.#deletes++
+    const { index, rows } = this.#state
+    if (end === '') {
+      const slot = index.slotOf(key)
+      if (slot === NO_SLOT || !index.isLive(slot)) return 0
+      this.#delete(slot)
+      return 1
+    }
+    const { tombstones } = rows
+    if (tombstones !== undefined) {
+      const count = index.countLive(key, endBound(end))
+      if (count >= tombstones.keysMin) {
+        this.#deleteMany(tombstones, key, endBound(end))
+        return count
+      }
+    }
+    const slots: number[] = []
+    index.walk(key, endBound(end), (_, slot) => {
+      if (index.isLive(slot)) slots.push(slot)
+      return true
+    })
+    for (const slot of slots) this.#delete(slot)
+    return slots.length
+  }
+
+  /** Equivalent to calling `#delete` for each live key. */
+  #deleteMany(tombstones: BulkTombstones, start: string, end: string | undefined): void {
+    const { attachments, index } = this.#state
+    const main = this.beginRevision + 1
+    const sub = this.changeCount
+    const keys: string[] = []
+    for (const slot of index.deleteLive(start, end, main, sub)) {
+      const key = index.keyOf(slot)
+      index.setRowBytes(slot, tombstoneBytes(key))
+      keys.push(key)
+      const lease = attachments.leaseOf(key)
+      if (lease !== NO_LEASE) attachments.detach(lease, key)
+    }
+    // Block compaction, which would otherwise delete rows that are not written yet.
+    const pin = this.#state.pin(this.beginRevision)
+    const run = { main, sub, keys }
+    tombstones.append(run, () => this.#state.unpin(pin))
+    this.#list ??= this.#listOfAll()
+    this.#list.addTombstones(run)
+  }
+
+  #listOfAll(): ChangeList {
+    const list = new ChangeList()
+    for (const event of this.#events) list.add(event)
+    return list
+  }
+
+  /** Makes the changes visible to all readers. */
+  end(): TransactionResult {
+    invariant(this.#isOpen, 'a transaction ends once')
+    this.#isOpen = false
+    const now = this.revision
+    this.#state.currentRevision = now
+    this.#state.counts.add({
+      ranges: this.#ranges,
+      puts: this.#puts,
+      deletes: this.#deletes,
+      putBytes: this.#putBytes,
+    })
+    this.#onEnd()
+    return { revision: now, events: this.#list ?? this.#events }
+  }
+
+  #delete(slot: number): void {
+    const { index, rows, attachments } = this.#state
+    const key = index.keyOf(slot)
+    const main = this.beginRevision + 1
+    const sub = this.changeCount
+    index.delete(slot, main, sub)
+    const row = encodeTombstone(key)
+    index.setRowBytes(slot, row.length)
+    rows.appendRow(main, sub, true, row)
+    this.#add(deleteEvent(key, { main, sub }))
+    const lease = attachments.leaseOf(key)
+    if (lease !== NO_LEASE) attachments.detach(lease, key)
+  }
+
+  #add(event: StoreEvent): void {
+    if (this.#list === undefined) this.#events.push(event)
+    else this.#list.add(event)
+  }
+
+  /** Attaches the key to `lease`, and detaches it from its previous lease. */
+  #attachLease(key: string, lease: LeaseId, isCreate: boolean): void {
+    const { attachments } = this.#state
+    const old = isCreate ? NO_LEASE : attachments.leaseOf(key)
+    if (old === lease) return
+    if (old !== NO_LEASE) attachments.detach(old, key)
+    if (lease !== NO_LEASE) attachments.attach(lease, key)
+  }
+}

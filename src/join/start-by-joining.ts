@@ -1,0 +1,217 @@
+/** The first start of a member with `--join`. */
+import { randomBytes } from 'node:crypto'
+import { type ClusterId, clusterId } from '../base/ids.js'
+import type { JoinConfig, ServerConfig, TlsConfig } from '../config/server-config.js'
+import { type ServerUrl, urlTexts } from '../config/urls/server-url.js'
+import { inviteOf, isExpired, readInviteToken } from '../core/auth/invite.js'
+import type { ClusterMember } from '../core/membership/cluster-member.js'
+import type { Membership } from '../core/membership/membership.js'
+import type { CallOptions } from '../net/peer/cluster-discovery.js'
+import { sleep } from '../platform/timers.js'
+import type { Disk } from '../ports/disk.js'
+import type { Log } from '../ports/log.js'
+import { awaitBootstrapAgreement, type JoinProbe } from './bootstrap-agreement.js'
+import {
+  encodeBootstrapStatus,
+  JOINER_STATUS_TEXT,
+  probeInitialMember,
+  probePeerUrl,
+} from './bootstrap-status.js'
+import { joinAsLearner, type MemberSlot } from './join-cluster.js'
+import { type CredentialKind, JoinFailure } from './join-failure.js'
+import {
+  readBootstrapMarker,
+  readJoinMarker,
+  writeBootstrapMarker,
+  writeJoinMarker,
+} from './marker-files.js'
+import { NetworkCluster, type NetworkClusterOptions } from './network-cluster.js'
+import type { PeerCaller } from './peer-callers.js'
+
+export interface JoiningStart {
+  readonly config: ServerConfig
+  readonly join: JoinConfig
+  readonly disk: Disk
+  readonly calls: CallOptions
+  readonly log: Log
+  readonly mayJoin: (others: readonly ClusterMember[]) => Promise<boolean>
+  /** Publishes the bootstrap status on the peer port until this member has state. */
+  readonly publishBootstrapStatus: (status: string) => void
+  readonly peerCallers: () => readonly PeerCaller[]
+}
+
+/**
+ * Adds this member to the running cluster. Nothing is written under its id yet. Rejects with a
+ * message for the operator.
+ */
+export async function startByJoining(start: JoiningStart): Promise<MemberSlot> {
+  const { config, join, disk, log } = start
+  const { name, dataDir } = config
+  const peerUrls = urlTexts(config.initialAdvertisePeerUrls)
+  const { proof } = credentialsOf(join, name)
+  log.info('joining a running cluster', { name, 'peer-urls': peerUrls, join: join.urls, proof })
+  start.publishBootstrapStatus(JOINER_STATUS_TEXT)
+  const cluster = clusterOf(start)
+  try {
+    return await joinAsLearner({
+      joiner: { name, peerUrls },
+      cluster,
+      log,
+      sleep,
+      savedPeerUrls: readJoinMarker(disk, dataDir)?.clusterPeerUrls,
+      savePeerUrls: (clusterPeerUrls) => writeJoinMarker(disk, dataDir, { clusterPeerUrls }),
+    })
+  } catch (error) {
+    if (!(error instanceof JoinFailure)) throw error
+    throw new Error(`cannot join the cluster: ${error.message}`, { cause: error })
+  } finally {
+    await cluster.close()
+  }
+}
+
+function clusterOf(start: JoiningStart): NetworkCluster {
+  const { config, join } = start
+  const options = { urls: join.urls, ...credentialsOf(join, config.name), tls: clientTlsOf(config) }
+  return new NetworkCluster({ ...options, ...partsOf(start) })
+}
+
+/** Resolves to the id of the cluster that this member bootstraps; undefined = it joins one. */
+export async function decideBootstrap(
+  start: JoiningStart,
+  initial: Membership,
+  own: ClusterMember,
+): Promise<ClusterId | undefined> {
+  const { config, disk } = start
+  const plannedId = initial.clusterId
+  const members = initial.members()
+  const peerUrls = members.flatMap((member) => member.peerUrls)
+  const outcome = await awaitBootstrapAgreement({
+    plannedId,
+    clientUrls: urlTexts(config.advertiseClientUrls),
+    others: members.filter(({ id }) => id !== own.id),
+    first: members[0]?.id === own.id ? undefined : members[0],
+    drawId: () => clusterId(randomBytes(8).readBigUInt64BE() | 1n),
+    wasReadyFor: readBootstrapMarker(disk, config.dataDir, plannedId),
+    recordReady: (agreedId) => writeBootstrapMarker(disk, config.dataDir, { plannedId, agreedId }),
+    publishStatus: (status) => start.publishBootstrapStatus(encodeBootstrapStatus(status)),
+    probeMember: (member) => probeInitialMember(member, start.calls),
+    probeJoinUrls: (clientUrls) => probeJoinUrls(start, { peerUrls, clientUrls }),
+    callers: start.peerCallers,
+    log: start.log,
+    sleep,
+    nowMs: () => performance.now(),
+  })
+  return outcome.kind === 'bootstrap' ? outcome.clusterId : undefined
+}
+
+/** `--join` takes addresses with or without a scheme. */
+const addressOf = (url: string): string => url.replace(/^\w+:\/\/|\/$/g, '')
+
+function without(urls: readonly string[], excluded: readonly string[]): readonly string[] {
+  const addresses = new Set(excluded.map(addressOf))
+  return urls.filter((url) => !addresses.has(addressOf(url)))
+}
+
+/** Probes the URLs of `--join`, except the peer URLs of the initial members. */
+async function probeJoinUrls(
+  start: JoiningStart,
+  initial: Readonly<{ peerUrls: readonly string[]; clientUrls: readonly string[] }>,
+): Promise<JoinProbe> {
+  const urls = without(start.join.urls, initial.peerUrls)
+  // A member that restarts without quorum responds on its peer port, but not on its client port.
+  const peerUrls = without(urls, initial.clientUrls)
+  const found = await Promise.all(peerUrls.map((url) => probePeerUrl(url, start.calls)))
+  if (found.includes('has-data')) return { kind: 'cluster' }
+  const unreachable = peerUrls.filter((_, at) => found[at] === 'unknown')
+  // An advertised client URL may be a load balancer that other members share.
+  const hasClientUrls = unreachable.length > 0 || peerUrls.length < urls.length
+  if (hasClientUrls && (await isClusterThere(start))) return { kind: 'cluster' }
+  return { kind: 'none', unreachable }
+}
+
+/** Whether the URLs of `--join` lead to a cluster, even one that rejects this member. */
+async function isClusterThere(start: JoiningStart): Promise<boolean> {
+  const cluster = clusterOf(start)
+  try {
+    await cluster.view()
+    return true
+  } catch (error) {
+    if (!(error instanceof JoinFailure)) throw error
+    return error.kind === 'refuse'
+  } finally {
+    await cluster.close()
+  }
+}
+
+function partsOf({
+  config,
+  calls,
+  log,
+  mayJoin,
+}: JoiningStart): Pick<NetworkClusterOptions, 'calls' | 'log' | 'mayJoin' | 'ownClientUrls'> {
+  return {
+    calls,
+    log,
+    ownClientUrls: urlTexts(config.advertiseClientUrls),
+    mayJoin: async (others) => {
+      rejectLoopbackPeerUrls(config.initialAdvertisePeerUrls, others)
+      return mayJoin(others)
+    },
+  }
+}
+
+const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/
+const isLocal = (url: string): boolean => LOOPBACK.test(new URL(url).hostname)
+
+/** A member that advertises only loopback addresses would never hear from a remote leader. */
+function rejectLoopbackPeerUrls(own: readonly ServerUrl[], others: readonly ClusterMember[]): void {
+  const ownTexts = urlTexts(own).filter((url) => /^https?:/.test(url))
+  const otherTexts = others
+    .flatMap(({ peerUrls }) => peerUrls)
+    .filter((url) => /^https?:/.test(url))
+  if (ownTexts.length === 0 || !ownTexts.every(isLocal)) return
+  const remote = otherTexts.find((url) => !isLocal(url))
+  if (remote === undefined) return
+  throw new JoinFailure(
+    'refuse',
+    `the members cannot reach this one at ${ownTexts.join(',')} (another one is at ${remote}): ` +
+      'set --initial-advertise-peer-urls to an address of this machine',
+  )
+}
+
+/** As a client, this member presents the certificate of its client port. */
+function clientTlsOf({ clientTls, peerTls }: ServerConfig): NetworkClusterOptions['tls'] {
+  const { certFile, keyFile } = clientKeyPair(clientTls)
+  return {
+    caFile: clientTls.trustedCaFile || peerTls.trustedCaFile,
+    ...(certFile === '' ? {} : { certFile, keyFile }),
+    skipVerify: clientTls.isAuto,
+  }
+}
+
+const clientKeyPair = (tls: TlsConfig): Pick<TlsConfig, 'certFile' | 'keyFile'> =>
+  tls.clientCertFile === ''
+    ? tls
+    : { certFile: tls.clientCertFile, keyFile: tls.clientKeyFile || tls.keyFile }
+
+function credentialsOf(
+  { token, user, password }: JoinConfig,
+  name: string,
+): { proof: CredentialKind; login: NetworkClusterOptions['login'] } {
+  if (user !== '') return { proof: 'user', login: { user, password } }
+  const login = token === '' ? undefined : readInviteToken(token)
+  const invite = login && inviteOf(login.user)
+  if (invite === undefined) return { proof: 'none', login: undefined }
+  if (invite.memberName !== '' && invite.memberName !== name)
+    throw new Error(
+      `the invite of --join-token is for the member ${invite.memberName}, not ${name}`,
+    )
+  if (isExpired(invite, Date.now() / 1000)) {
+    const expiry = new Date(invite.expiresAtSeconds * 1000).toISOString()
+    throw new Error(
+      `the invite of --join-token expired at ${expiry}: create a new one with ` +
+        '`etcdctl member invite`',
+    )
+  }
+  return { proof: 'invite', login }
+}

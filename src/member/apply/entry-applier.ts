@@ -1,0 +1,306 @@
+import { NO_MEMBER, type RequestId, requestId } from '../../base/ids.js'
+import { exhaustive, invariant } from '../../base/invariant.js'
+import { type ClusterMember, parseAttributes } from '../../core/membership/cluster-member.js'
+import {
+  compareVersions,
+  detectInvalidDowngrade,
+  parseVersion,
+  shortVersion,
+  type Version,
+} from '../../core/membership/cluster-version.js'
+import { membershipErrors } from '../../core/membership/membership.js'
+import type { RawNode } from '../../core/raft/raw-node.js'
+import { applyV2Request } from '../../core/v2store/apply-request.js'
+import type { PeerNetwork } from '../../ports/peer-network.js'
+import { isKeyChange, openEntry, type V3Request } from '../../wire/raft-envelope.js'
+import { ConfChange, ConfChangeV2, type ConfState, type Entry } from '../../wire/raftpb.js'
+import type { V2Operation } from '../../wire/v2-request.js'
+import type { PendingProposals } from '../admission/pending-proposals.js'
+import type { DeadMembers } from '../cluster/dead-member-removal.js'
+import type { CurrentState } from '../current-state.js'
+import type { MemberOptions } from '../member-options.js'
+import type { LatencyRecorder } from '../observe/latency-recorder.js'
+import type { PeerInbox } from '../raft/peer-inbox.js'
+import type { Reactions } from '../reactions.js'
+import type { AuthEvents } from './auth-events.js'
+import { encodeConfState } from './conf-state-row.js'
+import type { PlaintextPasswords } from './plaintext-passwords.js'
+import { changesNothing, unknownEntryText } from './unknown-entries.js'
+
+export interface EntryApplierOptions
+  extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'tracer'> {
+  readonly current: Pick<CurrentState, 'setConfState' | 'state'>
+  readonly proposals: Pick<PendingProposals, 'ofPayload' | 'settle'>
+  readonly plainPasswords: Pick<PlaintextPasswords, 'hashed' | 'isReady'>
+  readonly authEvents: Pick<AuthEvents, 'applied'>
+  readonly node: Pick<RawNode, 'applyConfChange'>
+  readonly network: Pick<PeerNetwork, 'addPeer' | 'updatePeer' | 'removePeer'>
+  readonly times: Pick<LatencyRecorder, 'applied' | 'appliedV2'>
+  readonly inbox: Pick<PeerInbox, 'removedFromCluster'>
+  readonly deadMembers?: Pick<DeadMembers, 'onJoinRejected'> | undefined
+  readonly reactions: Pick<Reactions, 'onNewTerm' | 'onV3Applied' | 'onVersionLowered' | 'onFatal'>
+}
+
+/**
+ * Applies committed entries in order. A restart replays the Raft log from the last snapshot, so an
+ * entry's backend changes are skipped if the backend already has them. The v2 store, the membership
+ * and the Raft configuration are always updated.
+ */
+export class EntryApplier {
+  readonly #options: EntryApplierOptions
+
+  constructor(options: EntryApplierOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Whether the entry can be applied now. If not, `resume` is called once, in a later event-loop
+   * iteration, when it is worth asking again.
+   */
+  isReady(entry: Entry, resume: () => void): boolean {
+    const { plainPasswords } = this.#options
+    const { state } = this.#options.current
+    return entry.index <= state.backend.consistentIndex || plainPasswords.isReady(entry, resume)
+  }
+
+  apply(entry: Entry): void {
+    const isNew = entry.index > this.#options.current.state.backend.consistentIndex
+    switch (entry.type) {
+      case 'EntryNormal':
+        this.#applyNormal(entry, isNew)
+        return
+      case 'EntryConfChange': {
+        const change = ConfChange.decode(entry.data)
+        if (change.type === 'UNKNOWN') {
+          this.#failOnUnknown(entry, 'unknown type of membership change')
+          return
+        }
+        this.#advanceConsistentIndex(entry, isNew)
+        this.#applyConfChange(change, isNew)
+        return
+      }
+      case 'EntryConfChangeV2':
+        this.#advanceConsistentIndex(entry, isNew)
+        this.#setConfState(
+          this.#options.node.applyConfChange(ConfChangeV2.decode(entry.data)),
+          isNew,
+        )
+        return
+      case 'UNKNOWN':
+        this.#failOnUnknown(entry, 'unknown entry type')
+        return
+      default:
+        exhaustive(entry.type)
+    }
+  }
+
+  /**
+   * Advances the backend's consistent index to this entry. Call it only once the entry is known to
+   * be supported: otherwise a later version would skip the entry as already applied.
+   */
+  #advanceConsistentIndex(entry: Entry, isNew: boolean): void {
+    if (isNew) this.#options.current.state.backend.setConsistentIndex(entry.index, entry.term)
+  }
+
+  /** Skipping an entry that other members apply would make the replicas diverge silently. */
+  #failOnUnknown(entry: Entry, kind: string): void {
+    this.#options.reactions.onFatal(unknownEntryText(entry.index, kind))
+  }
+
+  #applyNormal(entry: Entry, isNew: boolean): void {
+    // The backend has this change from before the restart.
+    if (!isNew && isKeyChange(entry.data)) return
+    // An entry that this member proposed need not be decoded again.
+    const own = this.#options.proposals.ofPayload(entry.data)
+    if (own?.v2 !== undefined) {
+      this.#advanceConsistentIndex(entry, isNew)
+      this.#applyV2(own.id, own.v2, isNew)
+      return
+    }
+    const opened = own?.v3 ?? openEntry(entry.data)
+    if (opened.kind === 'unknown' && !changesNothing(opened.field)) {
+      this.#failOnUnknown(entry, `field ${opened.field ?? 'none'} of InternalRaftRequest`)
+      return
+    }
+    this.#advanceConsistentIndex(entry, isNew)
+    switch (opened.kind) {
+      case 'noop':
+        this.#options.reactions.onNewTerm(entry)
+        return
+      case 'unknown':
+        return
+      case 'v2':
+        this.#applyV2(opened.id, opened.request, isNew)
+        return
+      case 'v3':
+        this.#applyOrReplayV3(opened, entry, isNew)
+        return
+      default:
+        exhaustive(opened)
+    }
+  }
+
+  #applyOrReplayV3(opened: V3Request, entry: Entry, isNew: boolean): void {
+    const isVersion = opened.operation === 'clusterVersionSet'
+    const { plainPasswords } = this.#options
+    const { state } = this.#options.current
+    const before = isVersion ? state.membership.version : undefined
+    if (isNew) this.#applyV3(plainPasswords.hashed(opened, entry.index))
+    else state.machine.replay(opened)
+    if (isVersion) this.#onClusterVersion(before, isNew)
+  }
+
+  #applyV3(opened: V3Request): void {
+    const { authEvents, clock, proposals, reactions, times, tracer } = this.#options
+    const { state } = this.#options.current
+    const startedMs = clock.monotonicMs()
+    tracer?.applying(opened.id)
+    const applied = state.machine.apply(opened, startedMs)
+    const { outcome } = applied
+    reactions.onV3Applied(opened, applied)
+    // Must precede the response, because a client can use its new token at once.
+    if (opened.operation.startsWith('auth')) authEvents.applied(opened, outcome)
+    const nowMs = clock.monotonicMs()
+    times.applied(opened, outcome, nowMs - startedMs)
+    proposals.settle(opened.id, outcome, nowMs)
+  }
+
+  #applyV2(id: RequestId, operation: V2Operation, isNew: boolean): void {
+    const { clock, log, proposals, times } = this.#options
+    const { state } = this.#options.current
+    const { v2, membership, membershipRows, store } = state
+    const sinks = { tree: v2, rows: isNew ? membershipRows : undefined }
+    const startedMs = clock.monotonicMs()
+    const result = applyV2Request(v2, operation, clock.wallMs())
+    if (result.kind === 'member-attributes') {
+      const attributes = parseAttributes(result.attributes)
+      const outcome =
+        attributes === undefined
+          ? 'unreadable'
+          : membership.setAttributes(result.memberId, attributes, sinks)
+      log.debug('updated member attributes', {
+        'member-id': result.memberId.toString(16),
+        name: attributes?.name,
+        outcome,
+      })
+    } else if (result.kind === 'cluster-version') {
+      const version = parseVersion(result.version)
+      if (version !== undefined) {
+        const before = membership.version
+        membership.setVersion(version, sinks)
+        this.#onClusterVersion(before, isNew)
+      }
+    }
+    const outcome = { kind: 'applied', response: result, revision: store.currentRevision } as const
+    proposals.settle(id, outcome)
+    const isSuccess = !['error', 'failed', 'unknown-method'].includes(result.kind)
+    times.appliedV2(operation.Method, isSuccess, startedMs)
+  }
+
+  #onClusterVersion(before: Version | undefined, isNew: boolean): void {
+    const { log, reactions } = this.#options
+    const { state } = this.#options.current
+    const { version: cluster } = state.membership
+    if (cluster === undefined) return
+    const text = shortVersion(cluster)
+    const fields = this.#idFields()
+    if (before === undefined) {
+      log.info('set initial cluster version', { ...fields, 'cluster-version': text })
+    } else if (shortVersion(before) !== text) {
+      log.info('updated cluster version', { ...fields, from: shortVersion(before), to: text })
+    } else return
+    log.info('enabled capabilities for version', { 'cluster-version': text })
+    // Startup has checked the latest version; a replay may pass through a higher, older one.
+    if (!isNew) return
+    const problem = detectInvalidDowngrade({ cluster })
+    if (problem !== undefined) reactions.onFatal(problem)
+    else if (before !== undefined && compareVersions(cluster, before) < 0) {
+      reactions.onVersionLowered(before, cluster)
+    }
+  }
+
+  #applyConfChange(change: ConfChange, isNew: boolean): void {
+    const { log, node, proposals } = this.#options
+    const { state } = this.#options.current
+    const { membership, membershipRows, store, v2 } = state
+    const id = requestId(change.id)
+    const verdict = membership.validate(change, { isReplayed: !isNew })
+    if (verdict.kind !== 'valid') {
+      // Raft waits for every change to be applied, so a rejected one is applied without a member
+      // id.
+      this.#setConfState(node.applyConfChange({ ...change, nodeId: NO_MEMBER }), isNew)
+      const error = verdict.kind === 'refused' ? membershipErrors[verdict.error] : undefined
+      if (isNew && error !== undefined) {
+        log.error('Validation on configuration change failed', { error: error.text })
+      }
+      const code = error?.code ?? 'INTERNAL'
+      if (isNew && code === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.onJoinRejected()
+      proposals.settle(id, { kind: 'failed', code })
+      return
+    }
+    this.#setConfState(node.applyConfChange(change), isNew)
+    const applied = verdict.change
+    const changed = applied.kind === 'add' ? applied.member.id : applied.id
+    const before = membership.member(changed)
+    membership.apply(applied, { tree: v2, rows: isNew ? membershipRows : undefined })
+    const member = membership.member(changed) ?? before
+    invariant(member !== undefined, 'a change is of a member')
+    // Respond first: the next line stops a member that removes itself.
+    proposals.settle(id, { kind: 'applied', response: {}, revision: store.currentRevision })
+    this.#updatePeers(member, applied.kind)
+  }
+
+  /** Logs a membership change and updates the network's peers. */
+  #updatePeers(member: ClusterMember, kind: 'add' | 'promote' | 'remove' | 'update'): void {
+    const { id: self, inbox, log, network } = this.#options
+    const fields = this.#idFields()
+    const { id, isLearner, peerUrls: urls } = member
+    const isSelf = id === self
+    const shown = id.toString(16)
+    switch (kind) {
+      case 'add':
+        log.info('added member', {
+          ...fields,
+          'added-peer-id': shown,
+          'added-peer-peer-urls': urls,
+          'added-peer-is-learner': isLearner,
+        })
+        if (!isSelf) network.addPeer(id, urls)
+        return
+      case 'update':
+        log.info('updated member', {
+          ...fields,
+          'updated-remote-peer-id': shown,
+          'updated-remote-peer-urls': urls,
+        })
+        if (!isSelf) network.updatePeer(id, urls)
+        return
+      case 'promote':
+        log.info('promote member', { ...fields, 'promoted-member-id': shown })
+        return
+      case 'remove':
+        log.info('removed member', {
+          ...fields,
+          'removed-remote-peer-id': shown,
+          'removed-remote-peer-urls': urls,
+          'removed-remote-peer-is-learner': isLearner,
+        })
+        if (isSelf) inbox.removedFromCluster()
+        else network.removePeer(id)
+        return
+      default:
+        exhaustive(kind)
+    }
+  }
+
+  #setConfState(confState: ConfState, isNew: boolean): void {
+    this.#options.current.setConfState(confState)
+    if (isNew)
+      this.#options.current.state.backend.rows.putMeta('confState', encodeConfState(confState))
+  }
+
+  #idFields(): Readonly<Record<string, string>> {
+    const { clusterId, id } = this.#options
+    return { 'cluster-id': clusterId.toString(16), 'local-member-id': id.toString(16) }
+  }
+}

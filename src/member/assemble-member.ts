@@ -1,0 +1,428 @@
+import { LargeWriteThrottle } from './admission/large-write-throttle.js'
+import { PendingProposals } from './admission/pending-proposals.js'
+import { ProposalAdmission } from './admission/proposal-admission.js'
+import { NoSpaceAlarm } from './admission/quota.js'
+import { AuthEvents } from './apply/auth-events.js'
+import { EntryApplier } from './apply/entry-applier.js'
+import { PlaintextPasswords } from './apply/plaintext-passwords.js'
+import { BackendMaintenance } from './backend/backend-maintenance.js'
+import { Compactor } from './backend/compactor.js'
+import { ClusterSupervisor } from './cluster/cluster-supervisor.js'
+import { DeadMembers } from './cluster/dead-member-removal.js'
+import { DowngradeService } from './cluster/downgrade-service.js'
+import { Leadership } from './cluster/leadership.js'
+import { LeadershipTransfer } from './cluster/leadership-transfer.js'
+import { MembershipService } from './cluster/membership-service.js'
+import { CurrentState } from './current-state.js'
+import { LeaseForwarder } from './lease/lease-forwarder.js'
+import { LeaseKeeper } from './lease/lease-keeper.js'
+import { LeaseTtlReader } from './lease/lease-ttl-reader.js'
+import { LinearizableReads } from './linearizable-reads.js'
+import { MemberLifecycle } from './member-lifecycle.js'
+import type { MemberOptions } from './member-options.js'
+import { LateHeartbeats } from './observe/late-heartbeats.js'
+import { LatencyRecorder } from './observe/latency-recorder.js'
+import { MemberEvents } from './observe/member-events.js'
+import type { OnFatal } from './ports.js'
+import { PeerInbox } from './raft/peer-inbox.js'
+import { RaftLoop } from './raft/raft-loop.js'
+import { WalWriter } from './raft/wal-writer.js'
+import { Reactions } from './reactions.js'
+import { RunState } from './run-state.js'
+import { ShutdownDrain } from './shutdown-drain.js'
+import { SnapshotExchange } from './snapshot/snapshot-exchange.js'
+import { Snapshotter } from './snapshot/snapshotter.js'
+import { TenantRegistry } from './tenants/tenant-registry.js'
+
+/** The parts that `Member` delegates to. */
+export interface MemberParts {
+  readonly current: CurrentState
+  readonly runState: RunState
+  readonly times: LatencyRecorder
+  readonly proposals: PendingProposals
+  readonly leadership: Leadership
+  readonly lateHeartbeats: LateHeartbeats
+  readonly loop: RaftLoop
+  readonly inbox: PeerInbox
+  readonly snapshots: Snapshotter
+  readonly exchange: SnapshotExchange
+  readonly compactor: Compactor
+  readonly maintenance: BackendMaintenance
+  readonly admission: ProposalAdmission
+  readonly reads: LinearizableReads
+  readonly noSpace: NoSpaceAlarm
+  readonly tenants: TenantRegistry
+  readonly leases: LeaseKeeper
+  readonly leaseTtls: LeaseTtlReader
+  /** Undefined unless `--replace-dead-members-after` is set. */
+  readonly deadMembers: DeadMembers | undefined
+  readonly members: MembershipService
+  readonly downgrades: DowngradeService
+  readonly transfer: LeadershipTransfer
+  readonly life: MemberLifecycle
+}
+
+/**
+ * Constructs the parts of a member in dependency order. A part receives only parts that were
+ * constructed before it, and reaches later ones through the callbacks written here. No constructor
+ * may invoke such a callback.
+ */
+export function assembleMember(options: MemberOptions): MemberParts {
+  const { id, clusterId, settings, node, storage, snapshotIndex, unsavedHardState, hub } = options
+  const { clock, scheduler, every, log, wal, network, leaderCalls, requestIds, passwords } = options
+  const {
+    installState,
+    stageSnapshot,
+    isShortOfMemory,
+    collectBeforeAllocating,
+    endProcess,
+    onRemoved,
+  } = options
+  const { observer, authObserver, tracer, onEntryApplied } = options
+
+  // Shared state, logging and metrics.
+  const runState = new RunState()
+  const current = new CurrentState(options.state, storage.initialState().confState)
+  const leadership = new Leadership(node.basicStatus().softState)
+  const events = new MemberEvents(log, id, settings)
+  const authEvents = new AuthEvents(log, authObserver)
+  const lateHeartbeats = new LateHeartbeats({ tickMs: settings.tickMs, log })
+  const times = new LatencyRecorder({ clock, observer, settings, events })
+  const proposals = new PendingProposals((proposal, outcome, nowMs) =>
+    times.ended(proposal, outcome, nowMs),
+  )
+  const onFatal: OnFatal = (message, cause) => reactions.onFatal(message, cause)
+
+  // Raft.
+  const logWriter = new WalWriter({ tracer, wal, current, leadership, onFatal })
+  const loop: RaftLoop = new RaftLoop({
+    clock,
+    id,
+    network,
+    node,
+    onEntryApplied,
+    scheduler,
+    snapshotIndex,
+    storage,
+    unsavedHardState,
+    leadership,
+    lateHeartbeats,
+    logWriter,
+    submitInput: () => {
+      inbox.submit()
+      admission.submit()
+      reads.submit()
+    },
+    onSoftState: (soft) => reactions.onSoftState(soft),
+    onReadIndex: (context, index) => reads.onAnswer(context, index),
+    sendSnapshot: (message) => exchange.send(message),
+    installSnapshot: (snapshot, write, done) => exchange.install(snapshot, write, done),
+    backendKeepsUp: (resume) => maintenance.keepsUp(resume),
+    canApply: (entry, resume) => applier.isReady(entry, resume),
+    apply: (entry) => applier.apply(entry),
+    onApplied: (index) => reactions.onApplied(index),
+  })
+  const inbox = new PeerInbox({
+    clock,
+    log,
+    node,
+    onRemoved,
+    settings,
+    stageSnapshot,
+    wal,
+    current,
+    runState,
+    leadership,
+    loop,
+  })
+
+  // Snapshots and the backend.
+  const snapshots = new Snapshotter({
+    clock,
+    log,
+    collectBeforeAllocating,
+    node,
+    scheduler,
+    settings,
+    snapshotIndex,
+    storage,
+    wal,
+    current,
+    runState,
+    loop,
+    onFatal,
+  })
+  const exchange = new SnapshotExchange({
+    installState,
+    log,
+    network,
+    node,
+    wal,
+    current,
+    runState,
+    times,
+    logWriter,
+    loop,
+    inbox,
+    snapshots,
+    onFatal,
+    onReplaced: (state, snapshot) => reactions.onReplaced(state, snapshot),
+  })
+  const compactor = new Compactor({
+    clock,
+    observer,
+    scheduler,
+    settings,
+    current,
+    events,
+    exchange,
+  })
+  const maintenance = new BackendMaintenance({
+    clock,
+    every,
+    observer,
+    settings,
+    current,
+    runState,
+    events,
+    loop,
+    exchange,
+  })
+
+  // Writes and reads.
+  const throttle = new LargeWriteThrottle({ clock, scheduler, log })
+  const admission = new ProposalAdmission({
+    clock,
+    id,
+    isShortOfMemory,
+    network,
+    node,
+    requestIds,
+    settings,
+    tracer,
+    current,
+    runState,
+    leadership,
+    loop,
+    proposals,
+    throttle,
+  })
+  const reads = new LinearizableReads({
+    clock,
+    log,
+    node,
+    requestIds,
+    settings,
+    tracer,
+    runState,
+    leadership,
+    loop,
+    exchange,
+  })
+  const noSpace = new NoSpaceAlarm({ id, admission })
+  const tenants = new TenantRegistry({ clock, scheduler, hub, current, admission })
+
+  // Leases.
+  const forwarder = new LeaseForwarder({ leaderCalls, current, leadership })
+  const leases = new LeaseKeeper({
+    clock,
+    node,
+    settings,
+    current,
+    leadership,
+    loop,
+    admission,
+    reads,
+    forwarder,
+  })
+  const leaseTtls = new LeaseTtlReader({
+    clock,
+    node,
+    current,
+    leadership,
+    loop,
+    leases,
+    forwarder,
+  })
+
+  // Membership, leadership and the cluster version.
+  const deadMembers = settings.replaceDeadAfterMs
+    ? new DeadMembers(
+        {
+          clock,
+          id,
+          leaderCalls,
+          log,
+          network,
+          current,
+          runState,
+          leadership,
+          removeUnless: (isBack, dead, done) => members.removeUnless(isBack, dead, done),
+        },
+        settings.replaceDeadAfterMs,
+      )
+    : undefined
+  const members = new MembershipService({
+    clock,
+    id,
+    leaderCalls,
+    log,
+    network,
+    node,
+    scheduler,
+    settings,
+    current,
+    leadership,
+    loop,
+    admission,
+    leases,
+    deadMembers,
+  })
+  const downgrades = new DowngradeService({
+    clock,
+    id,
+    leaderCalls,
+    log,
+    network,
+    settings,
+    current,
+    runState,
+    leadership,
+    admission,
+    reads,
+  })
+  const supervisor = new ClusterSupervisor({
+    clock,
+    id,
+    leaderCalls,
+    log,
+    network,
+    current,
+    runState,
+    leadership,
+    admission,
+  })
+  const transfer = new LeadershipTransfer({
+    clock,
+    id,
+    log,
+    network,
+    node,
+    current,
+    runState,
+    leadership,
+    loop,
+  })
+
+  // Applying entries.
+  const reactions = new Reactions({
+    clock,
+    endProcess,
+    hub,
+    id,
+    network,
+    node,
+    settings,
+    current,
+    runState,
+    events,
+    authEvents,
+    leadership,
+    lateHeartbeats,
+    loop,
+    snapshots,
+    compactor,
+    maintenance,
+    admission,
+    reads,
+    noSpace,
+    tenants,
+    leases,
+    supervisor,
+  })
+  const plainPasswords = new PlaintextPasswords({ log, passwords, scheduler })
+  const applier = new EntryApplier({
+    clock,
+    clusterId,
+    id,
+    log,
+    network,
+    node,
+    tracer,
+    current,
+    proposals,
+    plainPasswords,
+    authEvents,
+    times,
+    inbox,
+    deadMembers,
+    reactions,
+  })
+
+  // Startup and shutdown.
+  const drain = new ShutdownDrain({
+    clock,
+    scheduler,
+    settings,
+    runState,
+    leadership,
+    proposals,
+    reads,
+    inbox,
+  })
+  const life = new MemberLifecycle({
+    clock,
+    id,
+    log,
+    network,
+    node,
+    scheduler,
+    settings,
+    current,
+    runState,
+    leadership,
+    proposals,
+    logWriter,
+    loop,
+    inbox,
+    exchange,
+    compactor,
+    maintenance,
+    throttle,
+    admission,
+    reads,
+    tenants,
+    leases,
+    deadMembers,
+    downgrades,
+    supervisor,
+    transfer,
+    drain,
+  })
+
+  return {
+    current,
+    runState,
+    times,
+    proposals,
+    leadership,
+    lateHeartbeats,
+    loop,
+    inbox,
+    snapshots,
+    exchange,
+    compactor,
+    maintenance,
+    admission,
+    reads,
+    noSpace,
+    tenants,
+    leases,
+    leaseTtls,
+    deadMembers,
+    members,
+    downgrades,
+    transfer,
+    life,
+  }
+}

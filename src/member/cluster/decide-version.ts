@@ -1,0 +1,26 @@
+import { invariant } from '../../base/invariant.js'
+import { MIN_CLUSTER_VERSION, SERVER_VERSION } from '../../base/version.js'
+import {
+  decideClusterVersion,
+  parseVersion,
+  type Version,
+  versionToPropose,
+} from '../../core/membership/cluster-version.js'
+import { nextDowngradeVersion, type OtherServer } from '../../core/membership/downgrade.js'
+import type { Membership } from '../../core/membership/membership.js'
+
+/**
+ * The cluster version that the leader should propose; undefined if the current one is correct or no
+ * decision is possible yet.
+ */
+export function decideVersion(
+  membership: Pick<Membership, 'version' | 'downgrade'>,
+  others: readonly OtherServer[],
+): Version | undefined {
+  const { downgrade, version: current } = membership
+  if (downgrade.isEnabled && current !== undefined) return nextDowngradeVersion(membership, others)
+  const [own, minimum] = [SERVER_VERSION, MIN_CLUSTER_VERSION].map(parseVersion)
+  invariant(own !== undefined && minimum !== undefined, 'our own versions are versions')
+  const decided = decideClusterVersion([own, ...others.map(({ version }) => version)])
+  return versionToPropose({ current, decided, minimum })
+}

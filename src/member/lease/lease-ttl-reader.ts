@@ -1,0 +1,68 @@
+import type { ErrorCode } from '../../base/errors.js'
+import type { LeaseId } from '../../base/ids.js'
+import type { Leadership } from '../cluster/leadership.js'
+import type { CurrentState } from '../current-state.js'
+import type { MemberOptions } from '../member-options.js'
+import type { TimeToLiveResult } from '../ports.js'
+import type { RaftLoop } from '../raft/raft-loop.js'
+import type { LeaseForwarder } from './lease-forwarder.js'
+import type { LeaseKeeper } from './lease-keeper.js'
+
+export type TimeToLiveDone = (
+  outcome: TimeToLiveResult | { readonly kind: 'failed'; readonly code: ErrorCode },
+) => void
+
+export interface LeaseTtlReaderOptions extends Pick<MemberOptions, 'clock' | 'node'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex'>
+  readonly leases: Pick<LeaseKeeper, 'confirmLeadership' | 'isUnconfirmed'>
+  readonly forwarder: Pick<LeaseForwarder, 'timeToLive'>
+}
+
+/**
+ * Serves LeaseTimeToLive. Only the leader knows the remaining TTL, so a follower forwards the
+ * request.
+ */
+export class LeaseTtlReader {
+  readonly #options: LeaseTtlReaderOptions
+
+  constructor(options: LeaseTtlReaderOptions) {
+    this.#options = options
+  }
+
+  /**
+   * A leader first applies the committed entries: another member may already have acknowledged
+   * them.
+   */
+  timeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
+    const { leadership, leases, loop, node } = this.#options
+    const mustWait =
+      leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
+    if (!mustWait) {
+      this.#timeToLiveNow(id, withKeys, done)
+      return
+    }
+    leases.confirmLeadership((failure) => {
+      if (failure === undefined || failure === 'NOT_LEADER') this.#timeToLiveNow(id, withKeys, done)
+      else done({ kind: 'failed', code: failure })
+    })
+  }
+
+  #timeToLiveNow(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
+    const { clock, forwarder } = this.#options
+    const { state } = this.#options.current
+    const { lessor } = state
+    if (!lessor.isPrimary) {
+      forwarder.timeToLive(id, withKeys, done)
+      return
+    }
+    const live = lessor.timeToLive(id, clock.monotonicMs())
+    if (live === undefined) {
+      done({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
+      return
+    }
+    const keys = withKeys ? lessor.keysOf(id) : []
+    done({ kind: 'found', ttlSeconds: live.remaining, grantedTtlSeconds: live.grantedTtl, keys })
+  }
+}

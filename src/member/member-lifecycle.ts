@@ -1,0 +1,170 @@
+import { NO_MEMBER } from '../base/ids.js'
+import type { LargeWriteThrottle } from './admission/large-write-throttle.js'
+import type { PendingProposals } from './admission/pending-proposals.js'
+import type { ProposalAdmission } from './admission/proposal-admission.js'
+import type { BackendMaintenance } from './backend/backend-maintenance.js'
+import type { Compactor } from './backend/compactor.js'
+import type { ClusterSupervisor } from './cluster/cluster-supervisor.js'
+import type { DeadMembers } from './cluster/dead-member-removal.js'
+import type { DowngradeService } from './cluster/downgrade-service.js'
+import type { Leadership } from './cluster/leadership.js'
+import type { LeadershipTransfer } from './cluster/leadership-transfer.js'
+import type { CurrentState } from './current-state.js'
+import type { LeaseKeeper } from './lease/lease-keeper.js'
+import type { LinearizableReads } from './linearizable-reads.js'
+import type { MemberOptions } from './member-options.js'
+import type { PeerInbox } from './raft/peer-inbox.js'
+import type { RaftLoop } from './raft/raft-loop.js'
+import type { WalWriter } from './raft/wal-writer.js'
+import type { RunState } from './run-state.js'
+import type { ShutdownDrain } from './shutdown-drain.js'
+import type { SnapshotExchange } from './snapshot/snapshot-exchange.js'
+import type { TenantRegistry } from './tenants/tenant-registry.js'
+
+/** Interval between checks whether the entries committed before a restart are applied, ms. */
+const APPLY_WAIT_MS = 5
+
+export interface MemberLifecycleOptions
+  extends Pick<
+    MemberOptions,
+    'clock' | 'id' | 'log' | 'network' | 'node' | 'scheduler' | 'settings'
+  > {
+  readonly current: Pick<CurrentState, 'confState' | 'state'>
+  readonly runState: Pick<RunState, 'isStopped' | 'stop'>
+  readonly leadership: Pick<Leadership, 'expire' | 'isAwaited' | 'isLeader' | 'leaderId'>
+  readonly proposals: Pick<PendingProposals, 'failAll'>
+  readonly logWriter: Pick<WalWriter, 'close'>
+  readonly loop: Pick<
+    RaftLoop,
+    'appliedIndex' | 'follow' | 'hasInput' | 'poke' | 'run' | 'stop' | 'writeDeferred'
+  >
+  readonly inbox: Pick<PeerInbox, 'expire'>
+  readonly exchange: Pick<SnapshotExchange, 'afterReplacement'>
+  readonly compactor: Pick<Compactor, 'poke' | 'stop'>
+  readonly maintenance: Pick<BackendMaintenance, 'start'>
+  readonly throttle: Pick<LargeWriteThrottle, 'failAll'>
+  readonly admission: Pick<ProposalAdmission, 'expire'>
+  readonly reads: Pick<LinearizableReads, 'areWaiting' | 'failAll' | 'tick'>
+  readonly tenants: Pick<TenantRegistry, 'reload'>
+  readonly leases: Pick<LeaseKeeper, 'onDemoted' | 'tick'>
+  readonly deadMembers: Pick<DeadMembers, 'tick'> | undefined
+  readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
+  readonly supervisor: Pick<ClusterSupervisor, 'tick'>
+  readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
+  readonly drain: Pick<ShutdownDrain, 'finish'>
+}
+
+/**
+ * Startup, ticks and graceful shutdown of a member. It has no timer of its own: the owner calls
+ * `start`, and then `tick` until the member has stopped.
+ */
+export class MemberLifecycle {
+  readonly #options: MemberLifecycleOptions
+
+  constructor(options: MemberLifecycleOptions) {
+    this.#options = options
+  }
+
+  /** Whether the member has stopped permanently. */
+  get isStopped(): boolean {
+    return this.#options.runState.isStopped
+  }
+
+  /**
+   * Connects to the peers, starts background work, and applies the entries committed before a
+   * restart.
+   */
+  start(): void {
+    const { compactor, id: self, loop, network, tenants, maintenance } = this.#options
+    const { state } = this.#options.current
+    for (const { id, peerUrls } of state.membership.members()) {
+      if (id !== self) network.addPeer(id, peerUrls)
+    }
+    tenants.reload(true)
+    compactor.poke()
+    maintenance.start()
+    loop.poke()
+  }
+
+  /** Called each `tickMs`. */
+  tick(): void {
+    if (this.#options.runState.isStopped) return
+    const { clock, deadMembers, downgrades, inbox, admission, leadership } = this.#options
+    const { leases, loop, node, reads, supervisor } = this.#options
+    const nowMs = clock.monotonicMs()
+    const hasTicked = node.tick()
+    if (loop.hasInput) inbox.expire(nowMs)
+    admission.expire(nowMs)
+    if (reads.areWaiting) reads.tick(nowMs)
+    if (leadership.isAwaited) leadership.expire(nowMs)
+    leases.tick(nowMs)
+    if (leadership.isLeader) supervisor.tick(nowMs)
+    if (nowMs >= downgrades.nextCheckMs) downgrades.tick(nowMs)
+    if (deadMembers !== undefined) deadMembers.tick(nowMs)
+    if (loop.hasInput) loop.poke()
+    else if (hasTicked) loop.follow()
+  }
+
+  /**
+   * If this member is the only voter, starts an election without waiting for the election timeout.
+   */
+  campaignWhenAlone(): void {
+    const { id, leadership, loop, node, scheduler } = this.#options
+    loop.run()
+    if (this.#options.runState.isStopped || leadership.leaderId !== NO_MEMBER) return
+    if (loop.appliedIndex < node.committed) {
+      // The voters are known only once the committed membership changes are applied.
+      scheduler.later(APPLY_WAIT_MS, () => this.campaignWhenAlone())
+      return
+    }
+    const { voters } = this.#options.current.confState
+    if (voters.length !== 1 || voters[0] !== id) return
+    node.campaign()
+    loop.poke()
+  }
+
+  /** Advances the election timer by `ticks` (`--initial-election-tick-advance`). */
+  advanceTicks(ticks: number): void {
+    for (let tick = 0; tick < ticks; tick++) this.#options.node.tick()
+    this.#options.loop.poke()
+  }
+
+  /**
+   * Shuts down gracefully: transfers leadership if possible, drains in-flight requests, and closes
+   * the WAL and the backend. Calls `done` when all work has stopped.
+   */
+  stop(done: () => void): void {
+    if (this.#options.runState.isStopped) {
+      done()
+      return
+    }
+    const { drain, leadership, settings, transfer } = this.#options
+    // A transferee that has not responded within two election timeouts is unlikely to.
+    const withinMs = 2 * settings.electionTimeoutMs
+    const hasLed = leadership.isLeader
+    transfer.beforeStop(withinMs, () => drain.finish(hasLed, () => this.#close(done)))
+  }
+
+  #close(done: () => void): void {
+    if (this.#options.runState.isStopped) {
+      done()
+      return
+    }
+    this.#options.runState.stop()
+    const { compactor, throttle, leases, log, logWriter, loop, proposals, reads } = this.#options
+    compactor.stop()
+    throttle.failAll('STOPPED')
+    proposals.failAll('STOPPED')
+    reads.failAll('STOPPED')
+    leases.onDemoted()
+    // Closing the WAL flushes this write, and completes even if the disk fails.
+    loop.writeDeferred()
+    loop.stop()
+    this.#options.current.state.backend.flush(true, (failure) => {
+      if (failure !== undefined)
+        log.error('failed to flush the backend', { error: failure.message })
+      const closeBackend = (): void => this.#options.current.state.backend.close(() => done())
+      logWriter.close(() => this.#options.exchange.afterReplacement(closeBackend))
+    })
+  }
+}

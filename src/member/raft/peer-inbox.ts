@@ -1,0 +1,124 @@
+import type { MemberId } from '../../base/ids.js'
+import type { PeerEvents } from '../../ports/peer-network.js'
+import type { Message } from '../../wire/raftpb.js'
+import { WireError } from '../../wire/reader.js'
+import type { Leadership } from '../cluster/leadership.js'
+import type { CurrentState } from '../current-state.js'
+import type { MemberOptions } from '../member-options.js'
+import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
+import type { RunState } from '../run-state.js'
+import { ForwardedProposals } from './forwarded-proposals.js'
+import type { RaftLoop } from './raft-loop.js'
+
+export interface PeerInboxOptions
+  extends Pick<
+    MemberOptions,
+    'clock' | 'log' | 'node' | 'onRemoved' | 'settings' | 'stageSnapshot' | 'wal'
+  > {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
+  readonly leadership: Pick<Leadership, 'leaderId'>
+  readonly loop: Pick<RaftLoop, 'follow' | 'noteInput' | 'poke'>
+}
+
+/** Receives Raft messages from peers, and the network's reports on messages sent to them. */
+export class PeerInbox implements PeerEvents {
+  readonly #options: PeerInboxOptions
+  readonly #forwarded: ForwardedProposals
+
+  constructor(options: PeerInboxOptions) {
+    this.#options = options
+    const { clock, leadership, loop, settings } = options
+    const step = (message: Message): boolean => this.step(message)
+    this.#forwarded = new ForwardedProposals({ clock, settings, leadership, loop, step })
+  }
+
+  /** Number of forwarded proposal messages that wait for a leader. */
+  get waitingCount(): number {
+    return this.#forwarded.count
+  }
+
+  /** Retries the forwarded proposals that Raft dropped. */
+  submit(): void {
+    this.#forwarded.submit()
+  }
+
+  /** Drops the forwarded proposals that have timed out. */
+  expire(nowMs: number): void {
+    this.#forwarded.expire(nowMs)
+  }
+
+  deliver(message: Message): void {
+    const { log, loop, wal } = this.#options
+    const { isDraining, isStopped } = this.#options.runState
+    if (isStopped) return
+    // A member that is shutting down declines leadership; the leader then tries another voter.
+    if (message.type === 'MsgTimeoutNow' && isDraining) return
+    if (message.type === 'MsgApp' && wal.queuedBytes > WAL_QUEUE_BYTES_MAX) {
+      // The disk cannot keep up with the leader. Raft resends dropped entries.
+      log.warn('dropped entries from the leader: the WAL write queue is full', {
+        'queued-bytes': wal.queuedBytes,
+      })
+      return
+    }
+    if (!this.step(message) && !this.#forwarded.add(message)) {
+      log.warn('dropped forwarded proposals: too many are waiting for a leader', {
+        'remote-peer-id': message.from.toString(16),
+      })
+    }
+    loop.follow()
+  }
+
+  /** Passes one message to Raft; returns false if Raft dropped its proposals. */
+  step(message: Message): boolean {
+    const { node, log } = this.#options
+    try {
+      const result = node.step(message)
+      return result === 'ok' || result.kind !== 'dropped'
+    } catch (error) {
+      // An undecodable proposal is the peer's fault; any other exception is a bug in this program.
+      if (!(error instanceof WireError)) throw error
+      log.warn('dropped an unreadable message', {
+        'remote-peer-id': message.from.toString(16),
+        error: error.message,
+      })
+      return true
+    }
+  }
+
+  unreachable(id: MemberId): void {
+    const { loop, node } = this.#options
+    const { isStopped } = this.#options.runState
+    if (isStopped) return
+    node.reportUnreachable(id)
+    loop.poke()
+  }
+
+  snapshotSent(id: MemberId, outcome: 'finish' | 'failure'): void {
+    const { loop, node } = this.#options
+    const { isStopped } = this.#options.runState
+    if (isStopped) return
+    node.reportSnapshot(id, outcome)
+    loop.poke()
+  }
+
+  removedFromCluster(): void {
+    const { log, onRemoved } = this.#options
+    const { isStopped } = this.#options.runState
+    if (isStopped) return
+    log.warn('the member has been permanently removed from the cluster')
+    onRemoved()
+  }
+
+  isRemoved(id: MemberId): boolean {
+    return this.#options.current.state.membership.isRemoved(id)
+  }
+
+  isMember(id: MemberId): boolean {
+    return this.#options.current.state.membership.member(id) !== undefined
+  }
+
+  receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#options.stageSnapshot(message, body)
+  }
+}

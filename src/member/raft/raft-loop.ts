@@ -1,0 +1,439 @@
+import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { failpoint, failpointDefers, failpoints } from '../../base/fault-injection/failpoints.js'
+import type { LogIndex } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
+import type { MemoryStorage } from '../../core/raft/memory-storage.js'
+import { hardStateOf, LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from '../../core/raft/message.js'
+import type { RaftMessage, RawNode, SoftState } from '../../core/raft/raw-node.js'
+import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
+import type { Leadership } from '../cluster/leadership.js'
+import { FailpointQueue } from '../failpoint-queue.js'
+import type { MemberOptions } from '../member-options.js'
+import type { LateHeartbeats } from '../observe/late-heartbeats.js'
+import type { DurableWrite, WalWriter } from './wal-writer.js'
+
+/** Applying yields to the event loop after this long. */
+const APPLY_SLICE_MS = 8
+/** The clock is read once per this many applied entries. */
+const APPLY_CLOCK_STRIDE = 64
+
+interface ApplyWork {
+  readonly entries: readonly Entry[]
+  readonly responses: readonly RaftMessage[]
+  next: number
+}
+
+export interface RaftLoopOptions
+  extends Pick<
+    MemberOptions,
+    | 'clock'
+    | 'id'
+    | 'network'
+    | 'node'
+    | 'onEntryApplied'
+    | 'scheduler'
+    | 'snapshotIndex'
+    | 'storage'
+    | 'unsavedHardState'
+  > {
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly lateHeartbeats: Pick<LateHeartbeats, 'observe'>
+  readonly logWriter: Pick<WalWriter, 'write'>
+  /** Passes queued proposals and reads to Raft. Called before a Ready, after `noteInput`. */
+  readonly submitInput: () => void
+  readonly onSoftState: (soft: SoftState) => void
+  /** A ReadIndex request was answered. */
+  readonly onReadIndex: (context: Uint8Array, index: LogIndex) => void
+  readonly sendSnapshot: (message: RaftMessage) => void
+  /** Persists a received snapshot, then `write`, and replaces the replicated state. */
+  readonly installSnapshot: (snapshot: Snapshot, write: DurableWrite, done: () => void) => void
+  /** Whether the backend accepts more changes. If not, `resume` is called once it does. */
+  readonly backendKeepsUp: (resume: () => void) => boolean
+  /** Whether the entry can be applied now. If not, `resume` is called once it can. */
+  readonly canApply: (entry: Entry, resume: () => void) => boolean
+  readonly apply: (entry: Entry) => void
+  /** A batch of entries was applied, up to this index. */
+  readonly onApplied: (index: LogIndex) => void
+}
+
+/**
+ * Drives the Raft core in asynchronous-storage mode. Messages to peers are sent at once,
+ * concurrently with the WAL write of the same Ready. Messages that require durability are attached
+ * to that write as its responses, so they cannot be sent early. Everything that arrives during a
+ * write is batched into the next one.
+ */
+export class RaftLoop {
+  readonly #options: RaftLoopOptions
+  readonly #node: RawNode
+  readonly #storage: MemoryStorage
+  readonly #applying: ApplyWork[] = []
+  #isScheduled = false
+  #hasInput = false
+  #isRunning = false
+  #isStopped = false
+  /** A hard state that changes only the commit index is deferred until the next WAL write. */
+  #deferredHardState: HardState | undefined
+  #isInstallingSnapshot = false
+  /** Applying is paused: for a backend flush, a password hash or a failpoint. */
+  #isApplyPaused = false
+  readonly #runScheduled = (): void => {
+    this.#isScheduled = false
+    this.run()
+  }
+  readonly #resume = (): void => {
+    this.#isApplyPaused = false
+    this.poke()
+  }
+  readonly #sending = new FailpointQueue()
+  /** The failpoint before the next entry has already slept. */
+  #hasSlept = false
+  readonly #wake = (): void => {
+    this.#hasSlept = true
+    this.#resume()
+  }
+  #afterSnapshot: (() => void)[] = []
+  /** The responses to deliver after the most recent write, while that write is in flight. */
+  #lastResponses: RaftMessage[] | undefined
+  /** The last append acknowledgement that was accepted for delivery to Raft. */
+  #acknowledged: RaftMessage | undefined
+  /** Index of the last applied entry. */
+  appliedIndex: LogIndex
+  /** Total payload of the entries applied since startup. */
+  appliedBytes = 0
+
+  constructor(options: RaftLoopOptions) {
+    this.#options = options
+    this.#node = options.node
+    this.#storage = options.storage
+    this.#deferredHardState = options.unsavedHardState
+    this.appliedIndex = options.snapshotIndex
+  }
+
+  /** Whether a proposal or a read is queued for Raft. */
+  get hasInput(): boolean {
+    return this.#hasInput
+  }
+
+  /** Makes the next run of the loop call `submitInput`. Does not schedule that run. */
+  noteInput(): void {
+    this.#hasInput = true
+  }
+
+  /** Schedules a run at the end of this event-loop iteration. Call it after any input to Raft. */
+  poke(): void {
+    if (this.#isScheduled || this.#isStopped) return
+    this.#isScheduled = true
+    this.#options.scheduler.soon(this.#runScheduled)
+  }
+
+  /**
+   * Call this after a peer's message was passed to Raft. Messages that a peer sent together arrive
+   * in one chunk, so the loop runs as soon as that chunk is processed, unless a run is already
+   * scheduled. In the common case, a heartbeat, there are only messages to send, and they are sent
+   * at once.
+   */
+  follow(): void {
+    if (this.#isScheduled || this.#isStopped) return
+    if (this.#node.hasReady('more than messages')) {
+      this.#isScheduled = true
+      this.#options.scheduler.next(this.#runScheduled)
+      return
+    }
+    const outgoing: RaftMessage[] = []
+    for (const message of this.#node.takeMessages()) {
+      if (message.type === 'MsgSnap') this.#options.sendSnapshot(message)
+      else outgoing.push(message)
+    }
+    if (outgoing.length > 0) this.#send(outgoing)
+  }
+
+  /** Processes every pending Ready and applies committed entries. */
+  run(): void {
+    if (this.#isRunning || this.#isStopped) return
+    this.#isRunning = true
+    let isReady = false
+    try {
+      if (this.#hasInput) this.#takeInput()
+      isReady = this.#node.hasReady()
+      do {
+        while (isReady && !this.#isStopped) {
+          this.#handleReady()
+          isReady = this.#node.hasReady()
+          if (buggify('member/apply-between')) break
+        }
+        if (this.#applying.length === 0) break
+        isReady = this.#applySome() && this.#node.hasReady()
+      } while (isReady && !this.#isStopped)
+    } finally {
+      this.#isRunning = false
+    }
+    if (isReady || (this.#applying.length > 0 && !this.#isApplyPaused)) this.poke()
+  }
+
+  /** A part that still has queued input afterwards calls `noteInput` again. */
+  #takeInput(): void {
+    this.#hasInput = false
+    this.#options.submitInput()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  /**
+   * Writes the deferred hard state, if any. There is no callback, because a write never completes
+   * if the disk fails.
+   */
+  writeDeferred(): void {
+    const hardState = this.#deferredHardState
+    this.#deferredHardState = undefined
+    if (hardState === undefined) return
+    this.#options.logWriter.write({ hardState, entries: [], mustSync: false }, () => undefined)
+  }
+
+  #handleReady(): void {
+    const { leadership, onReadIndex, onSoftState, sendSnapshot } = this.#options
+    const ready = this.#node.ready()
+    if (ready.softState !== undefined) onSoftState(ready.softState)
+    const outgoing: RaftMessage[] = []
+    const appends: RaftMessage[] = []
+    const voteRequests: RaftMessage[] = []
+    for (const message of ready.messages) {
+      if (message.to === LOCAL_APPEND_THREAD) appends.push(message)
+      else if (message.type === 'MsgVote') voteRequests.push(message)
+      else if (message.to === LOCAL_APPLY_THREAD) {
+        this.#applying.push({
+          entries: message.entries,
+          responses: message.responses ?? [],
+          next: 0,
+        })
+      } else if (message.type === 'MsgSnap') sendSnapshot(message)
+      else outgoing.push(message)
+    }
+    // As in etcd, a leader passes the send failpoint even when it has no peers.
+    if (outgoing.length > 0 || (failpoints.areArmed && leadership.isLeader)) this.#send(outgoing)
+    if (voteRequests.length > 0) this.#requestVotesAfterWrite(voteRequests, appends)
+    for (const append of appends) this.#append(append)
+    for (const { context, index } of ready.readStates) onReadIndex(context, index)
+    failpoint('raftBeforeAdvance')
+  }
+
+  /**
+   * Sends vote requests only after this member's own vote is durable. Otherwise it could be elected
+   * in a term that its WAL does not record, crash, be elected in that term again, and write a
+   * different entry at the same index (Raft §5.1: one leader per term).
+   */
+  #requestVotesAfterWrite(voteRequests: readonly RaftMessage[], appends: RaftMessage[]): void {
+    const append = appends.pop()
+    invariant(append !== undefined, 'a candidacy comes with its term and vote')
+    appends.push({ ...append, responses: [...(append.responses ?? []), ...voteRequests] })
+  }
+
+  #append(message: RaftMessage): void {
+    const hardState = hardStateOf(message)
+    const { entries, snapshot } = message
+    const responses = this.#newResponses(message.responses ?? [])
+    if (snapshot !== undefined && snapshot.metadata.index > 0) {
+      if (this.#isInstallingSnapshot) {
+        // A newer snapshot arrived during an installation; install them in order.
+        mark('member/behind-snapshot')
+        this.#afterSnapshot.push(() => this.#append(message))
+        return
+      }
+      this.#isInstallingSnapshot = true
+      const write = { hardState, entries, mustSync: true }
+      this.#deferredHardState = undefined
+      this.#options.installSnapshot(snapshot, write, () => {
+        if (!this.#isStopped) this.#onInstalled(snapshot, write, responses)
+      })
+      return
+    }
+    const changesVote = hardState !== undefined && this.#changesTermOrVote(hardState)
+    const mustSync = entries.length > 0 || changesVote
+    const mayWait = hardState === undefined || !buggify('member/commit-at-once')
+    const isInOrder = responses.length === 0 || !this.#isInstallingSnapshot
+    if (!mustSync && mayWait && isInOrder) {
+      this.#deferredHardState = hardState ?? this.#deferredHardState
+      if (hardState !== undefined) this.#storage.setHardState(hardState)
+      // The entries that these responses acknowledge are durable, or part of the write in flight.
+      if (this.#lastResponses === undefined) this.#respond(responses)
+      else this.#lastResponses.push(...responses)
+      return
+    }
+    this.#write({ hardState: hardState ?? this.#deferredHardState, entries, mustSync }, responses)
+  }
+
+  /**
+   * While entries are being written, Raft attaches another acknowledgement of them to each later
+   * write, because an acknowledgement counts only in the term in which it was requested. Within one
+   * term the first is enough, so the duplicates are dropped.
+   */
+  #newResponses(responses: readonly RaftMessage[]): readonly RaftMessage[] {
+    const last = responses.at(-1)
+    if (last?.type !== 'MsgStorageAppendResp') return responses
+    const { term, logTerm, index } = last
+    const before = this.#acknowledged
+    this.#acknowledged = last
+    const isRepeated =
+      last.snapshot === undefined &&
+      before?.index === index &&
+      before.logTerm === logTerm &&
+      before.term === term
+    return isRepeated ? responses.slice(0, -1) : responses
+  }
+
+  #write(write: DurableWrite, responses: readonly RaftMessage[]): void {
+    if (this.#isInstallingSnapshot) {
+      // Entries that follow a snapshot can be appended only after the snapshot is installed.
+      mark('member/behind-snapshot')
+      this.#afterSnapshot.push(() => this.#write(write, responses))
+      return
+    }
+    this.#deferredHardState = undefined
+    const following = [...responses]
+    this.#lastResponses = following
+    this.#options.logWriter.write(write, () => {
+      if (this.#lastResponses === following) this.#lastResponses = undefined
+      if (this.#isStopped) return
+      this.#onDurable(write, following)
+      // Continue in this event-loop iteration. Does nothing if the write completed inside `run`.
+      this.run()
+    })
+  }
+
+  #onInstalled(snapshot: Snapshot, write: DurableWrite, responses: readonly RaftMessage[]): void {
+    this.#isInstallingSnapshot = false
+    // The backend that applying may have been waiting for has been replaced.
+    this.#isApplyPaused = false
+    failpoint('raftBeforeApplySnap')
+    this.#storage.applySnapshot(snapshot)
+    failpoint('raftAfterApplySnap')
+    this.appliedIndex = snapshot.metadata.index
+    this.#skipApplied()
+    this.#onDurable(write, responses)
+    const queued = this.#afterSnapshot
+    this.#afterSnapshot = []
+    // Block `run` until all the queued writes have been issued, to keep their order.
+    const wasRunning = this.#isRunning
+    this.#isRunning = true
+    try {
+      for (const next of queued) next()
+    } finally {
+      this.#isRunning = wasRunning
+    }
+    this.run()
+  }
+
+  /** Skips the unapplied entries that the installed snapshot covers. */
+  #skipApplied(): void {
+    for (const work of this.#applying) {
+      while ((work.entries[work.next]?.index ?? Number.POSITIVE_INFINITY) <= this.appliedIndex)
+        work.next++
+    }
+  }
+
+  #onDurable(write: DurableWrite, responses: readonly RaftMessage[]): void {
+    if (write.entries.length > 0) this.#storage.append(write.entries)
+    if (write.hardState !== undefined) this.#storage.setHardState(write.hardState)
+    this.#respond(responses)
+  }
+
+  #respond(responses: readonly RaftMessage[]): void {
+    const outgoing: RaftMessage[] = []
+    for (const response of responses) {
+      if (response.to === this.#options.id) this.#node.step(response)
+      else outgoing.push(response)
+    }
+    if (outgoing.length > 0) this.#send(outgoing)
+  }
+
+  #send(messages: readonly RaftMessage[]): void {
+    if (!failpoints.areArmed && this.#sending.waiting.length === 0) {
+      this.#sendNow(messages)
+      return
+    }
+    const { isLeader } = this.#options.leadership
+    const name = isLeader ? 'raftBeforeLeaderSend' : 'raftBeforeFollowerSend'
+    this.#sending.pass(name, () => this.#sendNow(messages))
+  }
+
+  #sendNow(messages: readonly RaftMessage[]): void {
+    if (messages.length === 0 || this.#isStopped) return
+    const { clock, lateHeartbeats, network } = this.#options
+    for (let at = 0; at < messages.length; at++) {
+      if (messages[at]?.type !== 'MsgHeartbeat') continue
+      lateHeartbeats.observe(messages, clock.monotonicMs())
+      break
+    }
+    network.send(messages)
+  }
+
+  #changesTermOrVote(hardState: HardState): boolean {
+    const known = this.#storage.initialState().hardState
+    return hardState.term !== known.term || hardState.vote !== known.vote
+  }
+
+  /** Applies committed entries for a bounded time; returns false to yield to the event loop. */
+  #applySome(): boolean {
+    if (this.#isInstallingSnapshot || this.#isApplyPaused) return true
+    const { apply, clock, network, onApplied, onEntryApplied } = this.#options
+    // Applying can take a while, so flush the outgoing messages first.
+    network.flush()
+    const startedMs = clock.monotonicMs()
+    let sinceClock = 0
+    for (;;) {
+      const work = this.#applying[0]
+      if (work === undefined || this.#mustWaitForBackend()) return true
+      while (work.next < work.entries.length) {
+        if (++sinceClock >= APPLY_CLOCK_STRIDE) {
+          sinceClock = 0
+          if (clock.monotonicMs() - startedMs >= APPLY_SLICE_MS) return this.#yieldToEventLoop()
+        }
+        const entry = work.entries[work.next]
+        invariant(entry !== undefined, 'an entry to apply exists')
+        if (this.#mustWaitFor(entry)) {
+          onApplied(this.appliedIndex)
+          return true
+        }
+        work.next++
+        invariant(
+          entry.index === this.appliedIndex + 1,
+          'entries are applied in order, without a gap',
+        )
+        apply(entry)
+        onEntryApplied?.(entry)
+        this.appliedIndex = entry.index
+        this.appliedBytes += entry.data.length
+        if (this.#isStopped) return true
+        if (work.next < work.entries.length && buggify('member/apply-one'))
+          return this.#yieldToEventLoop()
+      }
+      this.#applying.shift()
+      onApplied(this.appliedIndex)
+      this.#respond(work.responses)
+    }
+  }
+
+  /** Backpressure from the backend, checked between batches of at most about 1 MB. */
+  #mustWaitForBackend(): boolean {
+    this.#isApplyPaused = !this.#options.backendKeepsUp(this.#resume)
+    return this.#isApplyPaused
+  }
+
+  /** Whether this entry, and therefore every later one, has to wait. */
+  #mustWaitFor(entry: Entry): boolean {
+    const isNormal = entry.type === 'EntryNormal'
+    const name = isNormal ? 'beforeApplyOneEntryNormal' : 'beforeApplyOneConfChange'
+    this.#isApplyPaused = !this.#hasSlept && failpointDefers(name, this.#wake)
+    this.#hasSlept = false
+    this.#isApplyPaused ||= !this.#options.canApply(entry, this.#resume)
+    return this.#isApplyPaused
+  }
+
+  /** Leaves the remaining entries for a later event-loop iteration. */
+  #yieldToEventLoop(): false {
+    mark('member/apply-cut-off')
+    this.#options.onApplied(this.appliedIndex)
+    return false
+  }
+}

@@ -1,0 +1,202 @@
+import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { type LogIndex, logIndex } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
+import type { Snapshot } from '../../wire/raftpb.js'
+import type { CurrentState } from '../current-state.js'
+import type { MemberOptions } from '../member-options.js'
+import type { OnFatal } from '../ports.js'
+import type { RaftLoop } from '../raft/raft-loop.js'
+import type { RunState } from '../run-state.js'
+import { CatchUpRetention } from './catch-up-retention.js'
+
+const NOTHING = new Uint8Array(0)
+/** Payload that the in-memory Raft log keeps while the member is idle; small entries all fit. */
+const IDLE_BYTES_MAX = 4 * 1024 ** 2
+/**
+ * Applied payload that triggers a snapshot. A restart loads all entries after the last snapshot.
+ */
+export const UNSAVED_BYTES_MAX = 32 * 1024 ** 2
+/**
+ * A large v2 store makes snapshots large, so the payload may grow to this multiple of their size.
+ */
+const LOG_PER_SNAPSHOT = 4
+/** Caps that payload at this multiple of `logBytesMax`, as creating a snapshot needs memory too. */
+const UNSAVED_SHARE = 1.5
+
+export interface SnapshotterOptions
+  extends Pick<
+    MemberOptions,
+    | 'clock'
+    | 'log'
+    | 'collectBeforeAllocating'
+    | 'node'
+    | 'scheduler'
+    | 'settings'
+    | 'snapshotIndex'
+    | 'storage'
+    | 'wal'
+  > {
+  readonly current: Pick<CurrentState, 'confState' | 'state'>
+  readonly runState: Pick<RunState, 'isStopped'>
+  readonly loop: Pick<RaftLoop, 'appliedBytes' | 'writeDeferred'>
+  readonly onFatal: OnFatal
+}
+
+/**
+ * Decides when to save Raft snapshots and truncate the Raft log. A snapshot is saved every
+ * `snapshotCount` entries, or sooner if the entries are large. The in-memory log is truncated as
+ * soon as it holds more entries than a slow follower may need. The backend is synced before a
+ * snapshot is saved, so the WAL is never released beyond what the backend has.
+ */
+export class Snapshotter {
+  readonly #options: SnapshotterOptions
+  /** Followers that still need the entries after the snapshot that they were sent. */
+  readonly catchingUp: CatchUpRetention
+  /** Index of the newest snapshot on disk. */
+  savedIndex: LogIndex
+  #isSaving = false
+  #cutThrough: LogIndex | undefined
+  /** `cutThrough` requires a snapshot on disk too. */
+  #isSaveDue = false
+  /** The loop's `appliedBytes` beyond which the next snapshot is due. */
+  #dueAtBytes: number
+  /**
+   * Runs once the saved snapshot is unreferenced, so that its memory causes no write to be
+   * rejected.
+   */
+  readonly #freeSaved = (): void => this.#options.collectBeforeAllocating?.(0)
+
+  constructor(options: SnapshotterOptions) {
+    this.#options = options
+    const { clock, current, log, node, storage } = options
+    this.catchingUp = new CatchUpRetention({ clock, log, node, storage })
+    this.savedIndex = options.snapshotIndex
+    this.#dueAtBytes = this.#bytesUntilNext(0)
+    if (current.state.membership.downgrade.isEnabled) this.cutThrough(storage.lastIndex())
+  }
+
+  /** Creates a snapshot of the current state; `applied` is the applied index. */
+  current(applied: LogIndex): Snapshot {
+    const { collectBeforeAllocating, storage } = this.#options
+    const { confState, state } = this.#options.current
+    const term = storage.term(applied)
+    invariant(typeof term === 'number', 'the applied entry is in the log')
+    return {
+      data: state.v2.saveNoCopy(collectBeforeAllocating),
+      metadata: { confState, index: applied, term },
+    }
+  }
+
+  /** Truncates the in-memory Raft log, and saves a snapshot if one is due or `isForced` is set. */
+  maybeSave(applied: LogIndex, isForced: boolean): void {
+    if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#isSaveDue = true
+    this.#truncate(applied)
+    const { loop, settings } = this.#options
+    const isDue =
+      this.#isSaveDue ||
+      applied - this.savedIndex > settings.snapshotCount ||
+      loop.appliedBytes > this.#dueAtBytes ||
+      buggify('member/snapshot-early')
+    if (this.#isSaving || applied <= this.savedIndex || !(isDue || isForced)) return
+    this.#save(applied)
+  }
+
+  /**
+   * Replaces the entries up to `index` with a snapshot, in memory and on disk, as soon as they are
+   * applied. Some of them would crash an older etcd that joins the cluster or imports the data.
+   */
+  cutThrough(index: LogIndex): void {
+    this.#cutThrough = index
+  }
+
+  #truncateAll(applied: LogIndex): void {
+    this.#cutThrough = undefined
+    const { storage } = this.#options
+    const { confState } = this.#options.current
+    if (applied < storage.firstIndex()) return
+    storage.createSnapshot({ index: applied, data: NOTHING, confState })
+    storage.compact(applied)
+  }
+
+  #truncate(applied: LogIndex): void {
+    if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#truncateAll(applied)
+    const { storage, settings } = this.#options
+    const { confState } = this.#options.current
+    const { catchUpEntries: keep, logBytesMax = Number.POSITIVE_INFINITY } = settings
+    const slackMax = settings.cutSlackEntries ?? 1
+    const slack = buggify('member/cut-log-at-once') ? Math.min(1, slackMax) : slackMax
+    let wanted = applied - keep
+    let required = 0
+    if (storage.payloadBytes > logBytesMax) {
+      required = Math.min(applied, storage.compactionIndexFor(logBytesMax))
+      // Truncate to half of the limit, so that this does not repeat for every entry.
+      wanted = Math.max(wanted, Math.min(applied, storage.compactionIndexFor(logBytesMax / 2)))
+    } else if (applied - storage.firstIndex() < keep + slack) return
+    const cut = this.catchingUp.compactionIndexFor(logIndex(wanted), logIndex(required))
+    if (cut < storage.firstIndex()) return
+    mark('member/log-cut')
+    storage.createSnapshot({ index: applied, data: NOTHING, confState })
+    storage.compact(cut)
+  }
+
+  /**
+   * Drops large entries while the member is idle, except those that the leader knows a follower to
+   * lack. Any other follower that needs them gets a snapshot.
+   */
+  dropLargeEntries(applied: LogIndex): void {
+    const { node, storage } = this.#options
+    const { confState } = this.#options.current
+    const matches = [...node.status().progress.values()].map(({ match }) => match)
+    const cut = logIndex(Math.min(applied, storage.compactionIndexFor(IDLE_BYTES_MAX), ...matches))
+    if (cut < storage.firstIndex()) return
+    storage.createSnapshot({ index: applied, data: NOTHING, confState })
+    storage.compact(cut)
+  }
+
+  /** How much payload may be applied after a snapshot of this size before the next one is due. */
+  #bytesUntilNext(snapshotBytes: number): number {
+    const { logBytesMax = Number.POSITIVE_INFINITY } = this.#options.settings
+    const usualBytes = Math.max(UNSAVED_BYTES_MAX, LOG_PER_SNAPSHOT * snapshotBytes)
+    return Math.min(usualBytes, UNSAVED_SHARE * logBytesMax)
+  }
+
+  #save(applied: LogIndex): void {
+    const { log, loop, onFatal, storage, wal } = this.#options
+    const { state } = this.#options.current
+    const snapshot = this.current(applied)
+    this.#isSaving = true
+    this.#isSaveDue = false
+    this.#dueAtBytes = loop.appliedBytes + this.#bytesUntilNext(snapshot.data.length)
+    log.info('triggering snapshot', {
+      'local-member-applied-index': applied,
+      'local-member-snapshot-index': this.savedIndex,
+      'local-member-snapshot-count': this.#options.settings.snapshotCount,
+    })
+    // A shutdown can interrupt the save; that is not a fatal error.
+    const fail = (failure: Error): void => {
+      if (!this.#options.runState.isStopped) onFatal('failed to save snapshot', failure)
+    }
+    state.backend.flush(true, (flushFailure) => {
+      if (flushFailure !== undefined) {
+        fail(flushFailure)
+        return
+      }
+      // A restart ignores a snapshot whose index is above the commit index in the WAL.
+      loop.writeDeferred()
+      wal.saveSnapshot(snapshot, (saveFailure) => {
+        this.#isSaving = false
+        if (saveFailure !== undefined) {
+          fail(saveFailure)
+          return
+        }
+        // A received snapshot may have overtaken this one.
+        if (applied > this.savedIndex) this.savedIndex = applied
+        if (this.#options.collectBeforeAllocating !== undefined)
+          this.#options.scheduler.soon(this.#freeSaved)
+        log.info('saved snapshot', { 'snapshot-index': applied })
+        const cut = storage.firstIndex() - 1
+        if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })
+      })
+    })
+  }
+}

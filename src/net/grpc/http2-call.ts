@@ -1,0 +1,215 @@
+import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import { keepRead, lentRead } from '../../runtime/socket-reader.js'
+import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
+import { CANCELLED, messageTooLarge, UNFINISHED_REQUEST } from './call-failures.js'
+import type { CallConnection, CallHost } from './call-host.js'
+import {
+  beginMessage,
+  concatenate,
+  messageLength,
+  PREFIX_BYTES,
+  sendGzip,
+  sendMessage,
+  sendParts,
+} from './length-prefixed-message.js'
+import { PartialMessage } from './partial-message.js'
+import { decompressRequest } from './request-compression.js'
+import { metadataOf, type RequestHeaders } from './request-headers.js'
+import {
+  failureTrailers,
+  failureTrailersOnly,
+  GZIP_RESPONSE_HEADERS,
+  OK_TRAILERS,
+  OK_TRAILERS_ONLY,
+  RESPONSE_HEADERS,
+} from './response-headers.js'
+import { ServerCall } from './server-call.js'
+
+/** A call on an HTTP/2 stream: message framing, compression, size limits, headers and trailers. */
+export class Http2Call extends ServerCall implements StreamConsumer {
+  readonly connection: CallConnection
+  /** Shared by the calls of a connection that have the same header fields. */
+  readonly headers: RequestHeaders
+
+  readonly #stream: Http2Stream
+  #hasSentHeaders = false
+  /** A request message that has not arrived completely. */
+  #partial: PartialMessage | undefined
+
+  constructor(
+    host: CallHost,
+    method: RpcMethod,
+    connection: CallConnection,
+    stream: Http2Stream,
+    headers: RequestHeaders,
+  ) {
+    const nowMs = host.nowMs()
+    super(host, method, nowMs, nowMs + headers.timeoutMs)
+    this.connection = connection
+    this.headers = headers
+    this.#stream = stream
+  }
+
+  metadata(key: string): string | undefined {
+    return metadataOf(this.headers.fields, key)
+  }
+
+  get remoteAddress(): string {
+    return this.#stream.host.remoteAddress
+  }
+
+  get peerCertificate(): PeerCertificate | undefined {
+    return this.connection.peerCertificate
+  }
+
+  get queuedBytes(): number {
+    return this.#stream.queuedBytes
+  }
+
+  onData(bytes: Uint8Array, start: number, end: number): void {
+    let at = start
+    while (at < end && !this.isFinished) {
+      const from = at + PREFIX_BYTES
+      const to = from + (from > end ? 0 : messageLength(bytes, at))
+      if (to > end || this.#partial !== undefined) {
+        at = this.#assemble(bytes, at, end)
+        continue
+      }
+      const { receiveBytesMax } = this.host.limits
+      if (to - from > receiveBytesMax) {
+        this.abort(messageTooLarge('received', to - from, receiveBytesMax))
+        return
+      }
+      const flag = bytes[at] ?? 0
+      at = to
+      // A handler may keep parts of its request.
+      this.#onMessage(flag, bytes === lentRead.bytes ? keepRead(bytes) : bytes, from, to)
+    }
+  }
+
+  onEnd(): void {
+    if (this.#partial === undefined) this.onHalfClose()
+    else this.abort(UNFINISHED_REQUEST)
+  }
+
+  onReset(): void {
+    this.abort(CANCELLED)
+  }
+
+  override onWritable(): void {
+    this.#stream.resumeReading()
+    super.onWritable()
+  }
+
+  protected override writeReply(response: unknown): void {
+    const parts = this.partsOf(response)
+    if (parts === undefined) this.writeMessage(response)
+    else this.writeEncoded(parts)
+  }
+
+  /** Encodes directly into the connection's output buffer, unless the message is compressed. */
+  protected override writeMessage(response: unknown): void {
+    if (this.headers.encoding === 'gzip') {
+      super.writeMessage(response)
+      return
+    }
+    const { host, method } = this
+    this.#sendHeaders()
+    let length: number
+    try {
+      length = sendMessage(this.#stream, method.response, response, host.limits.sendBytesMax)
+    } catch (error) {
+      this.failWithError(error)
+      return
+    }
+    if (this.#checkSendLimit(length)) host.observer?.sent(method, length)
+  }
+
+  protected writeEncoded(parts: readonly Uint8Array[]): void {
+    let length = 0
+    for (const part of parts) length += part.length
+    if (!this.#checkSendLimit(length)) return
+    this.#sendHeaders()
+    this.host.observer?.sent(this.method, length)
+    if (this.headers.encoding === 'gzip') sendGzip(this.#stream, concatenate(parts))
+    else sendParts(this.#stream, parts, length)
+  }
+
+  protected writeChunkedReply(chunks: ChunkedResponse): void {
+    const { length } = chunks
+    if (!this.#checkSendLimit(length)) {
+      chunks.close()
+      return
+    }
+    this.#sendHeaders()
+    beginMessage(this.#stream, length)
+    this.streamChunks(
+      chunks,
+      (parts) => this.#stream.sendParts(parts),
+      () => this.host.observer?.sent(this.method, length),
+    )
+  }
+
+  protected writeStatus(failure: RpcFailure | undefined): void {
+    if (this.#partial !== undefined) this.#dropPartial()
+    const stream = this.#stream
+    // The stream was reset.
+    if (stream.isLocalClosed) return
+    if (failure === undefined) {
+      stream.sendTrailers(this.#hasSentHeaders ? OK_TRAILERS : OK_TRAILERS_ONLY)
+    } else {
+      const trailers = this.#hasSentHeaders ? failureTrailers : failureTrailersOnly
+      stream.sendTrailers(trailers(failure, stream.headerListBytesMax))
+    }
+  }
+
+  #sendHeaders(): void {
+    if (this.#hasSentHeaders) return
+    this.#hasSentHeaders = true
+    this.#stream.sendHeaders(
+      this.headers.encoding === 'gzip' ? GZIP_RESPONSE_HEADERS : RESPONSE_HEADERS,
+    )
+  }
+
+  /** Fails the call and returns false if a response of `length` bytes is too large. */
+  #checkSendLimit(length: number): boolean {
+    const { sendBytesMax } = this.host.limits
+    if (length <= sendBytesMax) return true
+    this.fail(messageTooLarge('trying to send', length, sendBytesMax))
+    return false
+  }
+
+  /** Adds bytes to a message that spans several frames. Returns the offset of the unused bytes. */
+  #assemble(bytes: Uint8Array, start: number, end: number): number {
+    this.#partial ??= new PartialMessage(this.host.limits, this.connection)
+    const partial = this.#partial
+    const used = partial.take(bytes, start, end)
+    if (typeof used !== 'number') {
+      this.abort(used)
+      return end
+    }
+    if (partial.isComplete) {
+      this.#dropPartial()
+      this.#onMessage(partial.flag, partial.body, 0, partial.body.length)
+    }
+    return used
+  }
+
+  #dropPartial(): void {
+    this.#partial?.release()
+    this.#partial = undefined
+  }
+
+  #onMessage(flag: number, bytes: Uint8Array, start: number, end: number): void {
+    if (flag === 0) this.onRequest(bytes, start, end)
+    else {
+      const { receiveBytesMax } = this.host.limits
+      const message = bytes.subarray(start, end)
+      const plain = decompressRequest(flag, this.headers.encoding, message, receiveBytesMax)
+      if (plain instanceof Uint8Array) this.onRequest(plain, 0, plain.length)
+      else this.abort(plain)
+    }
+    // A client that does not read its responses gets no flow-control window for more requests.
+    if (this.isCongested) this.#stream.pauseReading()
+  }
+}

@@ -1,0 +1,107 @@
+/** Writes HTTP/1 responses directly to Node's ServerResponse, with no framework on the hot path. */
+import type { ServerResponse } from 'node:http'
+import { quoteGo } from '../../../base/format/go-json.js'
+import { statusFor } from '../request/etcd-authorization.js'
+
+/** Header names and values, alternating. */
+export type HeaderList = readonly string[]
+
+export const JSON_TYPE = 'application/json'
+export const TEXT_TYPE = 'text/plain; charset=utf-8'
+
+/**
+ * Sends a complete response. Like Go's server, it omits the `Connection` header on an HTTP/1.1
+ * keep-alive connection. HTTP/1.0 clients get the header.
+ */
+export function sendResponse(
+  response: ServerResponse,
+  status: number,
+  headers: HeaderList,
+  body: string | Uint8Array,
+): void {
+  omitKeepAliveHeaders(response)
+  writeRawResponse(
+    response,
+    statusFor(status, response),
+    [...headers, ...contentLengthHeader(body)],
+    body,
+  )
+}
+
+export const contentLengthHeader = (body: string | Uint8Array): HeaderList => [
+  'Content-Length',
+  String(Buffer.byteLength(body)),
+]
+
+/** Sends a complete response with these headers; Node adds `Date` and `Connection`. */
+export function writeRawResponse(
+  response: ServerResponse,
+  status: number,
+  headers: HeaderList,
+  body: string | Uint8Array,
+): void {
+  response.writeHead(status, [...headers])
+  response.end(body)
+}
+
+/** Sends a response without a body. */
+export function sendEmptyResponse(
+  response: ServerResponse,
+  status: number,
+  headers: HeaderList = [],
+): void {
+  response.writeHead(status, [...headers])
+  response.end()
+}
+
+/** Sends the headers of a response with a streamed body. */
+export function beginResponse(response: ServerResponse, status: number, headers: HeaderList): void {
+  omitKeepAliveHeaders(response)
+  response.writeHead(statusFor(status, response), [...headers])
+}
+
+/** Go's response to a request that it cannot parse. Closes the connection. */
+export function sendBadRequest(response: ServerResponse): void {
+  beginResponse(response, 400, ['Content-Type', TEXT_TYPE, 'Connection', 'close'])
+  response.end('400 Bad Request')
+}
+
+/** Omits `Connection: keep-alive` and `Keep-Alive` where keep-alive is the default. */
+export function omitKeepAliveHeaders(response: ServerResponse): void {
+  if (response.shouldKeepAlive && response.req.httpVersionMinor === 1) {
+    response.removeHeader('Connection')
+    // Without the header, Node would keep the connection open even after the client's FIN.
+    if (response.req.socket.readableEnded) response.shouldKeepAlive = false
+  }
+}
+
+/** `{"message":"…"}` without a newline, as etcd's httptypes write it. */
+export function sendMessageResponse(
+  response: ServerResponse,
+  status: number,
+  headers: HeaderList,
+  message: string,
+): void {
+  const body = `{"message":${quoteGo(message)}}`
+  sendResponse(response, status, [...headers, 'Content-Type', JSON_TYPE], body)
+}
+
+/** A line of text as Go's http.Error writes it. */
+export function sendTextResponse(
+  response: ServerResponse,
+  status: number,
+  headers: HeaderList,
+  text: string,
+): void {
+  const type = ['Content-Type', TEXT_TYPE, 'X-Content-Type-Options', 'nosniff']
+  sendResponse(response, status, [...headers, ...type], `${text}\n`)
+}
+
+/** 405 with the allowed methods. */
+export function sendMethodNotAllowed(
+  response: ServerResponse,
+  headers: HeaderList,
+  allow: string,
+): void {
+  sendTextResponse(response, 405, [...headers, 'Allow', allow], 'Method Not Allowed')
+}

@@ -1,0 +1,375 @@
+import { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { releaseBuffers } from '../../../base/bytes/buffer-pool.js'
+import { Writer } from '../../../wire/writer.js'
+import {
+  FLAG,
+  FRAME,
+  FRAME_BYTES_MAX,
+  FRAME_HEADER_BYTES,
+  INITIAL_TABLE_BYTES,
+  INITIAL_WINDOW_BYTES,
+} from '../protocol.js'
+import type { Flushable, FlushQueue } from './flush-queue.js'
+import type { TrafficCounters } from './traffic-counters.js'
+import { WriteQuantum } from './write-quantum.js'
+
+/** Size of a pooled output buffer: enough for the responses of a typical event-loop iteration. */
+const OUTPUT_BUFFER_BYTES = 16_384
+/** Size of the buffer pool, which all connections share. */
+const POOLED_BUFFERS_MAX = 512
+/** This much buffered output is flushed early, so that the socket can apply backpressure. */
+const FLUSH_BYTES = 65_536
+/** Payloads of at least this size are written to the socket without being copied. */
+const REFERENCED_BYTES_MIN = 4096
+
+/** A dynamic table size update to 0 (RFC 7541 6.3). */
+const TABLE_SIZE_0 = 0x20
+
+const NOTHING = new Uint8Array(0)
+const pool: Uint8Array[] = []
+
+/** Frees the pooled output buffers. They are reallocated on demand. */
+export function releaseOutputBuffers(): void {
+  pool.length = 0
+}
+
+/** What the sender needs from its connection. */
+export interface SenderOwner {
+  /** Runs right before buffered output is written, and may add to it. */
+  beforeFlush(): void
+  /** The socket is blocked with a backlog over the limit (true), or it has drained (false). */
+  onBacklog(isOver: boolean): void
+}
+
+export interface SenderOptions {
+  readonly socket: Duplex
+  readonly queue: FlushQueue
+  readonly owner: SenderOwner
+  readonly outputBacklogBytesMax: number
+  /** The sender counts its frames here. */
+  readonly traffic: TrafficCounters
+}
+
+/** A stream with queued DATA. */
+interface WaitingStream {
+  /** Sends at most `bytesMax` bytes. Returns whether more can be sent now. */
+  sendQueued(bytesMax: number): boolean
+}
+
+/**
+ * The outgoing half of a connection: buffers frames until the next flush, tracks the connection's
+ * send window, and sends the queued DATA of streams when flow control and the socket allow. It
+ * holds a buffer only while there is output, so an idle connection has none.
+ */
+export class Sender implements Flushable {
+  /** The output buffer. Write to it only between `begin` and the next call of another method. */
+  readonly writer = new Writer(0)
+  /** The connection's send window, in bytes. */
+  window = INITIAL_WINDOW_BYTES
+  /** The send window of a new stream: the peer's SETTINGS_INITIAL_WINDOW_SIZE. */
+  initialWindow = INITIAL_WINDOW_BYTES
+  /** The peer's SETTINGS_MAX_HEADER_LIST_SIZE. */
+  headerListBytesMax = 0xffff_ffff
+  /** The socket is full or the write quantum is used up, so DATA stays queued on its stream. */
+  isBlocked = false
+  /** True while the connection processes a chunk of input, after which it flushes by itself. */
+  isHeld = false
+  /** Bytes queued on all streams. */
+  queuedBytes = 0
+  readonly traffic: TrafficCounters
+
+  /**
+   * Our encoder's dynamic table as the peer knows it: 4,096 bytes that we never use, or none after
+   * a size update.
+   */
+  #table: 'initial' | 'to-be-dropped' | 'none' = 'initial'
+  readonly #options: SenderOptions
+  /** Streams with queued DATA and an open stream window, in round-robin order. */
+  readonly #waiting = new Set<WaitingStream>()
+  /** Output that precedes the bytes of `writer` from `#sealedTo` on. */
+  #parts: Uint8Array[] | undefined
+  #partBytes = 0
+  #sealedTo = 0
+  /** Parts whose last bytes are in the buffered output. */
+  #endedParts: Uint8Array[] | undefined
+  /**
+   * Whether the socket is a plain net.Socket. Only such a socket reliably reports whether it still
+   * references written bytes: TLS keeps them for a while, and other streams may pass them on and
+   * still count them as written. Those sockets get exact-size copies.
+   */
+  readonly #isPlainSocket: boolean
+  #isDirty = false
+  #isOverBacklog = false
+  readonly #writeQuantum = new WriteQuantum(() => {
+    // A full socket emits 'drain' by itself.
+    if (!this.#options.socket.writableNeedDrain) this.onDrain()
+  })
+
+  constructor(options: SenderOptions) {
+    this.#options = options
+    this.traffic = options.traffic
+    this.#isPlainSocket = options.socket instanceof Socket && !('encrypted' in options.socket)
+    this.writer.buffer = NOTHING
+  }
+
+  /** Acquires an output buffer, schedules a flush, and returns the writer. */
+  begin(): Writer {
+    const writer = this.writer
+    if (writer.buffer.length === 0) {
+      writer.buffer = pool.pop() ?? new Uint8Array(OUTPUT_BUFFER_BYTES)
+    }
+    if (!this.#isDirty && !this.isHeld) {
+      this.#isDirty = true
+      this.#options.queue.add(this)
+    }
+    return writer
+  }
+
+  /** Appends a frame header and returns the writer for its payload. */
+  frame(type: number, flags: number, streamId: number, length: number): Writer {
+    const writer = this.begin()
+    if (writer.position + FRAME_HEADER_BYTES > writer.buffer.length) {
+      writer.reserve(FRAME_HEADER_BYTES)
+    }
+    writeFrameHeader(writer.buffer, writer.position, type, flags, streamId, length)
+    writer.position += FRAME_HEADER_BYTES
+    return writer
+  }
+
+  /**
+   * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. Below the initial size, the next header block
+   * must begin with a size update (RFC 9113 4.3.1). We send 0, so one update is enough.
+   */
+  limitTable(bytesMax: number): void {
+    if (bytesMax < INITIAL_TABLE_BYTES && this.#table === 'initial') this.#table = 'to-be-dropped'
+  }
+
+  /** Appends a header block, in CONTINUATION frames where it is larger than a frame. */
+  headers(streamId: number, fields: Uint8Array, endStream: boolean): void {
+    let block = fields
+    if (this.#table === 'to-be-dropped') {
+      this.#table = 'none'
+      block = Uint8Array.of(TABLE_SIZE_0, ...fields)
+    }
+    this.traffic.headerFramesSent++
+    const streamFlag = endStream ? FLAG.END_STREAM : 0
+    if (block.length <= FRAME_BYTES_MAX) {
+      const writer = this.frame(
+        FRAME.HEADERS,
+        FLAG.END_HEADERS | streamFlag,
+        streamId,
+        block.length,
+      )
+      if (writer.position + block.length > writer.buffer.length) writer.reserve(block.length)
+      const { buffer } = writer
+      let position = writer.position
+      for (let at = 0; at < block.length; at++) buffer[position++] = block[at] ?? 0
+      writer.position = position
+      return
+    }
+    for (let at = 0; at < block.length; at += FRAME_BYTES_MAX) {
+      const end = Math.min(at + FRAME_BYTES_MAX, block.length)
+      const type = at === 0 ? FRAME.HEADERS : FRAME.CONTINUATION
+      const flags = (at === 0 ? streamFlag : 0) | (end === block.length ? FLAG.END_HEADERS : 0)
+      this.frame(type, flags, streamId, end - at).raw(block.subarray(at, end))
+    }
+  }
+
+  /** Appends payload bytes. Large ones are not copied, and must not be modified afterwards. */
+  payload(bytes: Uint8Array): void {
+    if (bytes.length < REFERENCED_BYTES_MIN) {
+      this.writer.raw(bytes)
+      return
+    }
+    this.#seal()
+    this.#parts?.push(bytes)
+    this.#partBytes += bytes.length
+  }
+
+  /**
+   * All of `part` has been passed to `payload`. If it is pooled, it is released once the kernel has
+   * it.
+   */
+  returnWhenSent(part: Uint8Array): void {
+    if (!this.#isPlainSocket) return
+    this.#endedParts ??= []
+    this.#endedParts.push(part)
+  }
+
+  /** Appends a frame of one 32-bit number: RST_STREAM, WINDOW_UPDATE. */
+  uint32Frame(type: number, streamId: number, value: number): void {
+    const writer = this.frame(type, 0, streamId, 4)
+    writeUint32(writer, value)
+  }
+
+  settings(settings: readonly (readonly [id: number, value: number])[]): void {
+    const writer = this.frame(FRAME.SETTINGS, 0, 0, settings.length * 6)
+    for (const [id, value] of settings) {
+      writer.reserve(6)
+      writer.buffer[writer.position++] = id >>> 8
+      writer.buffer[writer.position++] = id
+      writeUint32(writer, value)
+    }
+  }
+
+  goAway(lastStreamId: number, code: number, debugData: Uint8Array): void {
+    const writer = this.frame(FRAME.GOAWAY, 0, 0, 8 + debugData.length)
+    writeUint32(writer, lastStreamId)
+    writeUint32(writer, code)
+    writer.raw(debugData)
+  }
+
+  /** Schedules a stream with queued DATA, to be sent when flow control and the socket allow. */
+  schedule(stream: WaitingStream): void {
+    this.#waiting.add(stream)
+    if (this.isBlocked) this.#checkBacklog()
+  }
+
+  unschedule(stream: WaitingStream): void {
+    this.#waiting.delete(stream)
+  }
+
+  /**
+   * Sends queued DATA round-robin, one frame per stream, as far as flow control and the socket
+   * allow. The next call continues with the next stream, so large responses do not delay watch
+   * events.
+   */
+  pump(): void {
+    for (const stream of this.#waiting) {
+      if (this.isBlocked || this.window <= 0) return
+      this.#waiting.delete(stream)
+      if (stream.sendQueued(FRAME_BYTES_MAX)) this.#waiting.add(stream)
+    }
+  }
+
+  /** Whether a frame was begun since the last flush. */
+  get hasOutput(): boolean {
+    return this.writer.buffer.length > 0
+  }
+
+  /** Buffered output that has not been written to the socket. */
+  get pendingBytes(): number {
+    return this.writer.position - this.#sealedTo + this.#partBytes
+  }
+
+  /** Flushes if so much is buffered that the socket may have to apply backpressure. */
+  flushIfLarge(): void {
+    if (this.pendingBytes >= FLUSH_BYTES) this.flush()
+  }
+
+  flush(): void {
+    this.#options.owner.beforeFlush()
+    this.#isDirty = false
+    const { pendingBytes, writer } = this
+    if (pendingBytes === 0) {
+      this.#release(true)
+      return
+    }
+    const { socket } = this.#options
+    if (socket.destroyed || !socket.writable) {
+      this.#parts = undefined
+      this.#endedParts = undefined
+      this.#release(true)
+      return
+    }
+    const hadParts = this.#parts !== undefined
+    if (hadParts) this.#writeParts(socket)
+    else socket.write(this.#isPlainSocket ? writer.view() : Buffer.from(writer.view()))
+    this.#release(this.#isPlainSocket ? socket.writableLength === 0 : !hadParts)
+    if (this.#endedParts !== undefined) this.#returnEnded(socket, this.#endedParts)
+    this.traffic.bytesSent += pendingBytes
+    this.#writeQuantum.onWritten(pendingBytes)
+    this.isBlocked = this.#writeQuantum.isExhausted || socket.writableNeedDrain
+    this.#checkBacklog()
+  }
+
+  /**
+   * While the socket is the bottleneck, input from the client only causes more output, so reading
+   * pauses when the backlog exceeds the limit. DATA that only waits for flow control does not pause
+   * reading.
+   */
+  #checkBacklog(): void {
+    const { socket, owner, outputBacklogBytesMax } = this.#options
+    if (this.#isOverBacklog || !this.isBlocked) return
+    if (socket.writableLength + this.queuedBytes <= outputBacklogBytesMax) return
+    this.#isOverBacklog = true
+    owner.onBacklog(true)
+  }
+
+  /** The socket has drained, or the next write quantum has started. */
+  onDrain(): void {
+    if (this.#writeQuantum.isExhausted) return
+    this.isBlocked = false
+    if (this.#isOverBacklog) {
+      this.#isOverBacklog = false
+      this.#options.owner.onBacklog(false)
+    }
+    this.pump()
+  }
+
+  #returnEnded(socket: Duplex, parts: readonly Uint8Array[]): void {
+    this.#endedParts = undefined
+    if (socket.writableLength === 0) releaseBuffers(parts)
+    // Writes complete in order, so the callback of an empty write covers all earlier ones.
+    else socket.write(NOTHING, () => releaseBuffers(parts))
+  }
+
+  #writeParts(socket: Duplex): void {
+    this.#seal()
+    socket.cork()
+    for (const part of this.#parts ?? []) socket.write(part)
+    socket.uncork()
+    this.#parts = undefined
+  }
+
+  /** Moves the buffered bytes to `#parts`. Writing continues after them in the same buffer. */
+  #seal(): void {
+    this.#parts ??= []
+    const { buffer, position } = this.writer
+    if (position === this.#sealedTo) return
+    this.#parts.push(buffer.subarray(this.#sealedTo, position))
+    this.#partBytes += position - this.#sealedTo
+    this.#sealedTo = position
+  }
+
+  /** Returns the buffer to the pool, unless the socket still references it. */
+  #release(isFree: boolean): void {
+    const { buffer } = this.writer
+    if (isFree && buffer.length === OUTPUT_BUFFER_BYTES && pool.length < POOLED_BUFFERS_MAX) {
+      pool.push(buffer)
+    }
+    this.writer.buffer = NOTHING
+    this.writer.position = 0
+    this.#sealedTo = 0
+    this.#partBytes = 0
+  }
+}
+
+/** Writes the nine bytes of a frame header at `at`. */
+export function writeFrameHeader(
+  buffer: Uint8Array,
+  at: number,
+  type: number,
+  flags: number,
+  streamId: number,
+  length: number,
+): void {
+  buffer[at] = length >>> 16
+  buffer[at + 1] = length >>> 8
+  buffer[at + 2] = length
+  buffer[at + 3] = type
+  buffer[at + 4] = flags
+  buffer[at + 5] = streamId >>> 24
+  buffer[at + 6] = streamId >>> 16
+  buffer[at + 7] = streamId >>> 8
+  buffer[at + 8] = streamId
+}
+
+function writeUint32(writer: Writer, value: number): void {
+  writer.reserve(4)
+  writer.buffer[writer.position++] = value >>> 24
+  writer.buffer[writer.position++] = value >>> 16
+  writer.buffer[writer.position++] = value >>> 8
+  writer.buffer[writer.position++] = value
+}

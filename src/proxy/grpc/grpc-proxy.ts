@@ -1,0 +1,207 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { ClientOptions } from '../../client/client.js'
+import { ClientError } from '../../client/client-error.js'
+import { METHODS } from '../../client/methods.js'
+import type { DialOptions } from '../../net/peer/dial.js'
+import { setInterval, setTimeout, sleep } from '../../platform/timers.js'
+import type { Entropy } from '../../ports/clock.js'
+import type { Log } from '../../ports/log.js'
+import type { RpcMethod } from '../../ports/rpc.js'
+import * as rpc from '../../wire/rpc.js'
+import { clusterProxyMethods } from './cluster-proxy.js'
+import { GrpcProxyPages } from './grpc-proxy-pages.js'
+import { KeyNamespace } from './key-namespace.js'
+import { MemberKv } from './kv-calls.js'
+import { KvProxy } from './kv-proxy.js'
+import { LeaderWatch } from './leader-watch.js'
+import { LeaseHolder } from './lease-holder.js'
+import { leaseProxyMethods } from './lease-proxy.js'
+import { LeasedKv } from './leased-kv.js'
+import { LeasingProtocol } from './leasing-protocol.js'
+import { passRangeStream, passThroughMethods } from './pass-through.js'
+import { ProxyFigures } from './proxy-figures.js'
+import { Registration } from './registration.js'
+import { Upstream } from './upstream.js'
+import { WatchBroadcasts } from './watch-broadcasts.js'
+import { watchProxyMethod } from './watch-proxy.js'
+
+/** How long the cluster may take to answer when its health is asked for, ms. */
+const HEALTH_TIMEOUT_MS = 1000
+/** Between two attempts to recover the order of answers at the start, ms. */
+const RECOVERY_PAUSE_MS = 1000
+
+export interface GrpcProxyOptions {
+  /** How the cluster is called. Its endpoints are as the operator named them; at least one. */
+  readonly cluster: ClientOptions
+  /** How the members' HTTP pages are dialled, and whether over TLS without a scheme. */
+  readonly pageDial: DialOptions
+  readonly isPageSecure: boolean
+  /** Whether there are profiles under /debug/pprof. */
+  readonly hasProfiles: boolean
+  /** Prefix of all keys of the clients; empty = none. */
+  readonly namespace: Uint8Array
+  readonly isOrdered: boolean
+  /** Prefix of the lease keys, among the clients' keys; empty = no key is held. */
+  readonly leasingPrefix: Uint8Array
+  readonly advertiseUrl: string
+  /** '' = this proxy does not register. */
+  readonly resolverPrefix: string
+  readonly resolverTtlSeconds: number
+  /** Between two looks at the members for endpoints, ms; 0 = none. */
+  readonly syncIntervalMs: number
+  readonly hostname: string
+  readonly entropy: Entropy
+  readonly log: Log
+}
+
+/** etcd's gRPC proxy: a server of the v3 API in front of a cluster. */
+export class GrpcProxy {
+  readonly methods: readonly RpcMethod[]
+  readonly pages: GrpcProxyPages
+  readonly #options: GrpcProxyOptions
+  readonly #upstream: Upstream
+  readonly #kv: KvProxy
+  readonly #members: MemberKv
+  readonly #holder: LeaseHolder | undefined
+  readonly #broadcasts: WatchBroadcasts
+  readonly #leader: LeaderWatch
+  readonly #registration: Registration | undefined
+  #timer: NodeJS.Timeout | undefined
+
+  /** Throws when no endpoint is given. */
+  constructor(options: GrpcProxyOptions) {
+    this.#options = options
+    const { isOrdered, log } = options
+    const namespace = new KeyNamespace(options.namespace)
+    const figures = new ProxyFigures()
+    const upstream = new Upstream(options.cluster)
+    this.#upstream = upstream
+    const members = new MemberKv({ upstream, namespace, isOrdered })
+    this.#members = members
+    const protocol = new LeasingProtocol(options.leasingPrefix)
+    this.#holder =
+      options.leasingPrefix.length === 0
+        ? undefined
+        : new LeaseHolder({ upstream, namespace, members, protocol, log })
+    const calls =
+      this.#holder === undefined
+        ? members
+        : new LeasedKv({ members, protocol, holder: this.#holder })
+    this.#kv = new KvProxy({ upstream, calls, figures, isOrdered })
+    this.#broadcasts = new WatchBroadcasts({ client: upstream.client, namespace, figures })
+    this.#leader = new LeaderWatch(upstream.client)
+    this.#registration = this.#createRegistration(namespace)
+    const { hostname, advertiseUrl } = options
+    this.methods = [
+      ...this.#kv.methods,
+      watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader, log }),
+      ...leaseProxyMethods({ upstream, namespace, leader: this.#leader }),
+      ...clusterProxyMethods({
+        upstream,
+        kv: this.#kv,
+        advertiseUrl,
+        hostname,
+        registration: this.#registration,
+      }),
+      ...passThroughMethods(upstream),
+      passRangeStream(upstream, namespace),
+    ]
+    this.pages = new GrpcProxyPages({
+      figures,
+      memberUrl: () => this.#memberUrl(),
+      dial: options.pageDial,
+      clusterProblem: () => this.#problem(),
+      proxyProblem: () => this.#problem(),
+      hasProfiles: options.hasProfiles,
+      log: options.log,
+    })
+  }
+
+  #createRegistration(namespace: KeyNamespace): Registration | undefined {
+    const { resolverPrefix: prefix, resolverTtlSeconds: ttlSeconds } = this.#options
+    if (prefix === '') return undefined
+    return new Registration({
+      client: this.#upstream.client,
+      namespace,
+      prefix,
+      ttlSeconds,
+      advertiseUrl: this.#options.advertiseUrl,
+      hostname: this.#options.hostname,
+      log: this.#options.log,
+    })
+  }
+
+  /** With an order to keep, resolves once a member has given a linearizable answer. */
+  async start(): Promise<void> {
+    const { isOrdered, syncIntervalMs, log } = this.#options
+    void this.#leader.start()
+    if (isOrdered) {
+      log.info('waiting for linearized read from cluster to recover ordering')
+      while (!(await this.#maybeRecover())) await sleep(RECOVERY_PAUSE_MS)
+    }
+    this.#holder?.start()
+    void this.#registration?.session.start()
+    if (syncIntervalMs > 0)
+      this.#timer = setInterval(() => void this.#syncEndpoints(), syncIntervalMs)
+  }
+
+  /** Resolves when the keys that were held are given back, as far as members can be reached. */
+  async stop(): Promise<void> {
+    clearInterval(this.#timer)
+    await Promise.all([this.#holder?.stop(), this.#registration?.session.stop()])
+    this.#leader.stop()
+    this.#broadcasts.stop()
+    this.pages.server.closeAllConnections()
+    await this.#upstream.client.close()
+  }
+
+  async #maybeRecover(): Promise<boolean> {
+    try {
+      await this.#members.recoverOrder()
+      return true
+    } catch (error) {
+      const { message } = ClientError.from(error)
+      this.#options.log.warn('ordering recovery failed, retrying in 1s', { error: message })
+      return false
+    }
+  }
+
+  async #syncEndpoints(): Promise<void> {
+    try {
+      const { client } = this.#upstream
+      const { members } = await client.call(METHODS.memberList, { linearizable: true })
+      const urls = members.filter(({ isLearner }) => !isLearner).flatMap((one) => one.clientURLs)
+      const before = client.endpoints
+      if (urls.length === 0 || isDeepStrictEqual([...urls].sort(), [...before].sort())) return
+      client.setEndpoints(urls)
+      this.#options.log.info('set etcd endpoints by autoSync', { endpoints: urls, before })
+    } catch (error) {
+      const { message } = ClientError.from(error)
+      this.#options.log.info('Auto sync endpoints failed.', { error: message })
+    }
+  }
+
+  #memberUrl(): string {
+    const { endpoints } = this.#upstream.client
+    const endpoint = endpoints[this.#options.entropy.below(endpoints.length)] ?? ''
+    if (endpoint.includes('://')) return endpoint
+    return `${this.#options.isPageSecure ? 'https' : 'http'}://${endpoint}`
+  }
+
+  async #problem(): Promise<string | undefined> {
+    const request = rpc.RangeRequest.create({ key: Uint8Array.of(0x61) })
+    let timer: NodeJS.Timeout | undefined
+    const late = new Promise<never>((_, reject) => {
+      timer = setTimeout(() => reject(new Error('context deadline exceeded')), HEALTH_TIMEOUT_MS)
+    })
+    try {
+      await Promise.race([this.#members.mayRead(request, undefined), late])
+      return undefined
+    } catch (error) {
+      const { message } = ClientError.from(error)
+      return message === 'etcdserver: permission denied' ? undefined : `GET ERROR:${message}`
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import { errors } from '../../base/errors.js'
+import type { EtcdClient } from '../../client/client.js'
+import { ClientError } from '../../client/client-error.js'
+import { bidiStreamMethod, unaryMethod } from '../../net/grpc/typed-methods.js'
+import type { GrpcStatus, RpcFailure, RpcMethod, StreamCall } from '../../ports/rpc.js'
+import type { Codec, Encodable } from '../../wire/codec.js'
+import * as rpc from '../../wire/rpc.js'
+import type { KeyNamespace } from './key-namespace.js'
+import type { LeaderWatch } from './leader-watch.js'
+import { rawMessage } from './raw-message.js'
+import { type Upstream, userOf } from './upstream.js'
+
+const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive'
+const TIME_TO_LIVE = '/etcdserverpb.Lease/LeaseTimeToLive'
+/** Keep-alives of one client stream that may wait for an answer. */
+const OWED_MAX = 65_536
+
+type KeepAliveCall = StreamCall<Encodable<typeof rpc.LeaseKeepAliveResponse>>
+
+export interface LeaseProxyOptions {
+  readonly upstream: Upstream
+  readonly namespace: KeyNamespace
+  readonly leader: LeaderWatch
+}
+
+function keepAliveMethod({ upstream, leader }: LeaseProxyOptions): RpcMethod {
+  return bidiStreamMethod<rpc.LeaseKeepAliveRequest, Encodable<typeof rpc.LeaseKeepAliveResponse>>({
+    path: KEEP_ALIVE,
+    request: rpc.LeaseKeepAliveRequest as Codec<rpc.LeaseKeepAliveRequest, never>,
+    response: rpc.LeaseKeepAliveResponse as unknown as Codec<
+      never,
+      Encodable<typeof rpc.LeaseKeepAliveResponse>
+    >,
+    handle: (call) => keepAliveSession(call, upstream.client, leader),
+  })
+}
+
+/**
+ * Renews leases one by one. Simultaneous requests of a user for one lease are one request to a
+ * member.
+ */
+function keepAliveSession(call: KeepAliveCall, client: EtcdClient, leader: LeaderWatch) {
+  const ending = new AbortController()
+  const options = { ...userOf(call), signal: ending.signal }
+  let owed = 0
+  let hasEnded = false
+  const unguard = leader.guard(call, () => {
+    const { grpc, message } = errors.NO_LEADER
+    fail({ status: grpc as GrpcStatus, message })
+  })
+  const release = (): void => {
+    unguard()
+    ending.abort()
+  }
+  const fail = (failure: RpcFailure): void => {
+    if (ending.signal.aborted) return
+    release()
+    call.fail(failure)
+  }
+  const endWhenDone = (): void => {
+    if (!hasEnded || owed > 0 || ending.signal.aborted) return
+    release()
+    call.end()
+  }
+  call.onCancel(release)
+  return {
+    onRequest: ({ ID }: rpc.LeaseKeepAliveRequest): void => {
+      if (owed >= OWED_MAX) {
+        fail({ status: 8, message: 'too many keep-alives are waiting' })
+        return
+      }
+      owed += 1
+      client.keepAliveOnce(ID, options).then((response) => {
+        owed -= 1
+        if (!ending.signal.aborted) call.send(response)
+        endWhenDone()
+      }, fail)
+    },
+    onRequestsEnd: (): void => {
+      hasEnded = true
+      endWhenDone()
+    },
+  }
+}
+
+/** Shows the client only keys of its namespace. */
+function timeToLiveMethod({ upstream, namespace }: LeaseProxyOptions): RpcMethod {
+  return unaryMethod<Uint8Array, Uint8Array>({
+    path: TIME_TO_LIVE,
+    request: rawMessage,
+    response: rawMessage,
+    handle: (request, call) => {
+      upstream.unary(TIME_TO_LIVE, Uint8Array.from(request), call).then(
+        (answer) => call.reply(namespace.isEmpty ? answer : withInnerKeys(answer, namespace)),
+        (error) => call.fail(ClientError.from(error)),
+      )
+    },
+  })
+}
+
+function withInnerKeys(answer: Uint8Array, namespace: KeyNamespace): Uint8Array {
+  const response = rpc.LeaseTimeToLiveResponse.decode(answer)
+  const keys = response.keys.filter((key) => namespace.isInside(key))
+  return rpc.LeaseTimeToLiveResponse.encode({
+    ...response,
+    keys: keys.map((key) => namespace.inner(key)),
+  })
+}
+
+/** The methods of the Lease service that the proxy answers itself or changes. */
+export function leaseProxyMethods(options: LeaseProxyOptions): RpcMethod[] {
+  return [keepAliveMethod(options), timeToLiveMethod(options)]
+}

@@ -1,0 +1,118 @@
+import { ClientError } from '../../client/client-error.js'
+import { serverStreamMethod, unaryMethod } from '../../net/grpc/typed-methods.js'
+import type { RpcMethod, StreamCall } from '../../ports/rpc.js'
+import * as rpc from '../../wire/rpc.js'
+import type { KeyNamespace } from './key-namespace.js'
+import { rawMessage } from './raw-message.js'
+import { optionsOf, rawMethod, type Upstream } from './upstream.js'
+
+const UNARY: readonly string[] = [
+  ...['LeaseGrant', 'LeaseRevoke', 'LeaseLeases'].map((name) => `/etcdserverpb.Lease/${name}`),
+  ...['MemberAdd', 'MemberRemove', 'MemberUpdate'].map((name) => `/etcdserverpb.Cluster/${name}`),
+  ...['Alarm', 'Status', 'Defragment', 'Hash', 'HashKV', 'MoveLeader', 'Downgrade'].map(
+    (name) => `/etcdserverpb.Maintenance/${name}`,
+  ),
+  ...[
+    ...['AuthEnable', 'AuthDisable', 'AuthStatus', 'Authenticate'],
+    ...['UserAdd', 'UserGet', 'UserList', 'UserDelete', 'UserChangePassword'],
+    ...['UserGrantRole', 'UserRevokeRole', 'RoleAdd', 'RoleGet', 'RoleList', 'RoleDelete'],
+    ...['RoleGrantPermission', 'RoleRevokePermission'],
+  ].map((name) => `/etcdserverpb.Auth/${name}`),
+  ...['Lock', 'Unlock'].map((name) => `/v3lockpb.Lock/${name}`),
+  ...['Campaign', 'Proclaim', 'Leader', 'Resign'].map((name) => `/v3electionpb.Election/${name}`),
+]
+const SERVER_STREAMS = ['/etcdserverpb.Maintenance/Snapshot', '/v3electionpb.Election/Observe']
+
+/**
+ * A unary method that members answer. Their errors are passed on, also that of an unknown method.
+ */
+export function passUnary(upstream: Upstream, path: string): RpcMethod {
+  return unaryMethod<Uint8Array, Uint8Array>({
+    path,
+    request: rawMessage,
+    response: rawMessage,
+    handle: (request, call) => {
+      upstream.unary(path, Uint8Array.from(request), call).then(
+        (answer) => call.reply(answer),
+        (error) => call.fail(ClientError.from(error)),
+      )
+    },
+  })
+}
+
+/** What becomes of the bytes of a request and of its answers on their way. */
+interface Rewriting {
+  readonly request: (encoded: Uint8Array) => Uint8Array
+  readonly answer: (encoded: Uint8Array) => Uint8Array
+}
+
+const UNCHANGED: Rewriting = { request: (encoded) => encoded, answer: (encoded) => encoded }
+
+/** A range in parts, as members answer it: nothing of it is cached. */
+export function passRangeStream(upstream: Upstream, namespace: KeyNamespace): RpcMethod {
+  const { RangeRequest, RangeStreamResponse } = rpc
+  const inNamespace: Rewriting = {
+    request: (encoded) => {
+      const request = RangeRequest.decode(encoded)
+      // Members refuse a range without a key; with the prefix it would have one.
+      return request.key.length === 0 ? encoded : RangeRequest.encode(namespace.outerRange(request))
+    },
+    answer: (encoded) => {
+      const { rangeResponse } = RangeStreamResponse.decode(encoded)
+      const inner = rangeResponse && namespace.innerRange(rangeResponse)
+      return RangeStreamResponse.encode({ rangeResponse: inner })
+    },
+  }
+  const rewriting = namespace.isEmpty ? UNCHANGED : inNamespace
+  return passServerStream(upstream, '/etcdserverpb.KV/RangeStream', rewriting)
+}
+
+function passServerStream(
+  upstream: Upstream,
+  path: string,
+  rewriting: Rewriting = UNCHANGED,
+): RpcMethod {
+  return serverStreamMethod<Uint8Array, Uint8Array>({
+    path,
+    request: rawMessage,
+    response: rawMessage,
+    handle: (request, call) => {
+      const sent = rewriting.request(Uint8Array.from(request))
+      passAnswers(upstream, { path, request: sent, answer: rewriting.answer }, call).then(
+        () => call.end(),
+        (error) => call.fail(ClientError.from(error)),
+      )
+    },
+  })
+}
+
+async function passAnswers(
+  { client }: Upstream,
+  {
+    path,
+    request,
+    answer,
+  }: Readonly<{ path: string; request: Uint8Array }> & Pick<Rewriting, 'answer'>,
+  call: StreamCall<Uint8Array>,
+): Promise<void> {
+  let onDrain = (): void => undefined
+  call.onDrain(() => onDrain())
+  const stream = client.stream(rawMethod(path), optionsOf(call))
+  // If the request cannot be sent, the responses end with the reason.
+  void stream.send(request).then(() => stream.end(), ClientError.from)
+  for await (const message of stream.responses) {
+    if (call.send(answer(message))) continue
+    // While the client does not read, the member has to wait too.
+    await new Promise<void>((resolve) => {
+      onDrain = resolve
+    })
+  }
+}
+
+/** All methods that are passed on unchanged. */
+export function passThroughMethods(upstream: Upstream): RpcMethod[] {
+  return [
+    ...UNARY.map((path) => passUnary(upstream, path)),
+    ...SERVER_STREAMS.map((path) => passServerStream(upstream, path)),
+  ]
+}

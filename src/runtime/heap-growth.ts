@@ -1,0 +1,76 @@
+import { constants, PerformanceObserver } from 'node:perf_hooks'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { isRuntimeTuningEnabled } from './tuning.js'
+
+/** Full collections less than this far apart count as frequent. */
+const FREQUENT_MS = 1000
+/** What may be allocated between two frequent collections. V8 always allows 64 MiB of buffers. */
+const HEADROOM_BYTES = 72 * 1024 ** 2
+/** The percentage applies to the next collection, which may find a much larger heap. */
+const GROWTH_PERCENT_MAX = 500
+/** Leaves the choice to V8. */
+const V8_DEFAULT = 0
+
+export interface HeapGrowthTunerOptions {
+  readonly heapBytes: () => number
+  /** Sets how much the heap may grow between two full collections, in percent of its size. */
+  readonly setGrowth: (percent: number) => void
+}
+
+/**
+ * Makes full collections rarer under a load of large values. V8 starts one when heap and buffers
+ * have grown by about the size of the heap. With a heap of 15 MB that is every 40 values of 128
+ * KiB, and each collection takes 30 ms of CPU time.
+ */
+export class HeapGrowthTuner {
+  readonly #options: HeapGrowthTunerOptions
+  #lastMs = Number.NEGATIVE_INFINITY
+  #percent = V8_DEFAULT
+  #isWorking = false
+
+  constructor(options: HeapGrowthTunerOptions) {
+    this.#options = options
+  }
+
+  /** Call after each full collection. */
+  onCollected(atMs: number): void {
+    // V8 collects an idle heap several times in a row.
+    if (!this.#isWorking) return
+    const isFrequent = atMs - this.#lastMs < FREQUENT_MS
+    this.#lastMs = atMs
+    if (!isFrequent && this.#percent === V8_DEFAULT) return
+    const percent = Math.round((100 * HEADROOM_BYTES) / this.#options.heapBytes())
+    // V8 already gives a large heap this much headroom.
+    this.#set(percent < 100 ? V8_DEFAULT : Math.min(percent, GROWTH_PERCENT_MAX))
+  }
+
+  /** Whether the member is under load. An idle heap gets no extra headroom. */
+  setWorking(isWorking: boolean): void {
+    this.#isWorking = isWorking
+    if (!isWorking) this.#set(V8_DEFAULT)
+  }
+
+  #set(percent: number): void {
+    if (percent === this.#percent) return
+    this.#percent = percent
+    this.#options.setGrowth(percent)
+  }
+}
+
+/** Tunes the heap growth of this process from now on, unless runtime tuning is disabled. */
+export function tuneHeapGrowth(): HeapGrowthTuner | undefined {
+  if (!isRuntimeTuningEnabled()) return undefined
+  const tuner = new HeapGrowthTuner({
+    heapBytes: () => getHeapStatistics().used_heap_size,
+    setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
+  })
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { kind, flags } = Reflect.get(entry, 'detail') as { kind: number; flags: number }
+      const isForced = (flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0
+      if (kind === constants.NODE_PERFORMANCE_GC_MAJOR && !isForced)
+        tuner.onCollected(entry.startTime)
+    }
+  }).observe({ entryTypes: ['gc'] })
+  return tuner
+}

@@ -1,0 +1,61 @@
+import type { Metrics } from '../../api/ops/metrics.js'
+import type { AuditConfig } from '../../config/server-config.js'
+import { LogOutput } from '../../platform/log-output.js'
+import { openLogSink } from '../../platform/open-log-sink.js'
+import type { AuditEntry } from '../../ports/audit.js'
+import type { Log } from '../../ports/log.js'
+
+/** Bytes that may be queued for the disk before calls are rejected (`--audit-log-on-failure`). */
+const QUEUED_BYTES_MAX = 64 * 1024
+
+/** Terminal and bidirectional control characters that JSON.stringify does not escape. */
+const CONTROL_CHARACTERS = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
+
+export interface AuditLog {
+  write(entry: AuditEntry): void
+  readonly isBlocked: boolean
+  /** Writes the queued lines. Call it at shutdown. */
+  flush(): void
+}
+
+/** Formats an entry as one JSON line, escaped so that client input cannot control a terminal. */
+export function auditLine(entry: AuditEntry, now: Date): string {
+  const { method, user, certificate, address, keys, about, outcome, error } = entry
+  const fields = {
+    ts: now.toISOString(),
+    method,
+    outcome,
+    user,
+    ...(certificate === '' ? {} : { certificate }),
+    address,
+    ...(keys.length === 0 ? {} : { keys }),
+    ...(about.length === 0 ? {} : { about }),
+    ...(error === '' ? {} : { error }),
+    ...(entry.revision === 0 ? {} : { revision: entry.revision }),
+    duration_ms: Number(entry.durationMs.toFixed(3)),
+  }
+  const escaped = (character: string): string =>
+    `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return `${JSON.stringify(fields).replace(CONTROL_CHARACTERS, escaped)}\n`
+}
+
+/** Opens the audit log; undefined if it is disabled. Throws if it cannot be opened. */
+export function openAuditLog(
+  { output: name, level, blocksOnFailure, rotation }: AuditConfig,
+  { log, metrics }: { readonly log: Log; readonly metrics: Metrics },
+): AuditLog | undefined {
+  if (name === '' || level === 'none') return undefined
+  const output = new LogOutput(openLogSink(name, rotation), {
+    onStalled: (error) => log.warn('failed to write the audit log', { 'audit-log': name, error }),
+    onResumed: (lostLines) =>
+      log.warn('audit log writes have resumed', { 'audit-log': name, 'lost-lines': lostLines }),
+  })
+  metrics.onScrape(() => metrics.set('etcd_server_audit_lines_lost_total', output.lostLines))
+  return {
+    write: (entry) => output.write(auditLine(entry, new Date())),
+    get isBlocked() {
+      return blocksOnFailure && output.waitingBytes > QUEUED_BYTES_MAX
+    },
+    flush: () => output.flush(),
+  }
+}

@@ -1,0 +1,412 @@
+import {
+  type ClusterId,
+  clusterId,
+  idToHex,
+  logIndex,
+  type MemberId,
+  memberId,
+  NO_MEMBER,
+  term,
+  ZERO_INDEX,
+  ZERO_TERM,
+} from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
+import type { JoinConfig, ServerConfig } from '../../config/server-config.js'
+import {
+  checkInitialCluster,
+  formatUrlsByName,
+  type ResolveHost,
+  type UrlsByName,
+} from '../../config/urls/initial-cluster.js'
+import {
+  bootstrapEntries,
+  compareUrlTexts,
+  validateClusterAndAssignIds,
+} from '../../core/membership/bootstrap.js'
+import { type ClusterMember, parseMembers } from '../../core/membership/cluster-member.js'
+import { Membership } from '../../core/membership/membership.js'
+import { MemoryStorage } from '../../core/raft/memory-storage.js'
+import { removeMarkers } from '../../join/marker-files.js'
+import type { PeerCaller } from '../../join/peer-callers.js'
+import { missingWalProblem } from '../../member/compose/backend-wal-check.js'
+import type { StartPoint } from '../../member/compose/start-point.js'
+import { type CallOptions, fetchMembers } from '../../net/peer/cluster-discovery.js'
+import type { Disk } from '../../ports/disk.js'
+import type { Log } from '../../ports/log.js'
+import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
+import { openAtNewest } from '../../store/wal/open-newest.js'
+import { Wal } from '../../store/wal/wal.js'
+import { WalError } from '../../store/wal/wal-error.js'
+import type { WalOptions } from '../../store/wal/wal-options.js'
+import { WalMetadata } from '../../wire/disk-messages.js'
+import type { HardState } from '../../wire/raftpb.js'
+import { reservedPathProblem } from '../datadir/reserved-paths.js'
+import { BootstrapError } from '../lifecycle/bootstrap-error.js'
+import { bootstrapProblem, type PlannedCluster, REPLACE_ADVICE } from './bootstrap-guard.js'
+import { joinDiscoveredCluster, type LocatedCluster, locateCluster } from './discover-cluster.js'
+import { forceNewCluster } from './force-new-cluster.js'
+import { isJoinableVersion } from './join-version-check.js'
+
+/** The location of a member's WAL and snapshot files. */
+export interface WalLocation {
+  readonly disk: Disk
+  readonly walOptions: WalOptions
+  readonly snapshots: SnapshotFiles
+  readonly log: Log
+  /** Receives the WAL as soon as it is open, so that a failed start can close it. */
+  readonly onOpened?: (wal: Wal) => void
+}
+
+export interface BootstrapOptions extends WalLocation {
+  readonly config: ServerConfig
+  readonly calls: CallOptions
+  readonly resolveHost: ResolveHost
+  /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
+  readonly publishBootstrapStatus: (status: string) => void
+  /** Members that have sent Raft requests to the peer port so far. */
+  readonly peerCallers: () => readonly PeerCaller[]
+}
+
+/** Timeout for fetching the member list from another member, ms. */
+const REMOTE_CLUSTER_TIMEOUT_MS = 10_000
+const ALREADY_BOOTSTRAPPED_TIMEOUT_MS = 1000
+
+const urlTextsOf = (members: UrlsByName): ReadonlyMap<string, readonly string[]> =>
+  new Map([...members].map(([name, urls]) => [name, urls.map(({ text }) => text)]))
+
+/**
+ * Determines the start point: restarts from the WAL if there is one, and otherwise bootstraps a new
+ * cluster or joins an existing one.
+ */
+export async function findStart(options: BootstrapOptions): Promise<StartPoint> {
+  const { config, disk, walOptions } = options
+  const known = hasWal(disk, walOptions.directory) ? restart(options) : undefined
+  // Once a WAL exists, this member's entry in the member list counts as used.
+  if (known !== undefined) removeMarkers(disk, config.dataDir)
+  const mayBootstrap = config.initialClusterState === 'new' || config.join?.hasFounders === true
+  const hasState = known !== undefined && !(isBlank(known) && mayBootstrap)
+  if (hasState) {
+    return config.forceNewCluster ? forceNewCluster(known, options) : known
+  }
+  const location = { dataDir: config.dataDir, walDir: walOptions.directory }
+  const problem = reservedPathProblem(location) ?? missingWalProblem(disk, location)
+  if (problem !== undefined) throw new BootstrapError(problem)
+  if (config.join !== undefined) return bootstrapOrJoin(options, config.join, known)
+  const located = await locateCluster(config, options.log)
+  const start = await firstStart(
+    { ...options, ...withServerName(options, located) },
+    located,
+    known,
+  )
+  return { ...start, peerServerName: located.peerServerName }
+}
+
+/**
+ * Starts with `--join`: joins the cluster if it exists, or bootstraps it with the other initial
+ * members. `blank` is the WAL of a start that was interrupted before its first entry.
+ */
+async function bootstrapOrJoin(
+  options: BootstrapOptions,
+  join: JoinConfig,
+  blank: StartPoint | undefined,
+): Promise<StartPoint> {
+  const { config, disk, calls, log, publishBootstrapStatus, peerCallers } = options
+  const { decideBootstrap, startByJoining } = await import('../../join/start-by-joining.js')
+  const joining = {
+    config,
+    join,
+    disk,
+    calls,
+    log,
+    publishBootstrapStatus,
+    peerCallers,
+    mayJoin: (others: readonly ClusterMember[]) => isJoinableVersion(others, calls, log),
+  }
+  if (join.hasFounders && config.initialCluster.members.has(config.name)) {
+    const asNew = { ...config, initialClusterState: 'new' } as const
+    const checked = await checkInitialCluster(asNew, options.resolveHost)
+    if (checked.kind === 'refused') throw new BootstrapError(checked.error)
+    const initial = membershipOf(config, checked.members, config.initialClusterToken)
+    const own = ownMember(initial, config.name)
+    // An initial member with a blank WAL had already agreed to bootstrap, and has not voted.
+    const agreedId =
+      blank?.id === own.id ? blank.clusterId : await decideBootstrap(joining, initial, own)
+    if (agreedId !== undefined) {
+      const stored = { members: initial.members(), removed: [], version: undefined }
+      const agreed = new Membership({ clusterId: agreedId, stored })
+      const start = await bootstrap(options, agreed, config.initialClusterToken, blank?.wal)
+      removeMarkers(disk, config.dataDir)
+      return start
+    }
+  }
+  if (blank !== undefined) return blank
+  const slot = await startByJoining(joining)
+  const start = joinCluster(options, slot)
+  removeMarkers(disk, config.dataDir)
+  return start
+}
+
+/** Sets the server name that peer certificates are verified against. */
+function withServerName(
+  { calls }: BootstrapOptions,
+  { peerServerName: servername }: LocatedCluster,
+): Pick<BootstrapOptions, 'calls'> {
+  if (servername === undefined) return { calls }
+  const tlsClientOptions = () => ({ ...calls.tlsClientOptions?.(), servername })
+  return { calls: { ...calls, tlsClientOptions } }
+}
+
+async function firstStart(
+  options: BootstrapOptions,
+  located: LocatedCluster,
+  known: StartPoint | undefined,
+): Promise<StartPoint> {
+  const { config } = options
+  const { initialCluster, token } = located
+  const checked = await checkInitialCluster({ ...config, initialCluster }, options.resolveHost)
+  if (checked.kind === 'refused') throw new BootstrapError(checked.error)
+  const initial = membershipOf(config, checked.members, token)
+  const isNew = config.initialClusterState === 'new'
+  if (!isNew && (config.discovery.kind === 'v2' || config.discovery.kind === 'v3')) {
+    throw new BootstrapError(
+      'discovery URL should not be set when joining existing initial cluster',
+    )
+  }
+  return isNew ? bootstrap(options, initial, token, known?.wal) : join(options, initial)
+}
+
+function membershipOf(config: ServerConfig, members: UrlsByName, token: string): Membership {
+  const initial = Membership.fromInitialCluster({
+    urlsByName: urlTextsOf(members),
+    token,
+    learnersMax: config.learnersMax,
+  })
+  if (initial.kind === 'refused') throw new BootstrapError(initial.reason)
+  return initial.membership
+}
+
+/**
+ * Whether the WAL is empty, as after a power loss between its creation and its first entries. Such
+ * a member has not voted or acknowledged anything, so it may bootstrap again. Otherwise it would
+ * wait forever.
+ */
+export const isBlank = ({ snapshot, storage }: StartPoint): boolean =>
+  snapshot === undefined && storage.lastIndex() === 0 && storage.initialState().hardState.term === 0
+
+export function hasWal(disk: Disk, directory: string): boolean {
+  return (
+    disk.stat(directory)?.kind === 'directory' &&
+    disk.list(directory).some((name) => name.endsWith('.wal'))
+  )
+}
+
+function ownMember(membership: Membership, name: string): ClusterMember {
+  const own = membership.memberByName(name)
+  if (own === undefined) {
+    throw new BootstrapError(
+      `couldn't find local name "${name}" in the initial cluster configuration`,
+    )
+  }
+  return own
+}
+
+function createWal(options: WalLocation, id: MemberId, cluster: ClusterId): Wal {
+  const metadata = WalMetadata.encode({ NodeID: id, ClusterID: cluster })
+  const wal = Wal.create({ ...options.walOptions, metadata })
+  options.onOpened?.(wal)
+  return wal
+}
+
+/** Bootstraps a new cluster, unless another member reports that it is already running. */
+async function bootstrap(
+  options: BootstrapOptions,
+  membership: Membership,
+  token: string,
+  wal: Wal | undefined,
+): Promise<StartPoint> {
+  const { config, log } = options
+  const own = ownMember(membership, config.name)
+  await assertNotBootstrapped(options, { membership, own, token })
+  const text = formatUrlsByName(new Map([[config.name, config.initialAdvertisePeerUrls]]))
+  const discovered = await joinDiscoveredCluster(config, { id: own.id, text }, log)
+  if (discovered === undefined) return bootstrapCluster(options, membership, own.id, wal)
+  const whole = membershipOf(config, discovered, token)
+  return bootstrapCluster(options, whole, ownMember(whole, config.name).id, wal)
+}
+
+/** Writes the initial log of a new cluster: one committed configuration change per member. */
+export async function bootstrapCluster(
+  location: WalLocation,
+  membership: Membership,
+  own: MemberId,
+  blank?: Wal,
+): Promise<StartPoint> {
+  const entries = bootstrapEntries(membership.members())
+  const hardState: HardState = {
+    term: term(1),
+    vote: NO_MEMBER,
+    commit: logIndex(entries.length),
+  }
+  const wal = blank ?? createWal(location, own, membership.clusterId)
+  await new Promise<void>((resolve, reject) => {
+    wal.save({ hardState, entries, mustSync: true }, (failure) =>
+      failure === undefined ? resolve() : reject(failure),
+    )
+  })
+  const storage = new MemoryStorage()
+  storage.append(entries)
+  storage.setHardState(hardState)
+  return {
+    id: own,
+    clusterId: membership.clusterId,
+    wal,
+    storage,
+    snapshot: undefined,
+    remotes: [],
+    isNew: true,
+    isAlone: entries.length === 1,
+  }
+}
+
+/** If a peer knows this member as started, its data was lost, and it must not bootstrap again. */
+async function assertNotBootstrapped(
+  options: BootstrapOptions,
+  planned: PlannedCluster,
+): Promise<void> {
+  const { membership, own } = planned
+  const urls = membership
+    .members()
+    .filter(({ id }) => id !== own.id)
+    .flatMap(({ peerUrls }) => peerUrls)
+  if (urls.length === 0) return
+  const timeoutMs = Math.max(1, Math.floor(ALREADY_BOOTSTRAPPED_TIMEOUT_MS / urls.length))
+  const remote = await fetchMembers(urls, { ...options.calls, timeoutMs })
+  if (remote === undefined) return
+  const refusal = bootstrapProblem(planned, remote)
+  if (refusal !== undefined) throw new BootstrapError(refusal)
+  if (remote.clusterId === membership.clusterId) return
+  options.log.warn('bootstrapping a new cluster although another cluster runs at its peer URLs', {
+    'cluster-id': idToHex(membership.clusterId),
+    'local-member-id': idToHex(own.id),
+    'running-cluster-id': idToHex(remote.clusterId),
+    'running-at': remote.url,
+  })
+}
+
+/**
+ * Joins a running cluster to which MemberAdd has added this member. The cluster assigns the ids,
+ * and its leader sends the Raft log.
+ */
+async function join(options: BootstrapOptions, local: Membership): Promise<StartPoint> {
+  const { config, log } = options
+  const own = ownMember(local, config.name)
+  const urls = local
+    .members()
+    .filter(({ id }) => id !== own.id)
+    .flatMap(({ peerUrls }) => peerUrls)
+    .sort()
+  const calls = { ...options.calls, timeoutMs: REMOTE_CLUSTER_TIMEOUT_MS }
+  const failures: string[] = []
+  const remote = await fetchMembers(urls, calls, (failure) => {
+    log.warn('failed to get cluster response', { ...failure })
+    failures.push(`${failure.address}: ${failure.error}`)
+  })
+  const existing = remote === undefined ? undefined : parseMembers(remote.membersJson)
+  if (remote === undefined || existing === undefined) {
+    throw new BootstrapError(
+      'cannot fetch cluster info from peer urls: could not retrieve cluster information from the ' +
+        `given URLs (${failures.join('; ')}); start one of these members first, or correct ` +
+        '--initial-cluster',
+    )
+  }
+  const assigned = validateClusterAndAssignIds(local.members(), existing, compareUrlTexts)
+  if (assigned.kind === 'refused') {
+    const shown = new Membership({
+      clusterId: remote.clusterId,
+      stored: { members: existing, removed: [], version: undefined },
+    })
+    throw new BootstrapError(`error validating peerURLs ${shown.describe()}: ${assigned.reason}`)
+  }
+  const others = existing.filter(
+    ({ peerUrls }) => !peerUrls.some((url) => own.peerUrls.includes(url)),
+  )
+  if (!(await isJoinableVersion(others, calls, log))) {
+    throw new BootstrapError('incompatible with current running cluster')
+  }
+  const me = assigned.members.find(({ name }) => name === config.name)
+  invariant(me !== undefined, 'the local member was assigned an id')
+  // Allowed, as in etcd: this is a way to recover when a majority has lost its disks.
+  if (existing.some(({ id, clientUrls }) => id === me.id && clientUrls.length > 0)) {
+    log.warn('this member ran before and has lost its data, including its vote', {
+      'local-member-id': idToHex(me.id),
+      advice: REPLACE_ADVICE,
+    })
+  }
+  return joinCluster(options, {
+    id: me.id,
+    clusterId: remote.clusterId,
+    remotes: existing.filter(({ id }) => id !== me.id),
+  })
+}
+
+/** Creates the empty WAL of a member that the cluster already knows. The leader fills it. */
+export function joinCluster(
+  location: WalLocation,
+  joined: Pick<StartPoint, 'id' | 'clusterId' | 'remotes'>,
+): StartPoint {
+  return {
+    ...joined,
+    wal: createWal(location, joined.id, joined.clusterId),
+    storage: new MemoryStorage(),
+    snapshot: undefined,
+    isNew: true,
+    isAlone: false,
+  }
+}
+
+/** Restarts from the newest snapshot that the WAL records. Bootstrap flags are ignored. */
+export function restart(location: WalLocation): StartPoint {
+  const { walOptions, snapshots, log } = location
+  const { opened, snapshot } = openAtNewest(walOptions, (accepts) => snapshots.loadNewest(accepts))
+  const { wal, metadata, hardState, entries } = opened
+  // Snapshot records have a ConfState since etcd 3.5, and always in this server's WALs.
+  const hadStore = snapshot !== undefined && opened.snapshot.confState !== undefined
+  const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
+  location.onOpened?.(wal)
+  invariant(metadata !== undefined, 'a log has metadata')
+  const ids = WalMetadata.decode(metadata)
+  const storage = new MemoryStorage()
+  if (snapshot !== undefined) storage.applySnapshot({ ...snapshot, data: new Uint8Array(0) })
+  storage.append(entries)
+  const committed = hardState ?? { term: ZERO_TERM, vote: NO_MEMBER, commit: ZERO_INDEX }
+  // A snapshot received just before a crash may be ahead of the last hard state that was written.
+  const commit = logIndex(Math.max(committed.commit, from.index))
+  storage.setHardState({ ...committed, term: term(Math.max(committed.term, from.term)), commit })
+  const id = memberId(ids.NodeID)
+  const last = storage.lastIndex()
+  if (commit > last) {
+    // A corrupt snapshot falls back to the previous one, but the entries between them are gone.
+    throw new WalError('COMMIT_OUT_OF_RANGE', {
+      message:
+        `${idToHex(id)} state.commit ${commit} is out of range [${from.index}, ${last}]: ` +
+        `the end of the WAL or a snapshot is missing or corrupt; ${REPLACE_MEMBER_HINT}`,
+    })
+  }
+  log.info('restarting local member', {
+    'cluster-id': idToHex(ids.ClusterID),
+    'local-member-id': idToHex(id),
+    'commit-index': commit,
+  })
+  return {
+    id,
+    clusterId: clusterId(ids.ClusterID),
+    wal,
+    storage,
+    snapshot,
+    hadStore,
+    remotes: [],
+    isNew: false,
+    isAlone: (snapshot?.metadata.confState.voters.length ?? 0) === 1,
+  }
+}

@@ -1,0 +1,398 @@
+import type { Socket } from 'node:net'
+import { totalmem } from 'node:os'
+import type { Duplex } from 'node:stream'
+import type { FastifyInstance } from 'fastify'
+import { Gateway } from '../../api/gateway/json-gateway.js'
+import type { Metrics } from '../../api/ops/metrics.js'
+import { V2Handler } from '../../api/v2/handler.js'
+import { ClientVersionCounts } from '../../api/v3/client-version-counts.js'
+import { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budget.js'
+import type { LeaderGuard } from '../../api/v3/leader-guard.js'
+import type { OverviewSource } from '../../api/v3/overview/overview-service.js'
+import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
+import { DaemonError } from '../../base/errors.js'
+import { goDuration } from '../../base/format/go-duration.js'
+import { gateStates } from '../../config/flags/feature-gates.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import { isSecure, type ServerUrl, urlTexts } from '../../config/urls/server-url.js'
+import type { Member } from '../../member/member.js'
+import type { HealthService } from '../../net/grpc/health.js'
+import { MemoryChannel } from '../../net/grpc/memory-channel.js'
+import { reflectionMethods } from '../../net/grpc/reflection.js'
+import { GrpcServer } from '../../net/grpc/server.js'
+import { OpenResponses } from '../../net/http1/response/open-responses.js'
+import { streamsMaxOf } from '../../net/http2/limits.js'
+import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
+import { PasswordThreads } from '../../platform/password-threads.js'
+import type { ConnectionTargets } from '../../platform/protocol-detection.js'
+import type { Clock } from '../../ports/clock.js'
+import type { Log } from '../../ports/log.js'
+import type { RpcMethod } from '../../ports/rpc.js'
+import type { AuditLog } from '../auth/audit-log.js'
+import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
+import { warnOfLimits } from '../listeners/limit-warning.js'
+import type { Services } from '../listeners/listener.js'
+import { UrlListeners } from '../listeners/url-listeners.js'
+import { type MemoryGuard, memoryBudget, memoryLimit } from '../memory/memory-budget.js'
+import type { AppendTraffic } from '../metrics/append-traffic.js'
+import { createOpsSource } from '../metrics/ops-source.js'
+import { feedMetrics, RpcCounts } from '../metrics/server-metrics.js'
+import { v2RequestMetrics } from '../metrics/v2-metrics.js'
+import { GRPC_OVERHEAD_BYTES } from '../startup/member-settings.js'
+import type { Identities } from '../tls/identities.js'
+import type { Tracing } from '../tracing/start-tracing.js'
+import { verifiedNames } from '../workers/client-certificate-names.js'
+import type { ClientThreads } from '../workers/client-threads.js'
+import { PROTOCOL } from '../workers/frame-kinds.js'
+import { createHttpApp } from './http-app.js'
+import { type ClientHttp, createClientHttp } from './http-routes.js'
+import { createClientThreads, threadService } from './thread-setup.js'
+import { createMemberSource } from './v2-source.js'
+import { v3Methods } from './v3-methods.js'
+
+/** The bcrypt cost of etcd's v2 API, which ignores --bcrypt-cost. */
+const V2_PASSWORD_COST = 10
+/** How long clients may take at shutdown to receive responses that are in flight, ms. */
+const DELIVERY_GRACE_MS = 5000
+/** Fraction of memory that large responses may occupy before further ones are streamed. */
+const RESPONSE_MEMORY_SHARE = 1 / 16
+
+export interface ClientPortOptions {
+  readonly config: ServerConfig
+  readonly log: Log
+  readonly metrics: Metrics
+  readonly health: HealthService
+  readonly traffic: AppendTraffic
+  readonly clock: Clock
+}
+
+/** What the client port needs to serve requests. It exists once the member has started. */
+export interface ClientService {
+  readonly member: Member
+  readonly guard: LeaderGuard
+  readonly identities: Identities
+  readonly tokens: TokenProvider
+  readonly audit: AuditLog | undefined
+  readonly tracing: Tracing | undefined
+  readonly overview: OverviewSource
+  /** Runs before any client is served, with access to the API. */
+  readonly beforeServing: (channel: MemoryChannel) => Promise<void>
+  /** Undefined if there is no memory limit. */
+  readonly memory: MemoryGuard | undefined
+}
+
+/** The listeners for clients: the main port (gRPC and HTTP), HTTP-only ports and metrics ports. */
+export class ClientPort {
+  readonly #options: ClientPortOptions
+  /** By default all protocols share one port. */
+  readonly #main = new UrlListeners()
+  readonly #httpOnly = new UrlListeners()
+  readonly #metricsOnly = new UrlListeners()
+  readonly #passwords: PasswordThreads
+  readonly #apps: FastifyInstance[] = []
+  readonly #openAnswers = new OpenResponses()
+  readonly #clientRequests = new ClientVersionCounts()
+  #responseBudget = new ResponseMemoryBudget(totalmem() * RESPONSE_MEMORY_SHARE)
+  readonly #onCallError = (error: unknown): void =>
+    this.#options.log.error('a call failed', { error: DaemonError.from(error).cause ?? error })
+  readonly #startedMs: number
+  #limits: ConnectionLimits | undefined
+  /** Undefined if the main thread serves all connections. */
+  #threads: ClientThreads | undefined
+  #member: Member | undefined
+  #grpc: GrpcServer | undefined
+  #channel: MemoryChannel | undefined
+  #gateway: Gateway | undefined
+  #v2: V2Handler | undefined
+
+  constructor(options: ClientPortOptions) {
+    this.#options = options
+    const { bcryptCost: cost, memoryLimitBytes } = options.config
+    const hasMemory = memoryBudget(memoryLimit(memoryLimitBytes)) === undefined
+    this.#passwords = new PasswordThreads({ cost, isKept: () => hasMemory && this.#isAuthEnabled })
+    this.#startedMs = options.clock.wallMs()
+  }
+
+  /** Binds all addresses. Connections wait until `serve`. Rejects with the system error. */
+  async bind(limits: ConnectionLimits): Promise<void> {
+    const { config, log } = this.#options
+    this.#limits = limits
+    this.#threads = await createClientThreads(config, log, limits.clients)
+    log.info('configuring client listeners', {
+      'listen-client-urls': urlTexts(config.listenClientUrls),
+    })
+    const { reusePort } = config
+    const options = { log, side: 'client', limit: limits.clients, reusePort } as const
+    await this.#main.bind(config.listenClientUrls, options)
+    await this.#httpOnly.bind(config.listenClientHttpUrls, options)
+    const { metrics: limit } = limits
+    await this.#metricsOnly.bind(config.listenMetricsUrls, { ...options, limit })
+  }
+
+  /** The gRPC server, which the peer port uses too; undefined before `serve`. */
+  get grpc(): GrpcServer | undefined {
+    return this.#grpc
+  }
+
+  /** An in-process channel to the same API; undefined before `serve`. */
+  get channel(): MemoryChannel | undefined {
+    return this.#channel
+  }
+
+  /** The URLs that gRPC is served on, with the ports that were bound. */
+  get boundUrls(): readonly ServerUrl[] {
+    return this.#main.boundUrls
+  }
+
+  /** The bound addresses, with the actual port in place of port 0. */
+  get boundAddresses(): readonly string[] {
+    return this.#all.flatMap(({ boundAddresses }) => boundAddresses)
+  }
+
+  /** Whether the v2 API is served without authentication. */
+  get isV2Open(): boolean {
+    return this.#v2?.isOpen === true
+  }
+
+  get #all(): readonly UrlListeners[] {
+    return [this.#main, this.#httpOnly, this.#metricsOnly]
+  }
+
+  /** Whether authentication is enabled for either API. */
+  get #isAuthEnabled(): boolean {
+    return this.#member?.auth.isEnabled === true || this.#v2?.isOpen === false
+  }
+
+  /** Call this when clients may authenticate soon: see `PasswordThreads.prepare`. */
+  preparePasswords(): void {
+    this.#passwords.prepare()
+  }
+
+  async serve(service: ClientService): Promise<void> {
+    const { config, log } = this.#options
+    this.#member = service.member
+    const { memory } = service
+    if (memory !== undefined) {
+      const onTraffic = memory.isSmall ? (bytes: number) => memory.recordTraffic(bytes) : undefined
+      this.#responseBudget = new ResponseMemoryBudget(
+        memory.limitBytes * RESPONSE_MEMORY_SHARE,
+        onTraffic,
+      )
+    }
+    const { grpc, channel, atThreads, counts } = this.#createGrpc(service)
+    await service.beforeServing(channel)
+    this.#grpc = grpc
+    const { http1, app } = await this.#createHttp(service)
+    const isSplit = config.listenClientHttpUrls.length > 0
+    const threads = this.#threads
+    if (threads !== undefined) {
+      const exchange = (socket: Duplex): void => void app.server.emit('connection', socket)
+      const pages = isSplit ? undefined : { http1, exchange }
+      const parts = { ...atThreads, pages, identities: service.identities }
+      counts.include(await threads.serve(threadService(parts), counts.durationBounds))
+    }
+    const plainGrpc = (socket: Socket, head: Uint8Array): void => {
+      const serveOnMainThread = (): void => grpc.handleConnection(socket, head)
+      if (threads === undefined) serveOnMainThread()
+      else threads.take({ socket, initialBytes: head, protocol: PROTOCOL.HTTP2, serveOnMainThread })
+    }
+    // As in etcd, non-gRPC HTTP/2 requests reach the HTTP handlers over TLS, but not in plaintext.
+    const secureHttp2 = (socket: Socket, head: Uint8Array): void => {
+      const serve = (duplex: Duplex): boolean => app.server.emit('connection', duplex)
+      const exchanges = new Http1Bridge({ origin: socket, serve })
+      grpc.handleConnection(socket, head, exchanges.begin)
+    }
+    const both = this.#services(service, { http1, http2: plainGrpc }, { http1, http2: secureHttp2 })
+    const grpcOnly = this.#services(service, { http2: plainGrpc })
+    const { plain, secure } = isSplit ? grpcOnly : both
+    const handOver =
+      threads &&
+      ((socket: Socket, head: Uint8Array, serveOnMainThread: () => void) =>
+        threads.take({ socket, initialBytes: head, protocol: PROTOCOL.TLS, serveOnMainThread }))
+    this.#main.serve({ plain, secure: secure && { ...secure, handOver } })
+    this.#httpOnly.serve(this.#services(service, { http1 }))
+    this.preparePasswords()
+    for (const url of config.listenClientUrls) {
+      const text = isSecure(url)
+        ? 'serving client traffic securely'
+        : 'serving client traffic insecurely; this is strongly discouraged!'
+      log.info(text, { traffic: isSplit ? 'grpc' : 'grpc+http', address: url.host })
+    }
+  }
+
+  #services(
+    { identities }: Pick<ClientService, 'identities'>,
+    plain: ConnectionTargets,
+    targets: ConnectionTargets = plain,
+  ): Services {
+    const identity = identities.client
+    return { plain, secure: identity && { identity, targets } }
+  }
+
+  #createGrpc(service: ClientService) {
+    const { config, log, metrics } = this.#options
+    const { member } = service
+    const methods = this.#methods(service)
+    const slow = {
+      aboveMs: config.warningUnaryRequestDurationMs,
+      onSlow: (path: string, tookMs: number, remote: string) =>
+        log.warn('request stats', {
+          'start time': new Date(Date.now() - tookMs).toISOString(),
+          'time spent': goDuration(tookMs),
+          remote,
+          'response type': path,
+        }),
+    }
+    const extensive = config.metrics === 'extensive' ? metrics : undefined
+    const counts = new RpcCounts(methods, slow, extensive)
+    feedMetrics(metrics, member, counts, () => member.isDefragmenting)
+    for (const { name, stage, isOn } of gateStates(config.featureGates))
+      metrics.set('etcd_server_feature_enabled', isOn ? 1 : 0, { name, stage })
+    metrics.onScrape(() => {
+      for (const { count, ...labels } of this.#clientRequests.series())
+        metrics.set('etcd_server_client_requests_total', count, labels)
+    })
+    const { keepAlive } = config
+    const concurrentStreamsMax = streamsMaxOf(config.concurrentStreamsMax)
+    const receiveBytesMax = config.requestBytesMax + GRPC_OVERHEAD_BYTES
+    const onError = this.#onCallError
+    const channel = new MemoryChannel({ methods, observer: counts, onError })
+    this.#channel = channel
+    if (config.enableGrpcGateway) {
+      const callsMax = concurrentStreamsMax
+      this.#gateway = new Gateway({ methods, channel, receiveBytesMax, callsMax, onError })
+    }
+    const http2Limits = {
+      concurrentStreamsMax,
+      keepaliveMinTimeMs: keepAlive.minTimeMs,
+      keepaliveIntervalMs: keepAlive.intervalMs,
+      keepaliveTimeoutMs: keepAlive.timeoutMs,
+    }
+    const grpc = new GrpcServer({
+      methods,
+      observer: counts,
+      limits: { receiveBytesMax },
+      http2Limits,
+      onError,
+      onLimit: warnOfLimits(log),
+    })
+    const atThreads = {
+      log,
+      methods,
+      receiveBytesMax,
+      http2Limits,
+      onError,
+      limit: this.#limits?.clients,
+      slowMs: slow.aboveMs,
+      onSlow: slow.onSlow,
+    }
+    return { grpc, channel, counts, atThreads }
+  }
+
+  #methods(service: ClientService): RpcMethod[] {
+    const { health } = this.#options
+    const api = v3Methods({
+      ...this.#options,
+      ...service,
+      passwords: this.#passwords,
+      clientRequests: this.#clientRequests,
+      answers: this.#responseBudget,
+      onError: this.#onCallError,
+    })
+    const plain = [...api, ...health.methods]
+    const methods = service.tracing === undefined ? plain : service.tracing.traced(plain)
+    return [...methods, ...reflectionMethods({ methods })]
+  }
+
+  /** Creates the HTTP endpoints of the main port. */
+  async #createHttp(service: ClientService): Promise<ClientHttp> {
+    const { config, log, metrics } = this.#options
+    this.#v2 = config.enableV2 ? this.#createV2(service) : undefined
+    const pages = await createClientHttp({
+      config,
+      log,
+      gateway: this.#gateway,
+      v2: this.#v2,
+      openAnswers: this.#openAnswers,
+      source: createOpsSource(service.member, metrics, log),
+    })
+    this.#apps.push(pages.app)
+    return pages
+  }
+
+  /**
+   * Starts serving the metrics ports. As in etcd, they respond before the member has a quorum, so
+   * that a liveness probe does not kill a member that is waiting for one.
+   */
+  async serveMetrics(service: Pick<ClientService, 'member' | 'identities'>): Promise<void> {
+    const { config, log, metrics } = this.#options
+    if (config.listenMetricsUrls.length === 0) return
+    const source = createOpsSource(service.member, metrics, log)
+    const none = { access: undefined, addRoutes: () => undefined }
+    const app = await createHttpApp({ source, log, openAnswers: this.#openAnswers, ...none })
+    this.#apps.push(app)
+    const http1 = (socket: Socket): void => {
+      app.server.emit('connection', socket)
+    }
+    this.#metricsOnly.serve(this.#services(service, { http1 }))
+  }
+
+  #createV2({ member, audit }: ClientService): V2Handler {
+    const { config, log, metrics, traffic, clock } = this.#options
+    const source = createMemberSource({
+      member,
+      clock,
+      name: config.name,
+      traffic: () => traffic.statistics(),
+      followers: () => traffic.followers,
+      startedMs: this.#startedMs,
+      leaderSinceMs: () => clock.wallMs() - (clock.monotonicMs() - member.leaderElectedMs),
+    })
+    return new V2Handler({
+      source,
+      passwords: this.#passwords.withCost(V2_PASSWORD_COST),
+      log,
+      certificateNames: config.clientTls.certAuth ? verifiedNames : undefined,
+      metrics: v2RequestMetrics(metrics),
+      audit: audit && {
+        level: config.audit.level,
+        certificateNames: verifiedNames,
+        nowMs: () => clock.monotonicMs(),
+        write: (entry) => audit.write(entry),
+        isBlocked: () => audit.isBlocked,
+      },
+    })
+  }
+
+  /**
+   * Stops accepting connections and calls, so that clients fail over. Calls in flight continue.
+   * Resolves when large responses have been delivered, since some still read from the backend.
+   */
+  async stopAcceptingCalls(): Promise<void> {
+    for (const listeners of this.#all) listeners.stopAccepting()
+    this.#grpc?.stopAccepting()
+    this.#threads?.stopAccepting()
+    await this.#responseBudget.drain(DELIVERY_GRACE_MS)
+  }
+
+  /** Ends the calls in flight within `graceMs`. Delivering their responses may take longer. */
+  async drain(graceMs: number): Promise<void> {
+    this.#gateway?.stop()
+    this.#v2?.close()
+    await Promise.all([
+      this.#grpc?.drain(graceMs),
+      this.#threads?.drain(graceMs, DELIVERY_GRACE_MS),
+      this.#openAnswers.drain(DELIVERY_GRACE_MS),
+    ])
+    const all = this.#all.map((listeners) => listeners.finishWriting(DELIVERY_GRACE_MS))
+    await Promise.all(all)
+  }
+
+  async close(): Promise<void> {
+    for (const listeners of this.#all) listeners.stopAccepting()
+    await Promise.all(this.#apps.map((app) => app.close()))
+    for (const listeners of this.#all) listeners.destroyConnections()
+    await this.#threads?.close()
+    await this.#passwords.close()
+  }
+}

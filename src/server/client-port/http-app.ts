@@ -1,0 +1,71 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { type FastifyInstance, fastify } from 'fastify'
+import { type OpsSource, registerHealthRoutes } from '../../api/ops/ops-routes.js'
+import { registerAccessControl } from '../../net/http1/access-control.js'
+import { createGoHttpServer, handleClientError } from '../../net/http1/go-http-server.js'
+import { NO_SCHEMAS } from '../../net/http1/no-schemas.js'
+import { sendRedirect, sendText } from '../../net/http1/response/fastify-reply.js'
+import type { OpenResponses } from '../../net/http1/response/open-responses.js'
+import { redirectOfUrl } from '../../net/http1/response/redirect.js'
+import type { Log } from '../../ports/log.js'
+import { enableHttpTimeouts } from '../listeners/http-timeouts.js'
+
+export interface HttpAppOptions {
+  readonly source: OpsSource
+  /**
+   * The CORS and host rules. Undefined allows everyone and adds no headers, as on etcd's metrics
+   * port.
+   */
+  readonly access:
+    | Readonly<{ corsOrigins: readonly string[]; hostWhitelist: readonly string[] }>
+    | undefined
+  readonly addRoutes: (app: FastifyInstance) => void
+  /** Handles a request before the router does. Returns false if it did not handle it. */
+  readonly maybeHandleFirst?: (request: IncomingMessage, response: ServerResponse) => boolean
+  /** Tracks the responses in flight. */
+  readonly openAnswers: OpenResponses
+  readonly log: Log
+}
+
+/** Creates the HTTP application of a port. It does not listen: connections are handed to it. */
+export async function createHttpApp(options: HttpAppOptions): Promise<FastifyInstance> {
+  const { source, access, addRoutes, maybeHandleFirst, openAnswers, log } = options
+  const app = fastify({
+    ...NO_SCHEMAS,
+    logger: false,
+    forceCloseConnections: true,
+    exposeHeadRoutes: false,
+    serverFactory: (handle) =>
+      createGoHttpServer((request, response) => {
+        openAnswers.addResponse(response)
+        if (maybeHandleFirst?.(request, response) === true) return
+        // The router rejects content types that it cannot parse, and no route needs this header.
+        delete request.headers['content-type']
+        handle(request, response)
+      }),
+    clientErrorHandler: handleClientError,
+  })
+  // No route has fastify parse a body, so none is rejected for its type or size.
+  app.removeAllContentTypeParsers()
+  app.addContentTypeParser('*', (_request, _body, done) => done(null))
+  if (access !== undefined) {
+    registerAccessControl(app, {
+      ...access,
+      onRejectedHost: (host) =>
+        log.warn('rejecting HTTP request to prevent DNS rebinding attacks', { host }),
+    })
+  }
+  app.setNotFoundHandler((request, reply) => {
+    const redirect = redirectOfUrl(request.method, request.url)
+    if (redirect !== undefined) {
+      sendRedirect(reply, redirect)
+      return
+    }
+    sendText(reply, 404, '404 page not found\n')
+  })
+  registerHealthRoutes(app, source)
+  addRoutes(app)
+  await app.ready()
+  enableHttpTimeouts(app.server)
+  return app
+}

@@ -1,0 +1,104 @@
+import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import type { FastifyInstance } from 'fastify'
+import { ConsolePage } from '../../api/console/console-page.js'
+import { registerConsoleRoutes } from '../../api/console/console-routes.js'
+import { registerGatewayRoutes } from '../../api/gateway/gateway-routes.js'
+import type { Gateway } from '../../api/gateway/json-gateway.js'
+import { registerFrontPage } from '../../api/ops/front-page.js'
+import { type OpsSource, registerInfoRoutes } from '../../api/ops/ops-routes.js'
+import { registerProfileRoutes } from '../../api/ops/pprof-routes.js'
+import type { V2Handler } from '../../api/v2/handler.js'
+import { registerV2Routes } from '../../api/v2/routes.js'
+import { createHttpAccess } from '../../base/net/http-access.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import { isEncrypted, requestedHost } from '../../net/http1/access-control.js'
+import { createFastPath } from '../../net/http1/fast-path/connection.js'
+import type { OpenResponses } from '../../net/http1/response/open-responses.js'
+import { MemorySocket } from '../../net/http2/memory-socket.js'
+import type { Log } from '../../ports/log.js'
+import { createHttpApp } from './http-app.js'
+import { webSocketDispatcher } from './websocket-upgrade.js'
+
+export interface ClientHttpOptions {
+  readonly config: Pick<
+    ServerConfig,
+    'corsOrigins' | 'hostWhitelist' | 'enableConsole' | 'enablePprof'
+  >
+  readonly source: OpsSource
+  /** Undefined if the v2 API is disabled. */
+  readonly v2: V2Handler | undefined
+  /** Undefined if the gateway is disabled. */
+  readonly gateway: Gateway | undefined
+  readonly openAnswers: OpenResponses
+  readonly log: Log
+}
+
+export interface ClientHttp {
+  readonly app: FastifyInstance
+  /** Serves an HTTP/1 connection. */
+  readonly http1: (socket: Socket) => void
+}
+
+/**
+ * Creates everything that clients reach over HTTP/1. A request goes to the first of these that
+ * accepts it:
+ * 1. the fast path, for simple v2 key requests and short gateway calls;
+ * 2. the WebSocket upgrade, for gateway streams;
+ * 3. the other v2 requests, ahead of the router, which would reject some of them;
+ * 4. the routes: front page, health, version, metrics, profiles, the gateway and the console.
+ */
+export async function createClientHttp(options: ClientHttpOptions): Promise<ClientHttp> {
+  const { config, source, v2, gateway, openAnswers, log } = options
+  const rules = { corsOrigins: config.corsOrigins, hostWhitelist: config.hostWhitelist }
+  const plainAccess = createHttpAccess({ ...rules, isSecure: false })
+  const secureAccess = createHttpAccess({ ...rules, isSecure: true })
+  const app = await createHttpApp({
+    source,
+    access: rules,
+    openAnswers,
+    log,
+    addRoutes: (instance) => {
+      registerFrontPage(instance, source, {
+        hasGateway: gateway !== undefined,
+        hasConsole: config.enableConsole,
+        hasV2: v2 !== undefined,
+      })
+      registerInfoRoutes(instance, source)
+      if (config.enablePprof) registerProfileRoutes(instance)
+      if (gateway !== undefined) registerGatewayRoutes(instance, gateway)
+      if (config.enableConsole) registerConsoleRoutes(instance, new ConsolePage())
+      if (v2 !== undefined) registerV2Routes(instance, v2)
+    },
+    maybeHandleFirst: (request, response) => {
+      const access = isEncrypted(request) ? secureAccess : plainAccess
+      return v2?.maybeHandleFirst(request, response, access) === true
+    },
+  })
+  const serve = (socket: Duplex): void => void app.server.emit('connection', socket)
+  const toNode =
+    gateway === undefined
+      ? serve
+      : webSocketDispatcher({
+          server: app.server,
+          openAnswers,
+          messageBytesMax: gateway.bodyBytesMax,
+          accessOf: (request) => {
+            const access = isEncrypted(request) ? secureAccess : plainAccess
+            return access(requestedHost(request), request.headers.origin)
+          },
+        })
+  const calls = gateway?.fastPathRoutes
+  if (v2 === undefined && calls === undefined) return { app, http1: toNode }
+  const shared = {
+    keys: v2?.keys,
+    calls,
+    fallback: toNode,
+    createSocketPair: MemorySocket.createPair,
+  }
+  const plainLane = createFastPath({ ...shared, access: plainAccess })
+  const secureLane = createFastPath({ ...shared, access: secureAccess })
+  const http1 = (socket: Socket): void =>
+    'encrypted' in socket ? secureLane(socket) : plainLane(socket)
+  return { app, http1 }
+}

@@ -1,0 +1,101 @@
+/** Assembles the v3 API methods, with access control, capture and auditing. */
+import type { Metrics } from '../../api/ops/metrics.js'
+import { auditedMethods } from '../../api/v3/audit/audited-methods.js'
+import { accessByIdentity } from '../../api/v3/auth/identity.js'
+import { LoginThrottle } from '../../api/v3/auth/login-throttle.js'
+import { captureMethod } from '../../api/v3/capture/capture-service.js'
+import { CaptureTap } from '../../api/v3/capture/capture-tap.js'
+import type { ClientVersionCounts } from '../../api/v3/client-version-counts.js'
+import type { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budget.js'
+import type { LeaderGuard } from '../../api/v3/leader-guard.js'
+import type { ServiceContext } from '../../api/v3/method.js'
+import { type OverviewSource, overviewMethods } from '../../api/v3/overview/overview-service.js'
+import { serviceMethods } from '../../api/v3/services.js'
+import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
+import { checkWatchPermission } from '../../api/v3/watch/watch-permissions.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import type { Member } from '../../member/member.js'
+import type { HealthService } from '../../net/grpc/health.js'
+import type { Clock } from '../../ports/clock.js'
+import type { Log } from '../../ports/log.js'
+import type { Passwords } from '../../ports/passwords.js'
+import type { RpcMethod } from '../../ports/rpc.js'
+import type { AuditLog } from '../auth/audit-log.js'
+import { defragmentationHealth } from '../maintenance/defragmentation-health.js'
+
+export interface V3Parts {
+  readonly config: ServerConfig
+  readonly member: Member
+  readonly guard: LeaderGuard
+  readonly tokens: TokenProvider
+  readonly passwords: Passwords
+  readonly clientRequests: ClientVersionCounts
+  readonly answers: ResponseMemoryBudget
+  readonly health: HealthService
+  readonly log: Log
+  readonly metrics: Metrics
+  readonly overview: OverviewSource
+  readonly clock: Clock
+  /** Undefined if auditing is disabled. */
+  readonly audit: AuditLog | undefined
+  readonly onError: (error: unknown) => void
+}
+
+export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
+  const { config, member, guard, tokens, health, log, metrics, clock } = parts
+  const nowMs = (): number => clock.monotonicMs()
+  const logins = new LoginThrottle(config.authFailureDelayMs, nowMs, (user, address) =>
+    log.warn('invalid authentication was requested', {
+      user,
+      error: 'auth: authentication failed, invalid user ID or password',
+      'remote-addr': address,
+    }),
+  )
+  metrics.onScrape(() => {
+    const { delayed, ...outcomes } = logins.counts
+    metrics.set('etcd_server_authentications_delayed_total', delayed)
+    for (const [outcome, count] of Object.entries(outcomes))
+      metrics.set('etcd_server_authentications_total', count, { outcome })
+  })
+  const hasCertificateNames = config.clientTls.certAuth
+  const context: ServiceContext = {
+    member,
+    tokens,
+    logins,
+    log,
+    passwords: parts.passwords,
+    access: accessByIdentity({ member, tokens, hasCertificateNames, log }),
+    clientRequests: parts.clientRequests,
+    responseBudget: parts.answers,
+    requestBytesMax: config.requestBytesMax,
+    txnOpsMax: config.transactionOperationsMax,
+    onError: parts.onError,
+    ...(config.stopGrpcOnDefragmentation
+      ? { onDefragment: defragmentationHealth({ member, health, log }) }
+      : {}),
+  }
+  const tap = new CaptureTap({ member, nowMs })
+  const methods = [
+    ...serviceMethods(context, guard),
+    ...overviewMethods(context, parts.overview),
+    captureMethod(context, tap),
+  ]
+  return tap.wrap(maybeAudited(methods, context, { ...parts, nowMs }))
+}
+
+function maybeAudited(
+  methods: readonly RpcMethod[],
+  context: ServiceContext,
+  { config, audit, nowMs }: Pick<V3Parts, 'config' | 'audit'> & { readonly nowMs: () => number },
+): readonly RpcMethod[] {
+  if (audit === undefined) return methods
+  return auditedMethods(methods, {
+    level: config.audit.level,
+    access: context.access,
+    nowMs,
+    write: (entry) => audit.write(entry),
+    isBlocked: () => audit.isBlocked,
+    checkWatchPermission: (call, request, done) =>
+      checkWatchPermission(context, call, request, done),
+  })
+}

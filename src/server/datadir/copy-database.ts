@@ -1,0 +1,154 @@
+import { closeSync, fstatSync, openSync } from 'node:fs'
+import type { LogIndex } from '../../base/ids.js'
+import { promised, promisedVoid } from '../../member/compose/promised.js'
+import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
+import { KeysNotInOrder } from '../../platform/leveldb/table-writer.js'
+import { readAhead } from '../../platform/read-ahead.js'
+import type {
+  EngineBatch,
+  EngineEntry,
+  KeyValueEngine,
+  KeyValueEngines,
+} from '../../ports/key-value-engine.js'
+import type { Log } from '../../ports/log.js'
+import { databaseEntries, indexOfDatabase } from '../../store/backend/database-entries.js'
+import { RECEIVING } from '../../store/backend/engine-names.js'
+import type { PreloadedRows } from '../../store/backend/preloaded-rows.js'
+import { BoltFile } from '../../store/bolt/bolt-file.js'
+import { assertRevisionFits, markedRevision } from './revision-limit.js'
+
+/** Size at which a batch is written to the engine, bytes. */
+const BATCH_BYTES = 1024 * 1024
+/** Rows to read before yielding to the event loop. */
+const ROWS_PER_YIELD = 1000
+
+export interface DatabaseCopy {
+  readonly engines: LevelEngines
+  /** The name that the engine gets once it is complete and synced. It must not exist yet. */
+  readonly to: string
+  /** Maps the consistent index in the file to that of the new backend. */
+  readonly indexOf: (found: LogIndex) => LogIndex
+  /** Receives a warning if the keys in the file are out of order. */
+  readonly log?: Log
+  /** Collects the rows during the copy, if that saves reading them again. */
+  readonly rows?: PreloadedRows
+}
+
+export interface CopiedDatabase {
+  /** Number of entries in the engine. */
+  readonly entries: number
+  /** `DatabaseCopy.rows`, if it received all rows. */
+  readonly rows: PreloadedRows | undefined
+}
+
+export const engineNames = (engines: KeyValueEngines): Promise<readonly string[]> =>
+  promised((done) => engines.list(done))
+
+/**
+ * Copies etcd's database file into a new engine, leaving the file unchanged. A crash during the
+ * copy leaves nothing that could be mistaken for a complete backend. Throws a BoltFileError if the
+ * file cannot be read.
+ */
+export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<CopiedDatabase> {
+  const { engines, to, indexOf } = copy
+  await promisedVoid((done) => engines.destroy(RECEIVING, done))
+  const file = openSync(path, 'r')
+  try {
+    const { size: bytes } = fstatSync(file)
+    const from = new BoltFile(readAhead(file, { path, bytes }), bytes)
+    for (const row of from.entries('meta'))
+      assertRevisionFits(markedRevision(row), { source: path })
+    const found = indexOfDatabase(from)
+    const index = found === undefined ? undefined : indexOf(found)
+    const built = engines.buildInThread(RECEIVING, { path, bytes, index })
+    const [inThread, rows] = await Promise.all([
+      built?.catch(() => undefined),
+      built && copy.rows && readRows(from, copy.rows, built),
+    ])
+    const entries = inThread ?? (await buildInline(copy, path, () => databaseEntries(from, index)))
+    await promisedVoid((done) => engines.rename(RECEIVING, to, done))
+    return { entries, rows: inThread === undefined ? undefined : rows }
+  } catch (error) {
+    // Remove the partial copy: the disk may be full.
+    await promisedVoid((done) => engines.destroy(RECEIVING, done))
+    throw error
+  } finally {
+    closeSync(file)
+  }
+}
+
+/** Builds the engine on the current thread. Resolves to the number of entries. */
+async function buildInline(
+  { engines, log }: DatabaseCopy,
+  path: string,
+  entries: () => Iterable<EngineEntry>,
+): Promise<number> {
+  await promisedVoid((done) => engines.destroy(RECEIVING, done))
+  return engines.build(RECEIVING, entries()).catch((error) => {
+    if (!(error instanceof KeysNotInOrder)) throw error
+    log?.warn('the keys in the database file are out of order; sorting them during the copy', {
+      path,
+    })
+    return sortInto(engines, entries())
+  })
+}
+
+/**
+ * The slow path, which accepts keys in any order, as etcd does. Resolves to the number of entries
+ * once all are durable.
+ */
+async function sortInto(engines: LevelEngines, entries: Iterable<EngineEntry>): Promise<number> {
+  await promisedVoid((done) => engines.destroy(RECEIVING, done))
+  const engine = await promised<KeyValueEngine>((done) => engines.open(RECEIVING, done))
+  let count = 0
+  let bytes = 0
+  let batch: EngineBatch = engine.batch()
+  const write = async (): Promise<void> => {
+    const full = batch
+    batch = engine.batch()
+    bytes = 0
+    await promisedVoid((done) => full.write({ sync: true }, done))
+  }
+  try {
+    for (const { key, value } of entries) {
+      batch.put(key, value)
+      count += 1
+      bytes += key.length + value.length
+      if (bytes >= BATCH_BYTES) await write()
+    }
+    await write()
+  } finally {
+    batch.discard()
+    await promisedVoid((done) => engine.close(done))
+  }
+  return count
+}
+
+/**
+ * Reads the rows of the file while `built` builds the engine, and stops early if that fails.
+ * Returns undefined if the rows cannot be read this way.
+ */
+async function readRows(
+  from: BoltFile,
+  rows: PreloadedRows,
+  built: Promise<number>,
+): Promise<PreloadedRows | undefined> {
+  let hasFailed = false
+  built.catch(() => {
+    hasFailed = true
+  })
+  try {
+    let count = 0
+    for (const entry of from.entries('key')) {
+      rows.add(entry)
+      if (++count % ROWS_PER_YIELD === 0) await new Promise((resolve) => setImmediate(resolve))
+      if (hasFailed) return undefined
+    }
+    rows.end()
+    return rows
+  } catch {
+    // The file is out of order or corrupt. Building the engine fixes the former and reports the
+    // latter. Startup then reads the rows from the engine, with the same checks.
+    return undefined
+  }
+}

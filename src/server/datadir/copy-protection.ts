@@ -1,0 +1,46 @@
+import { join } from 'node:path'
+import type { ServerConfig } from '../../config/server-config.js'
+import { CopyDetector } from '../../platform/copy-detector.js'
+import { nodeDisk } from '../../platform/disk.js'
+import { RetainingDisk } from '../../platform/retaining-disk.js'
+import { RetentionPolicy } from '../../platform/retention-policy.js'
+import type { Clock } from '../../ports/clock.js'
+import type { Disk } from '../../ports/disk.js'
+import type { Closers } from '../lifecycle/closers.js'
+import type { ServerTimers } from '../lifecycle/server-timers.js'
+
+/** Interval of the check whether retained WAL and snapshot files can be deleted, ms. */
+const RELEASE_INTERVAL_MS = 30_000
+
+/** Delays the deletion of obsolete files while the data directory may be being copied. */
+export interface CopyProtection {
+  /** For the WAL and the snapshot files. */
+  readonly disk: Disk
+  readonly backendPolicy: RetentionPolicy
+  /** Call this after startup, which itself lists the data directory. */
+  start(): void
+}
+
+export function createCopyProtection(
+  { dataDir, walDir }: Pick<ServerConfig, 'dataDir' | 'walDir'>,
+  parts: { readonly clock: Clock; readonly timers: ServerTimers; readonly closers: Closers },
+): CopyProtection {
+  const { clock, closers, timers } = parts
+  const member = join(dataDir, 'member')
+  const nowMs = (): number => clock.monotonicMs()
+  const detector = new CopyDetector(member, nowMs)
+  const disk = new RetainingDisk(nodeDisk, new RetentionPolicy(walDir, { detector, nowMs }))
+  closers.add('retained files', () => disk.release())
+  return {
+    disk,
+    backendPolicy: new RetentionPolicy(member, { detector, nowMs }),
+    start: () => {
+      detector.start()
+      timers.every(RELEASE_INTERVAL_MS, () => {
+        // Poll on an idle member too: a listing is timed from the poll that detects it.
+        detector.poll()
+        disk.maybeRelease()
+      })
+    },
+  }
+}

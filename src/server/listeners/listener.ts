@@ -1,0 +1,164 @@
+import type { Socket } from 'node:net'
+import type { Server, TLSSocket } from 'node:tls'
+import { invariant } from '../../base/invariant.js'
+import { finishWriting } from '../../platform/finish-writing.js'
+import { NO_TLS } from '../../platform/handshake-error.js'
+import {
+  type ConnectionTargets,
+  FirstBytes,
+  type FirstBytesTimeouts,
+  HANDSHAKE_TIMEOUT_MS,
+  TLS_HANDSHAKE,
+} from '../../platform/protocol-detection.js'
+import { createSecureServer } from '../../platform/secure-server.js'
+import type { TlsIdentity } from '../../platform/tls.js'
+import { RejectionLog, rejectedCaller } from '../../platform/tls-rejection-log.js'
+import type { Log } from '../../ports/log.js'
+import { AcceptingSocket } from './accepting-socket.js'
+import type { ListenAddress } from './bind.js'
+import type { ConnectionLimit } from './connection-limit.js'
+import { isPlainHttp, rejectPlainHttp } from './plaintext-on-tls-port.js'
+
+const TLS_ON_PLAINTEXT_PORT = 'the client used TLS on a plaintext port: use http://'
+
+/** What is served over TLS. */
+export interface SecureService {
+  readonly identity: TlsIdentity
+  readonly targets: ConnectionTargets
+  /** Checks an accepted TLS client. Returns the reason to reject it, or undefined. */
+  readonly admit?: ((socket: TLSSocket) => Promise<string | undefined>) | undefined
+  /** Offers a new TLS connection and its first bytes to a worker thread, or calls `serveOnMainThread`. */
+  readonly handOver?:
+    | ((socket: Socket, head: Uint8Array, serveOnMainThread: () => void) => void)
+    | undefined
+}
+
+/** What one address serves. If both are set, the first byte of a connection selects one. */
+export interface Services {
+  readonly plain?: ConnectionTargets | undefined
+  readonly secure?: SecureService | undefined
+}
+
+export interface ListenerOptions extends FirstBytesTimeouts {
+  readonly address: ListenAddress
+  readonly log: Log
+  /** The side, for log messages. */
+  readonly side: 'client' | 'peer'
+  /** Default none. */
+  readonly limit?: ConnectionLimit | undefined
+  /** Sets SO_REUSEPORT. Default: false. */
+  readonly reusePort?: boolean | undefined
+}
+
+/**
+ * One listening socket for both gRPC and HTTP/1, told apart by ALPN or the first bytes. States:
+ * bound → serving → closed. While it is only bound, connections are accepted and wait, as in etcd
+ * before the member has joined.
+ */
+export class Listener {
+  readonly #options: ListenerOptions
+  readonly #socket: AcceptingSocket
+  readonly #firstBytes: FirstBytes
+  readonly #open = new Set<Socket>()
+  /** Connections that arrived before `serve`. */
+  #waiting: Socket[] = []
+  #handle: ((socket: Socket) => void) | undefined
+
+  constructor(options: ListenerOptions) {
+    this.#options = options
+    this.#firstBytes = new FirstBytes(options)
+    const { address, log, limit, reusePort } = options
+    const onConnection = (socket: Socket): void => {
+      this.#track(socket)
+      if (this.#handle === undefined) this.#waiting.push(socket)
+      else this.#handle(socket)
+    }
+    this.#socket = new AcceptingSocket({ address, log, limit, reusePort, onConnection })
+  }
+
+  /** Binds the address. Rejects with the system error, such as "address already in use". */
+  listen(): Promise<void> {
+    return this.#socket.listen()
+  }
+
+  /** Starts serving the waiting connections and all new ones. Call it once. */
+  serve({ plain, secure }: Services): void {
+    invariant(this.#handle === undefined, 'a listener begins to serve once')
+    const rejections = new RejectionLog(this.#options.log, this.#options.side)
+    const reject = (socket: Socket, reason: string): void => {
+      const { remoteAddress: address = '', remotePort: port = 0 } = socket
+      rejections.add({ address, port, reason })
+    }
+    if (secure === undefined) {
+      const onTls = (socket: Socket): void => reject(socket, TLS_ON_PLAINTEXT_PORT)
+      this.#handle = (socket) => this.#firstBytes.sniff(socket, plain ?? {}, onTls)
+    } else {
+      const tls = this.#tlsServer(secure, rejections)
+      const begin = (socket: Socket, head: Buffer): void => {
+        if (plain === undefined && isPlainHttp(head)) {
+          reject(socket, NO_TLS)
+          rejectPlainHttp(socket, head)
+          return
+        }
+        const isTls = plain === undefined || head[0] === TLS_HANDSHAKE
+        const serveOnMainThread = (): void => {
+          socket.unshift(head)
+          if (isTls) tls.emit('connection', socket)
+          else this.#firstBytes.sniff(socket, plain)
+        }
+        if (isTls && secure.handOver !== undefined) secure.handOver(socket, head, serveOnMainThread)
+        else serveOnMainThread()
+      }
+      this.#handle = (socket) => {
+        const isAny = (): boolean => true
+        this.#firstBytes.readHead(socket, isAny, (head) => begin(socket, head), reject)
+      }
+    }
+    const waiting = this.#waiting
+    this.#waiting = []
+    for (const socket of waiting) if (!socket.destroyed) this.#handle(socket)
+  }
+
+  /** The bound `host:port` (with the actual port in place of 0), or the socket's path. */
+  get boundAddress(): string {
+    return this.#socket.boundAddress
+  }
+
+  /** Stops accepting connections. Open connections stay open. */
+  stopAccepting(): void {
+    this.#socket.close()
+  }
+
+  /** See `finishWriting`. */
+  finishWriting(graceMs: number): Promise<void> {
+    return finishWriting(this.#open, graceMs)
+  }
+
+  /** Destroys all open connections. */
+  destroyConnections(): void {
+    for (const socket of this.#open) socket.destroy()
+  }
+
+  #tlsServer({ identity, targets, admit }: SecureService, rejections: RejectionLog): Server {
+    const { handshakeTimeoutMs } = this.#options
+    return createSecureServer({
+      identity,
+      alpnProtocols: targets.http2 === undefined ? ['http/1.1'] : ['h2', 'http/1.1'],
+      handshakeTimeoutMs: handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS,
+      admit,
+      onOpen: (socket) => this.#track(socket),
+      onSecure: (socket) => {
+        if (socket.alpnProtocol === 'h2') this.#firstBytes.give(socket, targets, new Uint8Array(0))
+        else this.#firstBytes.sniff(socket, targets)
+      },
+      onRejected: (rejection) => rejections.add(rejectedCaller(rejection)),
+    })
+  }
+
+  #track(socket: Socket): void {
+    this.#open.add(socket)
+    socket.once('close', () => this.#open.delete(socket))
+    // Socket errors are routine. The owner of the connection sees the close event.
+    socket.on('error', () => socket.destroy())
+  }
+}

@@ -1,0 +1,158 @@
+import { totalmem } from 'node:os'
+import { getHeapStatistics } from 'node:v8'
+import { anonymousBytes } from '../../platform/memory-use.js'
+import type { Log } from '../../ports/log.js'
+import { collectGarbage } from '../../runtime/garbage-collection.js'
+
+const MEBIBYTE = 1024 ** 2
+/** From this limit upward, the default cache sizes apply. */
+const ENOUGH_BYTES = 1024 * MEBIBYTE
+/**
+ * Fractions of the limit: writes that add data are rejected above the first, until use falls below
+ * the second.
+ */
+const PRESSURE_SHARE = 0.85
+const RELIEVED_SHARE = 0.8
+/**
+ * The same threshold for V8's heap. It may hold garbage, so several consecutive samples must agree.
+ */
+const HEAP_PRESSURE_SHARE = 0.92
+const HEAP_SAMPLES = 4
+/** Above this fraction of a small limit, garbage collection is forced. */
+const FORCED_GC_SHARE = 0.5
+/** Memory is sampled immediately after traffic of this fraction of the limit. */
+const SAMPLE_TRAFFIC_SHARE = 1 / 128
+/**
+ * A request briefly needs this multiple of its size: copies as received, in its Raft entry, in the
+ * WAL and in the backend, plus similar requests in flight. Large requests are therefore rejected
+ * first.
+ */
+const REQUEST_MEMORY_FACTOR = 24
+/** Minimum number of samples between two major collections, which pause the member. */
+const SAMPLES_BETWEEN_MAJOR = 40
+
+/** The sizes of caches and buffers, bytes. */
+export interface MemoryBudget {
+  /** For the backend's rows. */
+  readonly backend: {
+    readonly batchBytesMax: number
+    readonly pendingBytesMax: number
+    readonly recentBytesMax: number
+    readonly cacheBytesMax: number
+  }
+  /** For LevelDB itself. */
+  readonly engine: { readonly cacheBytes: number; readonly writeBufferBytes: number }
+  /** For Raft log entries kept for slow followers. Startup reads as much. */
+  readonly logBytesMax: number
+  /** The size of a WAL segment, which a repair reads whole. */
+  readonly segmentBytes: number
+}
+
+/** The configured limit, or else the container's. Undefined if only physical memory limits it. */
+export function memoryLimit(configuredBytes: number): number | undefined {
+  if (configuredBytes > 0) return configuredBytes
+  const constrained = process.constrainedMemory()
+  return constrained > 0 && constrained < totalmem() ? constrained : undefined
+}
+
+/** Scales the cache sizes down to a small limit; undefined means the defaults. */
+export function memoryBudget(limitBytes: number | undefined): MemoryBudget | undefined {
+  if (limitBytes === undefined || limitBytes >= ENOUGH_BYTES) return undefined
+  const share = (defaultMebibytes: number): number =>
+    Math.max(MEBIBYTE, Math.floor((defaultMebibytes * MEBIBYTE * limitBytes) / ENOUGH_BYTES))
+  return {
+    backend: {
+      batchBytesMax: share(8),
+      pendingBytesMax: share(64),
+      recentBytesMax: share(16),
+      cacheBytesMax: share(32),
+    },
+    engine: { cacheBytes: share(16), writeBufferBytes: share(8) },
+    logBytesMax: share(64),
+    segmentBytes: share(64),
+  }
+}
+
+/**
+ * Samples memory use. Near the limit, the member rejects writes that add data and keeps running.
+ */
+export class MemoryGuard {
+  readonly limitBytes: number
+  readonly #log: Log
+  #isShort = false
+  #fullHeapSamples = 0
+  #trafficBytes = 0
+  #lastBytes = 0
+  #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
+
+  constructor(limitBytes: number, log: Log) {
+    this.limitBytes = limitBytes
+    this.#log = log
+  }
+
+  /** Whether the limit is small enough that forced garbage collection pays off. */
+  get isSmall(): boolean {
+    return this.limitBytes < ENOUGH_BYTES
+  }
+
+  get isUnderPressure(): boolean {
+    return this.#isShort
+  }
+
+  /**
+   * Records bytes received or sent. Enough traffic triggers a sample, which may collect garbage.
+   */
+  recordTraffic(bytes: number): void {
+    this.#trafficBytes += bytes
+    if (this.#trafficBytes > this.limitBytes * SAMPLE_TRAFFIC_SHARE) this.sample()
+  }
+
+  /** Whether a request that adds `bytes` must be rejected. */
+  shouldReject(bytes: number): boolean {
+    this.recordTraffic(bytes)
+    const neededBytes = this.#lastBytes + bytes * REQUEST_MEMORY_FACTOR
+    return this.#isShort || neededBytes > this.limitBytes * PRESSURE_SHARE
+  }
+
+  /** Call this before a large allocation. Near a small limit, it first collects all garbage. */
+  collectBeforeAllocating(bytes: number): void {
+    // The allocation soon becomes garbage that only a major collection frees.
+    this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
+    // The factor 2 allows for the garbage that filling the allocation creates.
+    if (!this.isSmall || anonymousBytes() + 2 * bytes <= this.limitBytes * PRESSURE_SHARE) return
+    collectGarbage('major')
+    // Background threads free the buffers, and the next collection waits for them.
+    collectGarbage('minor')
+  }
+
+  sample(): void {
+    this.#trafficBytes = 0
+    const usedBytes = this.#usedBytes()
+    this.#lastBytes = usedBytes
+    const { used_heap_size: heapBytes, heap_size_limit: heapMax } = getHeapStatistics()
+    this.#fullHeapSamples =
+      heapBytes > heapMax * HEAP_PRESSURE_SHARE ? this.#fullHeapSamples + 1 : 0
+    const share = this.#isShort ? RELIEVED_SHARE : PRESSURE_SHARE
+    const isShort = usedBytes > this.limitBytes * share || this.#fullHeapSamples >= HEAP_SAMPLES
+    if (isShort === this.#isShort) return
+    this.#isShort = isShort
+    const fields = { 'used-bytes': usedBytes, 'limit-bytes': this.limitBytes }
+    if (isShort)
+      this.#log.warn('memory use is near the limit; rejecting writes that add data', fields)
+    else this.#log.info('memory use has dropped; accepting all requests again', fields)
+  }
+
+  /** Memory in use, bytes. Near a small limit, garbage is collected before measuring. */
+  #usedBytes(): number {
+    this.#samplesSinceMajor++
+    const bytes = anonymousBytes()
+    if (!this.isSmall || bytes < this.limitBytes * FORCED_GC_SHARE) return bytes
+    collectGarbage('minor')
+    const leftBytes = anonymousBytes()
+    const hasHeadroom = leftBytes <= this.limitBytes * PRESSURE_SHARE
+    if (hasHeadroom || this.#samplesSinceMajor < SAMPLES_BETWEEN_MAJOR) return leftBytes
+    this.#samplesSinceMajor = 0
+    collectGarbage('major')
+    return anonymousBytes()
+  }
+}

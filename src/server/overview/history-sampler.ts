@@ -1,0 +1,89 @@
+import { bucketQuantile } from '../../api/ops/bucket-quantile.js'
+import type { MetricName } from '../../api/ops/metric-families.js'
+import type { Metrics } from '../../api/ops/metrics.js'
+import { SAMPLE_INTERVAL_MS, type Sample } from '../../api/v3/overview/member-history.js'
+import type { Member } from '../../member/member.js'
+import { residentBytes } from '../../platform/memory-use.js'
+
+type Series = ReturnType<Metrics['plainSeries']>
+
+const REQUESTS = 'etcd_server_request_duration_seconds'
+const P99 = 0.99
+const WRITES: readonly unknown[] = ['Put', 'DeleteRange', 'Txn']
+
+/** What a sample reads in addition to the metrics. */
+export interface SampledParts {
+  readonly member: Pick<Member, 'backend' | 'hub' | 'state'>
+  readonly transport: { readonly longestRoundTripMs: number | undefined }
+}
+
+/** The growth of each histogram bucket since the last sample, summed over the selected series. */
+class BucketGrowth {
+  readonly #read: () => Series
+  #before: readonly number[] = []
+
+  constructor(read: () => Series) {
+    this.#read = read
+  }
+
+  take(): { readonly count: number; readonly p99Micros: number | undefined } {
+    const series = this.#read()
+    const bounds = series[0]?.histogram.bounds ?? []
+    // Plain loops, because even an idle member runs this for every bucket of every series.
+    const now = new Array<number>(bounds.length + 1).fill(0)
+    for (const { histogram } of series) {
+      for (let at = 0; at < now.length; at++) now[at] = (now[at] ?? 0) + (histogram.counts[at] ?? 0)
+    }
+    const grown = now.map((count, at) => count - (this.#before[at] ?? 0))
+    this.#before = now
+    const seconds = bucketQuantile(bounds, grown, P99)
+    const count = grown.reduce((sum, one) => sum + one, 0)
+    return { count, p99Micros: seconds === undefined ? undefined : seconds * 1e6 }
+  }
+}
+
+/** Derives samples from the existing metrics, so it adds no cost to requests. */
+export class HistorySampler {
+  readonly #parts: SampledParts
+  readonly #requests: BucketGrowth
+  readonly #writes: BucketGrowth
+  readonly #ranges: BucketGrowth
+  readonly #fsyncs: BucketGrowth
+  #lastMs: number
+
+  constructor(metrics: Metrics, parts: SampledParts, nowMs: number) {
+    const growth = (name: MetricName, types?: readonly unknown[]): BucketGrowth => {
+      const isWanted = ({ labels }: Series[number]) => types?.includes(labels.type) ?? true
+      const read = new BucketGrowth(() => metrics.plainSeries(name).filter(isWanted))
+      // Discard what was counted before the first interval.
+      read.take()
+      return read
+    }
+    this.#parts = parts
+    this.#lastMs = nowMs
+    this.#requests = growth(REQUESTS)
+    this.#writes = growth(REQUESTS, WRITES)
+    this.#ranges = growth(REQUESTS, ['Range'])
+    this.#fsyncs = growth('etcd_disk_wal_fsync_duration_seconds')
+  }
+
+  take(nowMs: number): Sample {
+    const { backend, hub, state } = this.#parts.member
+    const { longestRoundTripMs } = this.#parts.transport
+    const elapsedMs = nowMs - this.#lastMs
+    this.#lastMs = nowMs
+    const { count } = this.#requests.take()
+    return {
+      // The timer may fire late, so scale the count to one interval.
+      requests: elapsedMs > 0 ? (count * SAMPLE_INTERVAL_MS) / elapsedMs : undefined,
+      writeMicros: this.#writes.take().p99Micros,
+      rangeMicros: this.#ranges.take().p99Micros,
+      fsyncMicros: this.#fsyncs.take().p99Micros,
+      roundTripMicros: longestRoundTripMs && longestRoundTripMs * 1000,
+      storeKibibytes: backend.sizeBytes / 1024,
+      watchers: hub.watcherCount,
+      leases: state.lessor.size,
+      memoryKibibytes: residentBytes() / 1024,
+    }
+  }
+}

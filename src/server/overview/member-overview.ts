@@ -1,0 +1,124 @@
+import type { Metrics } from '../../api/ops/metrics.js'
+import { MemberHistory, SAMPLE_INTERVAL_MS } from '../../api/v3/overview/member-history.js'
+import type {
+  OverviewPart,
+  OverviewSource,
+  PeerOverview,
+} from '../../api/v3/overview/overview-service.js'
+import { RevisionHistory, type RevisionSample } from '../../api/v3/overview/revision-history.js'
+import type { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
+import type { MemberId } from '../../base/ids.js'
+import type { Member } from '../../member/member.js'
+import type { CallOptions } from '../../net/peer/cluster-discovery.js'
+import { callPeer } from '../../net/peer/peer-request.js'
+import type { PeerTransport } from '../../net/peer/peer-transport.js'
+import type { Clock } from '../../ports/clock.js'
+import {
+  HistoryResponse,
+  type RevisionMark,
+  RevisionsResponse,
+  SlowRequestsResponse,
+} from '../../wire/overviewpb.js'
+import type { ServerTimers } from '../lifecycle/server-timers.js'
+import { HistorySampler } from './history-sampler.js'
+
+/** Path prefix on the peer port, followed by the name of the part. etcd does not have it. */
+const PEER_PATH = '/members/overview/'
+const RESPONSE_BYTES_MAX = 1024 * 1024
+
+export interface MemberOverviewOptions {
+  readonly member: Member
+  readonly transport: PeerTransport
+  readonly metrics: Metrics
+  readonly clock: Clock
+  readonly timers: ServerTimers
+  /** The slowest requests, as recorded by the member. */
+  readonly slowRequests: SlowestRequests
+  /** Options for calls to other members. */
+  readonly calls: CallOptions
+}
+
+/** Serves this member's history and slow requests to operators, and fetches those of its peers. */
+export class MemberOverview implements OverviewSource {
+  readonly #options: MemberOverviewOptions
+  readonly #history = new MemberHistory()
+  readonly #revisions = new RevisionHistory()
+
+  constructor(options: MemberOverviewOptions) {
+    const { metrics, clock, timers } = options
+    this.#options = options
+    const sampler = new HistorySampler(metrics, options, clock.monotonicMs())
+    timers.every(SAMPLE_INTERVAL_MS, () => {
+      options.slowRequests.rotate()
+      const nowMs = clock.monotonicMs()
+      this.#history.add(sampler.take(nowMs), nowMs)
+      // Without a leader, this member's revision may lag behind the cluster's.
+      if (options.member.leaderId !== 0n) this.#revisions.add(this.#revisionNow())
+    })
+  }
+
+  history(): ReturnType<MemberHistory['samples']> {
+    return this.#history.samples(this.#options.clock.monotonicMs())
+  }
+
+  revisions(): RevisionMark[] {
+    return this.#revisions.marks(this.#revisionNow())
+  }
+
+  slowRequests(): ReturnType<SlowestRequests['list']> {
+    return this.#options.slowRequests.list()
+  }
+
+  /**
+   * The response to a peer's request; undefined for any other path. Slow requests contain keys, so
+   * with authentication enabled they are shared only with a peer that presented a certificate.
+   */
+  respondToPeer(path: string, hasCertificate: boolean): Uint8Array | 'refused' | undefined {
+    switch (path) {
+      case `${PEER_PATH}history`:
+        return HistoryResponse.encode(this.history())
+      case `${PEER_PATH}revisions`:
+        return RevisionsResponse.encode({ marks: this.revisions() })
+      case `${PEER_PATH}slow-requests`:
+        if (this.#options.member.auth.isEnabled && !hasCertificate) return 'refused'
+        return SlowRequestsResponse.encode({ requests: this.slowRequests() })
+      default:
+        return undefined
+    }
+  }
+
+  ask(id: MemberId, part: OverviewPart, done: (answer: PeerOverview) => void): void {
+    const found = this.#options.member.membership.members().find((one) => one.id === id)
+    if (found === undefined) done('not-a-member')
+    else void this.#ask(found.peerUrls, `${PEER_PATH}${part}`).then(done)
+  }
+
+  #revisionNow(): RevisionSample {
+    const { member, clock } = this.#options
+    const revision = member.currentRevision
+    return { revision, monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() }
+  }
+
+  async #ask(urls: readonly string[], path: string): Promise<PeerOverview> {
+    const { calls } = this.#options
+    for (const url of urls) {
+      try {
+        const { status, body } = await callPeer({
+          url: new URL(url),
+          method: 'GET',
+          path,
+          agent: calls,
+          timeoutMs: calls.timeoutMs,
+          responseBytesMax: RESPONSE_BYTES_MAX,
+        })
+        if (status === 200) return body
+        // A member responds with 503 until it has state.
+        if (status === 404) return 'not-offered'
+        if (status === 403) return 'not-shared'
+      } catch {
+        // Try the next URL. An unreachable member has already been logged.
+      }
+    }
+    return 'unreachable'
+  }
+}

@@ -1,0 +1,87 @@
+import { latin1FromBytes } from '../../base/bytes/latin1.js'
+import { DaemonError, type ErrorCode } from '../../base/errors.js'
+import { idToHex, leaseId, type MemberId } from '../../base/ids.js'
+import type { LeaderCalls } from '../../member/ports.js'
+import { type CallOptions, fetchVersion } from '../../net/peer/cluster-discovery.js'
+import {
+  getSilences,
+  postLeaseKeepAlive,
+  postLeaseTimeToLive,
+  postPromote,
+} from '../../net/peer/leader-calls.js'
+import type { Log } from '../../ports/log.js'
+
+/**
+ * Maps an error to one of the codes that the caller handles. Any other error counts as a timeout.
+ */
+function codeAmong<Code extends ErrorCode>(
+  error: unknown,
+  known: readonly Code[],
+): Code | 'TIMEOUT' {
+  const { code } = DaemonError.from(error)
+  return known.find((one) => one === code) ?? 'TIMEOUT'
+}
+
+const LEASE_CODES = ['LEASE_NOT_FOUND', 'NO_LEADER'] as const
+const PROMOTE_CODES = [
+  'MEMBER_NOT_FOUND',
+  'MEMBER_NOT_LEARNER',
+  'LEARNER_NOT_READY',
+  'NO_LEADER',
+] as const
+
+/**
+ * The member's HTTP calls to the peer ports of its leader and peers. `knownVersion` avoids a
+ * version request to a member whose Raft streams have already reported it.
+ */
+export function createLeaderCalls(
+  options: () => CallOptions,
+  log: Log,
+  knownVersion: (id: MemberId) => string | undefined,
+): LeaderCalls {
+  return {
+    keepAlive(urls, id, done) {
+      postLeaseKeepAlive(urls, leaseId(id), options()).then(
+        (ttlSeconds) => done({ kind: 'renewed', ttlSeconds }),
+        (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
+      )
+    },
+    timeToLive(urls, { id, keys }, done) {
+      postLeaseTimeToLive(urls, { ID: leaseId(id), keys }, options()).then(
+        (response) =>
+          done({
+            kind: 'found',
+            ttlSeconds: response.TTL,
+            grantedTtlSeconds: response.grantedTTL,
+            keys: response.keys.map(latin1FromBytes),
+          }),
+        (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
+      )
+    },
+    promote(urls, id, done, token) {
+      postPromote(urls, id, { ...options(), token }).then(
+        () => done({ kind: 'changed' }),
+        (error: unknown) => done({ kind: 'failed', code: codeAmong(error, PROMOTE_CODES) }),
+      )
+    },
+    versions(members, done) {
+      const requests = members.map(async ({ id, peerUrls }) => {
+        const known = knownVersion(id)
+        if (known !== undefined) return known
+        const remote = { 'remote-member-id': idToHex(id) }
+        let last = ''
+        const versions = await fetchVersion(peerUrls, options(), ({ address, error }) => {
+          last = error
+          log.warn('failed to reach the peer URL', { address, ...remote, error })
+        })
+        if (versions === undefined) log.warn('failed to get version', { ...remote, error: last })
+        return versions?.etcdserver
+      })
+      void Promise.all(requests).then(done)
+    },
+    silences(members, done) {
+      const requests = members.map(({ peerUrls }) => getSilences(peerUrls, options()))
+      void Promise.all(requests).then(done)
+    },
+  }
+}

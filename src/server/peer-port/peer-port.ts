@@ -1,0 +1,139 @@
+import { createServer, type Server } from 'node:http'
+import type { Socket } from 'node:net'
+import type { Metrics } from '../../api/ops/metrics.js'
+import { failureText } from '../../base/failure-text.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import { type ServerUrl, urlTexts } from '../../config/urls/server-url.js'
+import { BOOTSTRAP_STATUS_PATH } from '../../join/bootstrap-status.js'
+import { PeerCallers } from '../../join/peer-callers.js'
+import type { Member } from '../../member/member.js'
+import type { GrpcServer } from '../../net/grpc/server.js'
+import { isEncrypted } from '../../net/http1/access-control.js'
+import { HTTP_IDLE_MS, handleClientError } from '../../net/http1/go-http-server.js'
+import {
+  contentLengthHeader,
+  JSON_TYPE,
+  sendEmptyResponse,
+  writeRawResponse,
+} from '../../net/http1/response/send.js'
+import type { PeerTransport } from '../../net/peer/peer-transport.js'
+import type { TlsIdentity } from '../../platform/tls.js'
+import type { Log } from '../../ports/log.js'
+import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
+import { UrlListeners } from '../listeners/url-listeners.js'
+import { createOpsSource } from '../metrics/ops-source.js'
+import type { MemberOverview } from '../overview/member-overview.js'
+import { peerAdmission } from '../tls/identities.js'
+import { PeerRoutes } from './peer-routes.js'
+
+export interface PeerPortOptions {
+  readonly config: ServerConfig
+  readonly log: Log
+  /**
+   * The gRPC server, which a plaintext peer port also serves, as in etcd; undefined until ready.
+   */
+  readonly grpc: () => GrpcServer | undefined
+}
+
+/** The listeners for other members. They respond with 503 until this member has state. */
+export class PeerPort {
+  readonly #options: PeerPortOptions
+  readonly #listeners = new UrlListeners()
+  readonly #http: Server
+  #bootstrapStatus: string | undefined
+  /** Members that have sent Raft requests before this one had state. */
+  readonly callers = new PeerCallers()
+
+  constructor(options: PeerPortOptions) {
+    this.#options = options
+    this.#http = createServer({ keepAliveTimeout: HTTP_IDLE_MS })
+    this.#http.on('clientError', handleClientError)
+    // No timeout: receiving a snapshot can take arbitrarily long.
+    this.#http.requestTimeout = 0
+    this.#http.on('request', ({ url = '', headers }, response) => {
+      this.callers.record(url, headers)
+      const status = url === BOOTSTRAP_STATUS_PATH ? this.#bootstrapStatus : undefined
+      if (status === undefined) sendEmptyResponse(response, 503)
+      else
+        writeRawResponse(
+          response,
+          200,
+          ['Content-Type', JSON_TYPE, ...contentLengthHeader(status)],
+          status,
+        )
+    })
+  }
+
+  /** Sets the bootstrap status that other initial members read until this member has state. */
+  publishBootstrapStatus(status: string): void {
+    this.#bootstrapStatus = status
+  }
+
+  /** Binds all addresses. Connections wait until `open`. Rejects with the system error. */
+  async bind({ peers }: ConnectionLimits): Promise<void> {
+    const { config, log } = this.#options
+    const urls = urlTexts(config.listenPeerUrls)
+    log.info('configuring peer listeners', { 'listen-peer-urls': urls })
+    const { reusePort } = config
+    const options = { log, side: 'peer', limit: peers, reusePort } as const
+    await this.#listeners.bind(config.listenPeerUrls, options)
+  }
+
+  /** The URLs that are listened on, with the ports that were bound. */
+  get boundUrls(): readonly ServerUrl[] {
+    return this.#listeners.boundUrls
+  }
+
+  /** The bound `host:port` of each listener. */
+  get boundAddresses(): readonly string[] {
+    return this.#listeners.boundAddresses
+  }
+
+  /**
+   * Starts serving connections. With TLS, gRPC is not served: this port trusts the peer CA, and
+   * must not admit a client that the client port would reject.
+   */
+  open(identity: TlsIdentity | undefined): void {
+    const { config, log, grpc } = this.#options
+    const http1 = (socket: Socket): void => {
+      this.#http.emit('connection', socket)
+    }
+    const http2 = (socket: Socket, head: Uint8Array): void => {
+      const server = grpc()
+      if (server === undefined) socket.destroy()
+      else server.handleConnection(socket, head)
+    }
+    const admit = peerAdmission(config.peerTls)
+    const secure = identity && { identity, admit, targets: { http1 } }
+    this.#listeners.serve({ plain: { http1, http2 }, secure })
+    log.info('serving peer traffic', { address: urlTexts(config.listenPeerUrls) })
+  }
+
+  /** Starts serving Raft and the other peer routes. */
+  serve(
+    member: Member,
+    transport: PeerTransport,
+    metrics: Metrics,
+    overview: MemberOverview,
+  ): void {
+    const { config, log } = this.#options
+    const source = createOpsSource(member, metrics, log)
+    const routes = new PeerRoutes(member, source, log, (path, request) =>
+      overview.respondToPeer(path, config.peerTls.certAuth && isEncrypted(request)),
+    )
+    this.#http.removeAllListeners('request')
+    this.#http.on('request', (request, response) => {
+      try {
+        if (!transport.handlePeerRequest(request, response)) routes.handle(request, response)
+      } catch (error) {
+        log.error('failed to answer a peer', { error: failureText(error) })
+        request.socket.destroy()
+      }
+    })
+  }
+
+  close(): void {
+    this.#listeners.stopAccepting()
+    this.#listeners.destroyConnections()
+  }
+}

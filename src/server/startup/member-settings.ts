@@ -1,0 +1,42 @@
+import type { ServerConfig } from '../../config/server-config.js'
+import type { CompositionSettings } from '../../member/compose/member-composition.js'
+import type { MemoryBudget } from '../memory/memory-budget.js'
+
+/** Allowance for gRPC overhead on top of the request size limit. */
+export const GRPC_OVERHEAD_BYTES = 512 * 1024
+
+/** Derives the member's settings from the server configuration. */
+export function memberSettingsOf(
+  config: ServerConfig,
+  memory: MemoryBudget | undefined,
+): CompositionSettings {
+  return {
+    logBytesMax: memory?.logBytesMax,
+    backendMemory: memory?.backend,
+    tickMs: config.heartbeatIntervalMs,
+    electionTicks: Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs),
+    electionTimeoutMs: config.electionTimeoutMs,
+    snapshotCount: config.snapshotCount,
+    catchUpEntries: config.snapshotCatchupEntries,
+    requestBytesMax: config.requestBytesMax,
+    quotaBytes: config.quotaBackendBytes ?? Number.POSITIVE_INFINITY,
+    strictReconfigCheck: config.strictReconfigCheck,
+    backendBatchIntervalMs: config.backendBatchIntervalMs,
+    compactionBatchLimit: config.compactionBatchRevisionsMax,
+    compactionSleepMs: config.compactionSleepIntervalMs,
+    warningApplyMs: config.warningApplyDurationMs,
+    downgradeCheckMs: config.downgradeCheckMs,
+    replaceDeadAfterMs: config.replaceDeadMembersAfterMs,
+    leaseCheckpoints: config.leaseCheckpoint,
+    leaseCheckpointsPersist: config.leaseCheckpointPersist,
+    renewsAfterApply: !config.fastLeaseKeepAlive,
+    hasPriorityRequests: config.priorityRequest,
+    learnersMax: config.learnersMax,
+    preVote: config.preVote,
+    backendBatchChangesMax: config.backendBatchChangesMax,
+    walFilesMax: config.walFilesMax,
+    snapshotFilesMax: config.snapshotFilesMax,
+    progressIntervalMs: config.watchProgressNotifyIntervalMs,
+    fragmentBytes: config.requestBytesMax + GRPC_OVERHEAD_BYTES,
+  }
+}

@@ -1,0 +1,279 @@
+/** The startup phases that create the member: open the WAL, open the backend, restore the state. */
+import { join } from 'node:path'
+import type { Metrics } from '../../api/ops/metrics.js'
+import { idToHex, type LogIndex } from '../../base/ids.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import { dnsResolver } from '../../config/urls/resolve-host.js'
+import { urlTexts } from '../../config/urls/server-url.js'
+import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
+import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
+import type { PeerCaller } from '../../join/peer-callers.js'
+import { composeMember } from '../../member/compose/compose-member.js'
+import type { StartPoint } from '../../member/compose/start-point.js'
+import type { Member } from '../../member/member.js'
+import type { MemberObserver } from '../../member/observe/member-observer.js'
+import type { CallOptions } from '../../net/peer/cluster-discovery.js'
+import { PeerTransport } from '../../net/peer/peer-transport.js'
+import { nodeDisk } from '../../platform/disk.js'
+import { LevelEngines } from '../../platform/leveldb/level-engine.js'
+import type { TableThreads } from '../../platform/leveldb/table-threads.js'
+import { PasswordThreads } from '../../platform/password-threads.js'
+import type { Clock, Entropy } from '../../ports/clock.js'
+import type { KeyValueEngine } from '../../ports/key-value-engine.js'
+import type { Log } from '../../ports/log.js'
+import type { RequestTracer } from '../../ports/tracing.js'
+import { LIVE } from '../../store/backend/engine-names.js'
+import type { PreloadedRows } from '../../store/backend/preloaded-rows.js'
+import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
+import type { Wal } from '../../store/wal/wal.js'
+import type { Entry } from '../../wire/raftpb.js'
+import { ClusterHistory } from '../bootstrap/cluster-history.js'
+import { findStart } from '../bootstrap/find-start.js'
+import type { CopyProtection } from '../datadir/copy-protection.js'
+import { adoptReceivedDatabase, importSource } from '../datadir/etcd-database-file.js'
+import { type ImportOptions, importEtcdDatabase } from '../datadir/import-database.js'
+import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
+import type { Closers } from '../lifecycle/closers.js'
+import type { ServerTimers } from '../lifecycle/server-timers.js'
+import type { MemoryBudget } from '../memory/memory-budget.js'
+import type { AppendTraffic } from '../metrics/append-traffic.js'
+import { memberObserver } from '../metrics/member-metrics.js'
+import { peerObserver } from '../metrics/server-metrics.js'
+import { createLeaderCalls } from '../peer-port/leader-calls.js'
+import { type Identities, peerDialOptions } from '../tls/identities.js'
+import { memberSettingsOf } from './member-settings.js'
+import { type OnEnd, restoreVerified } from './restore-verified.js'
+
+/** Timeout of a call to another member, ms. */
+const PEER_CALL_TIMEOUT_MS = 5000
+
+/** The services that all startup phases share. */
+export interface StartupContext {
+  readonly config: ServerConfig
+  readonly log: Log
+  readonly metrics: Metrics
+  readonly clock: Clock
+  readonly entropy: Entropy
+  readonly traffic: AppendTraffic
+  readonly timers: ServerTimers
+  readonly closers: Closers
+  readonly identities: Identities
+  readonly snapshots: SnapshotFiles
+  readonly copyProtection: CopyProtection
+  /** Is notified of logins and user changes, so that tokens are issued and invalidated. */
+  readonly authObserver: AuthObserver
+  readonly onEnd: OnEnd
+  /** Undefined if tracing is disabled. */
+  readonly tracer: RequestTracer | undefined
+  /** Reduced cache sizes for a small memory limit; undefined means the defaults. */
+  readonly memory: MemoryBudget | undefined
+  readonly isShortOfMemory: (bytes: number) => boolean
+  readonly collectBeforeAllocating?: (bytes: number) => void
+  /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
+  readonly publishBootstrapStatus: (status: string) => void
+  /** Members that have sent Raft requests to the peer port so far. */
+  readonly peerCallers: () => readonly PeerCaller[]
+}
+
+/** Callbacks that the member gets in addition to the startup context. */
+export interface MemberHooks {
+  /** Called after each applied entry. */
+  readonly onEntryApplied: ((entry: Entry) => void) | undefined
+  readonly slowest: MemberObserver['slowest']
+}
+
+function callOptions({ config, identities: { peer } }: StartupContext, servername?: string) {
+  const named = servername === undefined ? {} : { servername }
+  const dialling = peerDialOptions(config, peer)
+  return {
+    dialTimeoutMs: 1000 + config.electionTimeoutMs,
+    timeoutMs: PEER_CALL_TIMEOUT_MS,
+    localAddress: config.peerLocalAddress,
+    ...(dialling && { tlsClientOptions: () => ({ ...dialling(), ...named }) }),
+    ...(peer && { connectTls: peer.connect }),
+  }
+}
+
+/** Closes a WAL, unless the member that owns it already has. */
+export const closeWal = (wal: Wal): Promise<void> =>
+  new Promise((resolve) => {
+    if (wal.isClosing) resolve()
+    // Ignore errors: whatever a failed disk did not write is already lost.
+    else wal.close(() => resolve())
+  })
+
+/** Opens or creates the WAL and determines the start point. Closes the WAL on failure. */
+export function openWal(context: StartupContext): Promise<StartPoint> {
+  const { config, log, metrics, clock, closers, snapshots } = context
+  const syncTimes = metrics.plainHistogram('etcd_disk_wal_fsync_duration_seconds', {})
+  const writeTimes = metrics.plainHistogram('etcd_disk_wal_write_duration_seconds', {})
+  let writtenBytes = 0
+  metrics.onScrape(() => metrics.set('etcd_disk_wal_write_bytes_total', writtenBytes))
+  let opened: Wal | undefined
+  return findStart({
+    config,
+    publishBootstrapStatus: context.publishBootstrapStatus,
+    peerCallers: context.peerCallers,
+    disk: nodeDisk,
+    walOptions: {
+      disk: context.copyProtection.disk,
+      directory: config.walDir,
+      ...(context.memory && { segmentBytes: context.memory.segmentBytes }),
+      unsafeNoFsync: config.unsafeNoFsync,
+      log,
+      observer: {
+        clock,
+        onSync: (durationMs, bytes) => {
+          syncTimes.observe(durationMs / 1000)
+          // One call both writes and syncs the WAL.
+          writeTimes.observe(durationMs / 1000)
+          writtenBytes += bytes
+        },
+      },
+    },
+    snapshots,
+    log,
+    onOpened: (wal) => {
+      opened = wal
+      closers.add('WAL', () => closeWal(wal))
+    },
+    calls: callOptions(context),
+    resolveHost: dnsResolver(log),
+  }).catch(async (error: unknown) => {
+    if (opened !== undefined) await closeWal(opened)
+    throw error
+  })
+}
+
+export const hashSeedOf = (entropy: Entropy): HashSeed => ({
+  low: entropy.below(2 ** 32),
+  high: entropy.below(2 ** 32),
+})
+
+/** The backend's engines, plus its engine and rows if they were already opened and read. */
+export interface OpenedBackend {
+  readonly engines: LevelEngines
+  readonly engine?: KeyValueEngine
+  readonly rows?: PreloadedRows | undefined
+}
+
+/**
+ * Prepares the backend's engines and starts verifying their files in threads, concurrently with
+ * reading the WAL. `begun` are threads that have already started on that.
+ */
+export function prepareBackend(
+  context: StartupContext,
+  begun: TableThreads | undefined,
+): LevelEngines {
+  const { config, log, metrics, closers } = context
+  const commit = 'disk_backend_commit'
+  const commitTimes = metrics.plainHistogram(`etcd_${commit}_duration_seconds`, {})
+  // A commit is a single LevelDB write.
+  const writeTimes = metrics.plainHistogram(`etcd_debugging_${commit}_write_duration_seconds`, {})
+  const onWritten = (tookMs: number): void => {
+    commitTimes.observe(tookMs / 1000)
+    writeTimes.observe(tookMs / 1000)
+  }
+  const engines = new LevelEngines(
+    join(config.dataDir, 'member'),
+    log,
+    onWritten,
+    context.memory?.engine,
+    context.copyProtection.backendPolicy,
+  )
+  closers.add('backend verification', () => engines.close())
+  engines.verifyAhead(LIVE, begun)
+  return engines
+}
+
+/** Imports etcd's database file where there is no backend yet. The WAL must be locked. */
+export function importDatabase(
+  { config: { dataDir }, entropy, log }: StartupContext,
+  engines: LevelEngines,
+  {
+    indexMax,
+    snapshotIndex,
+  }: Pick<ImportOptions, 'indexMax'> & { readonly snapshotIndex: LogIndex },
+): Promise<PreloadedRows | undefined> {
+  const disk = nodeDisk
+  adoptReceivedDatabase({ disk, dataDir }, snapshotIndex, log)
+  const path = importSource({ disk, dataDir })
+  return importEtcdDatabase({ disk, engines, path, log, indexMax, hashSeed: hashSeedOf(entropy) })
+}
+
+/** Creates the member from its persisted state, without starting it. */
+export async function restoreMember(
+  context: StartupContext,
+  start: StartPoint,
+  { engine, engines, rows }: OpenedBackend,
+  hooks: MemberHooks,
+): Promise<{ member: Member; transport: PeerTransport; calls: CallOptions }> {
+  const { config, log, metrics, clock, entropy, timers, closers } = context
+  const calls = callOptions(context, start.peerServerName)
+  closers.add('timers', () => timers.close())
+  const passwords = new PasswordThreads({ cost: config.bcryptCost })
+  closers.add('password threads', () => passwords.close())
+  const history = new ClusterHistory({ disk: nodeDisk, dataDir: config.dataDir, start, clock, log })
+  const onEntryApplied = (entry: Entry): void => {
+    history.onEntryApplied(entry)
+    hooks.onEntryApplied?.(entry)
+  }
+  let connected: PeerTransport | undefined
+  // Nothing is served, sent or applied until the backend's files are verified.
+  const { member, network } = await restoreVerified(engines, context.onEnd, (onEnd) =>
+    composeMember(
+      {
+        start,
+        settings: memberSettingsOf(config, context.memory),
+        ports: {
+          isShortOfMemory: context.isShortOfMemory,
+          collectBeforeAllocating: context.collectBeforeAllocating,
+          engines,
+          snapshotFiles: context.snapshots,
+          clock,
+          scheduler: timers,
+          entropy,
+          hashSeed: hashSeedOf(entropy),
+          log,
+          leaderCalls: createLeaderCalls(
+            () => calls,
+            log,
+            (id) => connected?.versionOf(id),
+          ),
+          stageDatabase: databaseStage(engines, join(config.dataDir, 'member', 'snap')),
+          createNetwork: (events) => {
+            const transport = new PeerTransport({
+              id: start.id,
+              clusterId: start.clusterId,
+              ownUrls: () => urlTexts(config.initialAdvertisePeerUrls),
+              events,
+              history,
+              log,
+              clock,
+              timings: {
+                streamIdleMs: config.raftReadTimeoutMs,
+                streamStuckMs: config.raftWriteTimeoutMs,
+              },
+              observer: peerObserver(metrics, idToHex(start.id), context.traffic),
+              ...calls,
+            })
+            closers.add('connections to other members', () => transport.stop())
+            connected = transport
+            return transport
+          },
+          every: (intervalMs, work) => timers.every(intervalMs, work),
+          onEnd,
+          observer: { ...memberObserver(metrics), slowest: hooks.slowest },
+          tracer: context.tracer,
+          onEntryApplied,
+          passwords,
+          authObserver: context.authObserver,
+        },
+      },
+      rows,
+      engine,
+    ),
+  )
+  history.onRestored(member.currentRevision)
+  return { member, transport: network, calls }
+}

@@ -1,0 +1,148 @@
+/** Starts from the backend and the WAL when no snapshot file can be used, as etcd 3.7 does. */
+import { join } from 'node:path'
+import { type MemberId, memberId, NO_MEMBER, term } from '../../base/ids.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
+import { storageVersionOf } from '../../core/membership/cluster-version.js'
+import type { StoredMembership } from '../../core/membership/membership-tree.js'
+import {
+  type BackendPosition,
+  confStateOf,
+  snapshotOfBackend,
+} from '../../member/compose/backend-position.js'
+import { openLive } from '../../member/compose/engine-lifecycle.js'
+import { nodeDisk } from '../../platform/disk.js'
+import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
+import { snapshotName } from '../../store/snapshot/snapshot-name.js'
+import { validSnapshots } from '../../store/wal/valid-snapshots.js'
+import { type OpenedWal, Wal } from '../../store/wal/wal.js'
+import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
+import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
+import { rescueHint } from '../bootstrap/rescue-hint.js'
+import { databaseIndex, etcdDatabasePath } from '../datadir/etcd-database-file.js'
+import { closeWal, importDatabase, type StartupContext } from './phases.js'
+import { positionOf, saveStartSnapshot, syncAndClose } from './repair-steps.js'
+
+/** The errors of a WAL that is opened at an outdated snapshot, or at its beginning. */
+const SYMPTOMS: readonly WalErrorCode[] = [
+  'FILE_NOT_FOUND',
+  'SNAPSHOT_NOT_FOUND',
+  'ENTRY_GAP',
+  'COMMIT_OUT_OF_RANGE',
+]
+
+/** The WAL's record of the snapshot whose absence caused `failure`; undefined = another cause. */
+export function missingSnapshot(
+  { config, snapshots }: Pick<StartupContext, 'config' | 'snapshots'>,
+  failure: unknown,
+): WalSnapshot | undefined {
+  if (!(failure instanceof WalError) || !SYMPTOMS.includes(failure.code)) return undefined
+  const records = validSnapshots({ disk: nodeDisk, directory: config.walDir })
+  const newest = records.toSorted((a, b) => a.index - b.index).at(-1)
+  if (newest === undefined || newest.index === 0) return undefined
+  // Corrupt files have been renamed by now.
+  return snapshots.list().includes(snapshotName(newest)) ? undefined : newest
+}
+
+/**
+ * Saves a snapshot of the backend's last entry, with the backend's membership and an empty v2
+ * store. Rejects, with the WAL unchanged, where that is unsafe or could drop v2 data unnoticed.
+ */
+export async function rebuildSnapshot(
+  context: StartupContext,
+  engines: LevelEngines,
+  record: WalSnapshot,
+): Promise<void> {
+  const { config, log } = context
+  const opened = Wal.open({ disk: nodeDisk, directory: config.walDir, from: record, log })
+  try {
+    await importDatabase(context, engines, { snapshotIndex: record.index })
+    const engine = await openLive(engines, record.index, log)
+    await engines.verified()
+    const position = await positionOf(engine)
+    await syncAndClose(engine)
+    const checked = checkedPosition(context, opened, position)
+    const fields = { 'missing-snapshot-index': record.index, 'backend-index': position.index }
+    const resuming = 'no usable snapshot file; resuming from the backend and the WAL'
+    if (isWithoutV2(config.dataDir, position)) log.warn(resuming, fields)
+    else if (config.enableV2) throw v2Refusal(context, record, checked.membership)
+    else log.warn(`${resuming}. Any v2 keys and v2 users of this member are lost`, fields)
+    const hardState = opened.hardState ?? {
+      term: record.term,
+      vote: NO_MEMBER,
+      commit: record.index,
+    }
+    await saveStartSnapshot(context, { wal: opened.wal, hardState }, snapshotOfBackend(checked))
+  } finally {
+    await closeWal(opened.wal)
+  }
+}
+
+const missingText = ({ config }: StartupContext, { index }: WalSnapshot): string =>
+  `snap: the snapshot file of entry ${index} in ${join(config.dataDir, 'member', 'snap')} is ` +
+  'missing or corrupt'
+
+/** The position with the term and the membership that the WAL confirms; throws otherwise. */
+function checkedPosition(
+  context: StartupContext,
+  { entries, hardState, metadata, snapshot: record }: OpenedWal,
+  position: BackendPosition,
+): BackendPosition {
+  const refusal = (why: string): Error =>
+    new Error(
+      `${missingText(context, record)}, and ${why}; ${REPLACE_MEMBER_HINT}` +
+        (position.index > 0 ? `; ${rescueHint(context.config)}` : ', or restore a backup'),
+    )
+  if (position.index < record.index) throw refusal(`the backend ends at entry ${position.index}`)
+  const id = memberId(WalMetadata.decode(metadata ?? new Uint8Array(0)).NodeID)
+  const applied = entries.filter(({ index }) => index <= position.index)
+  const isChanged = applied.some(({ type }) => type !== 'EntryNormal')
+  const confState = (isChanged ? undefined : record.confState) ?? position.confState
+  const membership = confirmedMembership({ ...position, confState }, id)
+  if (membership === undefined) throw refusal('the backend does not prove the membership')
+  const last = applied.at(-1) ?? record
+  if (last.index === position.index) return { ...position, membership, term: last.term }
+  // See `maybeAdvanceWal`.
+  if (membership.members.length > 1 || position.membership.members.length > 1)
+    throw refusal(`the WAL ends at entry ${last.index}, before the backend`)
+  const entryTerm = term(Math.max(last.term, position.term || (hardState?.term ?? 0)))
+  return { ...position, membership, term: entryTerm }
+}
+
+/**
+ * The stored members, corrected by the Raft configuration: etcd 3.4 and 3.5 can keep rows of
+ * removed members and miss the promotion of a learner. Without a configuration (etcd 3.4), only a
+ * single-member cluster can be confirmed.
+ */
+function confirmedMembership(
+  { confState, membership }: BackendPosition,
+  own: MemberId,
+): StoredMembership | undefined {
+  if (confState === undefined && membership.members.length > 1) return undefined
+  const { learners, voters } = confState ?? confStateOf(membership)
+  const ids = [...voters, ...learners]
+  const members = membership.members
+    .filter(({ id }) => ids.includes(id))
+    .map((member) => ({ ...member, isLearner: learners.includes(member.id) }))
+  const isComplete = members.length === ids.length && ids.includes(own)
+  return isComplete ? { ...membership, members } : undefined
+}
+
+/** Whether the backend is exactly what etcd 3.6 or later left, which has no v2 store. */
+function isWithoutV2(dataDir: string, { index, membership }: BackendPosition): boolean {
+  const path = etcdDatabasePath(dataDir)
+  if (storageVersionOf(membership.version) === undefined) return false
+  return nodeDisk.stat(path) !== undefined && databaseIndex(path) === index
+}
+
+function v2Refusal(
+  context: StartupContext,
+  record: WalSnapshot,
+  { members }: StoredMembership,
+): Error {
+  const keep = members.length > 1 ? REPLACE_MEMBER_HINT : 'restore a backup of the v2 keys'
+  return new Error(
+    `${missingText(context, record)}. The v3 data is complete, but only that file has the v2 ` +
+      'keys and v2 users. If the v2 API was never used, or its data may be lost, start once ' +
+      `with --enable-v2=false. Otherwise put the file back, or ${keep}`,
+  )
+}

@@ -1,0 +1,50 @@
+/** The entry point of a worker thread that serves client connections. */
+import { parentPort, workerData } from 'node:worker_threads'
+import { invariant } from '../../base/invariant.js'
+import { receiveSockets } from '../../runtime/socket-transfer.js'
+import { FrameLink } from './frame-link.js'
+import { RingReader, RingWriter } from './ring-buffer.js'
+import {
+  type FromThread,
+  portWakeup,
+  type ThreadChannels,
+  type ToThread,
+} from './thread-messages.js'
+import { ThreadServer } from './thread-server.js'
+
+const port = parentPort
+invariant(port !== null, 'a client thread has a parent')
+const channels = workerData as ThreadChannels
+const report = (message: FromThread): void => port.postMessage(message)
+
+let server: ThreadServer | undefined
+const link = new FrameLink({
+  incoming: new RingReader(channels.toWorker),
+  outgoing: new RingWriter(channels.toMain),
+  wakeup: portWakeup(channels.wakeupPort),
+  onFrame: (header, bytes, start, end) => server?.onFrame(header, bytes, start, end),
+})
+
+/** Without this failure, connections would wait forever for a thread that cannot receive them. */
+function onLineClosed(): never {
+  throw new Error('the local socket that delivers connections closed; check the open-file limit')
+}
+
+port.on('message', (message: ToThread) => {
+  switch (message.kind) {
+    case 'serve':
+      server = new ThreadServer(link, message.settings, report)
+      receiveSockets(channels.sockets, (id, socket) => server?.onSocket(id, socket)).once(
+        'close',
+        onLineClosed,
+      )
+      link.start()
+      report({ kind: 'serving' })
+      break
+    case 'refuse-new':
+      server?.stopAccepting()
+      break
+    default:
+      void server?.drain(message.graceMs, message.writingMs).then(() => report({ kind: 'drained' }))
+  }
+})

@@ -1,0 +1,60 @@
+import type { MessagePort } from 'node:worker_threads'
+import type { Http2Limits } from '../../net/http2/limits.js'
+import type { LimitViolation } from '../../net/http2/server/connection.js'
+import type { TlsOptions } from '../../platform/tls.js'
+import type { RejectedCaller } from '../../platform/tls-rejection-log.js'
+import type { LogFields } from '../../ports/log.js'
+import type { SocketLineAddress } from '../../runtime/socket-transfer.js'
+import type { RelayedMethod } from './call-relay.js'
+import type { Wakeup } from './frame-link.js'
+import type { SharedCallMetricsOptions } from './shared-call-metrics.js'
+
+/** The `workerData` of a worker thread: its channels to the main thread. */
+export interface ThreadChannels {
+  /** The frame rings, to and from the main thread. */
+  readonly toMain: SharedArrayBuffer
+  readonly toWorker: SharedArrayBuffer
+  readonly wakeupPort: MessagePort
+  readonly sockets: SocketLineAddress
+}
+
+/** What a worker thread serves. Sent once, when the member is available. */
+export interface ThreadSettings {
+  readonly methods: readonly RelayedMethod[]
+  readonly receiveBytesMax: number
+  readonly http2Limits: Partial<Http2Limits>
+  /** undefined = no TLS. */
+  readonly tls: Omit<TlsOptions, 'log'> | undefined
+  /** Whether TLS connections may also use the HTTP endpoints. */
+  readonly hasPages: boolean
+  readonly counts: SharedCallMetricsOptions
+  /** Unary calls that take longer are reported. */
+  readonly slowMs: number
+}
+
+export type ToThread =
+  | { readonly kind: 'serve'; readonly settings: ThreadSettings }
+  /** Tell clients to make new calls elsewhere. */
+  | { readonly kind: 'refuse-new' }
+  /** Wait at most `graceMs` for calls in flight, and then respond with `drained`. */
+  | { readonly kind: 'drain'; readonly graceMs: number; readonly writingMs: number }
+
+export type FromThread =
+  | { readonly kind: 'serving' }
+  | { readonly kind: 'drained' }
+  | {
+      readonly kind: 'log'
+      readonly level: 'debug' | 'info' | 'warn' | 'error'
+      readonly message: string
+      readonly fields: LogFields | undefined
+    }
+  | { readonly kind: 'rejected'; readonly caller: RejectedCaller }
+  | { readonly kind: 'limit'; readonly end: LimitViolation }
+
+/** A Wakeup that uses a MessagePort. */
+export function portWakeup(port: MessagePort): Wakeup {
+  return {
+    wake: () => port.postMessage(null),
+    onWake: (listener) => void port.on('message', listener),
+  }
+}

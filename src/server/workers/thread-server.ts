@@ -1,0 +1,157 @@
+import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import type { Server } from 'node:tls'
+import { failureText } from '../../base/failure-text.js'
+import { GrpcServer } from '../../net/grpc/server.js'
+import type { SocketOrigin } from '../../net/http2/memory-socket.js'
+import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
+import { finishWriting } from '../../platform/finish-writing.js'
+import {
+  type ConnectionTargets,
+  FirstBytes,
+  HANDSHAKE_TIMEOUT_MS,
+} from '../../platform/protocol-detection.js'
+import { createSecureServer } from '../../platform/secure-server.js'
+import { TlsIdentity } from '../../platform/tls.js'
+import { rejectedCaller } from '../../platform/tls-rejection-log.js'
+import type { Log } from '../../ports/log.js'
+import { CallRelay } from './call-relay.js'
+import { verifiedNames } from './client-certificate-names.js'
+import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
+import type { FrameHeader, FrameLink } from './frame-link.js'
+import { SharedCallMetrics } from './shared-call-metrics.js'
+import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
+import type { FromThread, ThreadSettings } from './thread-messages.js'
+import { Tunnels } from './tunnels.js'
+
+/**
+ * The server of a worker thread: TLS, HTTP/2 and gRPC for the connections that it receives. It
+ * relays complete requests to the main thread, and tunnels plain HTTP to it.
+ */
+export class ThreadServer {
+  readonly #settings: ThreadSettings
+  readonly #link: FrameLink
+  readonly #report: (message: FromThread) => void
+  readonly #relay: CallRelay
+  readonly #tunnels: Tunnels
+  readonly #grpc: GrpcServer
+  readonly #tls: Server | undefined
+  readonly #firstBytes = new FirstBytes({})
+  readonly #open = new Set<Socket>()
+  readonly #handoffs = new SocketHandoffs((handoff, socket) => this.#serve(handoff, socket))
+
+  constructor(link: FrameLink, settings: ThreadSettings, report: (message: FromThread) => void) {
+    this.#settings = settings
+    this.#link = link
+    this.#report = report
+    this.#relay = new CallRelay(link, settings.methods)
+    this.#tunnels = new Tunnels(link)
+    const { counts, slowMs, receiveBytesMax, http2Limits } = settings
+    this.#grpc = new GrpcServer({
+      methods: this.#relay.methods,
+      observer: new SharedCallMetrics(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
+        if (kind !== 'unary' || tookMs <= slowMs) return
+        const address = Buffer.from(remoteAddress)
+        link.send(TO_MAIN.SLOW, 0, address, Math.round(tookMs), counts.paths.indexOf(path))
+      }),
+      limits: { receiveBytesMax },
+      http2Limits,
+      onError: (error) => this.#log.error('a call failed', { error: failureText(error) }),
+      onLimit: (end) => report({ kind: 'limit', end }),
+    })
+    this.#tls =
+      settings.tls && this.#createTls(new TlsIdentity({ ...settings.tls, log: this.#log }))
+  }
+
+  onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): void {
+    if (this.#relay.onFrame(header, bytes, start, end)) return
+    if (header.kind === TO_WORKER.CONNECTION) {
+      const { id, tag: protocol } = header
+      this.#handoffs.onMetadata({ id, protocol, initialBytes: bytes.subarray(start, end) })
+    } else this.#tunnels.onFrame(header, bytes, start, end)
+  }
+
+  /** `socket` is undefined if the descriptor of this connection was lost. */
+  onSocket(id: number, socket: Socket | undefined): void {
+    this.#handoffs.onSocket(id, socket)
+  }
+
+  stopAccepting(): void {
+    this.#grpc.stopAccepting()
+  }
+
+  /**
+   * Resolves when all calls have finished and all output is written, or the timeouts have expired.
+   */
+  async drain(graceMs: number, writingMs: number): Promise<void> {
+    await this.#grpc.drain(graceMs)
+    await finishWriting(this.#open, writingMs)
+  }
+
+  readonly #log: Log = {
+    isDebugEnabled: false,
+    debug: () => undefined,
+    info: (message, fields) => this.#report({ kind: 'log', level: 'info', message, fields }),
+    warn: (message, fields) => this.#report({ kind: 'log', level: 'warn', message, fields }),
+    error: (message, fields) => this.#report({ kind: 'log', level: 'error', message, fields }),
+  }
+
+  #serve({ id, protocol, initialBytes }: Handoff, socket: Socket | undefined): void {
+    if (socket === undefined) {
+      this.#link.send(TO_MAIN.LOST, id)
+      return
+    }
+    this.#track(socket)
+    socket.once('close', () => this.#link.send(TO_MAIN.CLOSED, id))
+    if (protocol === PROTOCOL.HTTP2) this.#serveGrpc(socket, initialBytes)
+    else {
+      socket.unshift(Buffer.from(initialBytes))
+      this.#tls?.emit('connection', socket)
+    }
+    socket.resume()
+  }
+
+  #serveGrpc(socket: Socket, initialBytes: Uint8Array): void {
+    const isEncrypted = (socket as SocketOrigin).encrypted === true
+    const exchanges =
+      isEncrypted && this.#settings.hasPages
+        ? new Http1Bridge({ origin: socket, serve: (duplex) => this.#tunnel(duplex, true) })
+        : undefined
+    this.#grpc.handleConnection(socket, initialBytes, exchanges?.begin)
+    // Registered last, so that the connection's calls are reported as cancelled first.
+    socket.once('close', () => this.#relay.onConnectionClosed(socket))
+  }
+
+  #createTls(identity: TlsIdentity): Server {
+    const http1 = (socket: Socket): void => this.#tunnel(socket, false)
+    const http2 = (socket: Socket, initialBytes: Uint8Array): void =>
+      this.#serveGrpc(socket, initialBytes)
+    const targets: ConnectionTargets = this.#settings.hasPages ? { http1, http2 } : { http2 }
+    return createSecureServer({
+      identity,
+      alpnProtocols: ['h2', 'http/1.1'],
+      handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
+      admit: undefined,
+      onOpen: (socket) => this.#track(socket),
+      onSecure: (socket) => {
+        if (socket.alpnProtocol === 'h2') this.#firstBytes.give(socket, targets, new Uint8Array(0))
+        else this.#firstBytes.sniff(socket, targets)
+      },
+      onRejected: (rejection) =>
+        this.#report({ kind: 'rejected', caller: rejectedCaller(rejection) }),
+    })
+  }
+
+  #tunnel(client: Duplex, isExchange: boolean): void {
+    const { remoteAddress, remotePort } = client as Socket
+    const certificateNames = this.#settings.tls?.clientCertAuth ? verifiedNames(client) : []
+    const origin = { remoteAddress, remotePort, encrypted: true }
+    this.#tunnels.open(client, { ...origin, certificateNames, isExchange })
+  }
+
+  #track(socket: Socket): void {
+    this.#open.add(socket)
+    socket.once('close', () => this.#open.delete(socket))
+    socket.on('error', () => socket.destroy())
+  }
+}

@@ -1,0 +1,179 @@
+import { mark } from '../../base/fault-injection/buggify.js'
+import { logIndex } from '../../base/ids.js'
+import type { Disk, DiskFile } from '../../ports/disk.js'
+import { WalSnapshot } from '../../wire/disk-messages.js'
+import { Writer } from '../../wire/writer.js'
+import { LockedSegments } from './locked-segments.js'
+import { alignPreallocation, PREALLOCATION_STEPS_BYTES } from './preallocator.js'
+import { SEGMENT_BYTES } from './record.js'
+import { RecordEncoder } from './record-encoder.js'
+import {
+  listSegments,
+  notFound,
+  type Replay,
+  replaySegments,
+  type WalContents,
+  type WalPosition,
+} from './replay.js'
+import { type SegmentName, segmentName, segmentsAmong, segmentsFrom } from './segment-name.js'
+import { WalError } from './wal-error.js'
+import type { WalOptions } from './wal-options.js'
+
+/** A WAL that is locked, verified and ready for appending. */
+export interface WalFiles {
+  readonly contents: WalContents
+  readonly segments: LockedSegments
+  /** Offset after the last record of the tail segment. */
+  readonly offset: number
+  /** Running checksum at `offset`. */
+  readonly crc: number
+  /** False if the tail segment lacks its initial records. */
+  readonly tailHasMetadata: boolean
+}
+
+const parentOf = (path: string): string => {
+  const slash = path.lastIndexOf('/')
+  return slash < 0 ? '.' : path.slice(0, slash) || '/'
+}
+
+/**
+ * Creates a WAL atomically: it is built under a temporary name and then renamed. Normally
+ * `<directory>.tmp` is renamed. An existing directory may be a mount point, which cannot be renamed
+ * and may contain other files, so in that case only the segment is renamed.
+ */
+export function createWalFiles(options: WalOptions & { readonly metadata: Uint8Array }): WalFiles {
+  const { disk, directory, metadata, log } = options
+  const isPresent = disk.stat(directory) !== undefined
+  if (isPresent && segmentsAmong(disk.list(directory)).length > 0) throw new WalError('EXISTS')
+  const buildDirectory = isPresent ? directory : `${directory}.tmp`
+  if (!isPresent) {
+    disk.removeTree(buildDirectory)
+    disk.makeDirectory(buildDirectory)
+  }
+  const held = new LockedSegments(log)
+  try {
+    const first = segmentName(0, logIndex(0))
+    const path = `${buildDirectory}/${first.name}`
+    const file = openSegment(options, isPresent ? `${path}.tmp` : path, true)
+    held.add(first, file)
+    const out = new Writer()
+    const encoder = new RecordEncoder(0)
+    encoder.chain(out)
+    encoder.metadata(out, metadata)
+    encoder.snapshot(out, WalSnapshot.create())
+    const preallocated = Math.min(
+      PREALLOCATION_STEPS_BYTES[0],
+      alignPreallocation(options.segmentBytes ?? SEGMENT_BYTES),
+    )
+    const content = new Uint8Array(Math.max(preallocated, out.position))
+    content.set(out.view())
+    file.writeSync(content, 0)
+    if (isPresent) disk.rename(`${path}.tmp`, path)
+    disk.syncDirectory(buildDirectory)
+    if (!isPresent) {
+      disk.rename(buildDirectory, directory)
+      disk.syncDirectory(parentOf(directory))
+    }
+    const contents: WalContents = {
+      metadata: new Uint8Array(metadata),
+      hardState: undefined,
+      entries: [],
+      lastIndex: logIndex(0),
+      isSnapshotFound: true,
+      isTorn: false,
+    }
+    return {
+      contents,
+      segments: held,
+      offset: out.position,
+      crc: encoder.crc,
+      tailHasMetadata: true,
+    }
+  } catch (error) {
+    held.close()
+    throw error
+  }
+}
+
+export interface OpenWalOptions extends WalOptions {
+  readonly from: WalPosition
+  /** If true, a snapshot counts as not found unless the WAL's commit index has reached it. */
+  readonly mustBeCommitted?: boolean
+}
+
+/** Locks and reads a WAL, and repairs its tail if needed. `snapshot` is its record of `from`. */
+export function openWalFiles(
+  options: OpenWalOptions,
+): WalFiles & { readonly snapshot: WalSnapshot } {
+  const { disk, directory, from, log } = options
+  const segments = segmentsFrom(listSegments(disk, directory), from.index)
+  if (segments === undefined) throw notFound(directory, from.index)
+  const held = new LockedSegments(log)
+  try {
+    for (const [at, segment] of segments.entries()) {
+      const isTail = at === segments.length - 1
+      held.add(segment, openSegment(options, `${directory}/${segment.name}`, false, isTail))
+    }
+    removeUnfinished(disk, directory)
+    const replayed = replaySegments(options, segments)
+    const { contents, end, tailHasMetadata, snapshot } = replayed
+    const isUncommitted = options.mustBeCommitted && (contents.hardState?.commit ?? 0) < from.index
+    if (snapshot === undefined || isUncommitted) throw new WalError('SNAPSHOT_NOT_FOUND')
+    if (contents.metadata === undefined) throw new WalError('METADATA_MISSING')
+    cleanTail(options, held.tail.segment, held.tail.file, replayed)
+    return { contents, segments: held, offset: end.offset, crc: end.crc, tailHasMetadata, snapshot }
+  } catch (error) {
+    held.close()
+    throw error
+  }
+}
+
+function openSegment(
+  options: WalOptions,
+  path: string,
+  create: boolean,
+  isWritten = true,
+): DiskFile {
+  const isDurable = isWritten && !options.unsafeNoFsync
+  return options.disk.open(path, { create, isDurable })
+}
+
+/** Removes segments that were created but never renamed to their final name. */
+function removeUnfinished(disk: Disk, directory: string): void {
+  const unfinished = disk.list(directory).filter((name) => name.endsWith('.tmp'))
+  for (const name of unfinished) disk.remove(`${directory}/${name}`)
+}
+
+/**
+ * Ensures that nothing follows the last valid record. A segment with a torn record is copied before
+ * it is truncated. Bytes after a zero length field are zeroed: they were never acknowledged, and
+ * would be read as records once new records reach them.
+ */
+function cleanTail(
+  options: WalOptions,
+  { name }: SegmentName,
+  file: DiskFile,
+  { end }: Replay,
+): void {
+  const { disk, directory, log } = options
+  const path = `${directory}/${name}`
+  if (end.isTorn) {
+    mark('wal/torn-tail-cut')
+    log?.info('repairing', { path })
+    const content = disk.read(path)
+    const copy = disk.open(`${path}.broken`, { create: true, isDurable: true })
+    try {
+      copy.writeSync(content, 0)
+    } finally {
+      copy.close()
+    }
+    disk.syncDirectory(directory)
+    file.truncate(end.offset)
+    file.sync()
+    log?.info('repaired', { path, error: 'unexpected EOF' })
+    return
+  }
+  if (end.contentEnd === end.offset) return
+  file.writeSync(new Uint8Array(end.contentEnd - end.offset), end.offset)
+  file.sync()
+}

@@ -1,0 +1,104 @@
+// Goal: a request that the fast path answers gets the bytes that Node's HTTP server would send. Method: each request goes
+// out in one piece and with its body behind its head, which the lane takes, and with a field of gRPC, which it leaves to Node.
+import { connect } from 'node:net'
+import { PassThrough } from 'node:stream'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Gateway } from '../../../src/api/gateway/json-gateway.js'
+import type { Reply } from '../../../src/net/http1/response/reply.js'
+import { type LocalGateway, startLocalGateway } from './local-gateway.js'
+
+let gateway: LocalGateway
+
+beforeAll(async () => {
+  gateway = await startLocalGateway({ onError: (error) => expect(error).toBeUndefined() })
+})
+afterAll(() => gateway.stop())
+
+/** The whole answer to a request that is sent in these pieces. */
+async function answerTo(...pieces: readonly string[]): Promise<string> {
+  const socket = connect(gateway.port, '127.0.0.1')
+  let text = ''
+  socket.setNoDelay(true)
+  const answered = new Promise<void>((resolve) => {
+    socket.on('data', (chunk) => {
+      text += chunk
+      const [head = '', body] = text.split('\r\n\r\n')
+      const length = Number(/content-length: (\d+)/i.exec(head)?.[1])
+      if (body !== undefined && Buffer.byteLength(body) === length) resolve()
+    })
+  })
+  for (const piece of pieces) {
+    socket.write(piece)
+    // Each must have been seen alone.
+    await new Promise((resolve) => setTimeout(resolve, 5))
+  }
+  await answered
+  socket.destroy()
+  // Where the date stands differs, and the case of names: neither means anything.
+  return text.replace(/^date: .*\r\n/im, '').replace(/^[a-z-]+:/gim, (name) => name.toLowerCase())
+}
+
+const requestHead = (path: string, body: string, more = ''): string =>
+  `POST ${path} HTTP/1.1\r\nHost: localhost\r\n${more}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n`
+
+test.each([
+  ['/v3/kv/range', '{"key":"Zm9v"}'],
+  ['/v3beta/kv/range', '{"key":"Zm9v"}', 'Origin: http://a.example\r\n'],
+  ['/v3/kv/range', '{"key":"Zm9v","revision":99}'],
+  ['/v3/kv/range', '{"key":"é"}'],
+  ['/v3/kv/range', ''],
+  ['/v3/kv/put', '{"value":"Zm9v"}'],
+  ['/v3/kv/txn', '{"success":[{"request_range":{"key":"Zm9v"}}]}'],
+  ['/v3/kv/deleterange', '{"key":"Zm9v"}', 'Authorization: Bearer x.1\r\n'],
+])('%s %s', async (path, body, more = '') => {
+  const head = requestHead(path, body, more)
+  const before = gateway.toNode
+  const whole = await answerTo(head + body)
+  expect(await answerTo(head, body.slice(0, 2), body.slice(2))).toBe(whole)
+  expect(gateway.toNode).toBe(before)
+  const byNode = requestHead(path, body, `${more}Grpc-Metadata-A: b\r\n`)
+  expect(await answerTo(byNode + body)).toBe(whole)
+  expect(gateway.toNode).toBe(before + 1)
+})
+
+test('fetch, which sends head and body apart, is answered on the fast path', async () => {
+  const before = gateway.toNode
+  const body = JSON.stringify({ key: 'Zm9v', value: 'eA==' })
+  const url = `http://localhost:${gateway.port}/v3/kv/put`
+  for (let times = 0; times < 2; times++) {
+    const answer = await fetch(url, { method: 'POST', body })
+    expect(await answer.json()).toMatchObject({ header: {} })
+  }
+  expect(gateway.toNode).toBe(before)
+})
+
+test('empty credentials are refused, as by Node', async () => {
+  const body = '{"key":"Zm9v"}'
+  const head = requestHead('/v3/kv/range', body, 'Authorization:\r\n')
+  const before = gateway.toNode
+  await answerTo(head + body)
+  expect(gateway.toNode).toBe(before + 1)
+})
+
+test('an answer that is too long as JSON fails its call, not the member', async () => {
+  const tooLong = new RangeError('Invalid string length')
+  const { channel, methods: usual } = gateway.local
+  const methods = usual.map((method) => {
+    const response = {
+      ...method.response,
+      get fields(): never {
+        throw tooLong
+      },
+    }
+    return { ...method, response } as typeof method
+  })
+  const thrown: unknown[] = []
+  const onError = (error: unknown): unknown => thrown.push(error)
+  const failing = new Gateway({ methods, channel, receiveBytesMax: 2 ** 20, onError })
+  const status = await new Promise((resolve) => {
+    const reply = { authorization: '', socket: new PassThrough(), send: resolve }
+    failing.fastPathRoutes.respond('/v3/kv/range', '{"key":"Zm9v"}', reply as unknown as Reply, [])
+  })
+  expect(status).toBe(500)
+  expect(thrown).toEqual([tooLong])
+})

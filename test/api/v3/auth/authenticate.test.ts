@@ -1,0 +1,215 @@
+// Goal: who knows a user's password gets a token, and the token is the user in every kind of call for as long as the user
+// is the same. Method: calls to a whole member in memory, by tokens, certificates and no one.
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
+import { authenticateMethod } from '../../../../src/api/v3/auth/authenticate.js'
+import { LoginThrottle } from '../../../../src/api/v3/auth/login-throttle.js'
+import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
+import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
+import type { ServiceContext } from '../../../../src/api/v3/method.js'
+import type { TokenProvider } from '../../../../src/api/v3/tokens/token-provider.js'
+import type { ErrorCode } from '../../../../src/base/errors.js'
+import type { MemoryCallOptions } from '../../../../src/net/grpc/memory-call.js'
+import type { UnaryMethod } from '../../../../src/ports/rpc.js'
+import type { Codec } from '../../../../src/wire/codec.js'
+import * as rpc from '../../../../src/wire/rpc.js'
+import { until } from '../../../interop/support/until.js'
+import { called, type LocalMember, startLocalMember } from '../local-member.js'
+import { PlayedCall } from '../played-call.js'
+
+let local: LocalMember
+beforeEach(async () => {
+  local = await startLocalMember()
+  await until('the member leads', () => local.member.isLeader)
+  const root = { user: 'root' }
+  for (const name of ['root', 'ann']) await add(name)
+  await call('Auth/UserAdd', { name: 'cert', options: { noPassword: true } }, root)
+  await call('Auth/UserGrantRole', { user: 'root', role: 'root' }, root)
+  await call('Auth/RoleAdd', { name: 'r' }, root)
+  const perm = { permType: 'READWRITE', key: bytes('a'), rangeEnd: bytes('b') }
+  await call('Auth/RoleGrantPermission', { name: 'r', perm }, root)
+  for (const user of ['ann', 'cert']) await call('Auth/UserGrantRole', { user, role: 'r' }, root)
+  await call('Auth/AuthEnable', {}, root)
+})
+afterEach(() => local.stop())
+
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
+const codecs = rpc as unknown as Readonly<Record<string, Codec<object, object>>>
+
+const add = (name: string) =>
+  call('Auth/UserAdd', { name, password: `${name}'s` }, { user: 'root' })
+
+/** The response, or the text of the refusal. */
+async function call(
+  name: string,
+  request: object,
+  metadata: Readonly<Record<string, string>> = {},
+  options: MemoryCallOptions = {},
+): Promise<Readonly<Record<string, unknown>> | string> {
+  const [service, method = ''] = name.split('/')
+  const isUsers = service === 'Auth' && !/^Auth/.test(method)
+  const [asked, given] = ['Request', 'Response'].map(
+    (kind) => codecs[`${isUsers ? 'Auth' : ''}${method}${kind}`],
+  )
+  if (asked === undefined || given === undefined) throw new Error(`no ${name}`)
+  try {
+    const path = called<object, object>(name, asked, given as never)
+    return (await local.channel.unary(path, request, { ...options, metadata })) as never
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+async function tokenOf(name: string, password = `${name}'s`): Promise<string> {
+  const answer = await call('Auth/Authenticate', { name, password })
+  return typeof answer === 'string' ? answer : String(answer.token)
+}
+
+const get = (metadata?: Readonly<Record<string, string>>, options?: MemoryCallOptions) =>
+  call('KV/Range', { key: bytes('a') }, metadata, options)
+
+test('a token is its user, under every name that clients send it by', async () => {
+  const token = await tokenOf('ann')
+  expect(token).toMatch(/^[a-zA-Z]{16}\.\d+$/)
+  for (const metadata of [
+    { token },
+    { token: `Bearer ${token}` },
+    { authorization: token },
+    { authorization: `Bearer ${token}` },
+    { token, authorization: 'other' },
+  ]) {
+    expect(await get(metadata), JSON.stringify(metadata)).toMatchObject({ count: 0 })
+  }
+  expect(await get({ authorization: token, token: 'other' })).toBe('etcdserver: invalid auth token')
+  expect(await get()).toBe('etcdserver: user name is empty')
+})
+
+test('only the right password gives a token', async () => {
+  const failed = 'etcdserver: authentication failed, invalid user ID or password'
+  expect(await tokenOf('ann', 'other')).toBe(failed)
+  expect(await tokenOf('ann', '')).toBe(failed)
+  expect(await tokenOf('no one')).toBe(failed)
+  expect(await tokenOf('cert')).toBe(
+    'auth: authentication failed, password was given for no password user',
+  )
+})
+
+test('a program that goes on with an old password does not keep its user out', async () => {
+  for (let at = 0; at < 30; at++) await tokenOf('ann', 'old')
+  expect(await tokenOf('ann')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
+})
+
+test('a client with an ended token gets a new one', async () => {
+  const credentials = { name: 'ann', password: "ann's" }
+  const answer = await call('Auth/Authenticate', credentials, { token: 'ended.1' })
+  expect(answer).toMatchObject({ token: expect.stringMatching(/^[a-zA-Z]{16}\.\d+$/) })
+})
+
+test('a token ends with the password, the user, or all authentication', async () => {
+  const invalid = 'etcdserver: invalid auth token'
+  const token = await tokenOf('ann')
+  const root = { token: await tokenOf('root') }
+  await call('Auth/UserChangePassword', { name: 'ann', password: 'new' }, root)
+  expect(await get({ token })).toBe(invalid)
+  const next = await tokenOf('ann', 'new')
+  expect(await get({ token: next })).toMatchObject({ count: 0 })
+  await call('Auth/UserDelete', { name: 'ann' }, root)
+  expect(await get({ token: next })).toBe(invalid)
+  expect(await call('Auth/AuthDisable', {}, root)).toMatchObject({})
+  expect(await get(root)).toMatchObject({ count: 0 })
+  await call('Auth/AuthEnable', {})
+  expect(await get(root)).toBe(invalid)
+})
+
+test('a certificate names its user where there is no token, but not for a gateway', async () => {
+  const shown = (commonName: string): MemoryCallOptions => ({ peerCertificate: { commonName } })
+  expect(await get({}, shown('cert'))).toMatchObject({ count: 0 })
+  expect(await get({}, shown('stranger'))).toBe('etcdserver: permission denied')
+  expect(await get({ token: 'x.1' }, shown('cert'))).toBe('etcdserver: invalid auth token')
+  const gateway = { 'grpcgateway-accept': '*/*' }
+  expect(await get(gateway, shown('cert'))).toBe('etcdserver: user name is empty')
+})
+
+test('a watch is refused by itself, and the stream goes on', async () => {
+  const stream = local.channel.stream(called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse), {
+    metadata: { token: await tokenOf('ann') },
+  })
+  for (const [key, rangeEnd] of [
+    ['a', 'c'],
+    ['b', ''],
+    ['a', ''],
+  ] as const) {
+    const createRequest = { key: bytes(key), rangeEnd: bytes(rangeEnd) }
+    await stream.send({ createRequest: rpc.WatchCreateRequest.create(createRequest) })
+  }
+  const reasons: string[] = []
+  for await (const { watchId, cancelReason } of stream.responses) {
+    if (reasons.push(`${watchId} ${cancelReason}`) === 3) break
+  }
+  const denied = '-1 rpc error: code = PermissionDenied desc = etcdserver: permission denied'
+  expect(reasons).toEqual([denied, denied, '0 '])
+})
+
+test('a login waits for an election', async () => {
+  const failures: (ErrorCode | undefined)[] = ['LEADER_CHANGED', 'NO_LEADER', undefined]
+  const member = {
+    isServing: true,
+    isLearner: false,
+    leaderId: 1n,
+    auth: { isEnabled: false, user: () => undefined },
+    linearize: (done: (failure: ErrorCode | undefined) => void) => done(failures.shift()),
+  }
+  const context = {
+    member,
+    access: OPEN_ACCESS,
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(),
+    logins: new LoginThrottle(0, () => 0),
+  } as unknown as ServiceContext
+  const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
+  const login = new PlayedCall(rpc.AuthenticateResponse)
+  handle(rpc.AuthenticateRequest.create({ name: 'ann' }), login, new Uint8Array())
+  await until('it ends', () => login.ending !== '')
+  expect(login.ending).toBe('9 etcdserver: authentication is not enabled')
+  expect(failures).toEqual([])
+})
+
+test('a login that was lost with its leader is made again', async () => {
+  const outcomes = [
+    { kind: 'failed', code: 'LEADER_CHANGED' },
+    { kind: 'failed', code: 'TIMEOUT_LEADER_FAILURE' },
+    { kind: 'failed', code: 'TIMEOUT_CONNECTION_LOST' },
+    { kind: 'applied', revision: 1, response: { token: 'x.1' } },
+  ]
+  const member = {
+    isServing: true,
+    isLearner: false,
+    leaderId: 1n,
+    header: () => ({}),
+    auth: { isEnabled: true, revision: 1, user: () => ({ passwordHash: '', noPassword: false }) },
+    linearize: (done: () => void) => done(),
+    propose: (_kind: string, _entry: unknown, done: (outcome: unknown) => void) =>
+      done(outcomes.shift()),
+  }
+  const context = {
+    member,
+    access: OPEN_ACCESS,
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(),
+    logins: new LoginThrottle(0, () => 0),
+    passwords: {
+      check: (_hash: string, _password: string, done: (outcome: unknown) => void) =>
+        done({ kind: 'checked', isRight: true }),
+    },
+    tokens: {
+      newSimpleToken: () => 'x',
+      issue: () => ({ kind: 'token', token: 'x.1' }),
+    } satisfies Partial<TokenProvider>,
+  } as unknown as ServiceContext
+  const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
+  const login = new PlayedCall(rpc.AuthenticateResponse)
+  handle(rpc.AuthenticateRequest.create({ name: 'ann' }), login, new Uint8Array())
+  await until('it ends', () => login.ending !== '')
+  expect(outcomes).toEqual([])
+  expect(login.ending).toBe('ended')
+})

@@ -1,0 +1,83 @@
+// Goal: guessing a password takes longer with each try, and mistyping it does not. Method: attempts on a clock of the test.
+import { expect, test } from 'vitest'
+import { LoginThrottle, TRACKED_MAX } from '../../../../src/api/v3/auth/login-throttle.js'
+
+const GUESS = { password: 'guess', passwordHash: '$2a$' }
+
+function start(firstMs = 100) {
+  const state = { nowMs: 0 }
+  const logins = new LoginThrottle(firstMs, () => state.nowMs)
+  /** Waits for the delay that it gets, then gives a wrong password. */
+  const guess = (address = '10.0.0.1:1'): number | undefined => {
+    const waitMs = logins.waitMs('ann', address)
+    state.nowMs += waitMs ?? 0
+    if (waitMs !== undefined) logins.failed('ann', address, GUESS)
+    return waitMs
+  }
+  return { state, logins, guess }
+}
+
+test('five wrong passwords are free, each further one doubles the wait up to 5 s', () => {
+  const { guess } = start()
+  const waits = Array.from({ length: 14 }, (_, at) => guess(`10.0.0.1:${at}`))
+  expect(waits).toEqual([0, 0, 0, 0, 0, 100, 100, 200, 400, 800, 1600, 3200, 5000, 5000])
+})
+
+test('the right password, ten quiet minutes, another address or another user begin anew', () => {
+  const { state, logins, guess } = start()
+  for (let at = 0; at < 7; at++) guess()
+  expect(logins.waitMs('ann', '10.0.0.2:1')).toBe(0)
+  expect(logins.waitMs('bob', '10.0.0.1:1')).toBe(0)
+  state.nowMs += 600_001
+  expect(guess()).toBe(0)
+  for (let at = 0; at < 7; at++) guess()
+  logins.succeeded('ann', '10.0.0.1:9')
+  expect(guess()).toBe(0)
+})
+
+test('attempts side by side wait one behind the other, and too many are refused', () => {
+  const { logins, guess } = start(5000)
+  for (let at = 0; at < 5; at++) guess()
+  const waits = Array.from({ length: 8 }, () => logins.waitMs('ann', '10.0.0.1:1'))
+  expect(waits).toEqual([5000, 10_000, 15_000, 20_000, 25_000, 30_000, undefined, undefined])
+  expect(logins.counts).toEqual({ success: 0, failure: 5, refused: 2, delayed: 6 })
+})
+
+test('without a delay (--auth-failure-delay=0s) nothing is remembered, and never more than some', () => {
+  const { logins } = start(0)
+  for (let at = 0; at < 9; at++) logins.failed('ann', '10.0.0.1:1', GUESS)
+  expect([logins.waitMs('ann', '10.0.0.1:1'), logins.trackedCount]).toEqual([0, 0])
+  const many = start().logins
+  for (let at = 0; at < TRACKED_MAX + 5; at++) many.failed(`user ${at}`, '10.0.0.1:1', GUESS)
+  expect(many.trackedCount).toBe(TRACKED_MAX)
+})
+
+test('of a name that a client made long, the log gets the beginning', () => {
+  const told: string[] = []
+  const logins = new LoginThrottle(
+    0,
+    () => 0,
+    (user) => told.push(user),
+  )
+  logins.failed('e'.repeat(1_000_000), '10.0.0.1:1', GUESS)
+  expect(told).toEqual(['e'.repeat(128)])
+})
+
+test('a password that was wrong before is known again until the user has another', () => {
+  const { logins, state } = start()
+  const isKnown = (attempt = GUESS, address = '10.0.0.1:7'): boolean =>
+    logins.isKnownWrong('ann', address, attempt)
+  expect(isKnown()).toBe(false)
+  logins.failed('ann', '10.0.0.1:1', GUESS)
+  expect(isKnown()).toBe(true)
+  expect(isKnown({ ...GUESS, password: 'another' })).toBe(false)
+  expect(isKnown({ ...GUESS, passwordHash: '$2b$' })).toBe(false)
+  expect(isKnown(GUESS, '10.0.0.2:1')).toBe(false)
+  for (let at = 0; at < 8; at++) {
+    logins.failed('ann', '10.0.0.1:1', { ...GUESS, password: `${at}` })
+  }
+  expect(isKnown()).toBe(false)
+  expect(isKnown({ ...GUESS, password: '7' })).toBe(true)
+  state.nowMs += 600_001
+  expect(isKnown({ ...GUESS, password: '7' })).toBe(false)
+})

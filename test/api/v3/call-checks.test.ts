@@ -1,0 +1,166 @@
+// Goal: calls of every kind pass the same links in the same order, and one that a link refuses is not handled. Method:
+// a method of each kind, called without sockets, over links that tell when they are asked.
+import { setImmediate as setImmediatePassed } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import type { Access } from '../../../src/api/v3/auth/access.js'
+import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
+import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
+import { bidiStream, type ServiceContext, serverStream, unary } from '../../../src/api/v3/method.js'
+import type { ErrorCode } from '../../../src/base/errors.js'
+import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
+import { StatusRequest, StatusResponse } from '../../../src/wire/rpc.js'
+import { called } from './local-member.js'
+
+const KINDS = ['Unary', 'Download', 'Chat'] as const
+const codecs = { request: StatusRequest, response: StatusResponse }
+
+/** What one call passed, and how it ended. */
+async function pass(
+  kind: (typeof KINDS)[number],
+  refusing: {
+    authentication?: ErrorCode
+    authorisation?: ErrorCode
+    isStopped?: boolean
+    /** The caller's token is known once the member is in step. */
+    isAhead?: boolean
+    /** The client leaves at once. */
+    isLeft?: boolean
+  } = {},
+  responseBudget = new ResponseMemoryBudget(),
+): Promise<string[]> {
+  const story: string[] = []
+  let isInStep = false
+  const access: Access = {
+    authenticate: (call) => {
+      story.push(`authenticate ${call.metadata('token')}`)
+      if (refusing.isAhead === true && !isInStep) return 'INVALID_AUTH_TOKEN'
+      return refusing.authentication ?? { username: 'ann', authRevision: 1 }
+    },
+    authorise: ({ username }, path) => {
+      story.push(`authorise ${username} ${path.slice(path.lastIndexOf('/') + 1)}`)
+      return username === '' ? 'USER_EMPTY' : refusing.authorisation
+    },
+    isTokenAhead: () => refusing.isAhead === true && !isInStep,
+  }
+  const member = {
+    isServing: refusing.isStopped !== true,
+    isLearner: false,
+    leaderId: 1n,
+    linearize: (done: (failure: ErrorCode | undefined) => void) => {
+      story.push('in step')
+      isInStep = true
+      setImmediate(() => done(undefined))
+    },
+  }
+  const clientRequests = new ClientVersionCounts()
+  const context = { member, access, clientRequests, responseBudget } as unknown as ServiceContext
+  const handled = (): void => {
+    story.push('handled')
+  }
+  const methods = [
+    unary(context, '/etcdserverpb.Test/Unary', codecs, (_request, call) => {
+      handled()
+      call.reply({})
+    }),
+    serverStream(context, '/etcdserverpb.Test/Download', codecs, (_request, call) => {
+      handled()
+      call.end()
+    }),
+    bidiStream(context, '/etcdserverpb.Test/Chat', codecs, (call) => {
+      handled()
+      return { onRequest: () => undefined, onRequestsEnd: () => call.end() }
+    }),
+  ]
+  const observer = {
+    started: () => undefined,
+    received: () => undefined,
+    sent: () => undefined,
+    handled: (_method: unknown, status: number) => story.push(`measured ${status}`),
+  }
+  const channel = new MemoryChannel({ methods, observer })
+  const stream = channel.stream(called(`Test/${kind}`, StatusRequest, StatusResponse), {
+    metadata: { token: 't' },
+  })
+  await stream.send({})
+  await stream.end()
+  if (refusing.isLeft === true) stream.cancel()
+  try {
+    for await (const _response of stream.responses);
+  } catch (error) {
+    story.push((error as Error).message)
+  }
+  await setImmediatePassed()
+  return story
+}
+
+/** Their callers are known before they are handled; a stream's are asked for with each of its requests. */
+const OF_ONE_REQUEST = ['Unary', 'Download'] as const
+
+test.each(OF_ONE_REQUEST)('%s: authenticated, authorised, handled, measured', async (kind) => {
+  expect(await pass(kind)).toEqual([
+    'authenticate t',
+    `authorise ann ${kind}`,
+    'handled',
+    'measured 0',
+  ])
+})
+
+test('beside a flood of lists the turns learn who else asks', async () => {
+  const responseBudget = new ResponseMemoryBudget()
+  const asking: string[] = []
+  responseBudget.scheduler.onRequest = (client) => asking.push(client)
+  await pass('Unary', {}, responseBudget)
+  expect(asking).toEqual([])
+  responseBudget.scheduler.heavyClient = 'bob'
+  await pass('Unary', {}, responseBudget)
+  await pass('Unary', { authorisation: 'PERMISSION_DENIED' }, responseBudget)
+  expect(asking).toEqual(['ann'])
+})
+
+test('a stream of requests is handled, and then measured', async () => {
+  expect(await pass('Chat')).toEqual(['handled', 'measured 0'])
+})
+
+test.each(KINDS)('%s: a member that stops handles nothing', async (kind) => {
+  expect(await pass(kind, { isStopped: true })).toEqual([
+    'measured 14',
+    'etcdserver: server stopped',
+  ])
+})
+
+test.each(OF_ONE_REQUEST)('%s: what a link refuses goes no further', async (kind) => {
+  expect(await pass(kind, { authentication: 'INVALID_AUTH_TOKEN' })).toEqual([
+    'authenticate t',
+    `authorise  ${kind}`,
+    'measured 16',
+    'etcdserver: invalid auth token',
+  ])
+  expect(await pass(kind, { authorisation: 'PERMISSION_DENIED' })).toEqual([
+    'authenticate t',
+    `authorise ann ${kind}`,
+    'measured 7',
+    'etcdserver: permission denied',
+  ])
+})
+
+test('a caller whose token another member gave a moment ago waits until this one is in step', async () => {
+  for (const kind of OF_ONE_REQUEST) {
+    expect(await pass(kind, { isAhead: true })).toEqual([
+      'authenticate t',
+      `authorise  ${kind}`,
+      'in step',
+      'authenticate t',
+      `authorise ann ${kind}`,
+      'handled',
+      'measured 0',
+    ])
+  }
+  expect(await pass('Chat', { isAhead: true })).toEqual(['in step', 'handled', 'measured 0'])
+})
+
+test.each(KINDS)('%s: who leaves while the member gets in step is not handled', async (kind) => {
+  const story = await pass(kind, { isAhead: true, isLeft: true })
+  expect(story).toContain('in step')
+  expect(story).toContain('measured 1')
+  expect(story).not.toContain('handled')
+})

@@ -1,0 +1,98 @@
+// Goal: an invite lets one new member in and opens nothing else. Method: calls to a whole member in memory, whose
+// callers say by name who they are.
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { inviteUser } from '../../../../src/core/auth/invite.js'
+import * as rpc from '../../../../src/wire/rpc.js'
+import { until } from '../../../interop/support/until.js'
+import { called, type LocalMember, startLocalMember } from '../local-member.js'
+
+const invite = (memberName: string, expiresAtSeconds = 4_000_000_000): string =>
+  inviteUser({ id: 'a1', expiresAtSeconds, memberName })
+const INVITE = invite('m2')
+const DENIED = 'etcdserver: permission denied'
+
+const calls = {
+  userAdd: called('Auth/UserAdd', rpc.AuthUserAddRequest, rpc.AuthUserAddResponse),
+  userList: called('Auth/UserList', rpc.AuthUserListRequest, rpc.AuthUserListResponse),
+  grant: called('Auth/UserGrantRole', rpc.AuthUserGrantRoleRequest, rpc.AuthUserGrantRoleResponse),
+  enable: called('Auth/AuthEnable', rpc.AuthEnableRequest, rpc.AuthEnableResponse),
+  add: called('Cluster/MemberAdd', rpc.MemberAddRequest, rpc.MemberAddResponse),
+  remove: called('Cluster/MemberRemove', rpc.MemberRemoveRequest, rpc.MemberRemoveResponse),
+  promote: called('Cluster/MemberPromote', rpc.MemberPromoteRequest, rpc.MemberPromoteResponse),
+  list: called('Cluster/MemberList', rpc.MemberListRequest, rpc.MemberListResponse),
+  range: called('KV/Range', rpc.RangeRequest, rpc.RangeResponse),
+  lease: called('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse),
+} as const
+
+let local: LocalMember
+beforeEach(async () => {
+  local = await startLocalMember()
+  await until('the member leads', () => local.member.isLeader)
+  for (const name of ['root', INVITE]) await ask('userAdd', { name, password: 'p' })
+  await ask('grant', { user: 'root', role: 'root' })
+  await ask('enable')
+})
+afterEach(() => local.stop())
+
+/** `done`, or the text of the refusal. */
+async function ask(name: keyof typeof calls, request: object = {}, user = 'root'): Promise<string> {
+  try {
+    await local.channel.unary(calls[name] as never, request as never, { metadata: { user } })
+    return 'done'
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+const add = (url: string, user = INVITE, isLearner = true): Promise<string> =>
+  ask('add', { peerURLs: [url], isLearner }, user)
+const urls = (): readonly string[] => local.member.membership.peerUrls()
+
+test('it adds one learner and is gone', async () => {
+  expect(await ask('list', {}, INVITE)).toBe('done')
+  expect(await add('http://m2:2380')).toBe('done')
+  expect(urls()).toEqual(['http://m0:2380', 'http://m2:2380'])
+  expect(local.member.auth.user(INVITE)).toBeUndefined()
+  expect(await add('http://m3:2380')).toBe('etcdserver: user name not found')
+})
+
+test('of two that use it at once, one comes in', async () => {
+  const answers = await Promise.all([add('http://m2:2380'), add('http://m3:2380')])
+  expect([...answers].sort()).toEqual(['done', 'etcdserver: user name not found'])
+  expect(urls()).toHaveLength(2)
+})
+
+test('it is kept when the member cannot come in', async () => {
+  expect(await add('http://m0:2380')).toBe('etcdserver: Peer URLs already exists')
+  expect(await add('http://m2:2380')).toBe('done')
+})
+
+test('it opens nothing else', async () => {
+  expect(await add('http://m2:2380', INVITE, false)).toBe(DENIED)
+  const key = new Uint8Array([97])
+  for (const [name, request] of [
+    ['range', { key }],
+    ['lease', { TTL: 60 }],
+    ['promote', { ID: 5n }],
+    ['userList', {}],
+    ['userAdd', { name: 'mine', password: 'p' }],
+  ] as const)
+    expect(`${name}: ${await ask(name, request, INVITE)}`).toBe(`${name}: ${DENIED}`)
+  expect(urls()).toHaveLength(1)
+})
+
+test('it is over at its time, and a certificate that is named like one is none', async () => {
+  const old = invite('m2', 1_000_000_000)
+  await ask('userAdd', { name: old, password: 'p' })
+  expect(await add('http://m2:2380', old)).toBe(DENIED)
+  expect(await add('http://m2:2380', invite('m3'))).toBe('etcdserver: user name not found')
+})
+
+test('it removes a place that no one took, and no member that lives', async () => {
+  await add('http://m2:2380', 'root')
+  const [unused] = local.member.membership.learners()
+  expect(await ask('remove', { ID: unused?.id }, INVITE)).toBe('done')
+  const own = invite('m0')
+  await ask('userAdd', { name: own, password: 'p' })
+  expect(await ask('remove', { ID: local.member.id }, own)).toBe(DENIED)
+})

@@ -1,0 +1,67 @@
+// Goal: a large answer in parts is the same bytes as in one piece.
+import { expect, test } from 'vitest'
+import { bufferedKeyValues } from '../../../../src/api/v3/kv/key-value-sources.js'
+import { ChunkedRange, framedBytes, rangeInParts } from '../../../../src/api/v3/kv/large-range.js'
+import { ResponseScheduler } from '../../../../src/api/v3/kv/response-scheduler.js'
+import { preEncoded, preEncodedField } from '../../../../src/wire/codec.js'
+import { KeyValue } from '../../../../src/wire/mvccpb.js'
+import { RangeResponse } from '../../../../src/wire/rpc.js'
+
+const responseOf = (valueBytes: readonly number[]) => ({
+  header: { clusterId: 2n ** 63n, memberId: 1n, revision: 7, raftTerm: 2 },
+  kvs: valueBytes.map((bytes, at) =>
+    preEncoded<KeyValue>(
+      KeyValue.encode({ key: Buffer.from(`key-${at}`), value: new Uint8Array(bytes).fill(at) }),
+    ),
+  ),
+  more: true,
+  count: 2 ** 40,
+})
+
+test.each([
+  ['small ones', Array.from({ length: 5000 }, (_, at) => at % 300)],
+  ['large ones', [100_000, 5000, 4096, 4095, 1_500_000]],
+  ['both in turns', Array.from({ length: 200 }, (_, at) => (at % 3 === 0 ? 10_000 : 50))],
+  ['just below a part', [4080, ...Array.from({ length: 40 }, () => 4060)]],
+])('%s', (_, sizes) => {
+  const response = responseOf(sizes)
+  const parts = rangeInParts(response as never)
+  expect(parts?.length).toBeGreaterThan(1)
+  const whole = RangeResponse.encode(response as never)
+  expect(Buffer.compare(Buffer.concat(parts ?? []), whole)).toBe(0)
+})
+
+test('pieces are the same bytes, and as many as was said before', async () => {
+  const response = responseOf([0, 127, 128, 100_000, 16_383, 16_384, 2_100_000, 4096])
+  const kvs = [...(response.kvs as readonly unknown[] as readonly Uint8Array[])]
+  const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
+  let taken = 0
+  const source = bufferedKeyValues([...kvs], new ResponseScheduler(), (bytes) => {
+    taken += bytes
+  })
+  const { header, more, count } = response
+  const pieces = new ChunkedRange({ header, more, count } as never, source, framed)
+  const parts: Uint8Array[] = []
+  const next = (): Promise<readonly Uint8Array[]> =>
+    new Promise((resolve) => pieces.next((given) => resolve(given as readonly Uint8Array[])))
+  for (let given = await next(); given.length > 0; given = await next()) parts.push(...given)
+  const whole = RangeResponse.encode(response as never)
+  expect(pieces.length).toBe(whole.length)
+  expect(Buffer.compare(Buffer.concat(parts), whole)).toBe(0)
+  expect(taken).toBe(kvs.reduce((sum, kv) => sum + kv.length, 0))
+})
+
+test('a small answer has no parts', () => {
+  expect(rangeInParts(responseOf([100, 60_000]) as never)).toBeUndefined()
+})
+
+test.each([5, 100])('%i key-values that are one field already stay as they are', (count) => {
+  const response = responseOf(Array.from({ length: count }, (_, at) => at + 50))
+  const whole = RangeResponse.encode(response as never)
+  const field = RangeResponse.encode({ kvs: response.kvs } as never)
+  const encoded = { ...response, kvs: preEncodedField<KeyValue>(field) } as never
+  expect(RangeResponse.encode(encoded)).toEqual(whole)
+  const parts = rangeInParts(encoded)
+  expect(parts?.[1] === field).toBe(count === 100)
+  if (parts !== undefined) expect(Buffer.compare(Buffer.concat(parts), whole)).toBe(0)
+})

@@ -1,0 +1,157 @@
+// Goal: an answer that has no room in memory is the same as one that has, and is read only as fast as its client takes it.
+// Method: a member whose answers share a few kilobytes, beside what was put into it; through gRPC's channel and as JSON.
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
+import { revision } from '../../../../src/base/ids.js'
+import { STATUS } from '../../../../src/net/grpc/status.js'
+import type { ChunkedResponse } from '../../../../src/ports/rpc.js'
+import * as rpc from '../../../../src/wire/rpc.js'
+import { type LocalGateway, startLocalGateway } from '../../gateway/local-gateway.js'
+
+const ROOM_BYTES = 300_000
+const RANGE = {
+  path: '/etcdserverpb.KV/Range',
+  request: rpc.RangeRequest,
+  response: rpc.RangeResponse,
+}
+const PUT = { path: '/etcdserverpb.KV/Put', request: rpc.PutRequest, response: rpc.PutResponse }
+const ALL = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }
+const KEYS = 2500
+
+const room = new ResponseMemoryBudget(ROOM_BYTES)
+let gateway: LocalGateway
+let firstRevision = 0
+const storedValue = (at: number): string => `${at}-`.repeat((at % 400) + 1)
+const keyOf = (at: number): string => `k${String(at).padStart(5, '0')}`
+
+beforeAll(async () => {
+  gateway = await startLocalGateway({ onError: (error) => expect(error).toBeUndefined() }, room)
+  const { channel } = gateway.local
+  for (let at = 0; at < KEYS; at++) {
+    const put = { key: Buffer.from(keyOf(at)), value: Buffer.from(storedValue(at)) }
+    const { header } = await channel.unary(PUT, rpc.PutRequest.create(put))
+    firstRevision ||= header?.revision ?? 0
+  }
+})
+afterAll(() => gateway.stop())
+
+const range = (more: Partial<rpc.RangeRequest> = {}): Promise<rpc.RangeResponse> =>
+  gateway.local.channel.unary(RANGE, rpc.RangeRequest.create({ ...ALL, ...more }))
+
+const shown = ({ kvs }: rpc.RangeResponse): readonly string[] =>
+  kvs.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`)
+
+test('all keys, more than there is room for', async () => {
+  const answer = await range()
+  expect(shown(answer)).toEqual(
+    Array.from({ length: KEYS }, (_, at) => `${keyOf(at)}=${storedValue(at)}`),
+  )
+  expect([answer.count, answer.more, answer.header?.revision]).toEqual([
+    ...[KEYS, false, firstRevision + KEYS - 1],
+  ])
+})
+
+test('a limit, an older revision, keys alone', async () => {
+  const limited = await range({ limit: 2000 })
+  expect([limited.kvs.length, limited.count, limited.more]).toEqual([2000, KEYS, true])
+  expect((await range({ limit: KEYS })).more).toBe(false)
+  const older = await range({ revision: revision(firstRevision + 2199) })
+  expect([older.kvs.length, older.count]).toEqual([2200, 2200])
+  expect(shown(await range({ keysOnly: true }))).toEqual(
+    Array.from({ length: KEYS }, (_, at) => `${keyOf(at)}=`),
+  )
+  const pastKeys = await range({ keysOnly: true, revision: revision(firstRevision + 2199) })
+  expect(pastKeys.kvs).toHaveLength(2200)
+})
+
+test('the first of another order, of more keys than there is room for', async () => {
+  const sorted = { sortTarget: 'VALUE', sortOrder: 'DESCEND', limit: 5 } as const
+  const wanted = Array.from({ length: KEYS }, (_, at) => `${storedValue(at)} ${keyOf(at)}`)
+    .sort()
+    .reverse()
+    .slice(0, 5)
+    .map((line) => line.split(' ').reverse().join('='))
+  const answer = await range(sorted)
+  expect(shown(answer)).toEqual(wanted)
+  expect([answer.more, answer.count]).toEqual([true, KEYS])
+  const keys = await range({ ...sorted, keysOnly: true })
+  expect(shown(keys)).toEqual(wanted.map((line) => line.replace(/=.*/, '=')))
+  expect(room.isFull).toBe(false)
+})
+
+test('another order than that of the keys is refused with what to do', async () => {
+  await expect(range({ sortTarget: 'VALUE', sortOrder: 'ASCEND' })).rejects.toMatchObject({
+    status: STATUS.RESOURCE_EXHAUSTED,
+    message: expect.stringContaining('fewer keys'),
+  })
+  expect(room.isFull).toBe(false)
+})
+
+test('the lists of a client begin one behind the other while others wait', async () => {
+  const begin = vi.spyOn(room.scheduler, 'begin')
+  onTestFinished(() => begin.mockRestore())
+  let isBusy = true
+  const other = (): void => void (isBusy && room.scheduler.add(other, 'other'))
+  other()
+  const answers = await Promise.all(
+    [101, 100, 200].map((limit) => range({ limit, serializable: true })),
+  )
+  isBusy = false
+  expect(answers.map(({ kvs }) => kvs.length)).toEqual([101, 100, 200])
+  expect(begin).toHaveBeenCalledTimes(2)
+})
+
+test('a transaction has its answer at once: what does not fit is refused', async () => {
+  const called = {
+    path: '/etcdserverpb.KV/Txn',
+    request: rpc.TxnRequest,
+    response: rpc.TxnResponse,
+  }
+  const txn = (limit: number): Promise<rpc.TxnResponse> => {
+    const requestRange = rpc.RangeRequest.create({ ...ALL, limit })
+    const success = [rpc.RequestOp.create({ requestRange })]
+    return gateway.local.channel.unary(called, rpc.TxnRequest.create({ success }))
+  }
+  expect((await txn(50)).responses[0]?.responseRange?.kvs).toHaveLength(50)
+  await expect(txn(0)).rejects.toMatchObject({ status: STATUS.RESOURCE_EXHAUSTED })
+  expect((await txn(50)).responses[0]?.responseRange?.kvs).toHaveLength(50)
+})
+
+test('the same as JSON', async () => {
+  const answer = await fetch(`http://localhost:${gateway.port}/v3/kv/range`, {
+    method: 'POST',
+    body: JSON.stringify({ key: 'aw==', range_end: 'bA==' }),
+  })
+  expect(answer.headers.get('content-length')).toBeNull()
+  const { kvs, count } = (await answer.json()) as { kvs: { value: string }[]; count: string }
+  expect(count).toBe(String(KEYS))
+  expect(kvs.map(({ value }) => atob(value))).toEqual(
+    Array.from({ length: KEYS }, (_, at) => storedValue(at)),
+  )
+})
+
+test('what no client takes is not read, and holds nothing once it is closed', async () => {
+  const pieces = await new Promise<ChunkedResponse>((resolve, reject) =>
+    gateway.local.channel.unaryWithCallbacks(
+      RANGE.path,
+      rpc.RangeRequest.encode(ALL),
+      {},
+      {
+        resolve: reject,
+        reject,
+        resolveChunks: resolve,
+      },
+    ),
+  )
+  const parts = await new Promise((resolve) => pieces.next(resolve))
+  expect(Buffer.concat(parts as Uint8Array[]).length).toBeLessThan(pieces.length / 2)
+  let isSettled = false
+  const settled = room.drain(60_000).then(() => {
+    isSettled = true
+  })
+  await new Promise(setImmediate)
+  expect(isSettled).toBe(false)
+  pieces.close()
+  await settled
+  expect(gateway.local.member.store.openReadCount).toBe(0)
+})

@@ -1,0 +1,78 @@
+// Goal: a client that leaves while its file is being planned ends that work, and one whose member stops may try another.
+// Method: the method itself, with a store that is played.
+import { expect, test } from 'vitest'
+import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
+import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
+import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
+import { snapshotMethod } from '../../../../src/api/v3/maintenance/snapshot-method.js'
+import type { ServiceContext } from '../../../../src/api/v3/method.js'
+import type { DatabaseFile } from '../../../../src/ports/key-value-engine.js'
+import { SnapshotResponse } from '../../../../src/wire/rpc.js'
+import { PlayedCall } from '../played-call.js'
+
+type Opened = (failure: Error | undefined, file: DatabaseFile | undefined) => void
+
+function begin() {
+  const call = new PlayedCall(SnapshotResponse)
+  const seen = { isGivenUp: false, opened: (() => undefined) as Opened }
+  const openDatabaseFile = (opened: Opened) => {
+    seen.opened = opened
+    return () => {
+      seen.isGivenUp = true
+    }
+  }
+  const auth = { isEnabled: false, revision: 1 }
+  const backend = { whole: { openDatabaseFile } }
+  const beginWork = () => () => undefined
+  const membership = { version: { major: 3, minor: 7, patch: 0, preRelease: '' } }
+  const state = { isServing: true, leaderId: 1n, isLearner: false }
+  const member = { ...state, auth, backend, beginWork, membership }
+  const context = {
+    member,
+    access: OPEN_ACCESS,
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(),
+  }
+  const method = snapshotMethod(context as unknown as ServiceContext)
+  if (method.kind !== 'server-stream') throw new Error('answers with a stream')
+  method.handle({}, call as never)
+  return { call, seen, member }
+}
+
+test('a client that leaves early', () => {
+  const { call, seen } = begin()
+  expect(seen.isGivenUp).toBe(false)
+  call.cancel()
+  expect(seen.isGivenUp).toBe(true)
+})
+
+test('a member that stops before the file is planned, and in the middle of it', async () => {
+  const early = begin()
+  early.member.isServing = false
+  early.seen.opened(new Error('Database is not open'), undefined)
+  expect(early.call.ending).toBe('14 etcdserver: server stopped')
+
+  const late = begin()
+  const next = () => Promise.reject(new Error('the thread has ended'))
+  late.member.isServing = false
+  late.seen.opened(undefined, { bytes: 1, next, close: () => undefined })
+  await expect.poll(() => late.call.ending).toBe('14 etcdserver: server stopped')
+})
+
+test('each part says for which etcd the file is', async () => {
+  const { call, seen } = begin()
+  const parts = [Uint8Array.of(1, 2, 3)]
+  const next = async () => parts.pop()
+  seen.opened(undefined, { bytes: 3, next, close: () => undefined })
+  await expect.poll(() => call.ending).toBe('ended')
+  expect(call.responses.map(({ blob, version }) => [blob.length, version])).toEqual([
+    [3, '3.7.0'],
+    [32, '3.7.0'],
+  ])
+})
+
+test('a store that cannot be read', () => {
+  const { call, seen } = begin()
+  seen.opened(new Error('a block is damaged'), undefined)
+  expect(call.ending).toBe('2 a block is damaged')
+})

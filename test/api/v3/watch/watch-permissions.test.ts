@@ -1,0 +1,63 @@
+// Goal: what a client learns of a watch is what becomes of it, also while its token is on the way to this member, and it ends with
+// its user. Method: a member and an access of the test, which know the token once the member is in step.
+import { expect, test } from 'vitest'
+import type { ServiceContext } from '../../../../src/api/v3/method.js'
+import {
+  checkWatchPermission,
+  watchPermissions,
+} from '../../../../src/api/v3/watch/watch-permissions.js'
+import { V3AuthState } from '../../../../src/core/auth/v3-auth-state.js'
+import type { RpcFailure, StreamCall } from '../../../../src/ports/rpc.js'
+
+function refusalOf(isAhead: boolean): RpcFailure | undefined {
+  let isInStep = false
+  const context = {
+    access: {
+      authenticate: () => (isInStep ? { username: 'ann', authRevision: 1 } : 'INVALID_AUTH_TOKEN'),
+      isTokenAhead: () => isAhead,
+    },
+    member: {
+      auth: { isEnabled: true },
+      authorise: () => undefined,
+      linearize: (done: (failure: undefined) => void) => {
+        isInStep = true
+        done(undefined)
+      },
+    },
+  } as unknown as Pick<ServiceContext, 'access' | 'member'>
+  const request = { key: new Uint8Array([97]), rangeEnd: new Uint8Array(0) }
+  const told: (RpcFailure | undefined)[] = []
+  checkWatchPermission(context, {} as StreamCall<unknown>, request, (refusal) => told.push(refusal))
+  expect(told).toHaveLength(1)
+  return told[0]
+}
+
+test('a token that another member gave a moment ago is waited for, any other is refused', () => {
+  expect(refusalOf(true)).toBeUndefined()
+  expect(refusalOf(false)).toEqual({ status: 16, message: 'etcdserver: invalid auth token' })
+})
+
+test('a watch is not that of a new user with the name of its own', () => {
+  const auth = new V3AuthState({ putAuth: () => undefined, deleteAuth: () => undefined })
+  const make = (name: string): void => {
+    const options = { noPassword: true }
+    auth.addUser({ name, password: '', hashedPassword: '', options })
+    auth.grantRole(name, 'root')
+  }
+  make('root')
+  make('ann')
+  auth.enable()
+  const context = {
+    access: { authenticate: () => ({ username: 'ann', authRevision: auth.revision }) },
+    member: { auth, authorise: () => undefined },
+  } as unknown as Pick<ServiceContext, 'access' | 'member'>
+  const rights = watchPermissions(context, {} as StreamCall<unknown>)
+  expect(rights.mayWatch('a', '')).toBeUndefined()
+  auth.revokeRole('ann', 'root')
+  expect(rights.mayGoOn('a', '')).toContain('permission denied')
+  auth.grantRole('ann', 'root')
+  expect(rights.mayGoOn('a', '')).toBeUndefined()
+  auth.deleteUser('ann')
+  make('ann')
+  expect(rights.mayGoOn('a', '')).toContain('permission denied')
+})

@@ -1,0 +1,157 @@
+// Goal: a member saves its store by itself, keeps the newest files, and says when it cannot. Method: a member with a short
+// interval, whose files are read as etcdutl reads them; and the class alone with a clock of its own.
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { Metrics } from '../../src/api/ops/metrics.js'
+import { BackupScheduler, type SavedMember } from '../../src/backup/backup-scheduler.js'
+import { DirectoryTarget } from '../../src/backup/directory-target.js'
+import { parseBackupName } from '../../src/backup/file-names.js'
+import { logIndex, revision } from '../../src/base/ids.js'
+import { verifySnapshotSum } from '../../src/cmd/etcdutl/snapshot/snapshot-file.js'
+import { Etcd } from '../../src/server/etcd.js'
+import { MemoryLog } from '../api/v2/memory-log.js'
+
+const base = new URL('../../.tmp/', import.meta.url).pathname
+mkdirSync(base, { recursive: true })
+const folder = mkdtempSync(join(base, 'backups-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+const HOUR_MS = 3_600_000
+const START_MS = Date.parse('2026-03-01T00:00:00Z')
+
+/** A member whose store is one page of text. */
+function setup(name: string, reservedBytes = 0) {
+  const directory = join(folder, name)
+  const world = { nowMs: START_MS, fails: false, flushMs: 0 }
+  const log = new MemoryLog()
+  const metrics = new Metrics()
+  const backend: SavedMember['backend'] = {
+    consistentIndex: logIndex(9),
+    whole: {
+      openSnapshot: (done, onCut) => {
+        world.nowMs += world.flushMs
+        onCut?.()
+        const parts = [Buffer.alloc(4096, 'a')]
+        const next = async () => {
+          if (world.fails) throw new Error('no space left on device')
+          return parts.pop()
+        }
+        done(undefined, { index: logIndex(9), body: { next, close: () => undefined } })
+      },
+    },
+  }
+  const member: SavedMember = {
+    appliedIndex: logIndex(9),
+    currentRevision: revision(5),
+    backend,
+    snapshot: () => {
+      throw new Error('no log is kept')
+    },
+  }
+  const backups = new BackupScheduler(
+    { location: directory, intervalMs: HOUR_MS, retention: 2, logIntervalMs: 0 },
+    {
+      member,
+      memberId: 'ab1',
+      archive: undefined,
+      target: new DirectoryTarget(directory, 'ab1', { path: base, reservedBytes }),
+      log,
+      metrics,
+      wallMs: () => world.nowMs,
+    },
+  )
+  const lookAt = async (hours: number): Promise<string[]> => {
+    world.nowMs = START_MS + hours * HOUR_MS
+    await backups.poll()
+    return readdirSync(directory).sort()
+  }
+  return { directory, world, log, metrics, backups, lookAt }
+}
+
+test('a running member leaves files that restore takes', async () => {
+  const backupDir = join(folder, 'member')
+  const etcd = await Etcd.start({
+    name: 'm',
+    dataDir: join(folder, 'm.etcd'),
+    backupDir,
+    backupInterval: '100ms',
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
+  })
+  const saved = (): string[] =>
+    readdirSync(backupDir, { withFileTypes: true }).flatMap(({ name }) => name)
+  const count = () => saved().filter((name) => name.endsWith('.db')).length
+  await expect.poll(count, { timeout: 20_000 }).toBeGreaterThan(1)
+  await etcd.stop()
+  const files = saved()
+  expect(files.filter((name) => parseBackupName(name) === undefined)).toEqual([])
+  for (const name of files.filter((each) => each.endsWith('.db'))) {
+    await verifySnapshotSum(join(backupDir, name))
+  }
+})
+
+test('a backup is made when the newest one is old enough, and the newest are kept', async () => {
+  const { directory, lookAt } = setup('schedule')
+  mkdirSync(directory)
+  const others = [
+    'etcd-ab1-20260301T000000.000Z.db.part',
+    'etcd-ab2-20200101T000000.000Z.db',
+    'notes',
+  ]
+  for (const name of others) writeFileSync(join(directory, name), 'x')
+  const foreign = others.slice(1)
+  const first = 'etcd-ab1-20260301T000000.000Z.db'
+  const second = 'etcd-ab1-20260301T010000.000Z.db'
+  expect(await lookAt(0)).toEqual([first, ...foreign])
+  expect(await lookAt(0.9)).toEqual([first, ...foreign])
+  expect(await lookAt(1)).toEqual([first, second, ...foreign])
+  expect(await lookAt(5)).toEqual([second, 'etcd-ab1-20260301T050000.000Z.db', ...foreign])
+})
+
+test('a backup has the time of its last write, not that of the look', async () => {
+  const { world, lookAt } = setup('time')
+  world.flushMs = 2000
+  expect(await lookAt(0)).toEqual(['etcd-ab1-20260301T000002.000Z.db'])
+})
+
+test('a clock that was ahead costs neither the new backups nor a backup at each look', async () => {
+  const { lookAt } = setup('clock')
+  await lookAt(48)
+  await lookAt(49)
+  const second = 'etcd-ab1-20260301T010000.000Z.db'
+  expect(await lookAt(1)).toContain(second)
+  expect(await lookAt(1.5)).toContain(second)
+  expect(await lookAt(2)).toEqual([second, 'etcd-ab1-20260301T020000.000Z.db'])
+})
+
+test('a folder that could not be cleaned is used once it can be', async () => {
+  const { directory, lookAt } = setup('mended')
+  const unfinished = join(directory, 'etcd-ab1-20260301T000000.000Z.db.part')
+  mkdirSync(unfinished, { recursive: true })
+  expect(await lookAt(0)).toHaveLength(1)
+  rmSync(unfinished, { recursive: true })
+  expect(await lookAt(1)).toEqual(['etcd-ab1-20260301T010000.000Z.db'])
+})
+
+test('one that fails leaves no file, is reported, and is tried again after a while', async () => {
+  const { world, log, metrics, lookAt } = setup('failure')
+  world.fails = true
+  expect(await lookAt(0)).toEqual([])
+  expect(log.lines.at(-1)?.message).toBe('failed to save a backup')
+  world.fails = false
+  expect(await lookAt(0.01)).toEqual([])
+  expect(await lookAt(0.1)).toHaveLength(1)
+  const text = await metrics.text()
+  expect(text).toContain('etcd_server_backups_total{outcome="failure"} 1')
+  const newest = /^etcd_server_backup_last_success_timestamp_seconds (\S+)$/m.exec(text)?.[1]
+  expect(Number(newest)).toBe(START_MS / 1000 + 360)
+})
+
+test('a backup leaves the disk of the member enough room', async () => {
+  const { log, lookAt } = setup('room', Number.MAX_SAFE_INTEGER)
+  expect(await lookAt(0)).toEqual([])
+  const { message, fields } = log.lines.at(-1) ?? {}
+  expect(message).toBe('failed to save a backup')
+  expect(fields?.error).toMatch(/^only \d+ MiB are free on the disk of the member's data/)
+})

@@ -1,0 +1,41 @@
+// Goal: a clock that was set is noticed, in a run and between two, and one that only went on is not. Method: clocks in the hand.
+import { expect, test } from 'vitest'
+import { type ClockMark, StepTrackingClock } from '../../src/backup/clock-steps.js'
+
+const HOUR_MS = 3_600_000
+
+test('a clock knows by how much it was set', () => {
+  const at = { wall: 5_000_000, steady: 7, up: 100, boot: 'first' }
+  const pass = (ms: number): void => {
+    at.wall += ms
+    at.steady += ms
+    at.up += ms
+  }
+  const open = (noted?: ClockMark) =>
+    new StepTrackingClock(
+      {
+        wallMs: () => at.wall,
+        steadyMs: () => at.steady,
+        machine: () => ({ boot: at.boot, upMs: at.up }),
+      },
+      noted,
+    )
+  const clock = open()
+  pass(HOUR_MS)
+  expect(clock.now()).toEqual({ timeMs: 5_000_000 + HOUR_MS, setMs: 0 })
+  at.wall -= HOUR_MS
+  expect(clock.now()).toEqual({ timeMs: 5_000_000, setMs: -HOUR_MS })
+  // The machine sleeps: its counter for short times stands still.
+  at.wall += HOUR_MS
+  at.up += HOUR_MS
+  expect(clock.now().setMs).toBe(-HOUR_MS)
+  at.wall += 300
+  expect(clock.now().setMs).toBe(-HOUR_MS)
+  // Put right while no member runs.
+  at.wall += HOUR_MS - 290
+  at.steady = 0
+  expect(open(clock.mark).now().setMs).toBe(0)
+  // After a start of the machine there is nothing to compare with.
+  Object.assign(at, { boot: 'second', up: 0, wall: at.wall + 9 * HOUR_MS })
+  expect(open(clock.mark).now().setMs).toBe(-HOUR_MS)
+})

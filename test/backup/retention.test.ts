@@ -1,0 +1,127 @@
+// Goal: what a kept backup needs is never removed, and nothing else stays. Method: lists of names alone.
+import { expect, test } from 'vitest'
+import {
+  groupBackupFiles,
+  logName,
+  parseBackupName,
+  positionName,
+  startName,
+  storeName,
+} from '../../src/backup/file-names.js'
+import { expiredFiles } from '../../src/backup/retention.js'
+
+const member = 'ab1'
+const HOUR_MS = 3_600_000
+const START_MS = Date.parse('2026-03-01T12:00:00.250Z')
+const nowMs = START_MS + 9 * HOUR_MS
+const [old, current] = ['0000000a', '0000000b']
+const store = (hour: number) => storeName(member, START_MS + hour * HOUR_MS)
+const place = (hour: number, chain: string, index: number) =>
+  positionName({
+    member,
+    timeMs: START_MS + hour * HOUR_MS,
+    chain,
+    index,
+    revision: index - 3,
+    setMs: 0,
+  })
+const log = (chain: string, first: number, last: number) =>
+  logName({ member, chain, first, last, setMs: 0 })
+
+test('names say what they are of', () => {
+  expect(store(0)).toBe('etcd-ab1-20260301T120000.250Z.db')
+  expect(parseBackupName(store(0))).toMatchObject({ kind: 'store', member, timeMs: START_MS })
+  expect(place(0, old, 9)).toBe('etcd-ab1-20260301T120000.250Z-0000000a-9-6.snap')
+  expect(parseBackupName(place(0, old, 9))).toMatchObject({
+    kind: 'position',
+    timeMs: START_MS,
+    chain: old,
+    index: 9,
+    revision: 6,
+  })
+  expect(parseBackupName(log(old, 9, 12))).toMatchObject({ kind: 'log', first: 9, last: 12 })
+  for (const setMs of [-3_600_000, 7]) {
+    const at = { member, chain: old, first: 9, last: 12, setMs }
+    expect(parseBackupName(logName(at))).toMatchObject(at)
+    const saved = { member, chain: old, timeMs: START_MS, index: 9, revision: 6, setMs }
+    expect(parseBackupName(positionName(saved))).toMatchObject(saved)
+  }
+  const begun = { member, chain: current, parent: old, last: 12, hasGap: true }
+  expect(parseBackupName(startName(begun))).toMatchObject(begun)
+  for (const other of ['notes', `${store(0)}.part`, 'etcd-ab1-1.db']) {
+    expect(parseBackupName(other)).toBeUndefined()
+  }
+})
+
+test('log goes with the oldest store that needs it', () => {
+  const kept = [
+    ...[store(1), place(1, old, 20), log(old, 18, 22), log(old, 23, 30)],
+    ...[store(2), place(2, current, 50), log(current, 51, 60)],
+  ]
+  const gone = [
+    ...[store(0), place(0, old, 10), log(old, 11, 17), log(old, 15, 20)],
+    // A store that was never finished, and a chain that no store is of.
+    ...[place(1.5, current, 45), log('0000000c', 1, 99), log(current, 40, 50)],
+  ]
+  const found = expiredFiles(groupBackupFiles([...kept, ...gone]), {
+    member,
+    retention: 2,
+    chain: current,
+    nowMs,
+  })
+  expect([...found].sort()).toEqual([...gone].sort())
+})
+
+test('a chain that was just begun keeps its log until it has a store', () => {
+  const names = [store(0), place(0, old, 10), log(current, 40, 50)]
+  expect(
+    expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: current, nowMs }),
+  ).toEqual([])
+})
+
+test('the newest log of a chain stays, though all stores have its entries', () => {
+  const names = [store(0), place(0, old, 10), log(old, 3, 5), log(old, 6, 10)]
+  const found = expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: old, nowMs })
+  expect(found).toEqual([log(old, 3, 5)])
+})
+
+test('log in front of a new chain stays while a store needs both', () => {
+  const start = startName({ member, chain: current, parent: old, last: 12, hasGap: false })
+  const names = [store(0), place(0, old, 10), log(old, 11, 12), start, log(current, 13, 20)]
+  expect(
+    expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: undefined, nowMs }),
+  ).toEqual([])
+  const later = [...names, store(1), place(1, current, 20), log(current, 21, 22)]
+  const found = expiredFiles(groupBackupFiles(later), {
+    member,
+    retention: 1,
+    chain: current,
+    nowMs,
+  })
+  expect([...found].sort()).toEqual(
+    [store(0), place(0, old, 10), log(old, 11, 12), log(current, 13, 20)].sort(),
+  )
+})
+
+test('log behind a copied directory stays while the store that it begins from is among the newest', () => {
+  const other = 'ab1.00000002'
+  const start = startName({ member: other, chain: current, parent: old, last: 12, hasGap: false })
+  const name = (first: number, last: number) =>
+    logName({ member: other, chain: current, first, last, setMs: 0 })
+  const saved = (hour: number, index: number) => [
+    storeName(other, START_MS + hour * HOUR_MS),
+    positionName({
+      member: other,
+      timeMs: START_MS + hour * HOUR_MS,
+      chain: current,
+      index,
+      revision: index - 3,
+      setMs: 0,
+    }),
+  ]
+  const names = [store(0), place(0, old, 10), log(old, 11, 12), start, name(13, 15), name(16, 30)]
+  const options = { member: other, retention: 2, chain: current, nowMs }
+  expect(expiredFiles(groupBackupFiles([...names, ...saved(1, 16)]), options)).toEqual([])
+  const later = [...names, ...saved(1, 16), ...saved(2, 20)]
+  expect(expiredFiles(groupBackupFiles(later), options)).toEqual([name(13, 15)])
+})

@@ -1,0 +1,287 @@
+// Goal: backups go to S3 and come back, in bounded memory, and a damaged upload does not count. Method: a small S3 server on
+// loopback, with credentials that the test sets, so that nothing else is asked for any.
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  createServer as createHttpServer,
+  type IncomingMessage,
+  type ServerResponse,
+} from 'node:http'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import S3rver from 's3rver'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { verifiedContent } from '../../src/backup/checksum.js'
+import { formatNamePrefix, groupBackupFiles, storeName } from '../../src/backup/file-names.js'
+import { openTarget } from '../../src/backup/open-target.js'
+import { parseS3Location } from '../../src/backup/s3-location.js'
+import { loadS3Sdk } from '../../src/backup/s3-sdk.js'
+import { openDatabase } from '../../src/cmd/etcdutl/backend/open-backend.js'
+import { statusOf } from '../../src/cmd/etcdutl/backend/status.js'
+import { runUtl } from '../../src/cmd/etcdutl/etcdutl-main.js'
+import { Etcd } from '../../src/server/etcd.js'
+
+const MIB = 1024 * 1024
+const base = join(import.meta.dirname, '../../.tmp')
+mkdirSync(base, { recursive: true })
+const folder = mkdtempSync(join(base, 's3-target-'))
+const server = new S3rver({
+  address: '127.0.0.1',
+  port: 0,
+  silent: true,
+  directory: join(folder, 's3'),
+  configureBuckets: [{ name: 'saved' }],
+})
+let location = ''
+const { signal } = new AbortController()
+
+beforeAll(async () => {
+  vi.stubEnv('AWS_ACCESS_KEY_ID', 'S3RVER')
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'S3RVER')
+  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true')
+  const { port } = await server.run()
+  location = `s3://saved/some/place?endpoint=http://127.0.0.1:${port}&region=us-east-1`
+})
+afterAll(async () => {
+  vi.unstubAllEnvs()
+  await server.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+/** So many parts of a megabyte. */
+function megabytes(count: number) {
+  let left = count
+  return async () => {
+    left -= 1
+    return left < 0 ? undefined : Buffer.alloc(MIB, left)
+  }
+}
+
+test('files of one and of several parts come back whole, and are removed', async () => {
+  const target = await openTarget(location, 'ab1')
+  expect(target.displayName).toBe('s3://saved/some/place/')
+  expect(await target.list()).toEqual([])
+  for (const [name, count] of [
+    ['etcd-small', 1],
+    ['etcd-large', 17],
+  ] as const) {
+    expect(await target.write(name, megabytes(count), signal)).toBe(count * MIB)
+    let bytes = 0
+    for await (const part of verifiedContent(target.read(name), name)) bytes += part.length
+    expect(bytes).toBe(count * MIB)
+  }
+  expect(await target.list()).toEqual(['etcd-large', 'etcd-small'])
+  await target.remove('etcd-large')
+  await target.remove('etcd-large')
+  expect(await target.list()).toEqual(['etcd-small'])
+  await target.remove('etcd-small')
+  target.close()
+})
+
+test('an upload that fails leaves nothing', async () => {
+  const target = await openTarget(location, 'ab1')
+  const parts = megabytes(12)
+  let left = 10
+  const next = async () => {
+    left -= 1
+    if (left === 0) throw new Error('the store cannot be read')
+    return parts()
+  }
+  await expect(target.write('etcd-cut', next, signal)).rejects.toThrow('the store cannot be read')
+  expect(await target.list()).toEqual([])
+  target.close()
+})
+
+test('a server that does not answer holds up no stop', async () => {
+  const silent = createServer().listen(0, '127.0.0.1')
+  await once(silent, 'listening')
+  const { port } = silent.address() as AddressInfo
+  const endpoint = `endpoint=http://127.0.0.1:${port}&region=us-east-1`
+  const target = await openTarget(`s3://saved/x?${endpoint}`, 'ab1')
+  const ending = new AbortController()
+  const asked = once(silent, 'connection')
+  const calls = [
+    target.list(ending.signal),
+    target.write('etcd-small', megabytes(1), ending.signal),
+  ]
+  const settled = Promise.allSettled(calls)
+  const [socket] = (await asked) as [Socket]
+  ending.abort()
+  expect((await settled).map(({ status }) => status)).toEqual(['rejected', 'rejected'])
+  target.close()
+  socket.destroy()
+  silent.close()
+})
+
+test('a member saves itself there, and is restored from there', async () => {
+  const anyPort = {
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
+  }
+  const etcd = await Etcd.start({
+    ...anyPort,
+    name: 'm',
+    dataDir: join(folder, 'm.etcd'),
+    backupDir: location,
+    backupInterval: '500ms',
+    backupRetention: 2,
+    backupLogInterval: '50ms',
+  })
+  const target = await openTarget(location)
+  const stores = async () => groupBackupFiles(await target.list()).stores.length
+  await expect.poll(stores, { timeout: 20_000 }).toBeGreaterThan(0)
+  const revision = await etcd.client().put('a', 'b')
+  await etcd.stop()
+  expect(await stores()).toBeLessThanOrEqual(2)
+  const [newest] = groupBackupFiles(await target.list()).positions
+  if (newest === undefined) throw new Error('no place')
+  target.close()
+  const dataDir = join(folder, 'restored')
+  let said = ''
+  const terminal = {
+    out: () => undefined,
+    err: (text: string) => {
+      said += text
+    },
+  }
+  const words = ['snapshot', 'restore', location, '--data-dir', dataDir]
+  const code = await runUtl(words, terminal)
+  expect(code, said).toBe(0)
+  const store = await openDatabase(join(dataDir, 'member/snap/db'))
+  expect(await statusOf(store)).toMatchObject({ revision })
+  await store.close()
+  expect(readdirSync(dataDir)).toEqual(['member'])
+  // So are those of one member, by what their names begin with.
+  const own = location.replace(
+    '?',
+    `/${formatNamePrefix({ member: newest.member, chain: undefined })}?`,
+  )
+  const ownDir = join(folder, 'own')
+  expect(await runUtl(['snapshot', 'restore', own, '--data-dir', ownDir], terminal)).toBe(0)
+  // One store by its name is that store, without the log behind it, as a file is.
+  const name = storeName(newest.member, newest.timeMs)
+  const exact = location.replace('?', `/${name}?`)
+  const exactDir = join(folder, 'exact')
+  expect(await runUtl(['snapshot', 'restore', exact, '--data-dir', exactDir], terminal)).toBe(0)
+  const one = await openDatabase(join(exactDir, 'member/snap/db'))
+  // A store without keys shows no revision.
+  const shown = newest.revision === 1 ? 0 : newest.revision
+  expect(await statusOf(one)).toMatchObject({ revision: shown })
+  await one.close()
+})
+
+test.each([
+  ['s3:///x', 'expected s3://bucket/prefix'],
+  ['s3://key:secret@bucket/x', 'credentials belong in AWS_ACCESS_KEY_ID'],
+  ['s3://bucket/x?regoin=a', 'unknown parameter "regoin"'],
+  ['s3://bucket?endpoint=minio:9000', 'its endpoint must be a URL such as https://host:port'],
+  ['s3://bucket?path-style=1', 'its path-style must be true or false'],
+])('%s is refused: %s', (text, reason) => {
+  expect(() => parseS3Location(text, undefined)).toThrow(reason)
+})
+
+test('a bucket is in the path where the endpoint is not that of AWS', () => {
+  const parsed = { bucket: 'b', prefix: 'x/', endpoint: undefined, region: undefined }
+  expect(parseS3Location('s3://b/x/', undefined)).toEqual({ ...parsed, isPathStyle: false })
+  const elsewhere = 'http://127.0.0.1:9000'
+  expect(parseS3Location('s3://b/x', elsewhere)).toEqual({ ...parsed, isPathStyle: true })
+})
+
+/** A server that keeps one file in memory, and writes down what it was asked. */
+async function mockServer(answer: (request: IncomingMessage, response: ServerResponse) => void) {
+  const asked: { readonly method: string; readonly url: string; readonly bytes: number }[] = []
+  const server = createHttpServer((request, response) => {
+    let bytes = 0
+    request.on('data', (part: Buffer) => {
+      bytes += part.length
+    })
+    request.on('end', () => {
+      asked.push({ method: request.method ?? '', url: request.url ?? '', bytes })
+      answer(request, response)
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  const close = () => {
+    server.closeAllConnections()
+    server.close()
+  }
+  return { asked, endpoint: `http://127.0.0.1:${port}`, close }
+}
+
+test('all parts of an upload but the last have one size', async () => {
+  const mock = await mockServer((request, response) => {
+    const isBegin = request.method === 'POST' && request.url?.includes('uploads') === true
+    const text = isBegin
+      ? '<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>'
+      : ''
+    response.writeHead(200, { etag: '"e"' }).end(text)
+  })
+  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, 'ab1')
+  // Blocks of a store have all lengths.
+  let left = 40
+  const next = async () => {
+    left -= 1
+    return left < 0 ? undefined : Buffer.alloc(700_001)
+  }
+  // What is read back is none of it.
+  await expect(target.write('etcd-odd', next, signal)).rejects.toThrow()
+  const parts = mock.asked.filter(({ url }) => url.includes('partNumber')).map(({ bytes }) => bytes)
+  expect(parts.slice(0, -1)).toEqual(Array.from({ length: 3 }, () => 8 * MIB))
+  expect(parts.at(-1)).toBe(40 * 700_001 + 32 - 3 * 8 * MIB)
+  target.close()
+  mock.close()
+})
+
+test('an endpoint may have a path, and stand in the configuration file of AWS', async () => {
+  const mock = await mockServer((_request, response) => {
+    response.end('<ListBucketResult><Contents><Key>x/etcd-a</Key></Contents></ListBucketResult>')
+  })
+  const named = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}/base&region=auto`)
+  expect(await named.list()).toEqual(['etcd-a'])
+  expect(mock.asked.at(-1)?.url).toMatch(/^\/base\/saved\/?\?/)
+  named.close()
+  const config = join(folder, 'aws-config')
+  writeFileSync(config, `[default]\nregion = auto\nendpoint_url = ${mock.endpoint}\n`)
+  vi.stubEnv('AWS_CONFIG_FILE', config)
+  const configured = await openTarget('s3://saved/x')
+  expect(await configured.list()).toEqual(['etcd-a'])
+  expect(mock.asked.at(-1)?.url).toMatch(/^\/saved\/?\?/)
+  configured.close()
+  mock.close()
+})
+
+test('a download that breaks off goes on where it was, and says what to do when it cannot', async () => {
+  const content = Buffer.alloc(1000, 'x')
+  let isBroken = false
+  const mock = await mockServer((request, response) => {
+    const from = Number(/bytes=(\d+)-/.exec(request.headers.range ?? '')?.[1] ?? 0)
+    const part = content.subarray(from, isBroken && from > 0 ? from : from + 400)
+    response.writeHead(from > 0 ? 206 : 200, { 'content-length': content.length - from })
+    response.write(part)
+    if (from + part.length === content.length) response.end()
+    else setImmediate(() => response.destroy())
+  })
+  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`)
+  const read = async () => {
+    const parts: Uint8Array[] = []
+    for await (const part of target.read('etcd-a')) parts.push(part)
+    return Buffer.concat(parts)
+  }
+  expect(await read()).toEqual(content)
+  isBroken = true
+  await expect(read()).rejects.toThrow(/etcd-a broke off after \d+ bytes, .* run the command again/)
+  target.close()
+  mock.close()
+})
+
+test('the package is found where npm puts global ones', () => {
+  const outside = mkdtempSync(join(tmpdir(), 'global-'))
+  const place = join(outside, 'node_modules/@aws-sdk/client-s3')
+  expect(() => loadS3Sdk([outside])).toThrow('npm install --global @aws-sdk/client-s3')
+  mkdirSync(place, { recursive: true })
+  writeFileSync(join(place, 'index.js'), 'module.exports = { isGlobal: true }')
+  expect(loadS3Sdk([outside])).toEqual({ isGlobal: true })
+  rmSync(outside, { recursive: true })
+})

@@ -1,0 +1,73 @@
+// Goal: of the histories in an archive the one that went on is found, and one that was left is not mixed into it. Method: lists of
+// names, as members write them whose directories were put back to an earlier state or copied.
+import { expect, test } from 'vitest'
+import {
+  groupBackupFiles,
+  logName,
+  positionName,
+  startName,
+  storeName,
+} from '../../src/backup/file-names.js'
+import { type ChainEnds, findTimelines } from '../../src/backup/timelines.js'
+
+const [one, copy] = ['ab1.00000001', 'ab1.00000002']
+const [a, b, c] = ['0000000a', '0000000b', '0000000c']
+const log = (chain: string, first: number, last: number, member = one, setMs = 0) =>
+  logName({ member, chain, first, last, setMs })
+const store = (chain: string, index: number, member = one) => [
+  storeName(member, index * 1000),
+  positionName({ member, chain, index, timeMs: index * 1000, revision: index, setMs: 0 }),
+]
+const start = (chain: string, parent: string, last: number, member = one) =>
+  startName({ member, chain, parent, last, hasGap: false })
+
+/** What a restore applies, as chain:first-last. */
+function linesOf(
+  names: readonly string[],
+  seen: Readonly<Record<string, ChainEnds>> = {},
+  only?: Parameters<typeof findTimelines>[2],
+): readonly string[] {
+  const lines = findTimelines(groupBackupFiles(names), new Map(Object.entries(seen)), only)
+  return lines.map(({ logs }) =>
+    logs
+      .map(({ chain, first, last, to }) => `${chain.at(-1)}:${first}-${Math.min(last, to)}`)
+      .join(),
+  )
+}
+
+test('a directory that was put back twice has its last life behind the state that it began from', () => {
+  const names = [...store(a, 3), log(a, 4, 10), log(a, 11, 20)]
+  const [second, third] = [start(b, a, 10), start(c, b, 13)]
+  const all = [...names, second, log(b, 11, 13), log(b, 14, 30), third, log(c, 14, 16)]
+  const [left, leftTwice] = [{ [`${one}-${a}`]: 20 }, { [`${one}-${a}`]: 20, [`${one}-${b}`]: 30 }]
+  expect(linesOf(all, { [second]: left, [third]: leftTwice })).toEqual(['a:4-10,b:11-13,c:14-16'])
+  const abandoned = linesOf(all, { [second]: left, [third]: leftTwice }, { member: one, chain: a })
+  expect(abandoned).toEqual(['a:4-10,a:11-20'])
+})
+
+test('two copies of a directory that both went on are two histories', () => {
+  const begun = start(b, a, 10, copy)
+  const names = [...store(a, 3), log(a, 4, 10), log(a, 11, 20), begun, log(b, 11, 15, copy)]
+  expect(linesOf(names, { [begun]: { [`${one}-${a}`]: 20 } })).toEqual(['a:4-10,b:11-15'])
+  expect(linesOf(names, { [begun]: { [`${one}-${a}`]: 12 } })).toEqual([
+    ...['a:4-10,a:11-20', 'a:4-10,b:11-15'],
+  ])
+})
+
+test('what version 0.2.0 wrote has no starts, and is linked where nothing was left', () => {
+  // With a gap the next chain begins with a store.
+  const gap = [...store(a, 3), log(a, 4, 10), ...store(b, 30), log(b, 31, 40)]
+  expect(linesOf(gap)).toEqual(['a:4-10,b:31-40'])
+  // From where on the two differ is not known: 0.2.0 left entries behind that place out.
+  const putBack = [...store(a, 3), log(a, 4, 10), log(a, 11, 20), ...store(b, 15), log(b, 16, 18)]
+  expect(linesOf(putBack)).toEqual(['a:4-10,a:11-20', 'b:16-18'])
+  expect(linesOf(putBack, {}, { member: one, chain: b })).toEqual(['b:16-18'])
+  const copied = [...store(a, 3), log(a, 4, 20), ...store(a, 14, copy), log(a, 15, 18, copy)]
+  expect(linesOf(copied, {}, { member: copy, chain: undefined })).toEqual(['a:15-18'])
+})
+
+test('members of one cluster have a history each', () => {
+  const other = 'cd2.00000003'
+  const names = [...store(a, 3), log(a, 4, 10), ...store(b, 5, other), log(b, 6, 9, other)]
+  expect(linesOf(names)).toEqual(['a:4-10', 'b:6-9'])
+})

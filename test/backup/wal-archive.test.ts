@@ -1,0 +1,148 @@
+// Goal: the log in the archive is one history, also after the data directory was put back to an earlier state. Method: the
+// archive alone, opened again with the position of an earlier moment.
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { Metrics } from '../../src/api/ops/metrics.js'
+import type { BackupTarget } from '../../src/backup/backup-target.js'
+import { DirectoryTarget } from '../../src/backup/directory-target.js'
+import { groupBackupFiles } from '../../src/backup/file-names.js'
+import { WalArchive } from '../../src/backup/wal-archive.js'
+import { type ClusterId, logIndex } from '../../src/base/ids.js'
+import { Entry } from '../../src/wire/raftpb.js'
+import { MemoryLog } from '../api/v2/memory-log.js'
+
+const base = join(import.meta.dirname, '../../.tmp')
+mkdirSync(base, { recursive: true })
+const folder = mkdtempSync(join(base, 'log-archive-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const [saved, positionPath] = [join(folder, 'saved'), join(folder, 'archived')]
+
+const clock = { wallMs: () => 0, steadyMs: () => 0, machine: () => ({ boot: 'b', upMs: 0 }) }
+
+/** Archives these entries in a run of its own. */
+async function run(logEnd: number, first: number, last: number) {
+  const archive = new WalArchive({
+    target: new DirectoryTarget(saved, 'ab1'),
+    memberId: 'ab1',
+    clusterId: 1n as ClusterId,
+    positionPath,
+    logEnd: logIndex(logEnd),
+    clock,
+    log: new MemoryLog(),
+    metrics: new Metrics(),
+  })
+  for (let index = first; index <= last; index += 1) {
+    archive.append(Entry.create({ index: logIndex(index) }))
+  }
+  await archive.stop()
+  return archive.chain
+}
+
+test('a chain goes on over a restart, and not from a state that was put back', async () => {
+  const chain = await run(0, 1, 4)
+  copyFileSync(positionPath, `${positionPath}.old`)
+  expect(await run(4, 5, 6)).toBe(chain)
+  copyFileSync(`${positionPath}.old`, positionPath)
+  const other = await run(5, 5, 7)
+  expect(other).not.toBe(chain)
+  const { logs, starts } = groupBackupFiles(readdirSync(saved))
+  expect(logs.map((log) => [log.chain, log.first, log.last])).toEqual([
+    ...[
+      [chain, 1, 4],
+      [chain, 5, 6],
+      [other, 5, 7],
+    ],
+  ])
+  expect(starts).toMatchObject([{ chain: other, parent: chain, last: 4, hasGap: false }])
+  // --force-new-cluster leaves out entries that were archived.
+  copyFileSync(`${positionPath}.old`, positionPath)
+  expect(await run(3, 4, 5)).not.toBe(chain)
+})
+
+test('a chain goes on over a crash behind a file that was written and not noted', async () => {
+  const chain = await run(0, 1, 4)
+  copyFileSync(positionPath, `${positionPath}.old`)
+  await run(4, 5, 6)
+  copyFileSync(`${positionPath}.old`, positionPath)
+  expect(await run(6, 5, 8)).toBe(chain)
+  const { logs } = groupBackupFiles(readdirSync(saved))
+  expect(logs.filter((log) => log.chain === chain).map(({ first, last }) => [first, last])).toEqual(
+    [
+      ...[
+        [1, 4],
+        [5, 6],
+        [5, 8],
+      ],
+    ],
+  )
+})
+
+test('a chain does not go on once another directory went on from it', async () => {
+  const [target, position] = [join(folder, 'forked'), join(folder, 'forked-position')]
+  const archive = async (owner: string, positionFile: string, first: number, last: number) => {
+    const one = new WalArchive({
+      target: new DirectoryTarget(target, owner),
+      memberId: owner,
+      clusterId: 1n as ClusterId,
+      positionPath: positionFile,
+      logEnd: logIndex(first - 1),
+      clock,
+      log: new MemoryLog(),
+      metrics: new Metrics(),
+    })
+    for (let index = first; index <= last; index += 1)
+      one.append(Entry.create({ index: logIndex(index) }))
+    await one.stop()
+    return one.chain
+  }
+  const chain = await archive('ab1.11111111', position, 1, 4)
+  copyFileSync(position, `${position}.copy`)
+  const copy = await archive('ab1.22222222', `${position}.copy`, 5, 9)
+  const real = await archive('ab1.11111111', position, 5, 7)
+  expect(new Set([chain, copy, real]).size).toBe(3)
+  const { starts } = groupBackupFiles(readdirSync(target))
+  expect(starts.map((start) => [start.chain, start.parent, start.last]).sort()).toEqual(
+    [copy, real].map((id) => [id, chain, 4]).sort(),
+  )
+})
+
+test('what waits for a slow target becomes one file', async () => {
+  const names: string[] = []
+  let goOn = (): void => undefined
+  const slow = new Promise<void>((resolve) => {
+    goOn = resolve
+  })
+  const target: BackupTarget = {
+    displayName: 'slow',
+    list: async () => [],
+    close: () => undefined,
+    remove: async () => undefined,
+    read: () => (async function* () {})(),
+    write: async (name) => {
+      await slow
+      return names.push(name)
+    },
+  }
+  const archive = new WalArchive({
+    target,
+    memberId: 'ab1',
+    clusterId: 1n as ClusterId,
+    positionPath: `${positionPath}.slow`,
+    logEnd: logIndex(0),
+    clock,
+    log: new MemoryLog(),
+    metrics: new Metrics(),
+  })
+  for (let index = 1; index <= 9; index += 1) {
+    archive.append(Entry.create({ index: logIndex(index) }))
+    void archive.flush()
+  }
+  goOn()
+  await archive.stop()
+  const { logs } = groupBackupFiles(names)
+  expect(logs.map(({ first, last }) => [first, last])).toEqual([
+    [1, 1],
+    [2, 9],
+  ])
+})

@@ -1,0 +1,12 @@
+// Goal: suites by the names that etcd's flags take, and no others. Method: names of both worlds.
+import { expect, test } from 'vitest'
+import { opensslCipherName } from '../../../src/base/net/cipher-suites.js'
+
+test.each([
+  ['TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256', 'ECDHE-RSA-AES128-GCM-SHA256'],
+  ['TLS_AES_128_GCM_SHA256', 'TLS_AES_128_GCM_SHA256'],
+  ['ECDHE-RSA-AES128-GCM-SHA256', undefined],
+  ['toString', undefined],
+])('%s is %s', (name, opensslName) => {
+  expect(opensslCipherName(name)).toBe(opensslName)
+})

@@ -1,0 +1,30 @@
+// Goal: lists are read as Go's library for flags reads them. Method: texts, and what etcdctl 3.5 makes of them.
+import { expect, test } from 'vitest'
+import { parseCsvList } from '../../src/cli/csv-list.js'
+
+test.each([
+  ['', []],
+  ['a', ['a']],
+  ['a,b', ['a', 'b']],
+  ['a,', ['a', '']],
+  [',a', ['', 'a']],
+  ['"a"', ['a']],
+  ['"a","b"', ['a', 'b']],
+  ['"a", "b" ,c', ['a', 'b', 'c']],
+  ['"a,b",c', ['a,b', 'c']],
+  ['"a ""b""",', ['a "b"', '']],
+  ['a, b', ['a', ' b']],
+  ['a,b\nc', ['a', 'b']],
+  ['\na', ['a']],
+])('%j', (text, items) => {
+  expect(parseCsvList(text)).toEqual({ kind: 'value', value: items })
+})
+
+test.each([
+  ['a"b', 'parse error on line 1, column 2: bare " in non-quoted field'],
+  ['x,a"b', 'parse error on line 1, column 4: bare " in non-quoted field'],
+  ['"a', 'parse error on line 1, column 3: extraneous or missing " in quoted-field'],
+  ['"a"b', 'parse error on line 1, column 3: extraneous or missing " in quoted-field'],
+])('%j is refused', (text, reason) => {
+  expect(parseCsvList(text)).toEqual({ kind: 'refused', reason })
+})

@@ -1,0 +1,21 @@
+// Goal: the manual pages have every command and flag. Method: they are what tools/generate/man-pages.ts writes; UPDATE_GOLDEN=1
+// rewrites them.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { expect, test } from 'vitest'
+import { manPages } from '../../tools/generate/man-pages.js'
+
+const folder = join(resolve(import.meta.dirname, '../..'), 'docs/man')
+
+test.each(Object.keys(manPages))('%s is made from the commands', (name) => {
+  if (process.env.UPDATE_GOLDEN === '1') {
+    mkdirSync(folder, { recursive: true })
+    writeFileSync(join(folder, name), manPages[name] ?? '')
+  }
+  expect(readFileSync(join(folder, name), 'utf8')).toBe(manPages[name])
+})
+
+test('npm installs them', () => {
+  const { man } = JSON.parse(readFileSync(join(folder, '../../package.json'), 'utf8'))
+  expect(man).toEqual(Object.keys(manPages).map((name) => `docs/man/${name}`))
+})

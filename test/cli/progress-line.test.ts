@@ -1,0 +1,28 @@
+// Goal: a terminal gets a line of progress only for work that takes time. Method: standard error is said to be a terminal.
+import { afterEach, expect, test, vi } from 'vitest'
+import { progressLine } from '../../src/cli/progress-line.js'
+
+afterEach(() => vi.restoreAllMocks())
+
+test('quick work writes nothing, long work a line that is taken away', () => {
+  const { stderr } = process
+  const was = Object.getOwnPropertyDescriptor(stderr, 'isTTY')
+  Object.defineProperty(stderr, 'isTTY', { value: true, configurable: true })
+  const written: string[] = []
+  vi.spyOn(stderr, 'write').mockImplementation((text) => written.push(String(text)) > 0)
+  const now = vi.spyOn(performance, 'now').mockReturnValue(5000)
+  try {
+    const quick = progressLine('reading')
+    quick.show(10, 10)
+    quick.end()
+    expect(written).toEqual([])
+    const long = progressLine('reading')
+    now.mockReturnValue(6000)
+    long.show(5, 10)
+    long.end()
+    expect(written).toEqual(['\r\x1b[Kreading: 5 B of 10 B, 50 %', '\r\x1b[K'])
+  } finally {
+    if (was === undefined) Reflect.deleteProperty(stderr, 'isTTY')
+    else Object.defineProperty(stderr, 'isTTY', was)
+  }
+})

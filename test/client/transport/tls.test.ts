@@ -1,0 +1,79 @@
+/** TLS of the client, against a member with a certificate that it made for itself. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { SERVER_VERSION } from '../../../src/base/version.js'
+import { type ClientOptions, EtcdClient } from '../../../src/client/client.js'
+import { METHODS } from '../../../src/client/methods.js'
+import { selfSignedCertificate } from '../../../src/platform/self-signed.js'
+import { startMember, type TestMember } from '../test-member.js'
+
+const folder = mkdtempSync(join(tmpdir(), 'etcd-client-tls-'))
+let member: TestMember
+
+beforeAll(async () => {
+  member = await startMember({
+    autoTls: true,
+    listenClientUrls: ['https://127.0.0.1:0'],
+  })
+})
+afterAll(async () => {
+  await member.stop()
+  rmSync(folder, { recursive: true })
+})
+
+async function statusOf(tls: ClientOptions['tls'], endpoint = member.url) {
+  const client = new EtcdClient({ endpoints: [endpoint], tls })
+  try {
+    return (await client.call(METHODS.status, {}, { timeoutMs: 2000 })).version
+  } catch (error) {
+    return (error as Error).message
+  } finally {
+    await client.close()
+  }
+}
+
+test('a server without a known authority is refused, and accepted when verification is off', async () => {
+  expect(await statusOf(undefined)).toContain(
+    'authentication handshake failed: tls: failed to verify certificate: x509: ' +
+      'certificate signed by unknown authority',
+  )
+  expect(await statusOf({ skipVerify: true })).toBe(SERVER_VERSION)
+})
+
+test('an endpoint without a scheme is spoken to by TLS when there are certificates', async () => {
+  const { host } = new URL(member.url)
+  expect(await statusOf({ skipVerify: true }, host)).toBe(SERVER_VERSION)
+  expect(await statusOf(undefined, host)).toContain('this port is served over TLS')
+})
+
+test('a server that wants a certificate is quoted: it says so after the handshake', async () => {
+  const { certFile, keyFile } = await selfSignedCertificate({
+    directory: folder,
+    hosts: ['127.0.0.1'],
+    validityYears: 1,
+    nowMs: Date.now(),
+  })
+  const strict = await startMember({
+    certFile,
+    keyFile,
+    clientCertAuth: true,
+    trustedCaFile: certFile,
+    listenClientUrls: ['https://127.0.0.1:0'],
+  })
+  try {
+    expect(await statusOf({ caFile: certFile }, strict.url)).toContain(
+      'connection error: desc = "error reading server preface: ' +
+        'remote error: tls: certificate required"',
+    )
+  } finally {
+    await strict.stop()
+  }
+})
+
+test('a file that is not there is named at once', () => {
+  const missing = join(folder, 'missing.pem')
+  const create = () => new EtcdClient({ endpoints: [member.url], tls: { caFile: missing } })
+  expect(create).toThrow(`open ${missing}: no such file or directory`)
+})

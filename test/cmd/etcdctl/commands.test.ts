@@ -1,0 +1,160 @@
+// Goal: each command prints what etcdctl 3.7 does, in every form. Method: commands in an order that builds on itself, on a
+// member within this process; ids, sizes, indexes and times are masked. The texts are those of etcd's program, which an
+// interop test compares again with the program itself.
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { CommandFailure } from '../../../src/cli/command-failure.js'
+import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
+import { startMember, type TestMember } from '../../client/test-member.js'
+import { RecordedConsole } from './recorded-console.js'
+
+let member: TestMember
+let folder: string
+beforeAll(async () => {
+  member = await startMember()
+  folder = mkdtempSync(join(tmpdir(), 'etcdctl-'))
+})
+afterAll(async () => {
+  await member.stop()
+  rmSync(folder, { recursive: true })
+})
+
+const MASKS: readonly (readonly [RegExp, string])[] = [
+  [/^\{"level":.*\n/gm, ''],
+  [/http:\/\/127\.0\.0\.1:\d+/g, '<url>'],
+  [/\b[0-9a-f]{12,16}\b|\b\d{17,20}\b/g, '<id>'],
+  [/\b3\.\d+\.\d+\b/g, '<version>'],
+  [/\b\d+(?:\.\d+)? [kMG]?B\b/g, '<size>'],
+  [/("(?:db\w+|DB\w+)" ?: ?)\d+/g, '$1<size>'],
+  [/("(?:raft\w*Index|Raft\w*Index)" ?: ?)\d+/g, '$1<index>'],
+  [/\b\d+%/g, '<percent>'],
+  [/\b\d+(?:\.\d+)?(?:µs|ms|s)\b/g, '<took>'],
+  [/("hash": ?|"Hash" : |<url>, )\d+/g, '$1<hash>'],
+]
+
+async function ctl(line: string, stdin = '') {
+  const console = new RecordedConsole(stdin)
+  const environment = { ETCDCTL_ENDPOINTS: member.url }
+  const words = line.split(' ').map((word) => word.replace('FOLDER', folder))
+  const code = await runEtcdctl(words, { console, environment })
+  const [stdout, stderr] = [console.stdout, console.stderr].map((text) =>
+    MASKS.reduce((rest, [pattern, mask]) => rest.replace(pattern, mask), text),
+  )
+  return { stdout, stderr, code }
+}
+
+const HEADER = '"header":{"cluster_id":<id>,"member_id":<id>,"revision":1,"raft_term":2}'
+const LINES = '"ClusterID" : <id>\n"MemberID" : <id>\n'
+
+const printed: readonly (readonly [line: string, stdout: string, stdin?: string])[] = [
+  ['endpoint health', '<url> is healthy: successfully committed proposal: took = <took>\n'],
+  ['endpoint health -w json', '[{"endpoint":"<url>","health":true,"took":"<took>"}]\n'],
+  ['endpoint hashkv', '<url>, <hash>, 1\n'],
+  [
+    'endpoint hashkv -w json',
+    `[{"Endpoint":"<url>","HashKV":{${HEADER},"hash":<hash>,"compact_revision":-1,"hash_revision":1}}]\n`,
+  ],
+  ['member list', '<id>, started, m0, <url>, <url>, false\n'],
+  [
+    'member list --hex -w json',
+    '{"header":{"cluster_id":"<id>","member_id":"<id>","raft_term":2},' +
+      '"members":[{"ID":"<id>","name":"m0","peerURLs":["<url>"],"clientURLs":["<url>"]}]}\n',
+  ],
+  [
+    'member list -w fields',
+    `${LINES}"RaftTerm" : 2\n"ID" : <id>\n"Name" : "m0"\n"PeerURL" : "<url>"\n` +
+      '"ClientURL" : "<url>"\n"IsLearner" : false\n\n',
+  ],
+  ['alarm disarm', ''],
+  ['defrag', 'Finished defragmenting etcd member[<url>]. took <took>\n'],
+  ['user add ann --no-password', 'User ann created\n'],
+  ['user add bob --no-password', 'User bob created\n'],
+  ['user list', 'ann\nbob\n'],
+  ['role add r', 'Role r created\n'],
+  ['role grant-permission r readwrite k --prefix', 'Role r updated\n'],
+  ['role get r', 'Role r\nKV Read:\n\t[k, l) (prefix k)\nKV Write:\n\t[k, l) (prefix k)\n'],
+  ['role list', 'r\n'],
+  ['user grant-role ann r', 'Role r is granted to user ann\n'],
+  ['user get ann', 'User: ann\nRoles: r\n'],
+  ['user revoke-role ann r', 'Role r is revoked from user ann\n'],
+  ['role revoke-permission r k --prefix', 'Permission of range [k, l) is revoked from role r\n'],
+  ['role delete r', 'Role r deleted\n'],
+  ['user delete ann', 'User ann deleted\n'],
+  ['lock l true', ''],
+  ['put k1 1', 'OK\n'],
+  ['put k2 2', 'OK\n'],
+  ['get k --prefix --min-mod-rev 5 --keys-only', 'k2\n\n'],
+  ['completion fish', expect.stringContaining('complete -c etcdctl')],
+  ['options', expect.stringContaining('\n  -w, --write-out string ')],
+  ['help', expect.stringMatching(/\nKey-value commands\n {2}compaction {2}Compacts /)],
+]
+
+test('a session', async () => {
+  for (const [line, stdout, stdin] of printed) {
+    expect({ line, ...(await ctl(line, stdin)) }).toEqual({ line, stdout, stderr: '', code: 0 })
+  }
+})
+
+test('the status of a member has its storage version, quota and downgrade', async () => {
+  expect((await ctl('endpoint status')).stdout).toMatch(
+    /^<url>, <id>, <version>, (<version>)?, <size>, <size>, <percent>, <size>, true, false, 2, \d+, \d+, , , false\n$/,
+  )
+  const table = await ctl('endpoint status -w table')
+  expect(table.stdout).toMatch(/│ STORAGE VERSION │ .* │ DOWNGRADE TARGET VERSION │/)
+  expect((await ctl('endpoint status -w fields')).stdout).toMatch(
+    /"StorageVersion" : ".*"\n[\s\S]*"DowngradeEnabled" : false\n\n$/,
+  )
+})
+
+test('two keys for del are a range: there is time to interrupt it', async () => {
+  const { stdout, stderr } = await ctl('del k1 k3')
+  expect(stdout).toBe('2\n')
+  expect(stderr).toMatch(/^Warning: Keys between "k1" and "k3" will be deleted\. Please interrupt /)
+})
+
+test('a snapshot has its name once it is whole', async () => {
+  const { stdout, code } = await ctl('snapshot save FOLDER/saved.db')
+  expect([code, readdirSync(folder)]).toEqual([0, ['saved.db']])
+  expect(stdout).toMatch(/^Snapshot saved at .*\/saved\.db\nServer version <version>\n$/)
+  const missing = await ctl('snapshot save FOLDER/no/saved.db')
+  expect([missing.code, existsSync(join(folder, 'no'))]).toEqual([5, false])
+  expect(missing.stderr).toMatch(/^Error: could not open .* \(open .*: no such file or directory\)/)
+})
+
+test('what etcdutl has now still works, with a line about that', async () => {
+  const status = await ctl('snapshot status FOLDER/saved.db')
+  expect(status).toMatchObject({
+    stderr: expect.stringMatching(/^Deprecated: Use `etcdutl/),
+    code: 0,
+  })
+  const restored = await ctl('snapshot restore FOLDER/saved.db --data-dir FOLDER/restored')
+  expect([restored.code, existsSync(join(folder, 'restored', 'member'))]).toEqual([0, true])
+  expect(await ctl('defrag --data-dir FOLDER/restored')).toMatchObject({ code: 0 })
+})
+
+test('a mirror has the keys under their new prefix, and each change', async () => {
+  const other = await startMember()
+  const console = new RecordedConsole()
+  let stop: (why: unknown) => void = () => undefined
+  const interrupted = new Promise<never>((_, reject) => {
+    stop = reject
+  })
+  const words = ['make-mirror', other.url, '--prefix', 'm/', '--dest-prefix', 'copy/']
+  await ctl('put m/1 one')
+  const environment = { ETCDCTL_ENDPOINTS: member.url }
+  const mirror = runEtcdctl(words, { console, environment, interrupted })
+  const copied = async (key: string): Promise<string> => {
+    const found = new RecordedConsole()
+    const at = { ETCDCTL_ENDPOINTS: other.url }
+    await runEtcdctl(['get', key, '--print-value-only'], { console: found, environment: at })
+    return found.stdout
+  }
+  await expect.poll(() => copied('copy/1'), { timeout: 10_000 }).toBe('one\n')
+  await ctl('put m/2 two')
+  await expect.poll(() => copied('copy/2'), { timeout: 10_000 }).toBe('two\n')
+  stop(new CommandFailure('', 1))
+  expect(await mirror).toBe(1)
+  await other.stop()
+})

@@ -1,0 +1,122 @@
+// Goal: what clients ask one member can be asked of another. Method: two members within this process; the file and the second
+// member's keys are looked at.
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { CommandFailure } from '../../../../../src/cli/command-failure.js'
+import { EtcdClient } from '../../../../../src/client/client.js'
+import { METHODS } from '../../../../../src/client/methods.js'
+import { runEtcdctl } from '../../../../../src/cmd/etcdctl/program.js'
+import { startMember } from '../../../../client/test-member.js'
+import { RecordedConsole } from '../../recorded-console.js'
+
+let members: Awaited<ReturnType<typeof startMember>>[]
+let folder: string
+beforeAll(async () => {
+  members = await Promise.all([startMember(), startMember()])
+  folder = mkdtempSync(join(tmpdir(), 'capture-'))
+})
+afterAll(async () => {
+  await Promise.all(members.map((member) => member.stop()))
+  rmSync(folder, { recursive: true })
+})
+
+/** A busy machine may need seconds. */
+const PATIENCE = { timeout: 10_000 }
+
+function begin(member: number, ...words: string[]) {
+  const console = new RecordedConsole()
+  const environment = { ETCDCTL_ENDPOINTS: members[member]?.url }
+  let end: () => void = () => undefined
+  const interrupted = new Promise<never>((_, reject) => {
+    end = () => reject(new CommandFailure('', 130))
+  })
+  const ended = runEtcdctl(words, { console, environment, interrupted })
+  return { console, end, ended }
+}
+
+async function ctl(member: number, ...words: string[]) {
+  const { console, ended } = begin(member, ...words)
+  const code = await ended
+  return { code, stdout: console.stdout, stderr: console.stderr }
+}
+
+const key = (text: string): Buffer => Buffer.from(text)
+
+/** Some of everything that is replayed, with a secret in each value. */
+async function work(client: EtcdClient): Promise<void> {
+  const { ID: lease } = await client.call(METHODS.leaseGrant, { TTL: 100 as never })
+  await client.call(METHODS.put, { key: key('/team/one'), value: key('secret-1'), lease })
+  const watch = client.watch({ key: key('/team/'), rangeEnd: key('/team0') })
+  await client.call(METHODS.txn, {
+    compare: [{ key: key('/team/one'), target: 'VALUE', value: key('secret-1') }],
+    success: [{ requestPut: { key: key('/team/two'), value: key('secret-22') } }],
+  } as never)
+  for await (const { events } of watch) if (events.length > 0) break
+  await client.call(METHODS.range, { key: key('/team/'), rangeEnd: key('/team0') })
+  // Whether it can be hashed here does not matter: what was asked must not be shown.
+  await client.call(METHODS.userAdd, { name: 'ann', password: 'secret-333' }).catch(() => undefined)
+}
+
+test('captures calls without secrets, and makes them again elsewhere', async () => {
+  const file = join(folder, 'calls')
+  const client = new EtcdClient({ endpoints: members[0]?.url ?? '' })
+  const { end, ended } = begin(0, 'capture', file)
+  const written = async (): Promise<string> => {
+    await client.call(METHODS.memberList, {})
+    return existsSync(file) ? readFileSync(file, 'utf8') : ''
+  }
+  await expect.poll(written, PATIENCE).toContain('Cluster/MemberList')
+  expect((await ctl(0, 'capture', file)).stderr).toContain('file exists')
+  await work(client)
+  await expect.poll(written, PATIENCE).toContain('Auth/UserAdd')
+  await client.close()
+  end()
+  await ended
+
+  const text = readFileSync(file, 'utf8')
+  expect(text).not.toMatch(/secret|team|ann/)
+  const lines = text.trim().split('\n').slice(1)
+  const calls = lines.map((line) => JSON.parse(line).call)
+  for (const call of [
+    'KV/Put',
+    'KV/Txn',
+    'KV/Range',
+    'Watch/Watch',
+    'Lease/LeaseGrant',
+    'Auth/UserAdd',
+  ])
+    expect(calls).toContain(call)
+
+  expect(await ctl(0, 'replay', file)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('was captured on this cluster'),
+  })
+  const replayed = await ctl(1, 'replay', file, '--speed', '10')
+  expect(replayed).toMatchObject({ code: 0, stderr: '' })
+  expect(replayed.stdout).toMatch(/^KV\/Txn +1 /m)
+  expect(replayed.stdout).toMatch(/skipped 1 that cannot be replayed/)
+  const { stdout: found } = await ctl(1, 'get', '', '--prefix', '-w', 'json')
+  const { kvs } = JSON.parse(found)
+  const lengths = kvs.map((kv: { value: string }) => Buffer.from(kv.value, 'base64').length)
+  expect(lengths.sort()).toEqual([8, 9])
+  expect(kvs.filter((kv: { lease?: number }) => kv.lease !== undefined)).toHaveLength(1)
+})
+
+test('says what is wrong with a file', async () => {
+  const file = join(folder, 'notes')
+  writeFileSync(file, 'hello\n')
+  const { stderr, code } = await ctl(1, 'replay', file)
+  expect({ stderr, code }).toEqual({
+    stderr: `Error: ${file} is not an \`etcdctl capture\` file\n`,
+    code: 1,
+  })
+  expect((await ctl(1, 'replay', join(folder, 'none'))).stderr).toContain('no such file')
+  expect((await ctl(1, 'replay', file, '--speed', 'fast')).stderr).toContain('--speed has to be')
+  const head = '{"format":"etcd-capture-1","clusterId":"1"}\n'
+  writeFileSync(file, `${head}{"atMs":0,"call":"KV/Put","client":1,"request":{"kee":"a"}}\n`)
+  expect((await ctl(1, 'replay', file)).stderr).toContain(`${file}:2: unknown field "kee"`)
+  writeFileSync(file, `${head}{"atMs":0,"call":"KV/Put","client":1,"request":{"key":"a"}}\n{"atM`)
+  expect((await ctl(1, 'replay', file)).stdout).toContain('Replayed 1 calls')
+})

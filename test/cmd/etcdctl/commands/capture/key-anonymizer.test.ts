@@ -1,0 +1,38 @@
+// Goal: a covered key says nothing but its length and which beginnings it shares. Method: properties over random keys.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { prefixEnd } from '../../../../../src/base/prefix-end.js'
+import { KeyAnonymizer } from '../../../../../src/cmd/etcdctl/commands/capture/key-anonymizer.js'
+
+const bytes = (text: string): Buffer => Buffer.from(text)
+const key = fc.uint8Array({ minLength: 1, maxLength: 30 })
+
+test('keeps lengths, prefixes, slashes and zero bytes', () => {
+  const cover = new KeyAnonymizer(bytes('secret'))
+  const pods = Buffer.from(cover.anonymize(bytes('/registry/pods/default/web')))
+  const nodes = Buffer.from(cover.anonymize(bytes('/registry/nodes/one')))
+  expect(pods.toString()).toMatch(/^\/\w{8}\/\w{4}\/\w{7}\/\w{3}$/)
+  expect(pods.toString()).not.toContain('registry')
+  expect(nodes.subarray(0, 10)).toEqual(pods.subarray(0, 10))
+  expect(cover.anonymize(bytes('a\0')).at(-1)).toBe(0)
+})
+
+test('another capture covers the same key otherwise', () => {
+  const name = bytes('/a/long/enough/name')
+  expect(new KeyAnonymizer().anonymize(name)).not.toEqual(new KeyAnonymizer().anonymize(name))
+})
+
+test('a key within a prefix is within the covered range of that prefix', () => {
+  const cover = new KeyAnonymizer(bytes('secret'))
+  fc.assert(
+    fc.property(key, key, (prefix, rest) => {
+      const covered = Buffer.from(cover.anonymize(Buffer.concat([prefix, rest])))
+      const start = cover.anonymize(prefix)
+      const end = cover.anonymizeEnd(prefixEnd(prefix))
+      expect(covered.subarray(0, prefix.length).equals(start)).toBe(true)
+      // Without a last byte to count up from, the range goes to the end of all keys.
+      if (prefix.every((byte) => byte === 255)) expect(end).toEqual(Uint8Array.of(0))
+      else if (prefix.at(-1) !== 255) expect(end).toEqual(prefixEnd(start))
+    }),
+  )
+})

@@ -1,0 +1,41 @@
+// Goal: a captured request reads as text and comes back as it was; a wrong line names its field.
+import { expect, test } from 'vitest'
+import {
+  messageFrom,
+  plainOf,
+} from '../../../../../src/cmd/etcdctl/commands/capture/message-json.js'
+import { PutRequest, TxnRequest, WatchRequest } from '../../../../../src/wire/rpc.js'
+
+const key = Buffer.from('k')
+const messages = [
+  [PutRequest, { key: Uint8Array.of(255, 0, 97), lease: -5n, prevKv: true }],
+  [WatchRequest, { createRequest: { key, rangeEnd: Uint8Array.of(0), filters: ['NOPUT'] } }],
+  [
+    TxnRequest,
+    {
+      compare: [{ key, target: 'MOD', result: 'GREATER', modRevision: 0 }],
+      success: [{ requestPut: { key, value: Buffer.from('12') } }],
+    },
+  ],
+] as const
+
+test('a message is the same after JSON', () => {
+  for (const [codec, init] of messages) {
+    const message = codec.decode((codec as typeof PutRequest).encode(init as never))
+    const text = JSON.stringify(plainOf(codec, message))
+    const read = messageFrom(codec as never, JSON.parse(text))
+    expect((codec as typeof PutRequest).encode(read as never)).toEqual(
+      (codec as typeof PutRequest).encode(message as never),
+    )
+  }
+})
+
+test('says what is wrong', () => {
+  const read = (plain: object) => () => messageFrom(PutRequest as never, plain as never)
+  expect(read({ keys: 'k' })).toThrow('unknown field "keys"')
+  expect(read({ key: 5 })).toThrow('expected "key" to be a string, got 5')
+  expect(read({ lease: '5x' })).toThrow('expected "lease" to be a whole number, got "5x"')
+  expect(() => messageFrom(TxnRequest as never, { compare: {} })).toThrow(
+    'expected "compare" to be a list, got {}',
+  )
+})

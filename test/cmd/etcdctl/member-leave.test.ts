@@ -1,0 +1,42 @@
+// Goal: `etcdctl member leave` may be repeated, and never takes the last vote. Method: the command on a whole member
+// in memory, which is alone in its cluster; interop tests have one of several leave.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { memberAttributesPath } from '../../../src/base/v2/paths.js'
+import { EtcdClient } from '../../../src/client/client.js'
+import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
+import { encodeAttributes } from '../../../src/core/membership/cluster-member.js'
+import { type LocalMember, startLocalMember } from '../../api/v3/local-member.js'
+import { until } from '../../interop/support/until.js'
+import { RecordedConsole } from './recorded-console.js'
+
+let local: LocalMember
+beforeAll(async () => {
+  local = await startLocalMember()
+  const { member } = local
+  await until('the member leads', () => member.isLeader)
+  const attributes = encodeAttributes({ name: 'm0', clientUrls: ['http://m0:2379'] })
+  await new Promise((resolve) => {
+    member.publish(attributes, memberAttributesPath(member.id), resolve)
+  })
+})
+afterAll(() => local.stop())
+
+async function leave(...names: readonly string[]): Promise<readonly [number, string]> {
+  const console = new RecordedConsole('')
+  const code = await runEtcdctl(['member', 'leave', ...names], {
+    console,
+    environment: {},
+    connect: (options) => new EtcdClient({ ...options, transport: local.channel }),
+  })
+  return [code, console.stderr]
+}
+
+test('a member that is not there has left', async () => {
+  expect(await leave('m7')).toEqual([0, 'There is no member m7 in the cluster.\n'])
+})
+
+test('the last one that votes stays', async () => {
+  const text = 'Error: m0 is the only voting member: it cannot leave\n'
+  expect(await leave('m0')).toEqual([1, text])
+  expect(local.member.membership.members()).toHaveLength(1)
+})

@@ -1,0 +1,53 @@
+// Goal: a person can read long output, and no script meets a pager. Method: texts for consoles with and without a screen;
+// the pager is this Node.js, which writes what it reads into a file.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { page } from '../../../../src/cmd/etcdctl/output/pager.js'
+import { RecordedConsole } from '../recorded-console.js'
+
+let folder: string
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'pager-'))
+})
+afterAll(() => rmSync(folder, { recursive: true }))
+
+/** A console at a terminal of four lines. */
+const atTerminal = () => new RecordedConsole('', true, { rows: 4, columns: 10 })
+
+const LONG = ['one\n', 'two\n', 'three\nfour\n', 'five\n']
+
+test.each([
+  ['that fits on the screen', ['one\n', 'two\n'], {}],
+  ['where PAGER is cat', LONG, { PAGER: 'cat' }],
+  ['where PAGER is empty', LONG, { PAGER: '' }],
+  ['at a dumb terminal', LONG, { TERM: 'dumb' }],
+  ['where there is no such pager', LONG, { PAGER: 'no-such-pager' }],
+])('output %s is printed', async (_, texts, environment) => {
+  const console = atTerminal()
+  await page({ console, environment }, texts)
+  expect(console.stdout).toBe(texts.join(''))
+})
+
+test('a script gets all of it', async () => {
+  const console = new RecordedConsole()
+  await page({ console, environment: { PAGER: 'no-such-pager' } }, LONG)
+  expect(console.stdout).toBe(LONG.join(''))
+})
+
+test.each([
+  ['lines', LONG],
+  ['one line that is broken', ['x'.repeat(45)]],
+])('more than the screen has room for goes to the pager: %s', async (_, texts) => {
+  const [program, output] = [join(folder, 'pager.mjs'), join(folder, 'read.txt')]
+  writeFileSync(
+    program,
+    `import { readFileSync, writeFileSync } from 'node:fs'
+writeFileSync(process.argv[2], readFileSync(0))`,
+  )
+  const console = atTerminal()
+  await page({ console, environment: { PAGER: `${process.execPath} ${program} ${output}` } }, texts)
+  expect(console.stdout).toBe('')
+  expect(readFileSync(output, 'utf8')).toBe(texts.join(''))
+})

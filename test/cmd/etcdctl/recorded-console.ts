@@ -1,0 +1,38 @@
+import type { Console, Screen } from '../../../src/cli/console.js'
+
+/** Keeps what a command writes, and gives it lines to read. */
+export class RecordedConsole implements Console {
+  readonly isTerminal: boolean
+  readonly screen: Screen | undefined
+  stdout = ''
+  stderr = ''
+  #input: string
+
+  constructor(input = '', isTerminal = false, screen?: Screen) {
+    this.screen = screen
+    this.#input = input
+    this.isTerminal = isTerminal
+  }
+
+  out(text: string): void {
+    this.stdout += text
+  }
+
+  err(text: string): void {
+    this.stderr += text
+  }
+
+  async readAll(): Promise<string> {
+    const all = this.#input
+    this.#input = ''
+    return all
+  }
+
+  async readLine(): Promise<string | undefined> {
+    const end = this.#input.indexOf('\n') + 1
+    if (end === 0) return undefined
+    const line = this.#input.slice(0, end)
+    this.#input = this.#input.slice(end)
+    return line
+  }
+}

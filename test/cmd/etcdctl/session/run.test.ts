@@ -1,0 +1,301 @@
+// Goal: each command says what etcd's does, to the byte. Method: one session on a member within this process; the
+// expected texts are those of etcdctl 3.5, which an interop test compares again with the program itself.
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { bytesFromText } from '../../../../src/base/bytes/byte-text.js'
+import { roleOutput } from '../../../../src/cmd/etcdctl/output/role.js'
+import { runEtcdctl } from '../../../../src/cmd/etcdctl/program.js'
+import { AuthRoleGetResponse } from '../../../../src/wire/rpc.js'
+import { startMember, type TestMember } from '../../../client/test-member.js'
+import { RecordedConsole } from '../recorded-console.js'
+
+let member: TestMember
+beforeAll(async () => {
+  member = await startMember()
+})
+afterAll(() => member.stop())
+
+interface Output {
+  readonly stdout: string
+  readonly stderr: string
+  readonly code: number
+}
+
+async function ctl(words: readonly string[], stdin = '', variables = {}): Promise<Output> {
+  const console = new RecordedConsole(stdin)
+  const environment = { ETCDCTL_ENDPOINTS: member.url, ...variables }
+  const code = await runEtcdctl(words, { console, environment })
+  // What the client logs of failed attempts has times in it.
+  const stderr = console.stderr.replace(/^\{"level":"warn".*\n/gm, '')
+  return { stdout: console.stdout, stderr, code }
+}
+
+/** Words, what is said, and what is on standard input. */
+const session: readonly (readonly [words: string, stdout: string, stdin?: string])[] = [
+  ['put a 1', 'OK\n'],
+  ['put a 2 --prev-kv', 'OK\na\n1\n'],
+  ['put b', 'OK\n', 'two\nlines'],
+  ['get a', 'a\n2\n'],
+  ['get b --print-value-only', 'two\nlines\n'],
+  ['get a --hex', '\\x61\n\\x32\n'],
+  ['get --keys-only --from-key a', 'a\n\nb\n\n'],
+  ['get nothing', ''],
+  ['shell', 'a\n2\nb\n\n', 'get a\nget b --keys-only'],
+  ['txn', 'SUCCESS\n\nOK\n\na\n2\n', 'mod("a") > "0"\nval("a") = "2"\n\nput c 3\nget a\n\n\n'],
+  ['txn', 'FAILURE\n\n1\n', 'ver("c") = "9"\n\n\ndel c\n\n'],
+  ['del a b --range --prev-kv', '1\na\n2\n'],
+  ['compaction 3', 'compacted revision 3\n'],
+  ['lease list', 'found 0 leases\n'],
+  ['alarm list', ''],
+]
+
+test('a session', async () => {
+  for (const [words, stdout, stdin] of session) {
+    const said = await ctl(words.split(' '), stdin)
+    expect({ words, ...said }).toEqual({ words, stdout, stderr: '', code: 0 })
+  }
+})
+
+test('a second member is added, and its settings printed, while it is not there to vote', async () => {
+  const alone = await startMember()
+  const words = ['member', 'add', 'm1', '--peer-urls=http://127.0.0.1:1']
+  const { stdout, stderr, code } = await ctl(words, '', { ETCDCTL_ENDPOINTS: alone.url })
+  await alone.stop()
+  expect([stderr, code]).toEqual(['', 0])
+  expect(stdout).toMatch(/^ETCD_INITIAL_CLUSTER="(m0=http:.*,m1=http:.*|m1=http:.*,m0=http:.*)"$/m)
+})
+
+test('the shell runs no line with an open quote: its words may be other keys', async () => {
+  const { stdout, stderr, code } = await ctl(['shell'], 'del "a b\n')
+  expect([stdout, code]).toEqual(['', 128])
+  expect(stderr).toBe('Error: unterminated quote or unknown escape sequence\n')
+})
+
+test.each([
+  ['get', 128, 'get command needs one argument as key and an optional argument as range_end'],
+  ['get a --sort-by x', 4, 'bad sort target x'],
+  ['get a -w xml', 4, 'unsupported output format'],
+  ['get a -w table', 4, 'table not supported as output format'],
+  [
+    'put a b --lease zz',
+    128,
+    'bad lease ID (strconv.ParseInt: parsing "zz": invalid syntax), expecting ID in Hex',
+  ],
+  ['get a --rev 99999', 1, 'etcdserver: mvcc: required revision is a future revision'],
+  ['compaction 9223372036854775807', 1, 'etcdserver: mvcc: required revision is a future revision'],
+  ['lease revoke 1', 1, 'failed to revoke lease (etcdserver: requested lease not found)'],
+  ['lease keep-alive 1 --once', 2, 'etcdserver: requested lease not found'],
+  ['member add x http://h:1', 128, 'too many arguments, did you mean --peer-urls=http://h:1'],
+  ['watch', 128, 'bad number of arguments'],
+  ['txn', 3, 'EOF'],
+])('%s ends with %d and a reason', async (words, code, message) => {
+  expect(await ctl(words.split(' '))).toEqual({ stdout: '', stderr: `Error: ${message}\n`, code })
+})
+
+test.each([
+  ['mod("a") > "x"', 'invalid txn compare request: mod("a") > "x"'],
+  ['mod("a") >', 'malformed comparison: mod("a") >; got mod("a") > ""'],
+  ['mod', 'malformed comparison: mod'],
+  ['foo("a") = "1"', 'malformed comparison: foo("a") = "1" (unknown target foo)'],
+])('the condition %s is refused', async (line, message) => {
+  const { stderr, code } = await ctl(['txn'], `${line}\n\n\n\n`)
+  expect([stderr, code]).toEqual([`Error: ${message}\n`, 3])
+})
+
+test('flags come from variables too, and may be set by both if they agree', async () => {
+  const json = await ctl(['get', 'nothing'], '', { ETCDCTL_WRITE_OUT: 'json' })
+  expect(json.stdout).toMatch(/^\{"header":\{"cluster_id":\d+,"member_id":\d+,.*\}\}\n$/)
+  for (const endpoints of [member.url, `"${member.url}",`]) {
+    const variables = { ETCDCTL_ENDPOINTS: endpoints }
+    const both = await ctl(['get', 'nothing', '--endpoints', endpoints], '', variables)
+    expect(both).toEqual({ stdout: '', stderr: '', code: 0 })
+  }
+  const other = await ctl(['get', 'a', '--endpoints', '127.0.0.1:1'])
+  expect(other).toMatchObject({ stdout: '', code: 1 })
+  expect(other.stderr).toContain('conflicting environment variable is shadowed')
+})
+
+test.each([
+  (url: string) => `${url} ${url}`,
+  (url: string) => `${url};${url};`,
+  (url: string) => `[${url} ${url}]`,
+  (url: string) => `"${url}", "${url}"`,
+  (url: string) => url.replace('http:', 'HTTP:'),
+])('endpoints are found in any list: %s', async (list) => {
+  const said = await ctl(['get', 'nothing'], '', { ETCDCTL_ENDPOINTS: list(member.url) })
+  expect(said).toEqual({ stdout: '', stderr: '', code: 0 })
+})
+
+test.each([
+  ['get a --ca-file=x', /unknown flag: --ca-file\n.* equivalent is --cacert\./],
+  ['get a -o json', /unknown shorthand flag: 'o' in -o\n.* equivalent is -w\./],
+  ['get a -endpoints x', /in -endpoints\n.* two dashes: --endpoints\n/],
+  ['get a -ca-file x', /in -ca-file\n.* equivalent is --cacert\./],
+  ['get a --command-timeout 5', /missing unit in duration "5"\nAdd a unit, as in 5s/],
+  [
+    'set a b',
+    /^Error: unknown command "set" for "etcdctl"[\s\S]*; with ETCDCTL_API=3 it is put\.\n$/,
+  ],
+])('%s: everyone is told what to type', async (line, said) => {
+  const { stderr, code } = await ctl(line.split(' '))
+  expect(stderr).toMatch(said)
+  expect(code).toBe(1)
+})
+
+test.each(['--version', '-v', '-version'])('%s prints the version', async (word) => {
+  expect(await ctl([word])).toEqual(await ctl(['version']))
+})
+
+test('a login that is refused ends each command with code 2, and the words of the server', async () => {
+  const alone = await startMember()
+  const variables = { ETCDCTL_ENDPOINTS: alone.url }
+  for (const words of ['user add root --no-password', 'auth enable']) {
+    expect(await ctl(words.split(' '), '', variables)).toMatchObject({ stderr: '', code: 0 })
+  }
+  const wrong =
+    'rpc error: code = Unknown desc = ' +
+    'auth: authentication failed, password was given for no password user'
+  const said: unknown[] = []
+  const commands = [
+    ...['get a', 'put a b', 'defrag', 'endpoint status', 'endpoint hashkv', 'watch a'],
+    ...['lease keep-alive 1', 'lease list', 'move-leader 1', 'snapshot save .tmp/never.db'],
+    ...['elect a b', 'lock a', 'member list', 'make-mirror 127.0.0.1:1', 'txn', 'check perf'],
+  ]
+  for (const words of commands) {
+    const stdin = words === 'txn' ? '\n\n\n' : ''
+    const output = await ctl(['--user', 'root:wrong', ...words.split(' ')], stdin, variables)
+    // A snapshot logs its steps.
+    const stderr = output.stderr.replace(/^\{"level":"info".*\n/gm, '')
+    said.push({ words, ...output, stderr })
+  }
+  const expected = { stdout: '', stderr: `Error: ${wrong}\n`, code: 2 }
+  expect(said).toEqual(commands.map((words) => ({ words, ...expected })))
+  await alone.stop()
+})
+
+test('keys and values of any bytes come out as they went in', async () => {
+  const odd = 'a\udcff\u0000世'
+  await ctl(['put', odd, odd])
+  expect((await ctl(['get', odd])).stdout).toBe(`${odd}\n${odd}\n`)
+  const { stdout } = await ctl(['get', odd, '-w', 'fields'])
+  expect(stdout).toContain('"Key" : "a\\xff\\x00世"\n')
+})
+
+test('a watch shows what happened since its revision, and runs a command for it', async () => {
+  await ctl(['put', 'w', '1'])
+  await ctl(['del', 'w'])
+  const { stdout, stderr, code } = await ctl(['watch', 'w', '--rev', '4', '--', 'false'])
+  expect(stdout).toBe('PUT\nw\n1\nDELETE\nw\n\n')
+  expect([stderr, code]).toEqual(['command ["false"] error (exit status 1)\n', 1])
+})
+
+test('--stream gives what a plain get does', async () => {
+  await ctl(['put', 's1', 'x'])
+  for (const words of [
+    'get s1',
+    'get s --prefix',
+    'get s --prefix -w fields',
+    'get s --rev 99999',
+  ]) {
+    expect(await ctl([...words.split(' '), '--stream'])).toEqual(await ctl(words.split(' ')))
+  }
+})
+
+test('a watch shows when events arrived, if it is asked to', async () => {
+  await ctl(['put', 'at', '1'])
+  const words = ['watch', 'at', '--timestamps', '--rev', '4']
+  const { stdout } = await ctl([...words, '--', 'false'])
+  expect(stdout).toMatch(/^\d{4}-\d\d-\d\dT[\d:.]+Z PUT\nat\n1\n$/)
+  expect(await ctl([...words, '-w', 'json'])).toMatchObject({
+    stderr: 'Error: --timestamps is only for `--write-out=simple`\n',
+    code: 128,
+  })
+})
+
+test('permissions are shown with the prefix that they are of', () => {
+  const perm = [
+    { permType: 'READWRITE', key: bytesFromText('k'), rangeEnd: bytesFromText('l') },
+    { permType: 'READ', key: bytesFromText('a'), rangeEnd: bytesFromText('\0') },
+    { permType: 'WRITE', key: bytesFromText('one'), rangeEnd: new Uint8Array(0) },
+  ] as const
+  const answer = roleOutput('r', AuthRoleGetResponse.create({ perm }))
+  expect(answer.simple()).toBe(
+    'Role r\nKV Read:\n\t[k, l) (prefix k)\n\t[a, <open ended>\nKV Write:\n\t[k, l) (prefix k)\n\tone\n',
+  )
+})
+
+test.each([
+  ['plain text to a port that speaks TLS', 'http', 'https', (socket: Socket) => socket.end()],
+  ['TLS to a port that speaks none', 'https', 'http', (socket: Socket) => socket.end('HTTP/1.1 ')],
+])('everyone is told of %s', async (_, given, right, answer) => {
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined).once('data', () => answer(socket))
+  })
+  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
+  const place = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const words = ['get', 'a', '--command-timeout', '1500ms']
+  const { stderr } = await ctl(words, '', { ETCDCTL_ENDPOINTS: `${given}://${place}` })
+  expect(stderr).toMatch(/^Error: context deadline exceeded\n/)
+  expect(stderr).toContain(`use ${right}: --endpoints=${right}://${place}`)
+  server.close()
+})
+
+test('a terminal shows what helps; a script gets no such line', async () => {
+  const ask = async (words: string, isTerminal: boolean, variables = {}) => {
+    const console = new RecordedConsole('', isTerminal)
+    const environment = { ETCDCTL_ENDPOINTS: member.url, NO_COLOR: '1', ...variables }
+    await runEtcdctl(words.split(' '), { console, environment })
+    return console
+  }
+  expect(await ask('get a --prefx', true)).toMatchObject({
+    stdout: '',
+    stderr:
+      "Error: unknown flag: --prefx\nDid you mean --prefix?\nRun 'etcdctl get --help' for usage.\n",
+  })
+  expect((await ask('get a --prefx', false)).stderr).toMatch(
+    /^Error: unknown flag: --prefx\nUsage:\n {2}etcdctl get /,
+  )
+  const late = await ask('get a --rev 99999', true, { NO_COLOR: '' })
+  expect(late.stderr).toBe(
+    '\x1b[31mError:\x1b[0m etcdserver: mvcc: required revision is a future revision\n' +
+      '\x1b[2m`etcdctl endpoint status -w json` shows the current revision.\x1b[0m\n',
+  )
+  const nowhere = 'http://127.0.0.1:1'
+  const gone = await ask('endpoint status --command-timeout=300ms', true, {
+    ETCDCTL_ENDPOINTS: `${nowhere},${member.url}`,
+  })
+  expect(gone.stderr).toBe(
+    `Failed to get the status of endpoint ${nowhere} (context deadline exceeded)\n` +
+      `No member listens at ${nowhere} (connection refused). ` +
+      'Start one with `etcd`, or select another with --endpoints.\n',
+  )
+})
+
+test('a snapshot leaves a folder alone that has the name of its unfinished file', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'etcdctl-'))
+  const path = join(folder, 'backup.db')
+  mkdirSync(`${path}.part/mine`, { recursive: true })
+  const { code, stderr } = await ctl(['snapshot', 'save', path])
+  expect([code, stderr]).toEqual([5, expect.stringContaining('is a directory')])
+  expect(existsSync(`${path}.part/mine`)).toBe(true)
+  rmSync(folder, { recursive: true })
+})
+
+test('many keys are printed in parts', async () => {
+  const value = 'v'.repeat(50_000)
+  for (const key of ['p1', 'p2', 'p3', 'p4', 'p5']) await ctl(['put', key, value])
+  const parts: number[] = []
+  const console = new RecordedConsole()
+  const whole = console.out.bind(console)
+  console.out = (text) => {
+    parts.push(text.length)
+    whole(text)
+  }
+  const environment = { ETCDCTL_ENDPOINTS: member.url }
+  await runEtcdctl(['get', 'p', '--prefix', '--print-value-only'], { console, environment })
+  expect(console.stdout).toBe(`${value}\n`.repeat(5))
+  expect(parts).toEqual([100_002, 100_002, 50_001])
+})

@@ -1,0 +1,42 @@
+// Goal: `top` says what the metrics say. Method: two pages of a member, a second apart.
+import { expect, test } from 'vitest'
+import { rowOf } from '../../../src/cmd/etcdctl/commands/top/rows.js'
+import { quantileBetween, readMetrics } from '../../../src/cmd/etcdctl/metrics/parse.js'
+import { StatusResponse } from '../../../src/wire/rpc.js'
+
+const page = (puts: number, fast: number, all: number) => `# HELP of something
+etcd_mvcc_put_total ${puts}
+etcd_mvcc_delete_total 1
+grpc_server_handled_total{grpc_code="OK",grpc_type="unary"} ${puts}
+grpc_server_handled_total{grpc_code="Canceled",grpc_type="unary"} 2
+grpc_server_handling_seconds_bucket{grpc_type="bidi_stream",le="+Inf"} 50
+etcd_disk_wal_fsync_duration_seconds_bucket{le="0.001"} ${fast}
+etcd_disk_wal_fsync_duration_seconds_bucket{le="0.002"} ${all}
+etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} ${all}
+`
+
+test('rates and latencies are those between two looks', () => {
+  const status = StatusResponse.create({ dbSize: 500, dbSizeQuota: 1000, version: '3.6.0' })
+  const sample = (atMs: number, text: string) => ({
+    endpoint: 'h:1',
+    atMs,
+    tookMs: 1,
+    failure: '',
+    status,
+    metrics: readMetrics(text),
+  })
+  const [before, after] = [sample(1000, page(10, 5, 10)), sample(3000, page(30, 5, 110))]
+  const cells = rowOf(after, before, new Map())
+  expect(cells.slice(2, 9)).toEqual(['500 B', '50%', '10', '10', '-', '-', '1.99 ms'])
+  expect(rowOf(before, after, new Map()).slice(4, 6)).toEqual(['-', '-'])
+})
+
+test('a percentile needs observations, and ends at the last bound', () => {
+  const counts = new Map([
+    [1, 0],
+    [Number.POSITIVE_INFINITY, 4],
+  ])
+  expect(quantileBetween(undefined, counts, 0.99)).toBe(1)
+  expect(quantileBetween(counts, counts, 0.99)).toBeUndefined()
+  expect(quantileBetween(undefined, undefined, 0.99)).toBeUndefined()
+})

@@ -1,0 +1,67 @@
+// Goal: commands that go on until they are ended print what happens. Method: they run on a member within this process, and
+// are ended from outside once they have printed what they must.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
+import { prefixEnd } from '../../../src/base/prefix-end.js'
+import { CommandFailure } from '../../../src/cli/command-failure.js'
+import { EtcdClient } from '../../../src/client/client.js'
+import { METHODS } from '../../../src/client/methods.js'
+import { runLoad } from '../../../src/cmd/etcdctl/commands/check/load-generator.js'
+import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
+import { RangeRequest } from '../../../src/wire/rpc.js'
+import { startMember, type TestMember } from '../../client/test-member.js'
+import { RecordedConsole } from './recorded-console.js'
+
+let member: TestMember
+beforeAll(async () => {
+  member = await startMember()
+})
+afterAll(() => member.stop())
+
+/** A busy machine may need seconds. */
+const PATIENCE = { timeout: 10_000 }
+
+/** A command that runs, what it has printed, and how to end it. */
+function begin(line: string) {
+  const console = new RecordedConsole()
+  let end: () => void = () => undefined
+  const interrupted = new Promise<never>((_, reject) => {
+    end = () => reject(new CommandFailure('', 130))
+  })
+  const environment = { ETCDCTL_ENDPOINTS: member.url }
+  const code = runEtcdctl(line.split(' '), { console, environment, interrupted })
+  const stop = (): Promise<number> => {
+    end()
+    return code
+  }
+  return { console, stop }
+}
+
+test('an election names its leader to those who observe it', async () => {
+  const observer = begin('elect e -l')
+  const first = begin('elect e one')
+  await expect.poll(() => first.console.stdout, PATIENCE).toMatch(/^e\/[0-9a-f]+\none\n$/)
+  await expect.poll(() => observer.console.stdout, PATIENCE).toBe(first.console.stdout)
+  const second = begin('elect e two')
+  expect(second.console.stdout).toBe('')
+  expect([await second.stop(), await first.stop(), await observer.stop()]).toEqual([130, 130, 130])
+})
+
+test('a lock without a command is held, and shows its key', async () => {
+  const holder = begin('lock held')
+  await expect.poll(() => holder.console.stdout, PATIENCE).toMatch(/^held\/[0-9a-f]+\n\n$/)
+  expect(await holder.stop()).toBe(130)
+})
+
+test('a load puts as many keys as asked for, and counts what fails', async () => {
+  const clients = [1, 2, 3].map(() => new EtcdClient({ endpoints: [member.url] }))
+  const options = { prefix: 'load/', keyBytes: 20, valueBytes: 3 }
+  const { failures } = await runLoad({ ...options, clients, puts: 25 })
+  expect(failures.size).toBe(0)
+  const key = bytesFromText('load/')
+  const request = RangeRequest.create({ key, rangeEnd: prefixEnd(key), countOnly: true })
+  expect(await clients[0]?.call(METHODS.range, request)).toMatchObject({ count: 25 })
+  await Promise.all(clients.map((client) => client.close()))
+  const closed = await runLoad({ ...options, clients, puts: 4 })
+  expect([...closed.failures.values()].reduce((sum, count) => sum + count, 0)).toBe(4)
+})

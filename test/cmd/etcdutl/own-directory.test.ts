@@ -1,0 +1,107 @@
+// Goal: the offline commands on the data directory of a member of this project. Method: a member in this process.
+import { chownSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { runV2 } from '../../../src/cmd/etcdctl/v2/run.js'
+import { openDatabase, openLevelDbBackend } from '../../../src/cmd/etcdutl/backend/open-backend.js'
+import { textRow, valueAt } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { runUtl } from '../../../src/cmd/etcdutl/etcdutl-main.js'
+import { promisedVoid } from '../../../src/member/compose/promised.js'
+import { type Bucket, engineKey } from '../../../src/store/backend/buckets.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { startMember, type TestMember } from '../../client/test-member.js'
+import { RecordedConsole } from '../etcdctl/recorded-console.js'
+
+let folder: string
+let dataDir: string
+let member: TestMember
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'etcdutl-'))
+  dataDir = join(folder, 'm0')
+  member = await startMember({ dataDir })
+})
+afterAll(() => rmSync(folder, { recursive: true }))
+
+async function run(...words: readonly string[]): Promise<readonly [code: number, said: string]> {
+  let said = ''
+  const write = (text: string): void => {
+    said += text
+  }
+  return [await runUtl(words, { out: write, err: write }), said]
+}
+
+/** Writes into the store of the member, which does not run. */
+async function setRow(bucket: Bucket, key: string, value: string): Promise<void> {
+  const store = await openLevelDbBackend(dataDir, new MemoryLog())
+  const batch = store.engine.batch()
+  const row = textRow(key, value)
+  batch.put(engineKey(bucket, row.key), row.value)
+  await promisedVoid((done) => batch.write({ sync: true }, done))
+  await store.close()
+}
+
+test('v2 keys are backed up while the member runs, v3 keys are not', async () => {
+  const backup = ['backup', '--data-dir', dataDir, '--backup-dir']
+  expect((await run(...backup, join(folder, 'v2'), '--with-v3=false'))[0]).toBe(0)
+  expect(readdirSync(join(folder, 'v2/member'))).toEqual(['snap', 'wal'])
+  expect(await run(...backup, join(folder, 'v3'))).toEqual([
+    ...[1, expect.stringContaining('is in use')],
+  ])
+  await member.stop()
+})
+
+test('a backup of the old etcdctl says which keys it lacks, unless that was asked for', async () => {
+  const backup = async (...words: readonly string[]) => {
+    const console = new RecordedConsole('')
+    const all = ['backup', '--data-dir', dataDir, '--backup-dir', ...words]
+    const code = await runV2(all, {}, console)
+    return [code, console.stderr.includes('stop the member and use --with-v3')]
+  }
+  expect(await backup(join(folder, 'old'))).toEqual([0, true])
+  expect(await backup(join(folder, 'old-v2'), '--with-v3=false')).toEqual([0, false])
+  expect(await backup(join(folder, 'old-v3'), '--with-v3')).toEqual([0, false])
+})
+
+test('a store is made one of another version of etcd, and says so', async () => {
+  const migrate = (version: string) =>
+    run('migrate', '--data-dir', dataDir, '--target-version', version)
+  const versionOf = async (): Promise<string> => {
+    const [, text] = await run('snapshot', 'status', dataDir, '-w', 'json')
+    return JSON.parse(text).version
+  }
+  expect((await migrate('3.7'))[0]).toBe(0)
+  expect(await versionOf()).toBe('3.7.0')
+  const [code, said] = await migrate('3.5')
+  expect([code, said.match(/"new-storage-version": "\d.\d/g)]).toEqual([
+    ...[0, ['"new-storage-version": "3.6', '"new-storage-version": "3.5']],
+  ])
+  expect(await versionOf()).toBe('')
+  expect((await migrate('3.5'))[1]).toContain('storage version up-to-date')
+})
+
+test.each([
+  ['3.4', '3.4.0', undefined],
+  ['3.5', '3.5.0', undefined],
+  ['3.6', '3.6.0', '3.6.0'],
+])('an export for etcd %s is of no later version', async (version, cluster, storage) => {
+  const to = join(folder, `for-${version}`)
+  await setRow('cluster', 'clusterVersion', '3.7.0')
+  expect((await run('export', dataDir, '--to', to, '--etcd-version', version))[0]).toBe(0)
+  const store = await openDatabase(join(to, 'member/snap/db'))
+  const text = async (bucket: string, key: string): Promise<string | undefined> => {
+    const value = await valueAt(store, bucket, key)
+    return value && new TextDecoder().decode(value)
+  }
+  expect(await text('cluster', 'clusterVersion')).toBe(cluster)
+  expect(await text('meta', 'storageVersion')).toBe(storage)
+  await store.close()
+})
+
+test.skipIf(process.getuid?.() !== 0)('what root looks at stays with its owner', async () => {
+  const store = join(dataDir, 'member/leveldb')
+  const owner = 65534
+  for (const path of ['.', ...readdirSync(store)]) chownSync(join(store, path), owner, owner)
+  expect((await run('verify', '--data-dir', dataDir))[0]).toBe(0)
+  for (const name of readdirSync(store)) expect(statSync(join(store, name)).uid).toBe(owner)
+})

@@ -1,0 +1,161 @@
+// Goal: `etcdutl rescue` names the newest of the directories that are left, says what each choice would lose, and makes a new
+// cluster of it without a change in the old ones. Method: a member in this process whose directory was copied before its last
+// writes; then logs that went apart, made by hand.
+import { createHash } from 'node:crypto'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { type ClusterId, logIndex, memberId, NO_MEMBER, term } from '../../../src/base/ids.js'
+import { METHODS } from '../../../src/client/methods.js'
+import { SimpleClient } from '../../../src/client/simple-client.js'
+import {
+  coverageOf,
+  missingIn,
+  newestFirst,
+  type Survivor,
+} from '../../../src/cmd/etcdutl/rescue/survivor.js'
+import type { Entry } from '../../../src/wire/raftpb.js'
+import { startMember } from '../../client/test-member.js'
+import { run, savedDatabase } from './offline.js'
+
+const TMP = join(import.meta.dirname, '../../../.tmp')
+let folder = ''
+const at = (name: string): string => join(folder, name)
+
+/** Every file below a folder, with its content and times. */
+function pictureOf(path: string): readonly string[] {
+  return readdirSync(path, { recursive: true, encoding: 'utf8' })
+    .sort()
+    .flatMap((name) => {
+      const { mode, mtimeMs, size, uid } = statSync(join(path, name))
+      if (statSync(join(path, name)).isDirectory()) return [name]
+      const hash = createHash('sha1')
+        .update(readFileSync(join(path, name)))
+        .digest('hex')
+      return [`${name} ${size} ${mode} ${uid} ${mtimeMs} ${hash}`]
+    })
+}
+
+beforeAll(async () => {
+  mkdirSync(TMP, { recursive: true })
+  folder = mkdtempSync(join(TMP, 'rescue-'))
+  const member = await startMember({ dataDir: at('new') })
+  const write = async (pairs: Readonly<Record<string, string>>): Promise<void> => {
+    const client = new SimpleClient({ endpoints: [member.url] })
+    for (const [key, value] of Object.entries(pairs)) await client.put(key, value)
+    await client.close()
+  }
+  await write({ a: '1', b: '1' })
+  await member.restart(async () => cpSync(at('new'), at('old'), { recursive: true }))
+  await write({ b: '2', c: '2' })
+  await member.stop()
+})
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+test('the newest is named, with what the older one lacks; both stay as they are', async () => {
+  const before = [pictureOf(at('new')), pictureOf(at('old'))]
+  const { code, out } = await run('rescue', at('old'), at('new'), at('none'))
+  expect(code).toBe(0)
+  const shown = out.replaceAll(folder, '')
+  expect(shown).toMatch(/^\/new: member m0, term \d+, entry \d+, revision 5 with 3 keys/)
+  expect(shown).toContain('\n  loses nothing that the others have\n/old: member m0')
+  expect(shown).toMatch(
+    /\n {2}loses \d+ entries of \/new, \d+ of them surely committed: put b; put c\n/,
+  )
+  expect(shown).toContain('/none cannot be read: ')
+  expect(shown).toContain('The newest is /new. These are 1 of 1 voters, a quorum')
+  const { directories, newest } = JSON.parse(
+    (await run('rescue', at('old'), at('new'), '-w', 'json')).out,
+  )
+  expect(newest).toBe(at('new'))
+  expect(directories[1].lacks).toMatchObject([{ of: at('new'), writes: ['put b', 'put c'] }])
+  expect((await run('rescue', at('old'), '-w', 'table')).out).toContain('REVISION')
+  expect([pictureOf(at('new')), pictureOf(at('old'))]).toEqual(before)
+  expect(readdirSync(folder).sort()).toEqual(['new', 'old'])
+})
+
+test('a new cluster begins with the whole log of the newest one', async () => {
+  const before = pictureOf(at('new'))
+  const made = at('made')
+  const { code, err, out } = await run(
+    ...['rescue', at('old'), at('new'), '--data-dir', made, '--name', 'n1'],
+    ...['--initial-advertise-peer-urls', 'http://127.0.0.1:1', '--bump-revision', '1000'],
+  )
+  expect([code, err]).toEqual([0, ''])
+  expect(out).toContain(
+    `etcd --name n1 --data-dir ${made} --initial-advertise-peer-urls http://127.0.0.1:1`,
+  )
+  expect(pictureOf(at('new'))).toEqual(before)
+  const member = await startMember({ dataDir: made, name: 'n1' })
+  const client = new SimpleClient({ endpoints: [member.url] })
+  const all = new Uint8Array(1)
+  const { kvs, header } = await client.rpc.call(METHODS.range, { key: all, rangeEnd: all })
+  const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
+  expect(kvs.map(({ key, value }) => `${text(key)}=${text(value)}`)).toEqual(['a=1', 'b=2', 'c=2'])
+  expect(header?.revision).toBe(1005)
+  await client.close()
+  await member.stop()
+  // A folder that is taken is refused, and nothing is half-made.
+  expect((await run('rescue', at('new'), '--data-dir', made)).err).toContain('not empty')
+})
+
+test('a directory of etcd, one of another cluster, and none at all', async () => {
+  const etcd = at('etcd')
+  await run('snapshot', 'restore', await savedDatabase(folder), '--data-dir', etcd)
+  const { out } = await run('rescue', etcd, '--data-dir', at('from-etcd'))
+  expect(out).toContain('member default, term 1, entry 1, revision 4 with 1 key\n')
+  expect((await run('snapshot', 'status', at('from-etcd'))).out).toContain(', 4, 1, ')
+  expect((await run('rescue', etcd, at('new'))).err).toContain('belong to different clusters')
+  expect(await run('rescue', at('none'))).toMatchObject({ code: 1, out: '' })
+  expect((await run('rescue')).err).toContain('requires at least one data directory')
+})
+
+/** A member whose log has entries of these terms, from index 1 on. */
+function survivor(id: number, terms: readonly number[], commit: number): Survivor {
+  const entries = terms.map(
+    (one, at): Entry => ({
+      type: 'EntryNormal',
+      term: term(one),
+      index: logIndex(at + 1),
+      data: new Uint8Array(0),
+    }),
+  )
+  const members = [1, 2, 3].map((number) => ({
+    id: memberId(BigInt(number)),
+    name: `m${number}`,
+    isLearner: false,
+    peerUrls: [],
+    clientUrls: [],
+  }))
+  return {
+    dataDir: `m${id}`,
+    walDir: '',
+    id: memberId(BigInt(id)),
+    clusterId: 1n as ClusterId,
+    members,
+    entries,
+    snapshot: undefined,
+    applied: 0,
+    revision: 1,
+    keys: 0,
+    hardState: { term: term(9), vote: NO_MEMBER, commit: logIndex(commit) },
+  }
+}
+
+test('a later term counts more than a longer log, and entries that differ are not counted as lost', () => {
+  const [long, late] = [survivor(1, [1, 1, 2, 2, 2], 2), survivor(2, [1, 1, 3], 3)]
+  expect(newestFirst([long, late])).toEqual([late, long])
+  expect(missingIn(late, long)).toMatchObject({ count: 3, committed: 0 })
+  expect(missingIn(long, late)).toMatchObject({ count: 1, committed: 1 })
+  expect(missingIn(long, long)).toMatchObject({ count: 0, committed: 0, entries: [] })
+  expect(coverageOf(late, [late])).toEqual({ here: 1, voters: 3, isQuorum: false })
+  expect(coverageOf(late, [late, long])).toEqual({ here: 2, voters: 3, isQuorum: true })
+})

@@ -1,0 +1,117 @@
+// Goal: no flag is taken in silence. Method: each flag of the table has a test that shows what it does, or is warned of,
+// refused or ignored as by etcd. A new flag fails here until it has its line.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { limitationOf } from '../../../src/config/flags/availability.js'
+import { findFlag, flagTable, type NamedFlag } from '../../../src/config/flags/flag-table.js'
+import { settingName } from '../../../src/config/settings-argv.js'
+
+/** Flags by the test file that shows their effect, below `test/`. */
+const SHOWN_IN: Readonly<Record<string, string>> = {
+  'api/v3/login-delays': 'auth-failure-delay',
+  'backup/point-in-time': 'backup-retention',
+  'config/sources/config-file': 'config-file',
+  'config/sections/join': 'join-user join-password',
+  'config/sources/legacy-addresses': 'ca-file peer-ca-file',
+  'config/verify-settings': 'logger experimental-auto-compaction-retention',
+  'server/startup/before-serving': 'v2-deprecation',
+  'discovery/v3-client': `
+    discovery-dial-timeout discovery-keepalive-time discovery-keepalive-timeout`,
+  'config/every-flag/answers': `
+    cors audit-log audit-log-level audit-log-on-failure enable-grpc-gateway enable-console
+    warning-apply-duration warning-unary-request-duration watch-progress-notify-interval`,
+  'config/every-flag/connections': `
+    listen-client-urls max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval
+    grpc-keepalive-timeout socket-reuse-port socket-reuse-address`,
+  'config/every-flag/elections': `
+    heartbeat-interval election-timeout initial-election-tick-advance pre-vote`,
+  'config/every-flag/limits': `
+    quota-backend-bytes max-txn-ops max-request-bytes strict-reconfig-check max-learners`,
+  'config/every-flag/output': `
+    log-outputs log-level log-format enable-log-rotation log-rotation-config-json debug
+    log-output log-package-levels`,
+  'config/every-flag/store': `
+    snapshot-count backend-batch-interval backend-batch-limit compaction-batch-limit
+    compaction-sleep-interval corrupt-check-time compact-hash-check-time
+    bootstrap-defrag-threshold-megabytes feature-gates experimental-initial-corrupt-check
+    experimental-stop-grpc-service-on-defrag auto-compaction-retention auto-compaction-mode`,
+  'config/every-flag/tls': `
+    auto-tls client-cert-allowed-cn peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file
+    peer-client-cert-auth peer-trusted-ca-file peer-cert-allowed-hostname
+    peer-skip-client-san-verification self-signed-cert-validity cipher-suites tls-min-version
+    tls-max-version listen-peer-urls initial-cluster`,
+  'proxy/v2/v2-proxy': 'proxy-dial-timeout proxy-write-timeout proxy-read-timeout',
+  'core/apply/state-machine': 'experimental-enable-lease-checkpoint-persist',
+  'interop/auth/clients': 'auth-token auth-token-ttl bcrypt-cost',
+  'interop/storage/backup-crash': 'backup-dir backup-interval backup-log-interval',
+  'interop/cluster/dead-members': 'replace-dead-members-after',
+  'interop/api/client-threads': 'client-threads',
+  'interop/cluster/corruption': 'experimental-compact-hash-check-enabled',
+  'interop/storage/disaster-recovery': 'initial-cluster-state force-new-cluster',
+  'interop/discovery/dns': 'discovery-srv discovery-srv-name',
+  'interop/discovery/v2': 'discovery discovery-fallback discovery-proxy',
+  'interop/discovery/v3': `
+    discovery-token discovery-endpoints discovery-request-timeout discovery-insecure-transport
+    discovery-insecure-skip-tls-verify discovery-cert discovery-key discovery-cacert
+    discovery-user discovery-password`,
+  'interop/auth/port-access': 'listen-metrics-urls',
+  'interop/v2/etcd-2.3': 'experimental-v3demo',
+  'interop/commands/etcdutl': 'wal-dir',
+  'interop/cluster/join': 'join join-token',
+  'interop/startup/legacy-flags': 'addr bind-addr peer-addr peer-bind-addr',
+  'interop/operations/memory-limit': 'memory-limit',
+  'interop/operations/metrics': 'metrics',
+  'interop/startup/package': 'version',
+  'interop/cluster/peer-oracle': 'initial-cluster-token',
+  'interop/operations/pprof': 'enable-pprof',
+  'interop/cluster/unreliable-peers': 'snapshot-catchup-entries',
+  'interop/storage/stored-data': 'data-dir',
+  'interop/auth/tls': 'cert-file key-file client-cert-auth trusted-ca-file peer-auto-tls',
+  'interop/auth/tls-http-endpoints': 'listen-client-http-urls',
+  'interop/auth/tls-revocation': 'client-crl-file',
+  'interop/operations/tracing': `
+    enable-distributed-tracing distributed-tracing-address distributed-tracing-service-name
+    distributed-tracing-instance-id distributed-tracing-sampling-rate`,
+  'interop/proxy/v2-proxy': 'proxy proxy-failure-wait proxy-refresh-interval',
+  'interop/v2/request-table': 'enable-v2',
+  'interop/auth/tls-client-verification': `
+    client-cert-allowed-hostname peer-cert-allowed-cn host-whitelist peer-crl-file`,
+  'interop/storage/wire-entries': 'name initial-advertise-peer-urls advertise-client-urls',
+  'member/downgrade-service': 'downgrade-check-time',
+  'member/waiting': 'experimental-enable-lease-checkpoint',
+  'net/peer/dial': 'experimental-set-member-localaddr',
+  'net/peer/peer-transport': 'raft-read-timeout raft-write-timeout',
+  'platform/secure-server': 'certificate-recheck-interval',
+  'platform/tls': 'client-cert-file client-key-file',
+  'store/snapshot/snapshot-files': 'max-snapshots',
+  'store/wal/wal': 'max-wals unsafe-no-fsync',
+}
+
+const shownIn = new Map(
+  Object.entries(SHOWN_IN).flatMap(([file, names]) =>
+    names
+      .trim()
+      .split(/\s+/)
+      .map((name) => [name, file] as const),
+  ),
+)
+
+/** flag-table.test.ts shows that these warn or are refused, by their names. */
+const isUnmet = ({ feature }: NamedFlag): boolean => limitationOf(feature) !== undefined
+/** etcd takes these without a word, or refuses them. */
+const isOfHistory = ({ kind }: NamedFlag): boolean => kind === 'ignored' || kind === 'removed'
+
+test('every flag has its place', () => {
+  const without = flagTable.filter(
+    (flag) => !shownIn.has(flag.name) && !isUnmet(flag) && !isOfHistory(flag),
+  )
+  expect(without.map(({ name }) => name)).toEqual([])
+  expect([...shownIn.keys()].filter((name) => findFlag(name) === undefined)).toEqual([])
+})
+
+test.each([...shownIn])('--%s is named in %s', (name, file) => {
+  const text = readFileSync(join(import.meta.dirname, '../..', `${file}.test.ts`), 'utf8')
+  const isNamed = new RegExp(`-${name}(?![\\w-])|\\b${settingName(name)}\\b`).test(text)
+  expect(isNamed).toBe(true)
+})

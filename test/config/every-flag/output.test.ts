@@ -1,0 +1,51 @@
+// Goal: flags decide where the log goes, in what form, and how much of it. Method: the log that the flags ask for is opened,
+// written to and read back.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { openLog } from '../../../src/cmd/etcd/open-log.js'
+import type { ProcessLog } from '../../../src/platform/log.js'
+import { configOf, given } from '../given.js'
+import { createFolder } from './running.js'
+
+function written(flags: readonly string[], write: (log: ProcessLog) => void): readonly string[] {
+  const folder = createFolder()
+  const log = openLog(configOf(given([`--log-outputs=${join(folder, 'a.log')}`, ...flags])).log)
+  if (log === undefined) throw new Error('no log')
+  write(log)
+  log.flush()
+  return readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'))
+}
+
+test.each([
+  ['--log-level=warn', ['warn']],
+  ['--log-level=debug', ['debug', 'info', 'warn']],
+  ['--debug', ['debug', 'info', 'warn']],
+  ['--log-package-levels=etcdserver=DEBUG', ['debug', 'info', 'warn']],
+])('%s', (flag, levels) => {
+  const [text = ''] = written([flag], (log) => {
+    log.debug('one')
+    log.info('two')
+    log.warn('three')
+  })
+  expect([...text.matchAll(/"level":"(\w+)"/g)].map(([, level]) => level)).toEqual(levels)
+})
+
+test('--log-format=console', () => {
+  const [text] = written(['--log-format=console'], (log) => log.info('two', { n: 1 }))
+  expect(text).toMatch(/^\S+\tinfo\ttwo\t\{"n":1\}\n$/)
+})
+
+test('--log-output, the older name', () => {
+  const file = join(createFolder(), 'b.log')
+  expect(configOf(given([`--log-output=${file}`])).log.outputs).toEqual([file])
+})
+
+test('--enable-log-rotation and --log-rotation-config-json', () => {
+  const rules = '--log-rotation-config-json={"maxsize": 1}'
+  const write = (log: ProcessLog): void => {
+    for (let at = 0; at < 3; at++) log.info('x'.repeat(600_000))
+  }
+  expect(written([rules], write)).toHaveLength(1)
+  expect(written([rules, '--enable-log-rotation'], write)).toHaveLength(3)
+})

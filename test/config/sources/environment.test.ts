@@ -1,0 +1,149 @@
+// Goal: ETCD_* variables set flags as in etcd. Method: outcomes and notices for small environments.
+import { expect, test } from 'vitest'
+import { configOf, errorOf, exitCodeOf, given, givenYaml } from '../given.js'
+
+const messages = (outcome: ReturnType<typeof given>): readonly string[] =>
+  outcome.kind === 'print' ? [] : outcome.notices.map(({ level, message }) => `${level} ${message}`)
+
+test('a variable sets its flag and is reported', () => {
+  const outcome = given([], { ETCD_NAME: 'a' })
+  expect(configOf(outcome).name).toBe('a')
+  expect(outcome.kind === 'run' && outcome.notices[0]).toEqual({
+    level: 'info',
+    message: 'recognized and used environment variable',
+    fields: { 'variable-name': 'ETCD_NAME', 'variable-value': 'a' },
+  })
+})
+
+test('passwords are not logged, wherever they come from', () => {
+  const secret = 'a-secret'
+  for (const outcome of [
+    given([], { ETCD_DISCOVERY_PASSWORD: secret }),
+    given(['--discovery-password', secret]),
+  ]) {
+    expect(outcome.kind).toBe('run')
+    expect(JSON.stringify(outcome.kind === 'run' && outcome.notices)).not.toContain(secret)
+  }
+})
+
+test.each([
+  [['--name', 'b'], { ETCD_NAME: 'b' }],
+  [['--name', 'b'], { ETCD_NAME: '' }],
+  [['--enable-pprof'], { ETCD_ENABLE_PPROF: '1' }],
+  [['--log-outputs=stderr,stdout'], { ETCD_LOG_OUTPUTS: 'stdout,stderr' }],
+  [['--grpc-keepalive-interval=60s'], { ETCD_GRPC_KEEPALIVE_INTERVAL: '1m' }],
+])('%j beside the variable that says the same, or nothing: %j', (argv, environment) => {
+  expect(configOf(given(argv, environment))).toEqual(configOf(given(argv)))
+})
+
+test.each(['a', 'B'])('a flag and a variable that says something else (%j) are fatal', (text) => {
+  const outcome = given(['--name', 'b'], { ETCD_NAME: text })
+  expect(exitCodeOf(outcome)).toBe(1)
+  expect(outcome.kind === 'refuse' && outcome.notices).toEqual([
+    {
+      level: 'fatal',
+      message:
+        'conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))',
+      fields: { 'environment-variable': 'ETCD_NAME' },
+    },
+  ])
+})
+
+test('quotes that docker leaves around a value are no part of it, except of folders and passwords', () => {
+  const lines = {
+    ETCD_NAME: '"n2"',
+    ETCD_INITIAL_CLUSTER: '"n1=http://127.0.0.1:1,n2=http://127.0.0.1:2"',
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: "'http://127.0.0.1:2'",
+    ETCD_INITIAL_CLUSTER_STATE: '"existing"',
+    ETCD_HEARTBEAT_INTERVAL: '"99"\r',
+    ETCD_DATA_DIR: '"n2"',
+  }
+  const bare = Object.entries(lines).map(([name, text]) => [
+    name,
+    text.replace(/^.(.*?).\r?$/, '$1'),
+  ])
+  const expected = { ...Object.fromEntries(bare), ETCD_DATA_DIR: lines.ETCD_DATA_DIR }
+  expect(configOf(given([], lines))).toEqual(configOf(given([], expected)))
+  expect(configOf(given([], lines)).dataDir).toBe('"n2"')
+})
+
+test('of an older and a newer variable the newer one counts', () => {
+  for (const [older, newer] of [
+    [{ ETCD_DEBUG: 'true' }, { ETCD_LOG_LEVEL: 'warn' }],
+    [{ ETCD_LOG_OUTPUT: 'stdout' }, { ETCD_LOG_OUTPUTS: 'stderr' }],
+    [{ ETCD_EXPERIMENTAL_MAX_LEARNERS: '2' }, { ETCD_MAX_LEARNERS: '3' }],
+  ] as const) {
+    expect(configOf(given([], older))).not.toEqual(configOf(given([])))
+    expect(configOf(given([], { ...older, ...newer }))).toEqual(configOf(given([], newer)))
+  }
+})
+
+test('an empty variable is as good as none, but is a stranger', () => {
+  const outcome = given([], { ETCD_NAME: '' })
+  expect(configOf(outcome).name).toBe('default')
+  expect(messages(outcome)[0]).toBe('warn unrecognized environment variable')
+})
+
+test('an unknown variable with our prefix is a warning, others are ignored', () => {
+  const outcome = given([], { ETCD_FOO: 'b', PATH: '/bin', ETCDCTL_API: '3' })
+  const warnings = outcome.kind === 'run' ? outcome.notices.filter((n) => n.level === 'warn') : []
+  expect(warnings[0]).toEqual({
+    level: 'warn',
+    message: 'unrecognized environment variable',
+    fields: { 'environment-variable': 'ETCD_FOO=b' },
+  })
+  expect(warnings.filter((n) => n.message.startsWith('unrecognized'))).toHaveLength(1)
+})
+
+test('no warning shows a password', () => {
+  const outcome = given([], { ETCD_ROOT_PASSWORD: 'hunter2', ETCD_OTHER_PASSWORD: 'hunter2' })
+  expect(JSON.stringify(outcome)).not.toContain('hunter2')
+  expect(JSON.stringify(outcome)).toContain('"ETCD_OTHER_PASSWORD"')
+})
+
+test.each([
+  [{ ETCD_ELECTION_TIMEOUT: 'x' }, 'invalid value "x" for ETCD_ELECTION_TIMEOUT: parse error'],
+  [{ ETCD_ENABLE_PPROF: 'yes' }, 'invalid value "yes" for ETCD_ENABLE_PPROF: parse error'],
+  [
+    { ETCD_LISTEN_PEER_URLS: 'foo' },
+    'invalid value "foo" for ETCD_LISTEN_PEER_URLS: URL scheme must be http, https, unix, or unixs: foo',
+  ],
+  [
+    { ETCD_ELECTION_TIMEOUT: 'x', ETCD_HEARTBEAT_INTERVAL: 'y' },
+    'invalid value "y" for ETCD_HEARTBEAT_INTERVAL: parse error',
+  ],
+])('a bad variable is refused with 1: %j', (environment, text) => {
+  const outcome = given([], environment)
+  expect(errorOf(outcome)).toBe(text)
+  expect(exitCodeOf(outcome)).toBe(1)
+})
+
+test('ETCD_VERSION is set aside with a warning; ETCD_UNSUPPORTED_ARCH without', () => {
+  const outcome = given([], { ETCD_VERSION: '3.4', ETCD_UNSUPPORTED_ARCH: 'arm' })
+  expect(outcome.kind).toBe('run')
+  expect(messages(outcome)[0]).toBe('warn cannot set special environment variable')
+  expect(messages(outcome)).not.toContain('warn unrecognized environment variable')
+})
+
+test('what etcd 3.7 says of a setting is logged, from each source', () => {
+  const kept = 'info --max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.'
+  for (const outcome of [
+    given(['--max-snapshots=5']),
+    given([], { ETCD_MAX_SNAPSHOTS: '5' }),
+    givenYaml('max-snapshots: 5'),
+  ])
+    expect(messages(outcome)).toContain(kept)
+  const enforced = expect.stringContaining('The default value is enforced, ignoring user input.')
+  expect(messages(given(['--v2-deprecation=gone']))).toContainEqual(enforced)
+  expect(messages(given(['--v2-deprecation=write-only']))).not.toContainEqual(enforced)
+  const unsaved = expect.stringContaining('checkpointing is enabled without persistence')
+  expect(messages(given(['--feature-gates=LeaseCheckpoint=true']))).toContainEqual(unsaved)
+  expect(messages(given(['--feature-gates=AllAlpha=true']))).not.toContainEqual(unsaved)
+})
+
+test('peer timeouts below 5s are raised and reported', () => {
+  const outcome = given(['--raft-read-timeout=1s', '--raft-write-timeout=6s'])
+  expect(configOf(outcome)).toMatchObject({ raftReadTimeoutMs: 5000, raftWriteTimeoutMs: 6000 })
+  expect(messages(outcome)).toContain('info raft-read-timeout increased to minimum value: 5s')
+  expect(messages(outcome).join()).not.toContain('raft-write-timeout')
+})

@@ -1,0 +1,113 @@
+// Goal: the index knows which keys live and since when, however it learnt of them, and forgets those that are gone. Method:
+// a few keys that are written, restored and compacted.
+import { expect, test, vi } from 'vitest'
+import { KeyIndex, NO_SLOT } from '../../../../src/core/mvcc/key-index/key-index.js'
+
+function emptyIndex(): KeyIndex {
+  const index = new KeyIndex()
+  index.endRestore()
+  return index
+}
+
+/** Each known key as `key created/version`, in order, and how many live. */
+function shown(index: KeyIndex): [string[], number] {
+  const keys: string[] = []
+  index.walk('', undefined, (key, slot) => {
+    keys.push(`${key} ${index.createRevision(slot)}/${index.version(slot)}`)
+    return true
+  })
+  return [keys, index.liveCount]
+}
+
+/** A row of a key that was made at revision 2; version 0 is a tombstone. */
+const row = (main: number, version: number) => ({
+  main,
+  sub: 0,
+  createRevision: 2,
+  version,
+  bytes: 9,
+})
+
+test('a key that comes back begins a new life', () => {
+  const index = emptyIndex()
+  const slot = index.put('a', 2, 0)
+  index.put('a', 3, 0)
+  expect(shown(index)).toEqual([['a 2/2'], 1])
+  index.delete(slot, 4, 0)
+  expect(shown(index)).toEqual([['a 0/0'], 0])
+  index.put('a', 5, 0)
+  expect(shown(index)).toEqual([['a 5/1'], 1])
+  expect([1, 3, 4].map((main) => index.chains.main(index.visibleAt(slot, main)))).toEqual([0, 3, 0])
+  expect([1, 2, 4].map((main) => index.hasRowAt(slot, main))).toEqual([false, true, true])
+})
+
+test('a key without a revision is forgotten, and its slot serves the next one', () => {
+  const index = emptyIndex()
+  const [gone = 0, stays = 0] = ['a', 'b'].map((key, sub) => index.put(key, 2, sub))
+  index.delete(gone, 3, 0)
+  const cuts = vi.spyOn(index.chains, 'truncate')
+  for (const slot of [gone, gone, stays])
+    index.compactSlot(slot, { main: 4, keepsTombstone: true }, () => undefined)
+  // Neither a free slot nor a key of one revision costs a cut.
+  expect(cuts).toHaveBeenCalledTimes(1)
+  expect([index.slotOf('a'), index.keyOf(gone), shown(index)]).toEqual([
+    NO_SLOT,
+    '',
+    [['b 2/1'], 1],
+  ])
+  expect([index.put('c', 5, 0), index.put('d', 6, 0), index.slotEnd]).toEqual([gone, 2, 3])
+})
+
+test.each([
+  ['alone', false],
+  ['behind a kept index', true],
+])('rows that are restored %s end, renew and add keys', (_, isKept) => {
+  const index = new KeyIndex()
+  for (const [key, version] of [
+    ['b', 1],
+    ['c', 0],
+    ['d', 1],
+    ['e', 0],
+  ] as const) {
+    if (isKept) {
+      const head = index.chains.push(0, 2, 0, version === 0)
+      index.restoreKey({ key, sharedBytes: 0, head, createRevision: 2 * version, version })
+    } else index.restore(key, row(2, version))
+  }
+  expect([index.restore('b', row(2, 5)), index.firstRewriteMain]).toEqual([false, 0])
+  const rows = [
+    ['z', 1],
+    ['a', 0],
+    ['b', 0],
+    ['c', 1],
+    ['d', 2],
+    ['e', 0],
+  ] as const
+  for (const [at, [key, version]] of rows.entries()) {
+    expect(index.restore(key, row(3 + at, version))).toBe(true)
+  }
+  index.endRestore()
+  index.endRestore()
+  expect(shown(index)).toEqual([['a 0/0', 'b 0/0', 'c 2/1', 'd 2/2', 'e 0/0', 'z 2/1'], 3])
+  expect([index.firstRewriteMain, index.chains.rowBytes(index.head(index.slotOf('z')))]).toEqual([
+    5, 9,
+  ])
+})
+
+test('keys are sorted once: the end of a restore does not look at those of a kept index again', () => {
+  const index = new KeyIndex()
+  const head = index.chains.push(0, 2, 0, false)
+  index.restoreKey({ key: 'a', sharedBytes: 0, head, createRevision: 2, version: 1 })
+  const looks = vi.spyOn(index, 'keyOf')
+  index.endRestore()
+  expect([shown(index), looks.mock.calls]).toEqual([[['a 2/1'], 1], []])
+})
+
+test('the earliest revision at which a compaction removes a restored row counts', () => {
+  const index = new KeyIndex()
+  const noted = [7, 9, 4].map((main) => {
+    index.noteRewrite(main)
+    return index.firstRewriteMain
+  })
+  expect(noted).toEqual([7, 7, 4])
+})

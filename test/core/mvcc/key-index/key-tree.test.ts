@@ -1,0 +1,101 @@
+// Goal: the tree of keys stays in order and counts right. Method: random inserts, removals and marks beside a sorted list.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { KeyTree } from '../../../../src/core/mvcc/key-index/key-tree.js'
+import { KeyTreeBuilder } from '../../../../src/core/mvcc/key-index/key-tree-builder.js'
+
+const ORDERS = ['ascending', 'descending', 'mixed', 'built'] as const
+type Order = (typeof ORDERS)[number]
+
+const name = (at: number): string => `k${String(at).padStart(5, '0')}`
+
+function numbersIn(order: Order, count: number): readonly number[] {
+  const numbers = Array.from({ length: count }, (_, at) => at)
+  if (order === 'descending') numbers.reverse()
+  if (order === 'mixed') numbers.sort((a, b) => ((a * 7919) % 1009) - ((b * 7919) % 1009))
+  return numbers
+}
+
+function treeOf(numbers: readonly number[], order: Order, live: ReadonlySet<number>): KeyTree {
+  const tree = new KeyTree((slot) => live.has(slot))
+  if (order !== 'built') for (const at of numbers) tree.insert(name(at), at)
+  else {
+    const keys = new KeyTreeBuilder()
+    for (const at of numbers) keys.append(name(at), at, live.has(at))
+    tree.build(keys)
+  }
+  return tree
+}
+
+/** Looks at ranges that begin and end at keys, between them and outside of them. */
+function compare(tree: KeyTree, present: ReadonlySet<number>, live: ReadonlySet<number>): void {
+  const sorted = [...present].sort((a, b) => a - b)
+  const names = sorted.map(name)
+  const liveBelow = [0]
+  for (const [at, slot] of sorted.entries()) {
+    liveBelow.push((liveBelow[at] ?? 0) + (live.has(slot) ? 1 : 0))
+  }
+  const placeOf = (bound: string): number => {
+    const place = names.findIndex((one) => one >= bound)
+    return place < 0 ? names.length : place
+  }
+  const bounds = [0, 32, 64, 500, 1023].map((part) => names[(part * names.length) >>> 10] ?? 'l')
+  for (const start of ['', ...bounds, `${bounds[3]}~`]) {
+    for (const end of [undefined, '', ...bounds]) {
+      const from = placeOf(start)
+      const until = Math.max(from, end === undefined ? names.length : placeOf(end))
+      const walked: number[] = []
+      tree.walk(start, end, (_, slot) => walked.push(slot) < 70)
+      expect(walked).toEqual(sorted.slice(from, Math.min(until, from + 70)))
+      expect(tree.countLive(start, end)).toBe((liveBelow[until] ?? 0) - (liveBelow[from] ?? 0))
+    }
+  }
+  expect(tree.liveCount).toBe(live.size)
+}
+
+function check(order: Order, count: number, salt: number): void {
+  const numbers = numbersIn(order, count)
+  const present = new Set(numbers)
+  const live = new Set(numbers.filter((at) => (at + salt) % 3 !== 0))
+  const tree = treeOf(numbers, order, live)
+  compare(tree, present, live)
+  // A deletion of a range, of which some keys come back.
+  const [from, until] = [count >>> 2, (count >>> 1) + (salt % 40)]
+  const gone = tree.endLive(name(from), name(until))
+  const lived = [...live].filter((at) => at >= from && at < until)
+  expect(gone).toEqual(lived.sort((a, b) => a - b))
+  for (const at of gone) live.delete(at)
+  for (const at of gone.filter((slot) => slot % 7 === 0)) {
+    live.add(at)
+    tree.addLive(name(at), 1)
+  }
+  compare(tree, present, live)
+  // Whole stretches go, and single keys elsewhere.
+  const isRemoved = (at: number): boolean => (at >>> 6) % 3 === salt % 3 || (at + salt) % 5 === 0
+  for (const at of numbers.filter(isRemoved)) {
+    if (live.delete(at)) tree.addLive(name(at), -1)
+    tree.remove(name(at))
+    present.delete(at)
+  }
+  compare(tree, present, live)
+  for (const at of numbers.filter((one) => isRemoved(one) && one % 2 === 0)) {
+    tree.insert(name(at), at)
+    present.add(at)
+  }
+  compare(tree, present, live)
+  for (const at of present) {
+    if (live.delete(at)) tree.addLive(name(at), -1)
+    tree.remove(name(at))
+  }
+  compare(tree, new Set(), live)
+}
+
+test.each(ORDERS)('keeps %s keys in order', (order) => {
+  const sizes = fc.integer({ min: 0, max: 300 })
+  fc.assert(
+    fc.property(sizes, fc.nat(50), (count, salt) => check(order, count, salt)),
+    { numRuns: 5 },
+  )
+  // Three levels, of leaves that are half full.
+  check(order, 2500, 1)
+})

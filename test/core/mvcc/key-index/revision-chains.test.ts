@@ -1,0 +1,119 @@
+// Goal: a chain finds, lists and drops the revisions of a key, in few steps however long it is. Method: chains with known
+// revisions; steps are counted as looks at links.
+import { describe, expect, test, vi } from 'vitest'
+import { RevisionChains } from '../../../../src/core/mvcc/key-index/revision-chains.js'
+
+/** Revisions as `main.sub`, oldest first; a tombstone has a `t` behind. */
+function chainOf(revisions: string) {
+  const chains = new RevisionChains()
+  let head = 0
+  for (const one of revisions.split(' ')) {
+    const [main = 0, sub = 0] = one.replace('t', '').split('.').map(Number)
+    head = chains.push(head, main, sub, one.endsWith('t'))
+  }
+  const show = (link: number): string =>
+    `${chains.main(link)}.${chains.sub(link)}${chains.isTombstone(link) ? 't' : ''}`
+  const showAll = (from: number): string =>
+    from === 0 ? '' : `${showAll(chains.previous(from))} ${show(from)}`.trim()
+  return { chains, head, show, showAll }
+}
+
+test('links beyond the first 32,768 keep all that they know', () => {
+  const chains = new RevisionChains()
+  let head = 0
+  for (let at = 1; at <= 40_000; at++) {
+    head = chains.push(head, 2 ** 33 + at, at, at % 2 === 0)
+    chains.setRowBytes(head, at + 7)
+  }
+  for (const at of [1, 32_767, 32_768, 32_769, 40_000]) {
+    const link = chains.find(head, 2 ** 33 + at)
+    expect(chains.revisionsOf([link])).toEqual({ mains: [2 ** 33 + at], subs: [at] })
+    expect([chains.isTombstone(link), chains.rowBytes(link)]).toEqual([at % 2 === 0, at + 7])
+  }
+})
+
+test('a link is before a later main revision, and before a later change of its own', () => {
+  const { chains, head } = chainOf('5.2')
+  const asked = [
+    [4, 9],
+    [5, 2],
+    [5, 3],
+    [6, 0],
+  ] as const
+  expect(asked.map(([main, sub]) => chains.isBefore(head, main, sub))).toEqual([
+    false,
+    false,
+    true,
+    true,
+  ])
+})
+
+describe('in a chain of 4,000 revisions', () => {
+  const long = () => chainOf(Array.from({ length: 4000 }, (_, at) => `${at + 1}.0`).join(' '))
+
+  test('any is found in a few dozen steps, also behind a cut', () => {
+    const { chains, head } = long()
+    const looks = vi.spyOn(chains, 'main')
+    for (const oldest of [1, 1000]) {
+      chains.truncate(head, { main: oldest, keepsTombstone: true }, () => undefined)
+      for (const main of [oldest, 1023, 1024, 2500, 3999]) {
+        looks.mockClear()
+        const link = chains.find(head, main)
+        expect(looks.mock.calls.length).toBeLessThan(70)
+        expect(chains.main(link)).toBe(main)
+      }
+    }
+  })
+
+  test('the next few are listed without a walk over the rest', () => {
+    const { chains, head } = long()
+    const steps = vi.spyOn(chains, 'previous')
+    const links: number[] = []
+    chains.linksAfter(head, 100, 3, links)
+    expect(links.map((link) => chains.main(link))).toEqual([103, 102, 101])
+    expect(steps.mock.calls.length).toBeLessThan(30)
+  })
+})
+
+test.each([
+  [0, 1, '2.0'],
+  [0, 2, '3.2 3.1 3.0 2.0'],
+  [2, 1, '3.2 3.1 3.0'],
+  [3, 1, '5.0'],
+  [3, 9, '6.0 5.0'],
+])('behind revision %i, %i links with the rest of their transaction are %s', (main, max, listed) => {
+  const { chains, head, show } = chainOf('2.0 3.0 3.1 3.2 5.0 6.0')
+  const links = [99]
+  expect(chains.linksAfter(head, main, max, links)).toBe(links[0])
+  expect(links.map(show).join(' ')).toBe(listed)
+})
+
+test.each([
+  [1, true, '2.0 3.0 4.1t 6.0 7.0t', ''],
+  [2, true, '2.0 3.0 4.1t 6.0 7.0t', ''],
+  [3, true, '3.0 4.1t 6.0 7.0t', '2.0'],
+  [4, true, '4.1t 6.0 7.0t', '3.0 2.0'],
+  [4, false, '6.0 7.0t', '4.1t 3.0 2.0'],
+  [5, true, '6.0 7.0t', '4.1t 3.0 2.0'],
+  [8, true, '', '7.0t 6.0 4.1t 3.0 2.0'],
+])('a cut at %i (keeping its tombstone: %s) leaves "%s"', (main, keepsTombstone, left, dropped) => {
+  const { chains, head, show, showAll } = chainOf('2.0 3.0 4.1t 6.0 7.0t')
+  const gone: string[] = []
+  const rest = chains.truncate(head, { main, keepsTombstone }, (link) => gone.push(show(link)))
+  expect([showAll(rest), gone.join(' '), chains.count]).toEqual([left, dropped, 5 - gone.length])
+})
+
+test('a cut that drops nothing does not walk the chain', () => {
+  const { chains, head } = chainOf('5.0 6.0 7.0 8.0 9.0')
+  const steps = vi.spyOn(chains, 'previous')
+  for (const main of [4, 5]) chains.truncate(head, { main, keepsTombstone: true }, () => undefined)
+  expect(steps.mock.calls.length).toBeLessThanOrEqual(1)
+})
+
+test('links that were dropped are used again before new ones', () => {
+  const { chains, head } = chainOf('2.0 3.0 4.0')
+  const gone: number[] = []
+  chains.truncate(head, { main: 4, keepsTombstone: true }, (link) => gone.push(link))
+  const taken = [5, 6, 7].map((main) => chains.push(0, main, 0, false))
+  expect(taken.sort()).toEqual([...gone, head + 1].sort())
+})

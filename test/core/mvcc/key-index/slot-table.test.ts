@@ -1,0 +1,87 @@
+// Goal: the table finds what was added and nothing else. Method: random additions and removals beside a map; a seed.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { type HashSeed, SlotTable } from '../../../../src/core/mvcc/key-index/slot-table.js'
+
+function filled(keys: readonly string[], count = keys.length, seed?: HashSeed): SlotTable {
+  const table = new SlotTable(keys, seed)
+  const hashes = table.gather()
+  for (const key of keys.slice(0, count)) hashes.add(key, 0)
+  table.fill(hashes)
+  return table
+}
+
+test.each([
+  undefined,
+  { low: 0, high: 0 },
+  { low: 0x89ab_cdef, high: -1 },
+])('finds the keys that are present, whatever came and went, with seed %o', (seed) => {
+  fc.assert(
+    fc.property(fc.array(fc.tuple(fc.nat({ max: 400 }), fc.boolean())), (steps) => {
+      const keys: string[] = []
+      const table = new SlotTable(keys, seed)
+      const present = new Map<string, number>()
+      for (const [at, isAdded] of steps) {
+        // Lengths of all remainders, bytes above 127 and zeros.
+        const key = `${'\0\xff'.repeat(at % 3)}${at.toString(36)}`
+        const slot = table.get(key)
+        expect(slot).toBe(present.get(key) ?? -1)
+        if (isAdded && slot < 0) {
+          keys.push(key)
+          table.addLastLookup(keys.length - 1)
+          present.set(key, keys.length - 1)
+        } else if (!isAdded && slot >= 0) {
+          table.delete(key)
+          present.delete(key)
+        }
+      }
+      const absent = keys.filter((key) => !present.has(key))
+      for (const key of absent) expect(table.get(key)).toBe(-1)
+      for (const [key, slot] of present) expect(table.get(key)).toBe(slot)
+    }),
+    { numRuns: 100 },
+  )
+})
+
+test.each([0, 700, 5000])('filled with %i keys, grows to many and shrinks to none', (count) => {
+  const keys = Array.from({ length: 5000 }, (_, at) => `some/key/${at * 7919}`)
+  const table = filled(keys, count)
+  for (let slot = count; slot < keys.length; slot++) {
+    expect(table.get(keys[slot] as string)).toBe(-1)
+    table.addLastLookup(slot)
+  }
+  expect(() => table.fill(table.gather())).toThrow('empty')
+  expect(keys.every((key, slot) => table.get(key) === slot)).toBe(true)
+  expect(table.get('some/key/x')).toBe(-1)
+  for (const key of keys.filter((_, at) => at % 2 === 0)) table.delete(key)
+  expect(keys.every((key, slot) => table.get(key) === (slot % 2 === 0 ? -1 : slot))).toBe(true)
+  for (const key of keys.filter((_, at) => at % 2 === 1)) table.delete(key)
+  expect(keys.every((key) => table.get(key) === -1)).toBe(true)
+  expect(() => table.delete('some/key/0')).toThrow('present')
+})
+
+/** With this seed each pair has one HalfSipHash-1-3. */
+const SEED = { low: 0x0102_0304, high: 0x0506_0708 }
+
+test.each([
+  ['22f27297', '4f0130868f'],
+  ['0eca2718a', '851d07bcc08'],
+])('%s and %s collide under one seed only, and are told apart', (one, other) => {
+  /** Keys are compared only where their hashes are equal. */
+  const collide = (seed: typeof SEED): boolean => {
+    const keys = [one, other]
+    const table = filled(keys, 1, seed)
+    expect(table.get(other)).toBe(-1)
+    keys[0] = other
+    return table.get(other) === 0
+  }
+  expect([SEED, { ...SEED, low: 1 }, { ...SEED, high: 1 }].map(collide)).toEqual([
+    true,
+    false,
+    false,
+  ])
+  const table = filled([one, other], 2, SEED)
+  expect([table.get(one), table.get(other)]).toEqual([0, 1])
+  table.delete(one)
+  expect([table.get(one), table.get(other)]).toEqual([-1, 1])
+})

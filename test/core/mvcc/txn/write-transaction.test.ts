@@ -1,0 +1,119 @@
+// Goal: a transaction reports each change once, and touches leases only where they change. Method: its events, and what it
+// asks of the leases.
+import { expect, test, vi } from 'vitest'
+import { leaseId, revision } from '../../../../src/base/ids.js'
+import { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
+import type { StoreEvent } from '../../../../src/core/mvcc/store-event.js'
+import { evaluateCompare } from '../../../../src/core/mvcc/txn/txn-compare.js'
+import { KeyValue } from '../../../../src/wire/mvccpb.js'
+import { Compare } from '../../../../src/wire/rpc.js'
+import {
+  bytes,
+  NO_LEASE,
+  openFixture,
+  put,
+  remove,
+  text,
+} from '../../../store/backend/store-fixture.js'
+
+const shown = ({ type, key, modRevision, sub, isCreate }: StoreEvent): string =>
+  `${modRevision}.${sub} ${isCreate ? 'CREATE' : type} ${key}`
+
+/** A store that deletes three keys or more in one run, whose rows are written at `write`. */
+async function withRuns() {
+  const { backend, attachments } = await openFixture()
+  const runs: { keys: readonly string[]; write: () => void }[] = []
+  const rows = new Proxy(backend.rows, {
+    get: (all, name) => {
+      if (name !== 'tombstones') return Reflect.get(all, name).bind(all)
+      const append = ({ keys }: { keys: string[] }, write: () => void) => runs.push({ keys, write })
+      return { keysMin: 3, append }
+    },
+  })
+  const store = new MvccStore({ rows, attachments, hashesCompactions: false })
+  store.finishRestore()
+  return { store, attachments, runs }
+}
+
+test('a lease is asked to take or let go of a key only when that changes', async () => {
+  const { store, attachments } = await openFixture()
+  const asked: string[] = []
+  for (const name of ['attach', 'detach'] as const) {
+    const work = attachments[name].bind(attachments)
+    attachments[name] = (lease, key) => {
+      asked.push(`${name} ${lease}`)
+      work(lease, key)
+    }
+  }
+  for (const lease of [0n, 1n, 1n, 2n, 0n, 3n]) put(store, 'a', 'v', leaseId(lease))
+  put(store, 'b', 'v')
+  remove(store, 'a', 'c')
+  expect(asked).toEqual(['attach 1', 'detach 1', 'attach 2', 'detach 2', 'attach 3', 'detach 3'])
+})
+
+test('changes in front of, between and behind runs of deletions keep their order', async () => {
+  const { store, attachments, runs } = await withRuns()
+  for (const key of 'abcdefgh') put(store, key, 'v', key === 'b' ? leaseId(1n) : NO_LEASE)
+  const transaction = store.begin()
+  transaction.put(bytes('x'), bytes('v'), NO_LEASE)
+  const counts = [
+    ['a', 'd'],
+    ['d', 'f'],
+    ['f', 'i'],
+  ] as const
+  expect(counts.map(([key, end]) => transaction.deleteRange(key, end))).toEqual([3, 2, 3])
+  transaction.put(bytes('x'), bytes('w'), NO_LEASE)
+  const { events } = transaction.end()
+  const deleted = [...'abcdefgh'].map((key, at) => `10.${at + 1} DELETE ${key}`)
+  expect([...events].map(shown)).toEqual(['10.0 CREATE x', ...deleted, '10.9 PUT x'])
+  expect([events.length, attachments.leases.size]).toEqual([10, 0])
+  expect(runs.map(({ keys }) => keys.join(''))).toEqual(['abc', 'fgh'])
+  // Their rows must be written before a compaction may remove them.
+  store.compact(10)
+  expect(store.compactSome(1)).toBe('waiting')
+  for (const { write } of runs) write()
+  expect(store.compactSome(1)).toBe('more')
+})
+
+test('a transaction that has ended does nothing more', async () => {
+  const transaction = (await openFixture()).store.begin()
+  transaction.end()
+  expect(() => transaction.deleteRange('a', '')).toThrow('ended')
+})
+
+test('events that are read again are those that were reported, with the value before', async () => {
+  const { store, backend } = await openFixture({ hashesCompactions: false })
+  const live = ['1', '2', undefined, '3'].flatMap((value) => {
+    const transaction = store.begin()
+    if (value === undefined) transaction.deleteRange('a', '')
+    else transaction.put(bytes('a'), bytes(value), NO_LEASE)
+    return [...transaction.end().events]
+  })
+  const read = await new Promise<readonly StoreEvent[]>((resolve) =>
+    store.eventsSince({ from: 2, to: 5, revisionsMax: 9 }, (outcome) =>
+      resolve(outcome.kind === 'events' ? outcome.events : []),
+    ),
+  )
+  const expected = ['2.0 CREATE a', '3.0 PUT a', '4.0 DELETE a', '5.0 CREATE a']
+  expect([live.map(shown), read.map(shown)]).toEqual([expected, expected])
+  expect(read.map(({ kv }) => text(kv))).toEqual(live.map(({ kv }) => text(kv)))
+  // A deletion is encoded once for all who watch it.
+  expect(live[2]?.kv).toBe(live[2]?.kv)
+  const before = () =>
+    live.map((event) => store.prevKv(event)).map((kv) => kv && text(KeyValue.decode(kv).value))
+  expect(before()).toEqual([undefined, '1', '2', undefined])
+  store.compact(3)
+  const reads = vi.spyOn(backend.rows, 'getRow')
+  expect([before(), reads.mock.calls]).toEqual([[undefined, undefined, '2', undefined], [[3, 0]]])
+})
+
+test('a comparison of an unknown kind holds, and one that cannot be read does not', async () => {
+  const { store } = await openFixture()
+  put(store, 'a', 'v')
+  const compare = Compare.create({ key: bytes('a'), target: 'MOD', modRevision: revision(9) })
+  expect(evaluateCompare({ ...compare, result: 'UNKNOWN' }, (query) => store.range(query))).toBe(
+    true,
+  )
+  const failing = () => ({ kind: 'failed', code: 'COMPACTED' }) as const
+  expect(evaluateCompare({ ...compare, result: 'NOT_EQUAL' }, failing)).toBe(false)
+})

@@ -1,0 +1,84 @@
+// Goal: a client that is slowed down for its neighbours loses no write, and a stop answers what it has waiting. Method: a
+// daemon, one client with 600 puts of 32 KiB at once, and another that writes a little all the time.
+import { afterEach, expect, test } from 'vitest'
+import { prefixEnd, V3Client } from '../support/clients/v3-client.js'
+import { Cluster } from '../support/cluster.js'
+import { logsOnFailure } from '../support/logs-on-failure.js'
+import type { MemberOptions } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
+
+const PUTS = 600
+const VALUE = 'v'.repeat(32 * 1024)
+const STOPPED = '14 UNAVAILABLE: etcdserver: server stopped'
+const WAITING = { timeout: 20_000 }
+const SLOWED = 'throttling a client with many large writes in flight'
+
+describeWith(['daemon'], 'a flood of large puts', () => {
+  let cluster: Cluster | undefined
+  let end = (): void => undefined
+  logsOnFailure(() => cluster)
+  afterEach(async () => {
+    end()
+    await cluster?.destroy()
+  })
+
+  async function begin(flags: readonly string[]) {
+    // A member that keeps up with its client has no flood.
+    const environment = { GOFAIL_FAILPOINTS: 'beforeApplyOneEntryNormal=sleep(3)' }
+    const adapt = async (plan: MemberOptions) => ({ ...plan, environment })
+    cluster = new Cluster({ name: 'floods', flags, adapt })
+    await cluster.startAll(['ours'])
+    await cluster.healthy()
+    const [member] = cluster.members
+    if (member === undefined) throw new Error('no member')
+    const noisy = new V3Client(member.clientUrl)
+    // Through the gateway: clients of grpc-js would share one connection, and count as one.
+    const quiet = { count: 0 }
+    const body = JSON.stringify({ key: btoa('quiet') })
+    const put = (): Promise<Response> => {
+      quiet.count++
+      return fetch(`${member.clientUrl}/v3/kv/put`, { method: 'POST', body })
+    }
+    await (await put()).text()
+    const timer = setInterval(() => put().then((answer) => answer.text(), String), 50)
+    end = () => {
+      clearInterval(timer)
+      noisy.close()
+    }
+    const puts = Array.from({ length: PUTS }, (_, at) =>
+      noisy.put(`noisy/${at}`, VALUE, 60_000).then(
+        () => 'written',
+        (error: Error) => error.message,
+      ),
+    )
+    await expect.poll(() => member.log().includes(SLOWED), WAITING).toBe(true)
+    const count = async (): Promise<number> => {
+      const reader = new V3Client(member.clientUrl)
+      const all = { key: 'noisy/', range_end: prefixEnd('noisy/'), count_only: true }
+      return Number((await reader.range(all).finally(() => reader.close())).count)
+    }
+    return { member, outcomes: Promise.all(puts), count, quiet }
+  }
+
+  test.each([0, 2])('is written whole, with %i client threads', async (threads) => {
+    const { outcomes, count } = await begin([`--client-threads=${threads}`])
+    expect(new Set(await outcomes)).toEqual(new Set(['written']))
+    expect(await count()).toBe(PUTS)
+  })
+
+  test('gets an answer to each put when the member stops', async () => {
+    const { member, outcomes, count, quiet } = await begin([])
+    // A put that has not arrived is ended by its connection.
+    const arrived = async (): Promise<number> => {
+      const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text()
+      return Number(/^grpc_server_msg_received_total\{.*"Put".*\} (\d+)$/m.exec(metrics)?.[1])
+    }
+    await expect.poll(async () => (await arrived()) - quiet.count >= PUTS, WAITING).toBe(true)
+    await member.stop()
+    const ended = await outcomes
+    expect(ended.filter((outcome) => outcome !== 'written' && outcome !== STOPPED)).toEqual([])
+    member.start()
+    await cluster?.healthy()
+    expect(await count()).toBeGreaterThanOrEqual(ended.filter((one) => one === 'written').length)
+  })
+})

@@ -1,0 +1,119 @@
+// Goal: users and roles are one in a cluster of all kinds of members, whichever member is asked to change them, and what they
+// forbid is written by none. Method: a cluster of two versions of etcd and ours; each makes a user and a role, and all
+// tell the same; with authentication on, users write through each member; then HashKV must agree.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Cluster } from '../support/cluster.js'
+import { logsOnFailure } from '../support/logs-on-failure.js'
+import type { MemberKind, MemberProcess } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
+import { until } from '../support/until.js'
+
+describeWith(['etcd', 'etcd-3.5', 'etcdctl', 'daemon'], 'users among members of all kinds', () =>
+  users(['etcd', 'etcd-3.5', 'ours']),
+)
+describeWith(['etcd-3.5', 'etcd-3.6', 'etcdctl', 'daemon'], 'users beside 3.5 and 3.6', () =>
+  users(['etcd-3.5', 'etcd-3.6', 'ours']),
+)
+
+function users(kinds: readonly MemberKind[]): void {
+  let cluster: Cluster
+  logsOnFailure(() => cluster)
+  beforeAll(async () => {
+    cluster = await Cluster.start({ name: 'users', kinds })
+  })
+  afterAll(() => cluster?.destroy())
+
+  test('each member makes users and roles, and all know them', async () => {
+    for (const at of cluster.members) {
+      const [user, role, key] = [`of-${at.name}`, `r-${at.name}`, `${at.name}/`]
+      await cluster.ctl(['user', 'add', `${user}:secret`], { at })
+      await cluster.ctl(['role', 'add', role], { at })
+      await cluster.ctl(['role', 'grant-permission', role, 'readwrite', key, '--prefix'], { at })
+      await cluster.ctl(['user', 'grant-role', user, role], { at })
+    }
+    const told = new Set<string>()
+    for (const at of cluster.members) {
+      const parts = [await cluster.ctl(['user', 'list'], { at })]
+      for (const { name } of cluster.members) {
+        parts.push(await cluster.ctl(['user', 'get', `of-${name}`], { at }))
+        parts.push(await cluster.ctl(['role', 'get', `r-${name}`], { at }))
+      }
+      told.add(parts.join('\n'))
+    }
+    expect([...told]).toHaveLength(1)
+    expect([...told][0]).toContain('KV Write:\n\t[ours3/, ours30) (prefix ours3/)')
+  })
+
+  test('with authentication on, a user writes its own keys through each member, and no others', async () => {
+    // A password that is given to 3.5 would not be known to all.
+    for (const args of [
+      ['user', 'add', 'root:root'],
+      ['user', 'grant-role', 'root', 'root'],
+      ['auth', 'enable'],
+    ])
+      await cluster.ctl(args, { at: cluster.member('ours3') })
+    let written = 0
+    for (const at of cluster.members) {
+      for (const { name } of cluster.members) {
+        // Of a password that 3.5 has hashed, members of 3.4 know nothing.
+        if (name.startsWith('etcd-3.5') && at.options.kind === 'etcd') continue
+        const as = ['--user', `of-${name}:secret`]
+        await cluster.ctl([...as, 'put', `${name}/from-${at.name}`, 'x'], { at })
+        written++
+        const refused = await cluster.tryCtl([...as, 'put', `other/${name}`, 'x'], { at })
+        expect(refused.stderr).toContain('etcdserver: permission denied')
+      }
+      const nobody = await cluster.tryCtl(['put', 'a', 'x'], { at })
+      expect(nobody.stderr).toContain('etcdserver: user name is empty')
+    }
+    await cluster.ctl(['--user', 'root:root', 'auth', 'disable'])
+    expect(
+      (await cluster.ctl(['get', '', '--from-key', '--keys-only'])).match(/\S+/g),
+    ).toHaveLength(written)
+    expect((await cluster.hashes()).size).toBe(1)
+  })
+}
+
+for (const theirs of ['etcd', 'etcd-3.5'] as const)
+  describeWith([theirs, 'etcdctl', 'daemon'], `tokens among ours and ${theirs}`, () => {
+    let cluster: Cluster
+    logsOnFailure(() => cluster)
+    beforeAll(async () => {
+      cluster = await Cluster.start({ name: 'tokens', kinds: ['ours', theirs, 'ours'] })
+    })
+    afterAll(() => cluster?.destroy())
+
+    async function ask(at: MemberProcess, path: string, body: object, token = ''): Promise<object> {
+      const headers = token === '' ? {} : { Authorization: token }
+      const request = { method: 'POST', headers, body: JSON.stringify(body) }
+      const response = await fetch(`${at.clientUrl}/v3/${path}`, request)
+      return (await response.json()) as object
+    }
+
+    test('a token that one member gave is good at all, until its user goes', async () => {
+      for (const args of ['user add root:r', 'user grant-role root root', 'user add ann:a'])
+        await cluster.ctl(args.split(' '))
+      await cluster.ctl(['user', 'grant-role', 'ann', 'root'])
+      await cluster.ctl(['auth', 'enable'])
+      const tokens: string[] = []
+      for (const from of cluster.members) {
+        const given = await ask(from, 'auth/authenticate', { name: 'ann', password: 'a' })
+        const { token } = given as { readonly token: string }
+        tokens.push(token)
+        for (const at of cluster.members)
+          expect(
+            await ask(at, 'kv/range', { key: 'YQ==' }, token),
+            `${from.name}, ${at.name}`,
+          ).toHaveProperty('header.cluster_id')
+      }
+      await cluster.ctl(['--user', 'root:r', 'user', 'delete', 'ann'])
+      for (const at of cluster.members)
+        for (const token of tokens)
+          await until(`${at.name} knows it no more`, async () => {
+            const { error } = (await ask(at, 'kv/range', { key: 'YQ==' }, token)) as {
+              error?: string
+            }
+            return error === 'etcdserver: invalid auth token'
+          })
+    })
+  })

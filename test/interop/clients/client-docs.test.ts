@@ -1,0 +1,46 @@
+// Goal: the examples of docs/client.md are right. Method: they run as they stand there, but for the address of the member,
+// from files inside the package, where Node.js finds the package by its own name.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startMember, type TestMember } from '../../client/test-member.js'
+import { examplesOf } from '../../docs/examples.js'
+import { ROOT } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
+
+const EXAMPLE_ADDRESS = '127.0.0.1:2379'
+
+describeWith(['daemon'], 'the manual on the client', () => {
+  let member: TestMember
+  beforeAll(async () => {
+    member = await startMember()
+  })
+  afterAll(() => member.stop())
+
+  test('has examples that run, and print what it says', async () => {
+    mkdirSync(join(ROOT, '.tmp'), { recursive: true })
+    const folder = mkdtempSync(join(ROOT, '.tmp', 'client-'))
+    const { host } = new URL(member.url)
+    const run = async (code: string): Promise<string> => {
+      writeFileSync(join(folder, 'example.mjs'), code.replaceAll(EXAMPLE_ADDRESS, host))
+      const child = spawn(process.execPath, ['example.mjs'], {
+        cwd: folder,
+        stdio: ['ignore', 'pipe', 'inherit'],
+        timeout: 60_000,
+      })
+      const [out, [exitCode]] = await Promise.all([text(child.stdout), once(child, 'exit')])
+      // The process ends by itself: nothing is left open.
+      expect(exitCode).toBe(0)
+      return out
+    }
+    try {
+      for (const { line, code, printed } of examplesOf('docs/client.md'))
+        expect([line, await run(code)]).toEqual([line, printed])
+    } finally {
+      rmSync(folder, { recursive: true, force: true })
+    }
+  })
+})

@@ -1,0 +1,48 @@
+/**
+ * Goal: etcd's own integration tests of clientv3 pass here as on etcd. Method: test/external/clientv3-tests.sh builds those of
+ * 3.6 so that they start their members with any program; support/clientv3-tests.txt lists the ones that pass on etcd
+ * 3.5.33 and on ours. INTEROP_LONG=true runs them all, else only those marked as quick.
+ * CLIENTV3_PROGRAM=etcd-3.5 puts another program in the place of ours, to check the list.
+ */
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { OURS, ROOT } from '../support/member-process.js'
+import { describeWith, placeOf } from '../support/requirements.js'
+
+const isLong = process.env.INTEROP_LONG === 'true'
+const TIMEOUT_MS = 1_200_000
+
+/** Names of tests to run by their package, from lines like `concurrency TestMutexLockContextCanceled quick`. */
+function readList(): ReadonlyMap<string, readonly string[]> {
+  const lines = readFileSync(join(ROOT, 'test/interop/support/clients/clientv3-tests.txt'), 'utf8')
+  const names = new Map<string, string[]>()
+  for (const line of lines.split('\n')) {
+    const [folder = '', name, mark] = line.split(' ')
+    if (name === undefined || folder === '#' || !(isLong || mark === 'quick')) continue
+    names.set(folder, [...(names.get(folder) ?? []), name])
+  }
+  return names
+}
+
+/** Runs these tests of a package; what they printed. */
+function run(folder: string, names: readonly string[]): Promise<string> {
+  const cwd = join(placeOf('clientv3-tests'), folder)
+  const args = ['-test.v', '-test.timeout=20m', `-test.run=^(${names.join('|')})$`]
+  const program = process.env.CLIENTV3_PROGRAM ?? OURS.join(' ')
+  const env = { ...process.env, ETCD_PROGRAM: program }
+  const options = { cwd, env, encoding: 'utf8', timeout: TIMEOUT_MS, maxBuffer: 1 << 28 } as const
+  return new Promise((resolve) => {
+    execFile(join(cwd, 'run'), args, options, (_error, stdout, stderr) => resolve(stdout + stderr))
+  })
+}
+
+describeWith(['daemon', 'clientv3-tests'], "clientv3's own integration tests", () => {
+  test.each([...readList()])('%s', { timeout: TIMEOUT_MS }, async (folder, names) => {
+    const printed = await run(folder, names)
+    const passed = [...printed.matchAll(/^--- PASS: (\S+)/gm)].map(([, name]) => name)
+    const failed = names.filter((name) => !passed.includes(name))
+    expect(failed, printed.slice(-4000)).toEqual([])
+  })
+})

@@ -1,0 +1,28 @@
+// Goal: the example of docs/embedding.md is right. Method: it runs as it stands there, from a file inside the package, where
+// Node.js finds the package by its own name.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { ROOT } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
+
+describeWith(['daemon'], 'the manual on embedding', () => {
+  test('has an example that runs', () => {
+    const manual = readFileSync(join(ROOT, 'docs/embedding.md'), 'utf8')
+    const [, example = ''] = /```js\n(.*?)```/s.exec(manual) ?? []
+    mkdirSync(join(ROOT, '.tmp'), { recursive: true })
+    const folder = mkdtempSync(join(ROOT, '.tmp', 'embedding-'))
+    try {
+      writeFileSync(join(folder, 'example.mjs'), example)
+      const options = { cwd: folder, encoding: 'utf8', timeout: 60_000 } as const
+      const { stdout, stderr, status } = spawnSync(process.execPath, ['example.mjs'], options)
+      expect(stderr).toBe('')
+      expect(stdout).toBe('watched: hello\nstill there: hello\nin the second: 0\n')
+      // The process ends by itself: nothing is left open.
+      expect(status).toBe(0)
+    } finally {
+      rmSync(folder, { recursive: true, force: true })
+    }
+  })
+})

@@ -1,0 +1,61 @@
+// Goal: programs with this client and programs in Go stand in one queue for a lock and an election. Method: the client
+// beside etcdctl 3.5, which uses etcd's own package `concurrency`, on one member.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
+import { startMember, type TestMember } from '../../client/test-member.js'
+import { ETCDCTL_35 } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
+
+describeWith(['etcdctl-3.5'], 'this client and one in Go', () => {
+  let member: TestMember
+  let client: SimpleClient
+  beforeAll(async () => {
+    member = await startMember()
+    client = connect({ endpoints: member.url })
+  })
+  afterAll(async () => {
+    await client.close()
+    await member.stop()
+  })
+
+  /** A run of etcdctl, and the first that it prints: that it has the lock, or leads. */
+  function run(...words: string[]) {
+    const child = spawn(ETCDCTL_35, ['--endpoints', member.url, ...words], { stdio: 'pipe' })
+    const turn = once(child.stdout, 'data').then(([text]) => String(text).split('\n')[0])
+    const end = async (): Promise<void> => {
+      const exited = once(child, 'exit')
+      child.kill('SIGINT')
+      await exited
+    }
+    return { turn, end }
+  }
+
+  test('have a lock in turn', async () => {
+    const ours = await client.lock('door')
+    const theirs = run('lock', 'door')
+    await expect.poll(() => client.count({ prefix: 'door/' })).toBe(2)
+    expect(await client.tryLock('door')).toBeUndefined()
+    await ours.release()
+    expect(await theirs.turn).toMatch(/^door\/[0-9a-f]+$/)
+    const again = client.lock('door')
+    await expect.poll(() => client.count({ prefix: 'door/' })).toBe(2)
+    await theirs.end()
+    await (await again).release()
+  })
+
+  test('lead in turn', async () => {
+    const election = client.election('chief')
+    const theirs = run('elect', 'chief', 'go')
+    await theirs.turn
+    expect((await election.leader())?.value).toBe('go')
+    const campaigning = election.campaign('node')
+    await expect.poll(() => client.count({ prefix: 'chief/' })).toBe(2)
+    await theirs.end()
+    const leading = await campaigning
+    const observer = run('elect', 'chief', '-l')
+    expect(Buffer.from(leading.key).toString()).toBe(await observer.turn)
+    await Promise.all([observer.end(), leading.resign()])
+  })
+})

@@ -1,0 +1,49 @@
+// Goal: Debian's etcdctl prints the same with our daemon as with etcd. Method: one long session on a single
+// etcd, then the same on a single member of ours with the same ports (hence the same ids); standard output, standard
+// error and exit code of every command are compared, times, sizes, the version and random ids aside.
+import { beforeAll, expect, test } from 'vitest'
+import { Cluster } from '../support/cluster.js'
+import { freePort } from '../support/ports.js'
+import { describeWith } from '../support/requirements.js'
+import { parts } from '../support/scenarios/etcdctl-steps.js'
+import { runTranscript } from '../support/transcript.js'
+
+describeWith(['etcd', 'etcdctl', 'daemon'], 'etcdctl on ours and on etcd', () => {
+  let theirs: readonly string[] = []
+  let ours: readonly string[] = []
+  const steps = parts.flatMap(([, all]) => all)
+
+  beforeAll(async () => {
+    const place = {
+      clientUrl: `http://127.0.0.1:${await freePort()}`,
+      peerUrl: `http://127.0.0.1:${await freePort()}`,
+    }
+    theirs = await runTranscript('etcd', place, steps)
+    ours = await runTranscript('ours', place, steps)
+  })
+
+  for (const [at, step] of steps.entries()) {
+    const part = parts.find(([, all]) => all.includes(step))?.[0] ?? ''
+    const stdin = step.stdin === undefined ? '' : ` <<< ${JSON.stringify(step.stdin.slice(0, 80))}`
+    test(`${part} ${at}: ${step.line}${stdin}`, () => {
+      expect(ours[at]).toBe(theirs[at])
+    })
+  }
+})
+
+if (process.env.INTEROP_CHECK_PERF === 'true') {
+  describeWith(['etcdctl', 'daemon'], 'etcdctl check', () => {
+    /* Whether the machine was fast enough is not asked: only that each write was taken, and counted. */
+    test('perf runs the small load to its end', async () => {
+      const cluster = await Cluster.start({ name: 'check-perf', kinds: ['ours'] })
+      try {
+        const output = await cluster.tryCtl(['check', 'perf'], { timeoutMs: 120_000 })
+        const said = output.stdout + output.stderr
+        expect(said).toMatch(/(?:PASS: Throughput is|FAIL: Throughput too low:) [1-9]\d* writes\/s/)
+        expect(said).not.toContain('too many errors')
+      } finally {
+        await cluster.destroy()
+      }
+    })
+  })
+}

@@ -1,0 +1,67 @@
+// Goal: etcd's etcdctl of the newest version can be replaced by ours. Method: the same long session by each of the two
+// programs on a member of its own; standard output, standard error and exit code of every command are compared, times,
+// sizes and random ids aside. To compare with the next minor version, name its program in NEWEST.
+import { join } from 'node:path'
+import { beforeAll, expect, test } from 'vitest'
+import { ETCDCTL_35, ETCDCTL_37, type MemberKind, ROOT } from '../support/member-process.js'
+import { freePort } from '../support/ports.js'
+import { describeWith } from '../support/requirements.js'
+import { laterParts, movedSteps } from '../support/scenarios/etcdctl-later-steps.js'
+import { parts } from '../support/scenarios/etcdctl-steps.js'
+import { runTranscript } from '../support/transcript.js'
+
+const NEWEST = ETCDCTL_37
+
+/** What this program has beside that of etcd: lines of help, and of what helps against an error. */
+const ADDED = [
+  /\n\nCommands that etcd's etcdctl does not have(?:\n {2}.*)+/g,
+  /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--timestamps).*\n/gm,
+]
+/** Go asks \`stty\` to hide what is typed, which has its own word where no one types. */
+const STTY = /^stty: .*\n/gm
+/** Which of both it is, the library of Go decides anew with each build. */
+const ALARM_BLANKS = /(?<=memberID:\d+) {1,2}(?=alarm:)/g
+
+const without = (text: string | undefined, patterns: readonly RegExp[]): string =>
+  patterns.reduce((rest, pattern) => rest.replace(pattern, ''), text ?? 'no such step')
+
+/** Runs the table by both programs, each on a member of this kind. */
+const compare = (kind: MemberKind, all: typeof parts, program: string) => {
+  const steps = all.flatMap(([, some]) => some)
+  let theirs: readonly string[] = []
+  let ours: readonly string[] = []
+
+  beforeAll(async () => {
+    const place = {
+      clientUrl: `http://127.0.0.1:${await freePort()}`,
+      peerUrl: `http://127.0.0.1:${await freePort()}`,
+    }
+    theirs = await runTranscript(kind, place, steps, { program })
+    ours = await runTranscript(kind, place, steps, { program: join(ROOT, 'bin/etcdctl') })
+  }, 1_200_000)
+
+  for (const [at, step] of steps.entries()) {
+    const part = all.find(([, some]) => some.includes(step))?.[0] ?? ''
+    const stdin = step.stdin === undefined ? '' : ` <<< ${JSON.stringify(step.stdin.slice(0, 80))}`
+    test(`${part} ${at}: ${step.line}${stdin}`, () => {
+      const [own, other] = [without(ours[at], ADDED), without(theirs[at], [STTY])]
+      expect(own.replace(ALARM_BLANKS, ' ')).toBe(other.replace(ALARM_BLANKS, ' '))
+    })
+  }
+}
+
+const isLong = process.env.INTEROP_LONG === 'true'
+const newest = isLong ? [...parts, ...laterParts] : laterParts
+
+describeWith(['etcdctl-3.7', 'daemon'], 'our etcdctl and that of etcd 3.7', () =>
+  compare('ours', newest, NEWEST),
+)
+describeWith(['etcdctl-3.5', 'daemon'], 'what etcdutl has now, and etcdctl of 3.5 had', () =>
+  compare('ours', [['moved', movedSteps]], ETCDCTL_35),
+)
+// `npm run clients`: all of it, and on a member of etcd 3.7 too.
+if (isLong) {
+  describeWith(['etcdctl-3.7', 'etcd-3.7', 'daemon'], 'the same on a member of etcd 3.7', () =>
+    compare('etcd-3.7', laterParts, NEWEST),
+  )
+}

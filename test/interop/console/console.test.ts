@@ -1,0 +1,308 @@
+// Goal: an operator can do with the console what they came for, and what others put into the store can do nothing there.
+// Method: Chromium opens each view of a real member's console, clicks and types as a user does; the member is asked beside it.
+import { spawn } from 'node:child_process'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startBrowser } from '../support/clients/browser.js'
+import { Cluster } from '../support/cluster.js'
+import { OURS } from '../support/member-process.js'
+import { freePort } from '../support/ports.js'
+import { describeWith } from '../support/requirements.js'
+import { until } from '../support/until.js'
+
+const HOSTILE = '<img src=x onerror="window.hit=1">'
+const base64 = (bytes: string | Uint8Array): string => Buffer.from(bytes).toString('base64')
+
+describeWith(['daemon', 'chromium'], 'the console', () => {
+  let cluster: Cluster
+  let browser: Browser
+  let page: Page
+  /** What the browser complained of: a script that was refused, a request that failed. */
+  const complaints: string[] = []
+
+  const url = (): string => cluster.members[0]?.clientUrl ?? ''
+  const call = async (path: string, body: unknown): Promise<Record<string, unknown>> => {
+    const response = await fetch(`${url()}/v3/${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    })
+    return (await response.json()) as Record<string, unknown>
+  }
+  const put = (key: string | Uint8Array, value: string | Uint8Array, more = {}) =>
+    call('kv/put', { key: base64(key), value: base64(value), ...more })
+  const stored = async (key: string): Promise<string> => {
+    const { kvs } = await call('kv/range', { key: base64(key) })
+    const [found] = (kvs ?? []) as { value: string }[]
+    return Buffer.from(found?.value ?? '', 'base64').toString()
+  }
+  const open = (address: string) => page.goto(`${url()}/console/${address}`)
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+  const see = (text: string) =>
+    page
+      .locator('main, dialog, #notice')
+      .getByText(text)
+      .filter({ visible: true })
+      .first()
+      .waitFor()
+
+  beforeAll(async () => {
+    cluster = await Cluster.start({ name: 'console', kinds: ['ours'] })
+    browser = await startBrowser()
+    page = await browser.newPage()
+    page.setDefaultTimeout(20_000)
+    page.on('pageerror', (error) => complaints.push(error.message))
+    page.on('console', (message) => {
+      if (message.type() === 'error') complaints.push(message.text())
+    })
+  })
+  afterAll(async () => {
+    await browser?.close()
+    await cluster?.destroy()
+  })
+
+  test('shows the cluster', async () => {
+    await open('')
+    await see('leader')
+    await see('this member')
+    expect(page.url()).toContain('#/cluster')
+  })
+
+  test('finds a key in its folders and changes its value', async () => {
+    await put('app/flags/checkout', '{"new":true}')
+    await put('app/flags/search', 'on')
+    await open('#/keys')
+    await page.getByRole('treeitem', { name: 'checkout' }).click()
+    await see('"new": true')
+    await press('Edit')
+    await page.getByLabel('New value').fill('{"new":false}')
+    await press('Save')
+    await see('"new": false')
+    expect(await stored('app/flags/checkout')).toBe('{"new":false}')
+  })
+
+  test('saves nothing over a newer value until it was seen', async () => {
+    await press('Edit')
+    await page.getByLabel('New value').fill('mine')
+    await put('app/flags/checkout', 'theirs')
+    await press('Save')
+    await see('Nothing was saved')
+    expect(await stored('app/flags/checkout')).toBe('theirs')
+    await press('Overwrite with mine')
+    await see('Saved at revision')
+    expect(await stored('app/flags/checkout')).toBe('mine')
+    await press('History')
+    await see('- theirs')
+    await see('+ mine')
+  })
+
+  test('shows hostile keys and values as text', async () => {
+    await put(HOSTILE, `${HOSTILE}<script>window.hit=1</script>`)
+    await put(new Uint8Array([0xff, 0x00, 0x41]), new Uint8Array([0xc3, 0x28, 0x07]))
+    await put('large', HOSTILE.repeat(30_000))
+    await open('#/keys')
+    await press('Show')
+    for (const [name, shown] of [
+      [HOSTILE, '<script>window.hit=1</script>'],
+      ['\\xff\\x00A', 'c3 28 07'],
+      ['large', 'These are the first'],
+    ] as const) {
+      await page.getByRole('treeitem', { name, exact: true }).click()
+      await see(shown)
+    }
+    expect(await page.locator('main img, main script').count()).toBe(0)
+    expect(await page.evaluate('window.hit')).toBeUndefined()
+  })
+
+  test('creates a key, and deletes all with a prefix after it said how many', async () => {
+    await open('#/keys?prefix=app/')
+    await press('New key…')
+    await page.getByLabel('Key', { exact: true }).fill('app/new')
+    await page.getByLabel('Value', { exact: true }).fill('1')
+    await press('Create')
+    await page.getByRole('heading', { name: 'app/new' }).waitFor()
+    await press('Delete all…')
+    await see('Delete 3 keys?')
+    await page.getByLabel('Type 3 to confirm').fill('3')
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await see('No keys have this prefix.')
+    expect(await stored('app/new')).toBe('')
+  })
+
+  test('brings back a key that was deleted', async () => {
+    await press('Find its last value')
+    await press('Restore')
+    await see('The key was restored.')
+    expect(await stored('app/new')).toBe('1')
+  })
+
+  test('watches changes as they come', async () => {
+    await open('#/watch?prefix=live/&on=1')
+    await see('Watching since revision')
+    await put('live/one', HOSTILE)
+    await page.getByRole('cell', { name: HOSTILE }).waitFor()
+  })
+
+  test('shows leases with their keys', async () => {
+    const { ID } = await call('lease/grant', { TTL: 600 })
+    await put('leased', '1', { lease: ID })
+    await open('#/leases')
+    await page.getByRole('link', { name: BigInt(String(ID)).toString(16) }).click()
+    await page.getByRole('link', { name: 'leased' }).waitFor()
+  })
+
+  test('saves a snapshot and compacts', async () => {
+    await open('#/maintenance')
+    const downloading = page.waitForEvent('download')
+    await press('Download a snapshot')
+    const download = await downloading
+    // bbolt's mark is in the first page of the file.
+    const bytes = await readFile(await download.path())
+    expect(bytes.readUInt32LE(16).toString(16)).toBe('ed0cdaed')
+    await press('Compact…')
+    await page.getByRole('dialog').getByRole('button', { name: 'Compact' }).click()
+    await see('The history was compacted.')
+  })
+
+  test('shows the keys of the v2 API', async () => {
+    await fetch(`${url()}/v2/keys/folder/old`, {
+      method: 'PUT',
+      body: new URLSearchParams({ value: HOSTILE }),
+    })
+    await open('#/v2')
+    await page.getByRole('link', { name: 'folder/' }).click()
+    await page.getByRole('cell', { name: HOSTILE }).waitFor()
+  })
+
+  test('changes the keys of the v2 API, and nothing that is newer', async () => {
+    const field = (name: string) => page.getByRole('textbox', { name, exact: true })
+    const done = (name: string) =>
+      page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
+    const keys = `${url()}/v2/keys/team%20a`
+    await open('#/v2')
+    await press('New directory…')
+    await field('Key').fill('/team a')
+    await page.getByRole('spinbutton').fill('900')
+    await done('Create')
+    await see('Expires in')
+    await press('New key…')
+    await field('Key').fill('/team a/x&y')
+    await field('Value').fill('a=b&c\nü')
+    await done('Create')
+    await see('a=b&c')
+    await press('Edit…')
+    await fetch(`${keys}/x%26y`, { method: 'PUT', body: new URLSearchParams({ value: 'theirs' }) })
+    await done('Save')
+    await see('The key was changed meanwhile')
+    await done('Cancel')
+    await page.getByRole('link', { name: 'team a/' }).click()
+    await page.getByRole('cell', { name: 'theirs' }).waitFor()
+    await press('Delete…')
+    await page.getByRole('dialog').getByRole('textbox').fill('/team a')
+    await done('Delete')
+    await see('The directory was deleted.')
+    expect((await fetch(keys)).status).toBe(404)
+  })
+
+  test('saves keys as CSV in which they stay text', async () => {
+    await put('=1+1', '@SUM(A1)')
+    await open('#/keys?prefix=%3D')
+    const downloading = page.waitForEvent('download')
+    await press('Export as CSV')
+    const download = await downloading
+    expect(download.suggestedFilename()).toBe('_.csv')
+    const text = await readFile(await download.path(), 'utf8')
+    expect(text).toMatch(/^key,value,.*\r\n'=1\+1,'@SUM\(A1\),text,/)
+  })
+
+  test('adds a member, promotes it and removes it, and says what that means', async () => {
+    const name = 'it is 2'
+    const [peer, client] = [await freePort(), await freePort()]
+    const rowOf = (text: string) => page.getByRole('row').filter({ hasText: text })
+    const confirm = (action: string) =>
+      page.getByRole('dialog').getByRole('button', { name: action }).click({ timeout: 3000 })
+    await open('#/cluster')
+    await press('Add a member…')
+    await page.getByLabel('Name').fill(name)
+    await page.getByLabel('Peer URLs').fill('10.0.0.4')
+    await confirm('Add')
+    await see('given member URLs are invalid')
+    await page.getByLabel('Peer URLs').fill(`http://127.0.0.1:${peer}`)
+    await confirm('Add')
+    const command = await page.locator('dialog pre').innerText()
+    await confirm('Done')
+    const clientUrl = `http://127.0.0.1:${client}`
+    const program = OURS.map((word) => `'${word}'`).join(' ')
+    const flags = `--listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl}`
+    const data = join(cluster.folder, 'second.etcd')
+    const line = `exec ${command.replace(/^etcd/, program)} ${flags} --data-dir '${data}'`
+    const second = spawn('sh', ['-c', line], { stdio: 'ignore' })
+    try {
+      await page.getByRole('button', { name: `Promote ${name}` }).click()
+      await see('2 members vote, and both must run.')
+      await until('the learner is promoted', async () => {
+        if (await page.getByRole('dialog').isVisible()) await confirm('Promote')
+        return rowOf(name).getByText('follower').isVisible()
+      })
+      await page.getByRole('button', { name: `Remove ${name}` }).click()
+      await page.getByRole('heading', { name: `Remove ${name}?` }).waitFor()
+      await see('Without it one member votes alone')
+      await until('the member is removed', async () => {
+        if (await page.getByRole('dialog').isVisible()) await confirm('Remove')
+        return (await rowOf(name).count()) === 0
+      })
+    } finally {
+      second.kill('SIGKILL')
+    }
+  })
+
+  test('shows as text what the API refuses with, in each view', async () => {
+    const apis = /\/v[23]\//
+    const refusal = { error: HOSTILE, code: 3, message: HOSTILE }
+    await page.route(apis, (route) => route.fulfill({ status: 400, json: refusal }))
+    await page.routeWebSocket(apis, (socket) => {
+      socket.onMessage(() => socket.send(JSON.stringify({ error: refusal })))
+    })
+    const views = ['keys', 'watch?on=1', 'leases', 'users', 'maintenance', 'v2', 'cluster']
+    for (const view of [...views, 'charts', 'space?on=1']) {
+      await open(`#/${view}`)
+      await see(HOSTILE)
+    }
+    await page.unroute(apis)
+    expect(await page.locator('img').count()).toBe(0)
+  })
+
+  test('goes on when the member is back', async () => {
+    await open('#/cluster')
+    await see('this member')
+    const [member] = cluster.members
+    await member?.stop()
+    await page.getByText('This member does not answer.').waitFor()
+    member?.start()
+    await page.getByText('This member does not answer.').waitFor({ state: 'hidden' })
+    await cluster.healthy()
+    complaints.length = 0
+  })
+
+  test('turns authentication on and asks for user and password', async () => {
+    await open('#/users')
+    await press('Enable…')
+    await page.getByLabel('Password of the user root').fill('secret')
+    await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
+    await press('Sign out')
+    await page.getByLabel('User', { exact: true }).fill('root')
+    await page.getByLabel('Password').fill('wrong')
+    await press('Sign in')
+    await see('authentication failed')
+    await page.getByLabel('Password').fill('secret')
+    await press('Sign in')
+    await press('Disable…')
+    await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click()
+    await page.getByRole('button', { name: 'Enable…' }).waitFor()
+  })
+
+  test('gave the browser nothing to complain of', () => {
+    expect(complaints.filter((text) => !/status of 40[013]/.test(text))).toEqual([])
+  })
+})

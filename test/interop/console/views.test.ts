@@ -1,0 +1,173 @@
+// Goal: the console says what is wrong with a cluster, reads what is stored, and can be used by keyboard alone, on a telephone
+// and on a slow line. Method: Chromium on the first of three members, of which others are killed.
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startBrowser } from '../support/clients/browser.js'
+import { Cluster } from '../support/cluster.js'
+import { describeWith } from '../support/requirements.js'
+
+const KEYS = 1500
+const VIEWS = [
+  ...['cluster', 'keys', 'watch?on=1', 'leases', 'users', 'maintenance', 'v2', 'charts'],
+  'space?on=1',
+]
+const WIRE_BYTES_MAX = 150_000
+const base64 = (text: string): string => Buffer.from(text, 'latin1').toString('base64')
+
+/** A field whose value is shorter than 128 bytes. */
+const field = (number: number, value: string): string =>
+  String.fromCharCode(number * 8 + 2, value.length) + value
+const configMap = [
+  field(1, field(1, 'v1') + field(2, 'ConfigMap')),
+  field(2, field(1, field(1, 'dns') + field(3, 'kube')) + field(2, field(1, 'a') + field(2, 'b'))),
+].join('')
+
+describeWith(['daemon', 'chromium'], 'the console of three members', () => {
+  let cluster: Cluster
+  let browser: Browser
+  let page: Page
+
+  const url = (): string => cluster.members[0]?.clientUrl ?? ''
+  const call = async (path: string, body: unknown): Promise<void> => {
+    const response = await fetch(`${url()}/v3/${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    })
+    expect(response.status, await response.text()).toBe(200)
+  }
+  const put = (key: string, value: string) =>
+    call('kv/put', { key: base64(key), value: base64(value) })
+  const open = (address: string) => page.goto(`${url()}/console/${address}`)
+  const see = (text: string) =>
+    page.locator('main, dialog').getByText(text).filter({ visible: true }).first().waitFor()
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+  /** The role, or the tag, and the text of the element that has the focus. */
+  const focused = () =>
+    page.evaluate<string>(
+      `[document.activeElement.role ?? document.activeElement.tagName,
+        document.activeElement.textContent].join(' ')`,
+    )
+
+  beforeAll(async () => {
+    cluster = await Cluster.start({ name: 'console-views', kinds: ['ours', 'ours', 'ours'] })
+    browser = await startBrowser()
+    page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
+    page.setDefaultTimeout(30_000)
+  })
+  afterAll(async () => {
+    await browser?.close()
+    await cluster?.destroy()
+  })
+
+  test('shows its frame before its script has come, and is small', async () => {
+    let bytes = 0
+    const slow = await browser.newPage()
+    let arrive: () => void = () => undefined
+    const arrival = new Promise<void>((resolve) => {
+      arrive = resolve
+    })
+    await slow.route('**/console.js', async (route) => {
+      await arrival
+      await route.continue()
+    })
+    slow.on('requestfinished', async (request) => {
+      const { responseBodySize } = await request.sizes()
+      if (request.url().includes('/console/')) bytes += responseBodySize
+    })
+    await slow.goto(`${url()}/console/`, { waitUntil: 'commit' })
+    await slow.getByText('Loading the console…').waitFor()
+    expect(await slow.getByRole('link', { name: 'Maintenance' }).isVisible()).toBe(true)
+    arrive()
+    await slow.getByText('healthy').waitFor()
+    expect(bytes).toBeGreaterThan(10_000)
+    expect(bytes).toBeLessThan(WIRE_BYTES_MAX)
+    await slow.close()
+  })
+
+  test('reads objects of Kubernetes without an offer to edit them, and hex rows fit', async () => {
+    await put('registry/configmaps/kube/dns', `k8s\0${configMap}`)
+    await open('#/keys?key=registry/configmaps/kube/dns')
+    await see('ConfigMap kube/dns')
+    await see('namespace: kube')
+    await see('kubectl edit configmap/dns -n kube')
+    expect(await page.getByRole('button', { name: 'Edit' }).count()).toBe(0)
+    await press('Hex')
+    const width = await page
+      .getByLabel('Value', { exact: true })
+      .evaluate((element) => element.scrollWidth - element.clientWidth)
+    expect(width).toBe(0)
+  })
+
+  test('many keys are one stop of the Tab key, and the value is the next', async () => {
+    for (let from = 0; from < KEYS; from += 100) {
+      const success = Array.from({ length: 100 }, (_, at) => ({
+        request_put: { key: base64(`many/${String(from + at).padStart(4, '0')}`), value: 'eA==' },
+      }))
+      await call('kv/txn', { success })
+    }
+    await open('#/keys?prefix=many/')
+    await page.getByRole('treeitem', { name: '0000' }).waitFor()
+    await page.getByRole('button', { name: 'Delete all…' }).focus()
+    for (let stops = 0; !(await focused()).startsWith('treeitem'); stops++) {
+      expect(stops).toBeLessThan(4)
+      await page.keyboard.press('Tab')
+    }
+    await page.keyboard.press('ArrowDown')
+    await page.keyboard.press('ArrowDown')
+    expect(await focused()).toBe('treeitem 0002')
+    await page.keyboard.type('0050')
+    expect(await focused()).toBe('treeitem 0050')
+    await page.keyboard.press('Enter')
+    await page.getByRole('heading', { name: 'many/0050' }).waitFor()
+    await page.getByLabel('Value', { exact: true }).waitFor()
+    await page.keyboard.press('Tab')
+    expect(await focused()).toBe('region x')
+    await page.keyboard.press('?')
+    await see('Show only this folder')
+    await page.keyboard.press('Escape')
+  })
+
+  test('finds keys by a part of their value, and restores what was deleted', async () => {
+    await put('team/a', 'the needle')
+    await put('team/b', 'hay')
+    await open('#/keys?prefix=team/')
+    await page.getByLabel('Find', { exact: true }).fill('NEEDLE')
+    await page.getByLabel('Search in', { exact: true }).selectOption('values')
+    await press('Find')
+    await see('1 of 2 keys found.')
+    await open('#/keys?prefix=team/')
+    await press('Delete all…')
+    await page.getByLabel('Type 2 to confirm').fill('2')
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await press('Undo…')
+    await see('2 keys deleted since')
+    await press('Restore')
+    await page.getByRole('treeitem', { name: 'b' }).waitFor()
+  })
+
+  test('has no view that is wider than a telephone', async () => {
+    await page.setViewportSize({ width: 400, height: 800 })
+    for (const view of [...VIEWS, 'keys?key=registry/configmaps/kube/dns']) {
+      await open(`#/${view}`)
+      await page.locator('main :is(h1, h2)').first().waitFor({ state: 'attached' })
+      const width = await page.evaluate<number>('document.documentElement.scrollWidth')
+      expect(width, view).toBeLessThanOrEqual(400)
+    }
+    await page.setViewportSize({ width: 1280, height: 800 })
+  })
+
+  test('says which members are down, and what is missing without a quorum', async () => {
+    const [, second, third] = cluster.members
+    await open('#/cluster')
+    await see('healthy')
+    await third?.kill()
+    await see('1 of 3 members down')
+    await page.getByRole('cell', { name: 'down', exact: true }).waitFor()
+    await second?.kill()
+    await see('There is no quorum')
+    await open('#/keys?prefix=team/')
+    await see('There is no quorum: 3 members vote, 2 of them must run')
+    await page.getByRole('link', { name: 'Show the keys that this member has' }).click()
+    await page.getByRole('treeitem', { name: 'b' }).waitFor()
+  })
+})

@@ -1,0 +1,38 @@
+// Goal: the daemon gives its heap room while large values pass, and takes it back. Method: a daemon that writes each
+// setting of V8 to its log, and a client with large puts.
+import { afterEach, expect, test } from 'vitest'
+import { V3Client } from '../support/clients/v3-client.js'
+import { Cluster } from '../support/cluster.js'
+import { logsOnFailure } from '../support/logs-on-failure.js'
+import type { MemberOptions } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
+
+const VALUE = 'v'.repeat(128 * 1024)
+const ROUNDS_MAX = 500
+const REPORTER = `import v8 from 'node:v8'
+  const set = v8.setFlagsFromString
+  v8.setFlagsFromString = (flag) => (console.error(flag), set(flag))`
+
+describeWith(['daemon'], 'the heap of a member', () => {
+  let cluster: Cluster | undefined
+  logsOnFailure(() => cluster)
+  afterEach(() => cluster?.destroy())
+
+  test('gets room under large puts, until they end', async () => {
+    const environment = { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(REPORTER)}` }
+    const adapt = async (plan: MemberOptions) => ({ ...plan, environment })
+    cluster = new Cluster({ name: 'heap-room', adapt })
+    await cluster.startAll(['ours'])
+    await cluster.healthy()
+    const [member] = cluster.members
+    if (member === undefined) throw new Error('no member')
+    const percents = (): number[] =>
+      Array.from(member.log().matchAll(/--heap-growing-percent=(\d+)/g), ([, text]) => Number(text))
+    const client = new V3Client(member.clientUrl)
+    for (let round = 0; round < ROUNDS_MAX && percents().length === 0; round++)
+      await Promise.all(Array.from({ length: 16 }, () => client.put('large', VALUE, 60_000)))
+    client.close()
+    expect(percents()[0]).toBeGreaterThanOrEqual(100)
+    await expect.poll(() => percents().at(-1), { timeout: 30_000 }).toBe(0)
+  })
+})

@@ -1,0 +1,113 @@
+// Goal: a member serves whatever becomes of its log. Method: its standard error is a pipe that is full and has no room, or
+// whose reader goes away, or a full disk; then a client writes.
+import { execFileSync, spawn } from 'node:child_process'
+import { closeSync, constants, openSync, readSync, rmSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { temporaryFolder } from '../support/cluster.js'
+import { endingOf, MemberProcess } from '../support/member-process.js'
+import { freePort } from '../support/ports.js'
+import { describeWith } from '../support/requirements.js'
+import { until } from '../support/until.js'
+
+const { O_NONBLOCK, O_RDWR, O_WRONLY } = constants
+
+/** A pipe of which this process has the reading end too. */
+function pipeIn(
+  folder: string,
+  name: string,
+): { readonly reader: number; readonly writer: number } {
+  const path = join(folder, `${name}.pipe`)
+  execFileSync('mkfifo', [path])
+  const reader = openSync(path, O_RDWR | O_NONBLOCK)
+  return { reader, writer: openSync(path, O_WRONLY) }
+}
+
+/** Writes until there is no room for another byte. */
+function fill(pipe: number): void {
+  for (const size of [4096, 1]) {
+    try {
+      for (;;) writeSync(pipe, Buffer.alloc(size, '\n'))
+    } catch (error) {
+      expect((error as NodeJS.ErrnoException).code).toBe('EAGAIN')
+    }
+  }
+}
+
+function readAll(pipe: number): string {
+  const chunk = Buffer.alloc(65_536)
+  let text = ''
+  try {
+    for (;;) text += chunk.toString('utf8', 0, readSync(pipe, chunk))
+  } catch {
+    return text
+  }
+}
+
+describeWith(['daemon'], 'a member whose log has nowhere to go', () => {
+  const folder = temporaryFolder('log-outputs')
+  afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+
+  /** Starts a member with this standard error, and stops it when `serving` is done. */
+  async function serve(
+    name: string,
+    stderr: number,
+    serving: (put: () => Promise<boolean>) => Promise<void>,
+  ): Promise<void> {
+    const clientUrl = `http://127.0.0.1:${await freePort()}`
+    const peerUrl = `http://127.0.0.1:${await freePort()}`
+    const flags = ['--initial-cluster', `${name}=${peerUrl}`]
+    const at = join(folder, name)
+    const planned = new MemberProcess({ kind: 'ours', name, folder: at, clientUrl, peerUrl, flags })
+    const [program = '', ...args] = planned.commandLine()
+    const member = spawn(program, args, { stdio: ['ignore', 'ignore', stderr] })
+    try {
+      await serving(async () => {
+        const answer = await fetch(`${clientUrl}/health`, { signal: AbortSignal.timeout(3000) })
+        return answer.ok
+      })
+      expect(member.exitCode).toBeNull()
+    } finally {
+      member.kill('SIGKILL')
+      await endingOf(member)
+    }
+  }
+
+  test('serves while the pipe has no reader, and a later reader gets all that was written', async () => {
+    const { reader, writer } = pipeIn(folder, 'unread')
+    fill(reader)
+    await serve('unread', writer, async (isHealthy) => {
+      await until('a member without a reader', isHealthy)
+      let text = ''
+      await until('the lines that waited', () => {
+        text += readAll(reader)
+        return text.includes('"msg":"ready to serve client requests"')
+      })
+      const lines = text.split('\n').filter((line) => line.startsWith('{'))
+      expect(lines.length).toBeGreaterThan(10)
+      // Who reads a log looks for the line in the source.
+      expect(
+        lines.filter((line) => !/,"caller":"[\w-]+\/[\w-]+\.ts:\d+","msg":/.test(line)),
+      ).toEqual([])
+    })
+    closeSync(reader)
+    closeSync(writer)
+  })
+
+  test('serves when the reader of its pipe has gone', async () => {
+    const { reader, writer } = pipeIn(folder, 'closed')
+    closeSync(reader)
+    await serve('closed', writer, (isHealthy) =>
+      until('a member behind a closed pipe', isHealthy).then(() => undefined),
+    )
+    closeSync(writer)
+  })
+
+  test('serves when the disk of its log is full', async () => {
+    const full = openSync('/dev/full', O_WRONLY)
+    await serve('full', full, (isHealthy) =>
+      until('a member with a full disk', isHealthy).then(() => undefined),
+    )
+    closeSync(full)
+  })
+})

@@ -1,0 +1,55 @@
+// Goal: a member in a small container does not die of its data: it refuses more in time, and starts again on what it has.
+// Method: V8 as it is in 128 MB, a limit that is soon reached, and keys until they are refused; then kill -9 and a start.
+import { afterEach, expect, test } from 'vitest'
+import { Cluster } from '../support/cluster.js'
+import { logsOnFailure } from '../support/logs-on-failure.js'
+import { describeWith } from '../support/requirements.js'
+
+const LIMIT_BYTES = 75_000_000
+const base64 = (text: string): string => Buffer.from(text).toString('base64')
+
+describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
+  let cluster: Cluster | undefined
+  logsOnFailure(() => cluster)
+  afterEach(() => cluster?.destroy())
+
+  test('ends writes, not the member', async () => {
+    const within = ['env', 'NODE_OPTIONS=--max-old-space-size=64 --max-semi-space-size=1']
+    const flags = [`--memory-limit=${LIMIT_BYTES}`]
+    const of = new Cluster({ name: 'memory', flags, adapt: async (plan) => ({ ...plan, within }) })
+    cluster = of
+    await of.startAll(['ours'])
+    await of.healthy()
+    const [member] = of.members
+    if (member === undefined) throw new Error('no member')
+    const value = base64('v'.repeat(1000))
+    /** A transaction with a hundred keys. */
+    const put = async (batch: number): Promise<string | undefined> => {
+      const success = Array.from({ length: 100 }, (_, at) => ({
+        request_put: { key: base64(`key/${batch}/${at}`), value },
+      }))
+      const body = JSON.stringify({ success })
+      const answer = await fetch(`${member.clientUrl}/v3/kv/txn`, { method: 'POST', body })
+      return answer.ok ? undefined : await answer.text()
+    }
+    let count = 0
+    let refusal: string | undefined
+    while (refusal === undefined && count < 3000) {
+      refusal = await put(count)
+      if (refusal === undefined) count++
+    }
+    expect(refusal).toContain('etcdserver: too many requests')
+    const keyCount = async (): Promise<string | undefined> => {
+      const range = { key: base64('key/'), range_end: base64('key0'), count_only: true }
+      const url = `${member.clientUrl}/v3/kv/range`
+      const answer = await fetch(url, { method: 'POST', body: JSON.stringify(range) })
+      return ((await answer.json()) as { count?: string }).count
+    }
+    expect(await keyCount()).toBe(String(count * 100))
+    expect(await of.ctl(['del', 'key/0/0'])).toBe('1')
+
+    await member.restart()
+    await of.healthy()
+    expect(await keyCount()).toBe(String(count * 100 - 1))
+  })
+})

@@ -1,0 +1,55 @@
+// Goal: `go tool pprof` reads the profiles of a member. Method: Go's own tool on a member that works meanwhile.
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Cluster } from '../support/cluster.js'
+import { describeWith } from '../support/requirements.js'
+
+const run = promisify(execFile)
+
+describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
+  let cluster: Cluster
+  let url = ''
+  beforeAll(async () => {
+    cluster = await Cluster.start({ name: 'pprof', kinds: ['ours'], flags: ['--enable-pprof'] })
+    url = `${cluster.endpoints[0]}/debug/pprof`
+  })
+  afterAll(() => cluster.destroy())
+
+  const top = async (path: string): Promise<string> => {
+    const env = { ...process.env, PPROF_TMPDIR: cluster.folder }
+    return (await run('go', ['tool', 'pprof', '-top', `${url}/${path}`], { env })).stdout
+  }
+
+  test('of the processor', async () => {
+    let isOver = false
+    const work = async (): Promise<void> => {
+      const body = JSON.stringify({ key: 'YQ==', value: 'YQ==' })
+      const put = `${cluster.endpoints[0]}/v3/kv/put`
+      while (!isOver) await (await fetch(put, { method: 'POST', body })).text()
+    }
+    const working = work()
+    const text = await top('profile?seconds=2')
+    isOver = true
+    await working
+    expect(text).toMatch(/Type: cpu/)
+    expect(text).toMatch(/Duration: [12]\.?\d*s/)
+    expect(text).toMatch(/flat {2}flat%.*\n +\d+/)
+  })
+
+  test('of the heap', async () => {
+    const text = await top('heap')
+    expect(text).toMatch(/Type: inuse_space/)
+    expect(text).toMatch(/of \d.*[kM]B total/)
+  })
+
+  test('a profile that V8 has not is refused with the reason', async () => {
+    const response = await fetch(`${url}/goroutine`)
+    expect([response.status, await response.text()]).toEqual([
+      404,
+      'goroutine: Node.js has no goroutines; see nodejs_active_resources in /metrics\n',
+    ])
+    expect(await (await fetch(`${url}/`)).text()).toContain('<a href="heap">')
+    expect((await fetch(`${url}/cmdline`)).status).toBe(200)
+  })
+})

@@ -1,0 +1,151 @@
+// Goal: a start does not compile what the build has compiled. Method: the launcher's own loader, on the built bundle,
+// in a process of its own; and once with the compiled form of other source, which must not be run.
+import { spawnSync } from 'node:child_process'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { temporaryFolder } from '../support/cluster.js'
+import { ROOT } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
+
+/** How many files of the bundle in this folder a start loads, and how many of them in their compiled form. */
+function loaded(root: string, before = ''): string {
+  const script = `${before}
+    const { scripts, cached } = require('${root}/bin/load-bundle.js').loadBundle()
+    process.stdout.write(cached.size + ' of ' + scripts.size)`
+  const { stdout, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' })
+  return stdout === '' ? stderr : stdout
+}
+
+/** Keeps the compiled form of what a start loads. */
+function keepCompiled(root: string, between = ''): void {
+  const script = `const { keepCompiled, loadBundle } = require('${root}/bin/load-bundle.js')
+    const program = loadBundle().exports
+    ${between}
+    keepCompiled()`
+  spawnSync(process.execPath, ['-e', script])
+}
+
+/** A copy of the launcher with a small bundle of its own, whose compiled form is kept. */
+function smallProgram(folder: string): string {
+  cpSync(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true })
+  const bundle = join(folder, 'dist', 'bundle')
+  mkdirSync(bundle, { recursive: true })
+  writeFileSync(join(bundle, 'etcd.cjs'), 'exports.main = async () => {}')
+  keepCompiled(folder)
+  return join(bundle, 'compiled')
+}
+
+describeWith(['daemon'], 'the compiled form beside the bundle', () => {
+  let folder = ''
+  beforeEach(() => {
+    folder = temporaryFolder('code-cache')
+  })
+  afterEach(() => rmSync(folder, { recursive: true, force: true }))
+
+  test('is taken, whatever the number of its files', () => {
+    // A member that another test killed at its start has left none.
+    keepCompiled(ROOT, 'program.optimizeEarly()')
+    const [taken, all] = loaded(ROOT).split(' of ')
+    expect(Number(all)).toBeGreaterThan(0)
+    expect(taken).toBe(all)
+  })
+
+  test('is left aside when the source is another', () => {
+    smallProgram(folder)
+    expect(loaded(folder)).toBe('1 of 1')
+    writeFileSync(join(folder, 'dist/bundle/etcd.cjs'), 'exports.main = async () => 1;;')
+    expect(loaded(folder)).toBe('0 of 1')
+  })
+
+  test('is left aside by any other version of Node.js', () => {
+    smallProgram(folder)
+    const other = "Object.defineProperty(process, 'version', { value: 'v20.19.99' })"
+    expect(loaded(folder, other)).toBe('0 of 1')
+    expect(loaded(folder)).toBe('1 of 1')
+  })
+
+  test('is not written while V8 has other settings than at a start', () => {
+    const compiled = smallProgram(folder)
+    rmSync(compiled, { recursive: true })
+    keepCompiled(folder, "require('node:v8').setFlagsFromString('--heap-growing-percent=400')")
+    expect(existsSync(compiled)).toBe(false)
+    keepCompiled(folder)
+    expect(loaded(folder)).toBe('1 of 1')
+  })
+
+  test('is not made where it cannot be kept', () => {
+    const compiled = smallProgram(folder)
+    rmSync(compiled, { recursive: true })
+    // A file in place of the folder stops root too.
+    writeFileSync(compiled, '')
+    const made = join(folder, 'made')
+    const noting = `require('node:vm').Script.prototype.createCachedData = () =>
+      require('node:fs').writeFileSync('${made}', '') ?? ''`
+    keepCompiled(folder, noting)
+    expect(existsSync(made)).toBe(false)
+    rmSync(compiled)
+    keepCompiled(folder, noting)
+    expect(existsSync(made)).toBe(true)
+  })
+
+  test('is not read again after a start that died while it read', () => {
+    const compiled = smallProgram(folder)
+    const [own = ''] = readdirSync(compiled)
+    const { pid } = spawnSync(process.execPath, ['-e', ''])
+    writeFileSync(join(compiled, own, `reading-${pid}`), '')
+    expect(loaded(folder)).toBe('0 of 1')
+    expect(readdirSync(compiled)).toEqual([])
+  })
+
+  test('a checkout without a build says how to make one', () => {
+    smallProgram(folder)
+    mkdirSync(join(folder, 'src'))
+    rmSync(join(folder, 'dist'), { recursive: true })
+    const { status, stderr } = spawnSync(join(folder, 'bin/etcd'), { encoding: 'utf8' })
+    expect(stderr).toMatch(/^etcd is not built\. Run this first: .*npm run build\n$/)
+    expect(status).toBe(1)
+  })
+
+  test('comes from a bundle that says where its sources are', () => {
+    const source = readFileSync(join(ROOT, 'dist/bundle/etcd.cjs'), 'utf8')
+    expect(source.slice(-60)).toContain('sourceMappingURL=etcd.cjs.map')
+  })
+
+  test('is found by the hash at the end of each file, which is ASCII', () => {
+    const bundle = join(ROOT, 'dist/bundle')
+    const files = readdirSync(bundle).filter((name) => name.endsWith('.cjs'))
+    expect(files.length).toBeGreaterThan(0)
+    for (const file of files) {
+      const bytes = readFileSync(join(bundle, file))
+      expect(bytes.toString('latin1', bytes.length - 200), file).toMatch(/\n\/\/# sealed=\w{16} /)
+      expect(bytes.every((byte) => byte < 0x80)).toBe(true)
+    }
+  })
+})
+
+describeWith(['daemon'], 'the store in the bundle', () => {
+  /** What a member loads of the installed package of the store, when that says it has this version. */
+  function loadedOfStore(version: string): string {
+    const script = `const about = require('classic-level/package.json')
+      about.version = ${version}
+      require('${ROOT}/bin/load-bundle.js').loadBundle()
+      require('${ROOT}/dist/bundle/run-daemon.cjs')
+      const names = Object.keys(require.cache).filter((file) => /classic-level.*js$/.test(file))
+      process.stdout.write(names.map((file) => file.replace(/.*classic-level./, '')).join(' '))`
+    return spawnSync(process.execPath, ['-e', script], { cwd: ROOT, encoding: 'utf8' }).stdout
+  }
+
+  test('stands for the JavaScript of the installed package of its version only', () => {
+    expect(loadedOfStore('about.version')).toBe('binding.js')
+    expect(loadedOfStore('"3.99.0"')).toContain('index.js')
+  })
+})

@@ -1,0 +1,72 @@
+// Goal: bbolt accepts every database file that we write. Method: random stores, whose pages Go's etcdutl checks before it says
+// their hash and size; ours says the same. BOLT_STORES says how many, `npm run stores` makes 10,000.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { text } from 'node:stream/consumers'
+import { expect, test } from 'vitest'
+import { openDatabase } from '../../../src/cmd/etcdutl/backend/open-backend.js'
+import { statusOf } from '../../../src/cmd/etcdutl/backend/status.js'
+import { revisionBytes } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { writeDatabase } from '../../../src/cmd/etcdutl/datadir/write-files.js'
+import { encodeKeyValue } from '../../../src/core/mvcc/stored-key-value.js'
+import { Prng } from '../../simulation/world/prng.js'
+import { testSeed } from '../../support/test-seed.mjs'
+import { describeWith, placeOf } from '../support/requirements.js'
+
+const STORES = Number(process.env.BOLT_STORES ?? 20)
+/** Of one store, also where the machine has other work. */
+const PATIENCE_MS = 2000
+
+/** Values that fit many to a page, one to a page, or need several. */
+const LENGTHS = [0, 1, 60, 300, 1500, 4000, 4080, 4096, 9000]
+
+function randomStore(seed: number) {
+  const random = new Prng(seed)
+  const value = () => Buffer.alloc(random.pick(LENGTHS) + random.below(8), random.below(256))
+  const small = (count: number) =>
+    Array.from({ length: count }, (_, at) => ({
+      key: Buffer.from(`${String(at).padStart(6, '0')}${'k'.repeat(random.below(40))}`),
+      value: value(),
+    }))
+  let revision = 1
+  const keys = Array.from({ length: random.pick([0, 1, 3, 40, 300, 3000]) }, () => {
+    revision += random.between(1, 3)
+    const written = { key: Buffer.from(`k${revision % 100}`), value: value() }
+    return { key: revisionBytes(revision), value: encodeKeyValue(written) }
+  })
+  const content = { alarm: [], key: keys, lease: small(random.below(80)), meta: small(4) }
+  return Object.entries(content).map(([name, rows]) => ({ name, rows: () => rows }))
+}
+
+describeWith(['etcdutl-3.7'], 'files of random stores', () => {
+  test(
+    'are sound for bbolt, and have the same hash here and there',
+    async () => {
+      const base = new URL('../../../.tmp/', import.meta.url).pathname
+      mkdirSync(base, { recursive: true })
+      const folder = mkdtempSync(`${base}bolt-stores-`)
+      try {
+        const first = testSeed()
+        for (let seed = first; seed < first + STORES; seed += 1) {
+          const path = `${folder}/${seed}.db`
+          await writeDatabase(path, randomStore(seed))
+          const words = ['snapshot', 'status', path, '-w', 'json']
+          const theirs = spawn(placeOf('etcdutl-3.7'), words)
+          const said = Promise.all([text(theirs.stdout), text(theirs.stderr)])
+          const store = await openDatabase(path)
+          const { rows: _, ...status } = await statusOf(store)
+          await store.close()
+          await once(theirs, 'close')
+          const [out, problem] = await said
+          expect(problem, `seed ${seed}`).toBe('')
+          expect(JSON.parse(out), `seed ${seed}`).toEqual(status)
+          rmSync(path)
+        }
+      } finally {
+        rmSync(folder, { recursive: true, force: true })
+      }
+    },
+    10_000 + STORES * PATIENCE_MS,
+  )
+})

@@ -1,0 +1,12 @@
+import { type Browser, chromium } from 'playwright-core'
+import { placeOf } from '../requirements.js'
+
+/** Chromium without a window, and without calls of its own to other hosts. */
+export const startBrowser = (): Promise<Browser> =>
+  chromium.launch({
+    executablePath: placeOf('chromium'),
+    args: [
+      ...['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-sync'],
+      ...['--disable-background-networking', '--disable-component-update'],
+    ],
+  })

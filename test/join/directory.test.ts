@@ -1,0 +1,94 @@
+// Goal: what a join leaves in the data directory is found again, and no data are ever deleted.
+// Method: the real disk, in a folder of its own; the start of the member is a function.
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { readJoinMarker, removeMarkers, writeJoinMarker } from '../../src/join/marker-files.js'
+import { startOrRejoin } from '../../src/join/rejoin.js'
+import { isSetAside, SET_ASIDE_MAX, setAside } from '../../src/join/removed-member-data.js'
+import { nodeDisk } from '../../src/platform/disk.js'
+import { KeptLog } from './test-cluster.js'
+
+mkdirSync('.tmp', { recursive: true })
+const folder = mkdtempSync('.tmp/join-')
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function dataDirectory(name: string): { dataDir: string; walDir: string } {
+  const dataDir = join(folder, name)
+  mkdirSync(join(dataDir, 'member/wal'), { recursive: true })
+  writeFileSync(join(dataDir, 'member/wal/0.wal'), 'log')
+  return { dataDir, walDir: `${dataDir}/member/wal` }
+}
+
+const JOIN = { urls: ['http://m1:2379'], token: '', user: '', password: '', hasFounders: false }
+
+test('a note is read back, and half of one is none', () => {
+  const { dataDir } = dataDirectory('note')
+  expect(readJoinMarker(nodeDisk, dataDir)).toBeUndefined()
+  writeJoinMarker(nodeDisk, dataDir, { clusterPeerUrls: ['http://m1:2380'] })
+  expect(readJoinMarker(nodeDisk, dataDir)).toEqual({ clusterPeerUrls: ['http://m1:2380'] })
+  writeFileSync(join(dataDir, 'member/joining.json'), '{"clusterPeer')
+  expect(readJoinMarker(nodeDisk, dataDir)).toBeUndefined()
+  removeMarkers(nodeDisk, dataDir)
+  removeMarkers(nodeDisk, dataDir)
+  expect(readdirSync(join(dataDir, 'member'))).toEqual(['wal'])
+})
+
+test('data are set aside under a free name, a log elsewhere too, up to a maximum', () => {
+  const place = dataDirectory('aside')
+  const walDir = join(folder, 'own-log')
+  mkdirSync(walDir)
+  setAside(nodeDisk, { ...place, walDir }, new KeptLog())
+  expect(existsSync(join(place.dataDir, 'member-removed-1/wal/0.wal'))).toBe(true)
+  expect(existsSync(`${walDir}-removed-1`)).toBe(true)
+  for (let number = 2; number <= SET_ASIDE_MAX; number++)
+    setAside(nodeDisk, dataDirectory('aside'), new KeptLog())
+  expect(readdirSync(place.dataDir).every(isSetAside)).toBe(true)
+  const full = dataDirectory('aside')
+  expect(() => setAside(nodeDisk, full, new KeptLog())).toThrow(
+    'delete the ones that are no longer',
+  )
+  expect(existsSync(join(place.dataDir, 'member/wal/0.wal'))).toBe(true)
+})
+
+test('who was removed while it was down sets its data aside and starts once more', async () => {
+  const place = dataDirectory('removed')
+  const ends: string[] = []
+  const found: boolean[] = []
+  const server = await startOrRejoin({
+    config: { ...place, join: JOIN },
+    disk: nodeDisk,
+    log: new KeptLog(),
+    onEnd: (reason) => ends.push(reason),
+    start: async (onEnd) => {
+      found.push(existsSync(place.walDir))
+      if (found.length === 2) return onEnd
+      onEnd('removed', 'removed')
+      throw new Error('removed')
+    },
+  })
+  expect(found).toEqual([true, false])
+  expect(ends).toEqual([])
+  server('removed', 'by an operator')
+  expect(ends).toEqual(['removed'])
+})
+
+test('without --join, and for every other failure, the data stay', async () => {
+  const place = dataDirectory('stays')
+  const ends: string[] = []
+  const start = (reason: 'failed' | 'removed', join: typeof JOIN | undefined) =>
+    startOrRejoin({
+      config: { ...place, join },
+      disk: nodeDisk,
+      log: new KeptLog(),
+      onEnd: (ended) => ends.push(ended),
+      start: async (onEnd) => {
+        onEnd(reason, reason)
+        throw new Error(reason)
+      },
+    })
+  await expect(start('removed', undefined)).rejects.toThrow('removed')
+  await expect(start('failed', JOIN)).rejects.toThrow('failed')
+  expect(ends).toEqual(['removed', 'failed'])
+  expect(readdirSync(place.dataDir)).toEqual(['member'])
+})

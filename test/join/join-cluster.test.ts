@@ -1,0 +1,145 @@
+// Goal: a member without data gets exactly one place in a running cluster, and takes none from a member that lives.
+// Method: a cluster in memory that keeps etcd's rules, refuses, loses answers, and is found half changed.
+import { expect, test } from 'vitest'
+import { ATTEMPTS_MAX, joinAsLearner, type MemberSlot } from '../../src/join/join-cluster.js'
+import { JoinFailure } from '../../src/join/join-failure.js'
+import { KeptLog, memberOf, TestCluster, UNSTARTED } from './test-cluster.js'
+
+const JOINER = { name: 'm3', peerUrls: ['http://m3:2380'] }
+
+interface Run {
+  readonly entered: Promise<MemberSlot>
+  readonly log: KeptLog
+  readonly pausesMs: number[]
+  readonly notes: (readonly string[])[]
+}
+
+/** `onPause` happens while it waits. */
+function enter(cluster: TestCluster, noted?: readonly string[], onPause?: () => void): Run {
+  const log = new KeptLog()
+  const pausesMs: number[] = []
+  const notes: (readonly string[])[] = []
+  const entered = joinAsLearner({
+    joiner: JOINER,
+    cluster,
+    savedPeerUrls: noted,
+    log,
+    savePeerUrls: (urls) => notes.push(urls),
+    sleep: async (ms) => {
+      pausesMs.push(ms)
+      onPause?.()
+    },
+  })
+  return { entered, log, pausesMs, notes }
+}
+
+const refusalOf = async (cluster: TestCluster): Promise<string> => {
+  const error: unknown = await enter(cluster).entered.catch((thrown: unknown) => thrown)
+  expect(error).toBeInstanceOf(JoinFailure)
+  expect(cluster.changes).toEqual([])
+  return (error as JoinFailure).message
+}
+
+test('a new member is added once, as a learner, after it noted where the others are', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2)])
+  const { entered, notes } = enter(cluster)
+  const place = await entered
+  expect(place.remotes.map(({ name }) => name)).toEqual(['m1', 'm2'])
+  expect(cluster.changes).toEqual(['add http://m3:2380'])
+  expect(notes).toEqual([['http://m1:2380', 'http://m2:2380']])
+})
+
+test('a lost member of that name goes first, once it was silent for a while', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2), memberOf(3)])
+  const { entered, pausesMs } = enter(cluster)
+  await entered
+  expect(cluster.changes).toEqual(['remove 3', 'add http://m3:2380'])
+  expect(pausesMs).toEqual([1000, 1000, 1000, 1000])
+})
+
+test('a member that only restarts is not taken for lost', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2), memberOf(3)])
+  const looks: number[] = []
+  cluster.isAlive = async () => looks.push(1) === 3
+  expect(await refusalOf(cluster)).toContain('the member m3 (3) at http://m3:2380 is alive')
+})
+
+test('the name and the peer URL of others are refused, with the way out', async () => {
+  const other = new TestCluster([memberOf(1), memberOf(2, { peerUrls: ['http://m3:2380'] })])
+  expect(await refusalOf(other)).toBe(
+    'the peer URL http://m3:2380 belongs to the member m2 (2): give this one a URL of its own ' +
+      '(--initial-advertise-peer-urls), or remove that one first (etcdctl member remove 2)',
+  )
+})
+
+test('one of two voters cannot be replaced by the other alone', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(3)])
+  cluster.hasQuorum = false
+  expect(await refusalOf(cluster)).toContain('is one of two voters: without its vote')
+  cluster.hasQuorum = true
+  expect(await refusalOf(cluster)).toContain('the two still agree on a leader: it is alive')
+})
+
+test('without a leader nothing is changed, and the attempts end', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2)])
+  cluster.hasQuorum = false
+  const { entered, pausesMs, log } = enter(cluster)
+  await expect(entered).rejects.toThrow(
+    `gave up after ${ATTEMPTS_MAX} attempts: the cluster cannot`,
+  )
+  expect(cluster.changes).toEqual([])
+  expect(pausesMs.slice(0, 6)).toEqual([1000, 2000, 4000, 8000, 15_000, 15_000])
+  expect(log.lines).toHaveLength(pausesMs.length)
+})
+
+test('while another one joins, it waits and says for what', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2, { isLearner: true })])
+  const { entered, log } = enter(cluster, undefined, () => {
+    cluster.members = [memberOf(1), memberOf(2)]
+  })
+  await entered
+  expect(log.lines[0]).toBe('waiting to join the cluster: another member is joining')
+  expect(cluster.changes).toEqual(['add http://m3:2380'])
+})
+
+test('when the answer to the addition is lost, the place that it made is taken', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2)])
+  cluster.losesAnswers = true
+  const { id, remotes } = await enter(cluster).entered
+  expect(cluster.members.map((member) => member.id)).toEqual([1n, 2n, id])
+  expect(remotes.map(({ name }) => name)).toEqual(['m1', 'm2'])
+  expect(cluster.changes).toEqual(['add http://m3:2380'])
+})
+
+test('after a kill the place that was made is taken with a note, and made anew without one', async () => {
+  const unused = memberOf(9, { ...UNSTARTED, peerUrls: ['http://m3:2380'] })
+  const noted = new TestCluster([memberOf(1), memberOf(2), unused])
+  expect((await enter(noted, ['http://m1:2380']).entered).id).toBe(9n)
+  expect(noted.changes).toEqual([])
+  // Its process may have run there, and lost its disk before it was listed by name.
+  const unknown = new TestCluster([memberOf(1), memberOf(2), unused])
+  expect((await enter(unknown).entered).id).not.toBe(9n)
+  expect(unknown.changes).toEqual(['remove 9', 'add http://m3:2380'])
+})
+
+test('a place with a note is left to the process that answers there', async () => {
+  const used = memberOf(9, { ...UNSTARTED, peerUrls: ['http://m3:2380'] })
+  const cluster = new TestCluster([memberOf(1), memberOf(2), used])
+  cluster.alive.add(used.id)
+  await expect(enter(cluster, ['http://m1:2380']).entered).rejects.toThrow('is alive')
+  expect(cluster.changes).toEqual([])
+})
+
+test('what an operator has to change ends the start at once', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2)])
+  cluster.failures.set('add', [new JoinFailure('refuse', 'needs the role root')])
+  const { entered, pausesMs } = enter(cluster)
+  await expect(entered).rejects.toThrow('needs the role root')
+  expect(pausesMs).toEqual([])
+})
+
+test('a failure that is none of the cluster is not waited for', async () => {
+  const cluster = new TestCluster([memberOf(1)])
+  cluster.failures.set('view', [new TypeError('a mistake')])
+  await expect(enter(cluster).entered).rejects.toThrow(TypeError)
+})

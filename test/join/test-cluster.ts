@@ -1,0 +1,102 @@
+import { clusterId, type MemberId, memberId } from '../../src/base/ids.js'
+import type { ClusterMember } from '../../src/core/membership/cluster-member.js'
+import type { ClusterCalls, MemberSlot, RunningCluster } from '../../src/join/join-cluster.js'
+import { JoinFailure } from '../../src/join/join-failure.js'
+import type { Log, LogFields } from '../../src/ports/log.js'
+
+/** A member that runs; `changes` say otherwise. */
+export const memberOf = (
+  number: number,
+  changes: Partial<Omit<ClusterMember, 'id'>> = {},
+): ClusterMember => ({
+  id: memberId(BigInt(number)),
+  name: `m${number}`,
+  peerUrls: [`http://m${number}:2380`],
+  clientUrls: [`http://m${number}:2379`],
+  isLearner: false,
+  ...changes,
+})
+
+/** How the list shows a member that was added and never ran. */
+export const UNSTARTED = { name: '', clientUrls: [], isLearner: true }
+
+/** A cluster in memory that keeps etcd's rules for changes of its members, and writes them down. */
+export class TestCluster implements ClusterCalls {
+  members: ClusterMember[]
+  hasQuorum = true
+  readonly alive = new Set<MemberId>()
+  /** What went wrong, by the call that it happens to next; gone once it has happened. */
+  readonly failures = new Map<'view' | 'add' | 'remove', Error[]>()
+  readonly changes: string[] = []
+  /** Whether answers to changes are lost, though the changes are made. */
+  losesAnswers = false
+  #nextId = 100
+
+  constructor(members: readonly ClusterMember[]) {
+    this.members = [...members]
+  }
+
+  async view(): Promise<RunningCluster> {
+    this.#maybeFail('view')
+    return { clusterId: clusterId(7n), members: this.members, hasQuorum: this.hasQuorum }
+  }
+
+  async viewOfPeers(): Promise<RunningCluster | undefined> {
+    return { clusterId: clusterId(7n), members: this.members, hasQuorum: true }
+  }
+
+  async isAlive({ id }: ClusterMember): Promise<boolean> {
+    return this.alive.has(id)
+  }
+
+  async incompatibility(): Promise<string | undefined> {
+    return undefined
+  }
+
+  async add(peerUrls: readonly string[]): Promise<MemberSlot> {
+    this.#maybeFail('add')
+    const isTaken = this.members.some((one) => one.peerUrls.some((url) => peerUrls.includes(url)))
+    if (isTaken) throw new JoinFailure('wait', 'the member list changed meanwhile')
+    if (this.members.some(({ isLearner }) => isLearner))
+      throw new JoinFailure('wait', 'another member is joining')
+    const id = memberId(BigInt(this.#nextId++))
+    const remotes = [...this.members]
+    this.members.push({ id, peerUrls, ...UNSTARTED })
+    this.changes.push(`add ${peerUrls.join(',')}`)
+    if (this.losesAnswers) throw new JoinFailure('wait', 'request timed out')
+    return { id, clusterId: clusterId(7n), remotes }
+  }
+
+  async remove({ id }: ClusterMember): Promise<void> {
+    this.#maybeFail('remove')
+    this.members = this.members.filter((member) => member.id !== id)
+    this.changes.push(`remove ${id}`)
+  }
+
+  #maybeFail(call: 'view' | 'add' | 'remove'): void {
+    const failure = this.failures.get(call)?.shift()
+    if (failure !== undefined) throw failure
+  }
+}
+
+/** Keeps its lines, as `message: reason`. */
+export class KeptLog implements Log {
+  readonly isDebugEnabled = false
+  readonly lines: string[] = []
+
+  #keep(message: string, fields: LogFields = {}): void {
+    const { reason } = fields
+    this.lines.push(typeof reason === 'string' ? `${message}: ${reason}` : message)
+  }
+
+  debug(): void {}
+  info(message: string, fields?: LogFields): void {
+    this.#keep(message, fields)
+  }
+  warn(message: string, fields?: LogFields): void {
+    this.#keep(message, fields)
+  }
+  error(message: string, fields?: LogFields): void {
+    this.#keep(message, fields)
+  }
+}

@@ -1,0 +1,66 @@
+// Goal: a restart replays the log without doing anything twice. Method: entries around the one up to which the store is
+// whole, and a machine that notes what it is given.
+import { expect, test } from 'vitest'
+import { logIndex, term } from '../../../src/base/ids.js'
+import { EntryApplier, type EntryApplierOptions } from '../../../src/member/apply/entry-applier.js'
+import { sealEncoded } from '../../../src/wire/raft-envelope.js'
+import type { Entry } from '../../../src/wire/raftpb.js'
+import { PutRequest } from '../../../src/wire/rpc.js'
+import { optionsWith } from '../options-with.js'
+
+const STORED = 5
+
+function applierOver() {
+  const applied: string[] = []
+  const replayed: string[] = []
+  const reached: number[] = []
+  const backend = {
+    consistentIndex: STORED,
+    setConsistentIndex: (index: number) => {
+      backend.consistentIndex = index
+      reached.push(index)
+    },
+  }
+  const machine = {
+    apply: ({ request }: { request: PutRequest }) => {
+      applied.push(new TextDecoder().decode(request.key))
+      return { outcome: { kind: 'applied' }, events: [], isOverQuota: false }
+    },
+    replay: ({ operation }: { operation: string }) => {
+      replayed.push(operation)
+    },
+  }
+  const nothing = (): undefined => undefined
+  const options = optionsWith<EntryApplierOptions>({
+    clock: { monotonicMs: () => 0 },
+    proposals: { ofPayload: nothing, settle: nothing },
+    plainPasswords: { hashed: (opened) => opened },
+    reactions: { onV3Applied: nothing },
+    times: { applied: nothing },
+    current: { state: { backend, machine } as never },
+  })
+  return { applier: new EntryApplier(options), applied, replayed, reached }
+}
+
+const putAt = (index: number): Entry => {
+  const request = PutRequest.encode({ key: new TextEncoder().encode(`at ${index}`) })
+  const header = { ID: BigInt(index), username: '', authRevision: 0 }
+  const data = sealEncoded('put', request, header as never)
+  return { type: 'EntryNormal', term: term(1), index: logIndex(index), data }
+}
+
+test('an entry that the store has already is not applied again; the next one is', () => {
+  const { applier, applied, replayed, reached } = applierOver()
+  for (const index of [STORED - 1, STORED, STORED + 1, STORED + 2]) applier.apply(putAt(index))
+  expect(applied).toEqual([`at ${STORED + 1}`, `at ${STORED + 2}`])
+  expect(replayed).toEqual([])
+  expect(reached).toEqual([STORED + 1, STORED + 2])
+})
+
+test('what the store has already and may concern the cluster is replayed', () => {
+  const { applier, applied, replayed, reached } = applierOver()
+  const header = { ID: 1n, username: '', authRevision: 0 }
+  const data = sealEncoded('clusterMemberAttrSet', new Uint8Array(0), header as never)
+  applier.apply({ ...putAt(STORED), data })
+  expect([applied, replayed, reached]).toEqual([[], ['clusterMemberAttrSet'], []])
+})

@@ -1,0 +1,53 @@
+// Goal: a password that a member of etcd 3.4 logged as it is gets hashed before its entry is applied, with what follows
+// it behind it. Method: a member in memory, given the entries that 3.4 writes.
+import { compareSync } from 'bcryptjs'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { term } from '../../../src/base/ids.js'
+import { Entry, Message } from '../../../src/wire/raftpb.js'
+import { type LocalMember, startLocalMember } from '../../api/v3/local-member.js'
+import { until } from '../../interop/support/until.js'
+
+let local: LocalMember
+beforeEach(async () => {
+  local = await startLocalMember()
+  await until('the member leads', () => local.member.isLeader)
+})
+afterEach(() => local.stop())
+
+/** What etcd 3.4.23 logs for `user add ann:secret` and `role add r`. */
+const ADD_USER = 'a2060b0886b6e2aaf8d1e8c58601e2440f0a03616e6e12067365637265741a00'
+const ADD_ROLE = 'a2060b0887b6e2aaf8d1e8c58601824b030a0172'
+
+function propose(...entries: readonly string[]): void {
+  const { member } = local
+  member.inbox.deliver(
+    Message.create({
+      type: 'MsgProp',
+      from: member.id,
+      to: member.id,
+      entries: entries.map((hex) =>
+        Entry.create({ term: term(0), data: new Uint8Array(Buffer.from(hex, 'hex')) }),
+      ),
+    }),
+  )
+}
+
+test('it is hashed here, and what follows waits for that', async () => {
+  const { member } = local
+  propose(ADD_USER, ADD_ROLE)
+  await until('the role is there', () => member.auth.roleNames().length === 1)
+  expect(member.auth.userNames()).toEqual(['ann'])
+  expect(compareSync('secret', member.auth.user('ann')?.passwordHash ?? '')).toBe(true)
+})
+
+test('it is asked for again while no hash can be made', async () => {
+  const { member, passwords } = local
+  passwords.isBusy = true
+  propose(ADD_USER)
+  await until('a try has failed', () =>
+    local.log.lines.some(({ message }) => message.startsWith('failed to hash')),
+  )
+  expect(member.auth.userNames()).toEqual([])
+  passwords.isBusy = false
+  await until('the user is there', () => member.auth.userNames().length === 1)
+})

@@ -1,0 +1,69 @@
+// Goal: changes reach the store's files in time, and never before the log. Method: a store that is as the test says, and a clock
+// whose intervals the test ends.
+import { beforeEach, expect, test } from 'vitest'
+import { BackendMaintenance } from '../../../src/member/backend/backend-maintenance.js'
+import { optionsWith } from '../options-with.js'
+
+let story: string[]
+let world: { isStopped: boolean; isReplacing: boolean }
+let store: { isDirty: boolean; isFlushDue: boolean; isOverloaded: boolean }
+let maintenance: BackendMaintenance
+let endInterval: () => void
+beforeEach(() => {
+  story = []
+  world = { isStopped: false, isReplacing: false }
+  store = { isDirty: true, isFlushDue: false, isOverloaded: false }
+  const backend = Object.assign(store, {
+    flush: (isForced: boolean, done?: (failure: undefined) => void) => {
+      story.push(isForced ? 'all of the store' : 'store')
+      done?.(undefined)
+    },
+  })
+  maintenance = new BackendMaintenance(
+    optionsWith({
+      runState: world,
+      settings: { backendBatchIntervalMs: 100 },
+      exchange: world,
+      every: (intervalMs, work) => {
+        story.push(`each ${intervalMs} ms`)
+        endInterval = work as () => void
+      },
+      loop: { writeDeferred: () => story.push('log') },
+      current: { state: { backend } },
+    }),
+  )
+  maintenance.start()
+  story.length = 0
+})
+
+test('at each interval, when there is something', () => {
+  endInterval()
+  expect(story).toEqual(['log', 'store'])
+  store.isDirty = false
+  endInterval()
+  expect(story).toHaveLength(2)
+})
+
+test('not when another state is about to take its place, nor when the member has stopped', () => {
+  world.isReplacing = true
+  endInterval()
+  Object.assign(world, { isReplacing: false, isStopped: true })
+  endInterval()
+  expect(story).toEqual([])
+})
+
+test('before the interval ends, when there is much', () => {
+  maintenance.onApplied()
+  expect(story).toEqual([])
+  store.isFlushDue = true
+  maintenance.onApplied()
+  expect(story).toEqual(['log', 'store'])
+})
+
+test('and nothing more is taken while there is too much', () => {
+  const resume = (): void => void story.push('go on')
+  expect(maintenance.keepsUp(resume)).toBe(true)
+  store.isOverloaded = true
+  expect(maintenance.keepsUp(resume)).toBe(false)
+  expect(story).toEqual(['log', 'store', 'go on'])
+})

@@ -1,0 +1,203 @@
+// Goal: a member that died for good gives its place to another one, and only then. Method: the notes of one member over a clock
+// set by hand, with connections, answers of the others and a log that the test looks at.
+import { expect, test } from 'vitest'
+import { clusterId, type MemberId, memberId } from '../../../src/base/ids.js'
+import type { Silence, SilenceReport } from '../../../src/core/membership/dead-members.js'
+import { Membership } from '../../../src/core/membership/membership.js'
+import {
+  connectedReport,
+  DeadMembers,
+  type DeadMembersOptions,
+} from '../../../src/member/cluster/dead-member-removal.js'
+import type { MembershipDone } from '../../../src/member/cluster/membership-service.js'
+import { optionsWith } from '../options-with.js'
+
+const DEAD_AFTER_MS = 60_000
+const [A, B, C, D] = [1n, 2n, 3n, 4n].map(memberId) as [MemberId, MemberId, MemberId, MemberId]
+
+const membersOf = (ids: readonly MemberId[], learners: readonly MemberId[] = []): Membership =>
+  new Membership({
+    clusterId: clusterId(1n),
+    stored: {
+      members: ids.map((id) => ({
+        id,
+        name: `m${id}`,
+        peerUrls: [`http://${id}`],
+        clientUrls: [],
+        isLearner: learners.includes(id),
+      })),
+      removed: [],
+      version: undefined,
+    },
+  })
+
+/** Member A of a cluster, and what it asks, says and does. */
+class World {
+  nowMs = 1000
+  /** Who is connected, since when. */
+  readonly connected = new Map([B, C].map((id) => [id, 0]))
+  /** What the others answer, by their URLs; who is not in it hears the same as A. */
+  readonly answers = new Map<string, SilenceReport | 'silent' | 'unable'>()
+  readonly asked: string[] = []
+  readonly removals: { id: MemberId; isBack: () => boolean; done: MembershipDone }[] = []
+  readonly lines: [string, unknown][] = []
+  readonly leadership = { isLeader: true }
+  readonly state = { membership: membersOf([A, B, C]) }
+  readonly options = optionsWith<DeadMembersOptions>({
+    id: A,
+    leadership: this.leadership,
+    clock: { monotonicMs: () => this.nowMs },
+    network: { activeSinceMs: (id) => this.connected.get(id) },
+    log: { warn: (message, fields) => this.lines.push([message, fields]) },
+    leaderCalls: {
+      silences: (members, done) => {
+        const urls = members.flatMap(({ peerUrls }) => peerUrls)
+        this.asked.push(urls.join())
+        done(urls.map((url) => this.answers.get(url) ?? this.dead.report()))
+      },
+    },
+    removeUnless: (isBack, id, done) => this.removals.push({ id, isBack, done }),
+    current: { state: this.state },
+  })
+  readonly dead = new DeadMembers(this.options, DEAD_AFTER_MS)
+
+  /** Lets time pass as the member's own clock does. */
+  pass(seconds: number): void {
+    for (let left = seconds * 10; left > 0; left--) {
+      this.nowMs += 100
+      this.dead.tick(this.nowMs)
+    }
+  }
+
+  /** A voter joins, which the others see at once. */
+  join(...ids: readonly MemberId[]): void {
+    this.state.membership = membersOf(ids)
+    for (const id of ids) if (id !== A && id !== C) this.connected.set(id, this.nowMs)
+  }
+}
+
+const heard = (silentMs: number, wasHeard = true): Silence => ({
+  silentMs,
+  wasHeard,
+  voterCount: 3,
+})
+const reportOf = (id: MemberId, silence: Silence, isJoinWaiting = false): SilenceReport => ({
+  silences: new Map([[id, silence]]),
+  isJoinWaiting,
+})
+
+test('a dead member goes once another one votes in its place', () => {
+  const world = new World()
+  world.pass(10)
+  world.connected.delete(C)
+  world.pass(59)
+  expect([world.asked, world.dead.deadCount]).toEqual([[], 0])
+  world.pass(12)
+  expect([world.asked, world.dead.deadCount]).toEqual([Array(3).fill('http://2'), 1])
+  // Each look finds the same, and it is said once.
+  expect(world.lines).toEqual([
+    [
+      'a dead member stays in the cluster',
+      {
+        'dead-member-id': '3',
+        name: 'm3',
+        'peer-urls': ['http://3'],
+        reason: 'no other member has taken its place',
+        advice: 'start a replacement with --join, or restart the dead member',
+      },
+    ],
+  ])
+  world.join(A, B, C, D)
+  world.pass(12)
+  expect(world.lines.at(-1)).toEqual([
+    'removing a dead member: another one has taken its place',
+    expect.objectContaining({ name: 'm3', 'silent-for': expect.stringMatching(/^1m\d+/) }),
+  ])
+  const [removal, ...others] = world.removals
+  expect([removal?.id, others]).toEqual([C, []])
+  expect(removal?.isBack()).toBe(false)
+  world.connected.set(C, world.nowMs)
+  expect(removal?.isBack()).toBe(true)
+  world.connected.delete(C)
+  removal?.done({ kind: 'changed' })
+  world.state.membership = membersOf([A, B, D])
+  world.pass(20)
+  expect([world.dead.removedCount, world.dead.deadCount, world.removals.length]).toEqual([1, 0, 1])
+})
+
+test('a removal that is refused is tried again, and the log says why', () => {
+  const world = new World()
+  world.connected.delete(C)
+  world.pass(1)
+  world.join(A, B, C, D)
+  world.answers.set('http://2', reportOf(C, heard(DEAD_AFTER_MS)))
+  world.answers.set('http://4', 'unable')
+  world.pass(6)
+  world.removals[0]?.done({ kind: 'failed', code: 'UNHEALTHY_CLUSTER' })
+  expect(world.lines.at(-1)).toEqual([
+    'the dead member was not removed',
+    expect.objectContaining({ name: 'm3', error: 'etcdserver: unhealthy cluster' }),
+  ])
+  world.pass(6)
+  expect([world.removals.length, world.dead.removedCount]).toEqual([2, 0])
+})
+
+test('no member goes while one that is connected does not say whom it hears', () => {
+  const world = new World()
+  world.connected.delete(C)
+  world.pass(1)
+  world.join(A, B, C, D)
+  world.answers.set('http://4', 'silent')
+  world.pass(2 * 60)
+  expect(world.asked.length).toBeGreaterThan(5)
+  expect([world.removals, world.lines]).toEqual([[], []])
+  world.answers.set('http://4', reportOf(C, heard(500)))
+  world.pass(10)
+  expect(world.removals).toEqual([])
+  world.answers.delete('http://4')
+  world.pass(10)
+  expect(world.removals.length).toBe(1)
+})
+
+test('only a leader asks, and only while a member is silent', () => {
+  const world = new World()
+  world.pass(2 * 60)
+  world.leadership.isLeader = false
+  world.connected.delete(C)
+  world.pass(2 * 60)
+  expect([world.asked, world.dead.deadCount]).toEqual([[], 1])
+  world.leadership.isLeader = true
+  world.pass(2)
+  expect(world.asked).toEqual(['http://2'])
+})
+
+test('a member reports since when it has not heard the others, and who wants to join', () => {
+  const world = new World()
+  world.connected.delete(C)
+  world.pass(10)
+  world.connected.delete(B)
+  world.state.membership = membersOf([A, B, C, D])
+  world.pass(5)
+  const { silences, isJoinWaiting } = world.dead.report()
+  expect(isJoinWaiting).toBe(false)
+  const seen = [B, C, D].map((id) => silences.get(id))
+  expect(seen.map((one) => one?.wasHeard)).toEqual([true, false, false])
+  expect(seen.map((one) => Math.round((one?.silentMs ?? 0) / 2000))).toEqual([3, 7, 2])
+  expect(seen.map((one) => one?.voterCount)).toEqual([3, 3, 4])
+  expect(silences.size).toBe(3)
+  world.dead.onJoinRejected()
+  expect(world.dead.report().isJoinWaiting).toBe(true)
+  world.pass(60)
+  expect(world.dead.report().isJoinWaiting).toBe(false)
+  // The size to keep is the smallest that there was since.
+  world.state.membership = membersOf([A, C])
+  expect([...world.dead.report().silences]).toEqual([
+    [C, expect.objectContaining({ voterCount: 2, wasHeard: false })],
+  ])
+})
+
+test('a member that keeps no notes reports who is connected', () => {
+  const world = new World()
+  world.connected.delete(C)
+  expect(connectedReport(world.options)).toEqual(reportOf(B, heard(0)))
+})

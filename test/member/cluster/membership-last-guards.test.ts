@@ -1,0 +1,55 @@
+// Goal: no change of membership is proposed that leaves a cluster unable to decide, even without the strict checks.
+// Method: the service of the only voter, beside a learner that never ran.
+import { expect, test } from 'vitest'
+import { clusterId, memberId, ZERO_INDEX } from '../../../src/base/ids.js'
+import { Membership } from '../../../src/core/membership/membership.js'
+import {
+  type MembershipDone,
+  MembershipService,
+} from '../../../src/member/cluster/membership-service.js'
+import { optionsWith } from '../options-with.js'
+
+const VOTER = memberId(1n)
+const LEARNER = memberId(2n)
+
+function setup() {
+  const members = [VOTER, LEARNER].map((id) => ({
+    id,
+    peerUrls: [`http://${id}`],
+    clientUrls: [],
+    isLearner: id === LEARNER,
+    name: id === VOTER ? 'a' : '',
+  }))
+  const stored = { members, removed: [], version: undefined }
+  const service = new MembershipService(
+    optionsWith({
+      id: VOTER,
+      settings: { strictReconfigCheck: false },
+      leadership: { isLeader: true },
+      // Only a core that leads knows how far members are.
+      node: { status: () => ({ progress: new Map() }), committed: ZERO_INDEX },
+      loop: { appliedIndex: ZERO_INDEX },
+      leases: { isUnconfirmed: false },
+      log: { info: () => undefined, warn: () => undefined },
+      admission: { proposeChange: (_change, done) => done({ kind: 'changed' }) },
+      current: { state: { membership: new Membership({ clusterId: clusterId(1n), stored }) } },
+    }),
+  )
+  const outcomes: string[] = []
+  const done: MembershipDone = (outcome) =>
+    outcomes.push(outcome.kind === 'failed' ? outcome.code : outcome.kind)
+  return { service, outcomes, done }
+}
+
+test('a leader that was deposed in this very turn promotes no learner', () => {
+  const { service, outcomes, done } = setup()
+  service.promote(LEARNER, done)
+  expect(outcomes).toEqual(['LEARNER_NOT_READY'])
+})
+
+test('the only voter is not removed', () => {
+  const { service, outcomes, done } = setup()
+  service.remove(VOTER, done)
+  service.remove(LEARNER, done)
+  expect(outcomes).toEqual(['NOT_ENOUGH_STARTED_MEMBERS', 'changed'])
+})

@@ -1,0 +1,61 @@
+// Goal: a member whose log kept two changes of membership, and lost the commit index of the first, does not campaign with the
+// voters from before both. Method: whole members in memory; one of them gets the log that a torn write leaves.
+import { expect, test } from 'vitest'
+import { ZERO_INDEX, ZERO_TERM } from '../../../src/base/ids.js'
+import { promisedVoid } from '../../../src/member/compose/promised.js'
+import { restart } from '../../../src/server/bootstrap/find-start.js'
+import { readWal } from '../../../src/store/wal/replay.js'
+import { linesOf, MemberGroup } from '../member-group.js'
+
+const TORN = 2
+
+/**
+ * Three members become five while the third is cut off. It loses power in the write that brings it both changes: the entries are
+ * on its disk, and the hard state behind them is not.
+ */
+async function tornGroup(): Promise<MemberGroup> {
+  const group = await MemberGroup.start(3)
+  group.seat(TORN).isCutOff = true
+  await group.add(false)
+  await group.add(false)
+  const from = { index: ZERO_INDEX, term: ZERO_TERM }
+  const all = readWal({ disk: group.seat(0).disk, directory: 'member/wal', from }).entries
+  group.seat(0).isCutOff = true
+  await group.restart(TORN, async (place) => {
+    const { wal, storage } = restart(place)
+    const entries = all.slice(storage.lastIndex())
+    await promisedVoid((done) => wal.save({ hardState: undefined, entries, mustSync: true }, done))
+    await promisedVoid((done) => wal.close(done))
+    return restart(place)
+  })
+  return group
+}
+
+function connectOnly(group: MemberGroup, connected: readonly number[]): void {
+  for (const [at, seat] of group.seats.entries()) seat.isCutOff = !connected.includes(at)
+}
+
+test('two of the old three do not go on without what three of the five acknowledged', async () => {
+  const group = await tornGroup()
+  connectOnly(group, [0, 3, 4])
+  expect(await group.put(0, 'acknowledged')).toBe('applied')
+  const acknowledged = group.seat(0).member.appliedIndex
+  connectOnly(group, [1, TORN])
+  await group.advance(5000)
+  // As their leader it would commit an entry of its own in that place.
+  expect(group.seat(TORN).member.committedIndex).toBeLessThan(acknowledged)
+  connectOnly(group, [0, 1, TORN, 3, 4])
+  await group.advance(5000)
+  expect(group.seats.map(({ member }) => member.store.currentRevision)).toEqual([2, 2, 2, 2, 2])
+})
+
+test('a snapshot of what the log proves is one that the next start goes on from', async () => {
+  const group = await tornGroup()
+  connectOnly(group, [])
+  const { member } = group.seat(TORN)
+  member.snapshotNow()
+  await group.settle()
+  expect(linesOf(await group.restart(TORN), 'recovered v2 store from snapshot')).toMatchObject([
+    { 'snapshot-index': member.appliedIndex },
+  ])
+})

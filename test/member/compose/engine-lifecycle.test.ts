@@ -1,0 +1,93 @@
+// Goal: a received snapshot takes the place of the store whole or not at all, also across a crash. Method: the snapshot of a
+// store with one key, sent in small pieces to engines in memory.
+import { expect, test, vi } from 'vitest'
+import { logIndex } from '../../../src/base/ids.js'
+import { openLive, stageSnapshot } from '../../../src/member/compose/engine-lifecycle.js'
+import { promisedVoid } from '../../../src/member/compose/promised.js'
+import type { SnapshotBody } from '../../../src/ports/peer-network.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { applied, closed, defer, openFixture, put } from '../../store/backend/store-fixture.js'
+
+const INDEX = logIndex(7)
+
+async function snapshotBytes(): Promise<Buffer> {
+  const { backend, store } = await openFixture()
+  put(store, 'a', 'v')
+  applied(backend, INDEX)
+  const body = await new Promise<SnapshotBody | undefined>((resolve) =>
+    backend.whole.openSnapshot(
+      (_, content) => resolve(content?.body),
+      () => undefined,
+      'own',
+    ),
+  )
+  const chunks: Uint8Array[] = []
+  for (let chunk = await body?.next(); chunk !== undefined; chunk = await body?.next())
+    chunks.push(chunk)
+  body?.close()
+  return Buffer.concat(chunks)
+}
+
+async function* inChunks(bytes: Uint8Array, onEnd = () => {}): AsyncGenerator<Uint8Array> {
+  try {
+    for (let at = 0; at < bytes.length; at += 7) yield bytes.subarray(at, at + 7)
+  } finally {
+    onEnd()
+  }
+}
+
+/** The keys that a member has when it starts at a snapshot, and what its log says. */
+async function startAt(engines: SimulatedEngines, index: number) {
+  const log = new MemoryLog()
+  const engine = await openLive(engines, logIndex(index), log)
+  await promisedVoid((done) => engine.close(done))
+  const { backend, store, staged } = await openFixture({ engines })
+  await closed(backend)
+  return { keys: store.liveKeyCount, staged, lines: log.lines }
+}
+
+test.each([
+  [6, { keys: 0, staged: [INDEX], lines: [] }],
+  [
+    7,
+    {
+      keys: 1,
+      staged: [],
+      lines: [{ message: 'Recovering from snapshot backend', fields: { 'snapshot-index': 7 } }],
+    },
+  ],
+  [8, { keys: 0, staged: [], lines: [] }],
+])('a start at snapshot %i keeps, installs or drops the content of snapshot 7', async (index, expected) => {
+  const engines = new SimulatedEngines(defer)
+  const stageDatabase = vi.fn()
+  await stageSnapshot(engines, INDEX, inChunks(await snapshotBytes()), stageDatabase)
+  expect(await startAt(engines, index)).toEqual(expected)
+  expect(stageDatabase).not.toHaveBeenCalled()
+})
+
+test.each([
+  0, 3, -1,
+])('a snapshot that ends at byte %i is refused, and the next one is taken', async (end) => {
+  const [engines, bytes] = [new SimulatedEngines(defer), await snapshotBytes()]
+  await expect(stageSnapshot(engines, INDEX, inChunks(bytes.subarray(0, end)))).rejects.toThrow()
+  expect(await startAt(engines, INDEX)).toEqual({ keys: 0, staged: [], lines: [] })
+  await stageSnapshot(engines, INDEX, inChunks(bytes))
+  expect((await startAt(engines, INDEX)).keys).toBe(1)
+})
+
+test('the database file of etcd goes whole to its own reader; without one it is let go', async () => {
+  const file = Buffer.alloc(100, 1)
+  file.writeUInt32LE(0xed0c_daed, 16)
+  const engines = new SimulatedEngines(defer)
+  const read: unknown[] = []
+  await stageSnapshot(engines, INDEX, inChunks(file), async (index, body) => {
+    const chunks: Uint8Array[] = []
+    for await (const chunk of body) chunks.push(chunk)
+    read.push(index, Buffer.concat(chunks))
+  })
+  expect(read).toEqual([INDEX, file])
+  const onEnd = vi.fn()
+  await expect(stageSnapshot(engines, INDEX, inChunks(file, onEnd))).rejects.toThrow()
+  expect(onEnd).toHaveBeenCalledOnce()
+})

@@ -1,0 +1,217 @@
+import { expect, test } from 'vitest'
+import type { ErrorCode } from '../../../src/base/errors.js'
+import { leaseId, logIndex, revision } from '../../../src/base/ids.js'
+import { Lessor } from '../../../src/core/lease/lessor.js'
+import type { ProposalDone } from '../../../src/member/admission/proposal-admission.js'
+import { LeaseKeeper, type LeaseKeeperOptions } from '../../../src/member/lease/lease-keeper.js'
+import { optionsWith } from '../options-with.js'
+
+// Goal: a leader that stood still and has a successor does neither revoke nor renew leases on its own word. Found by the
+// simulator (seed 1200). Method: the keeper over a lessor that believes to be primary, and a quorum that knows better.
+function setup(isRenewalPatient = false) {
+  const lessor = new Lessor({ minimumTtl: 2 })
+  const proposed: string[] = []
+  const dones: ProposalDone[] = []
+  const forwarded: bigint[] = []
+  const clock = { nowMs: 0 }
+  const leadership = { isLeader: true }
+  const questions: ((failure: ErrorCode | undefined) => void)[] = []
+  const options = optionsWith<LeaseKeeperOptions>({
+    clock: { monotonicMs: () => clock.nowMs },
+    settings: { renewsAfterApply: isRenewalPatient, tickMs: 100 },
+    leadership,
+    // Behind what is committed: a renewal that has to wait for it does.
+    loop: { appliedIndex: logIndex(1) },
+    node: { committed: logIndex(2) },
+    admission: {
+      proposeAsLeader: (operation, _, done) => {
+        proposed.push(operation)
+        dones.push(done)
+      },
+    },
+    reads: { linearize: (done) => questions.push(done) },
+    forwarder: { keepAlive: (id) => forwarded.push(id) },
+    current: { state: { lessor, auth: { isEnabled: false } } },
+  })
+  const keeper = new LeaseKeeper(options)
+  /** A quorum answers the oldest question. */
+  const answer = (isLeading: boolean): void => {
+    leadership.isLeader = isLeading
+    questions.shift()?.(undefined)
+  }
+  lessor.promote(0, 0)
+  lessor.grant(leaseId(7n), 2, 0)
+  keeper.tick()
+  return { lessor, keeper, clock, proposed, dones, forwarded, questions, answer }
+}
+
+test('what ended is revoked only when a quorum says that this member leads', () => {
+  const { keeper, clock, proposed, questions, answer } = setup()
+  clock.nowMs = 5000
+  keeper.tick()
+  expect([questions.length, proposed]).toEqual([1, []])
+  answer(false)
+  expect(proposed).toEqual([])
+  clock.nowMs = 15_000
+  keeper.tick()
+  answer(true)
+  expect(proposed).toEqual(['leaseRevoke'])
+})
+
+test('of many leases that end together the next are revoked as soon as most of the last are', () => {
+  const { lessor, keeper, clock, proposed, dones, answer } = setup()
+  for (let id = 100; id < 1399; id++) lessor.grant(leaseId(BigInt(id)), 2, 0)
+  const end = (count: number, kind: 'applied' | 'failed'): void => {
+    const outcome =
+      kind === 'failed'
+        ? ({ kind, code: 'TOO_MANY_REQUESTS' } as const)
+        : ({ kind, response: {}, revision: revision(1) } as const)
+    for (const done of dones.splice(0, count)) done(outcome)
+  }
+  clock.nowMs = 5000
+  keeper.tick()
+  answer(true)
+  expect(proposed).toHaveLength(500)
+  end(249, 'applied')
+  answer(true)
+  expect(proposed).toHaveLength(500)
+  end(1, 'applied')
+  answer(true)
+  expect(proposed).toHaveLength(1000)
+  // What is refused is not asked for again at once.
+  end(750, 'failed')
+  answer(true)
+  expect(proposed).toHaveLength(1000)
+  clock.nowMs = 5500
+  keeper.tick()
+  answer(true)
+  expect(proposed).toHaveLength(1300)
+})
+
+test('an answer that comes when it was deposed and leads again revokes nothing', () => {
+  const { keeper, clock, proposed, answer } = setup()
+  clock.nowMs = 5000
+  keeper.tick()
+  keeper.onDemoted()
+  answer(true)
+  expect(proposed).toEqual([])
+})
+
+test('a member that stood still asks before it renews, and asks the leader when it is not', () => {
+  const { keeper, clock, forwarded, answer } = setup()
+  const answers: string[] = []
+  clock.nowMs = 200
+  keeper.renew(leaseId(7n), (answer) => answers.push(answer.kind))
+  expect(answers).toEqual(['renewed'])
+  clock.nowMs = 1900
+  keeper.renew(leaseId(7n), (answer) => answers.push(answer.kind))
+  keeper.renew(leaseId(7n), (answer) => answers.push(answer.kind))
+  expect(answers).toEqual(['renewed'])
+  answer(true)
+  answer(false)
+  expect(answers).toEqual(['renewed', 'renewed'])
+  expect(forwarded).toEqual([7n])
+})
+
+test('a lease that is not found may be in what is committed and not applied', () => {
+  const { lessor, keeper, questions } = setup()
+  const answers: string[] = []
+  const renew = (id: bigint): void =>
+    keeper.renew(leaseId(id), (answer) =>
+      answers.push(answer.kind === 'failed' ? answer.code : answer.kind),
+    )
+  renew(7n)
+  renew(8n)
+  renew(9n)
+  renew(10n)
+  expect(answers).toEqual(['renewed'])
+  lessor.grant(leaseId(8n), 2, 0)
+  for (const failure of [undefined, undefined, 'TIMEOUT_WAIT_APPLIED'] as const)
+    questions.shift()?.(failure)
+  expect(answers).toEqual(['renewed', 'renewed', 'LEASE_NOT_FOUND', 'TIMEOUT_WAIT_APPLIED'])
+})
+
+test('with FastLeaseKeepAlive=false every renewal waits for what is committed', () => {
+  const { keeper, questions } = setup(true)
+  const answers: string[] = []
+  keeper.renew(leaseId(7n), (answer) => answers.push(answer.kind))
+  expect(answers).toEqual([])
+  questions.shift()?.(undefined)
+  expect([answers, questions]).toEqual([['renewed'], []])
+})
+
+test('a tick that comes before the renewal does not hide that the member stood still', () => {
+  const { keeper, clock, questions, answer } = setup()
+  const answers: string[] = []
+  const renew = (): void => keeper.renew(leaseId(7n), ({ kind }) => answers.push(kind))
+  clock.nowMs = 1900
+  keeper.tick()
+  renew()
+  expect(answers).toEqual([])
+  answer(true)
+  renew()
+  expect([answers, questions]).toEqual([['renewed', 'renewed'], []])
+})
+
+test('a new leader renews once it answers for leases, and does not ask itself', () => {
+  const { lessor, keeper, forwarded, answer } = setup()
+  const answers: string[] = []
+  lessor.demote()
+  keeper.renew(leaseId(7n), ({ kind }) => answers.push(kind))
+  lessor.promote(0, 0)
+  answer(true)
+  expect([answers, forwarded]).toEqual([['renewed'], []])
+})
+
+test('a renewal is reported only when the next leader would not go by an older checkpoint', () => {
+  const { lessor, keeper, dones } = setup()
+  const answers: string[] = []
+  lessor.checkpoint(leaseId(7n), 1, 0)
+  for (let count = 0; count < 3; count++)
+    keeper.renew(leaseId(7n), (answer) =>
+      answers.push(answer.kind === 'failed' ? answer.code : answer.kind),
+    )
+  expect(answers).toEqual([])
+  const applied = { kind: 'applied', response: {}, revision: revision(1) } as const
+  dones.shift()?.({ kind: 'failed', code: 'TIMEOUT' })
+  dones.shift()?.(applied)
+  lessor.revoke(leaseId(7n))
+  dones.shift()?.(applied)
+  expect(answers).toEqual(['TIMEOUT', 'renewed', 'LEASE_NOT_FOUND'])
+})
+
+test('a thousand renewals wait for a revoke, for seven seconds; one more is refused', () => {
+  const { keeper, clock, answer } = setup()
+  clock.nowMs = 5000
+  keeper.tick()
+  answer(true)
+  const codes: string[] = []
+  for (let at = 0; at <= 1000; at++)
+    keeper.renew(leaseId(7n), (outcome) => codes.push('code' in outcome ? outcome.code : 'renewed'))
+  keeper.onRevoked(leaseId(8n))
+  keeper.tick(11_999)
+  expect(codes.splice(0)).toEqual(['TOO_MANY_REQUESTS'])
+  keeper.tick(12_000)
+  keeper.onRevoked(leaseId(7n))
+  expect(codes).toEqual(Array(1000).fill('TIMEOUT'))
+})
+
+test.each([
+  [300, 0],
+  [301, 1],
+])('after %i ms without a tick a renewal asks %i times whether this member leads', (ms, count) => {
+  const { keeper, clock, questions } = setup()
+  clock.nowMs = ms
+  keeper.renew(leaseId(7n), () => undefined)
+  expect(questions).toHaveLength(count)
+})
+
+test('a question that fails confirms no leadership, and fails a renewal that waited for it', () => {
+  const { keeper, clock, proposed, questions } = setup()
+  const outcomes: unknown[] = []
+  keeper.renew(leaseId(8n), (outcome) => outcomes.push(outcome))
+  clock.nowMs = 5000
+  keeper.tick()
+  for (const done of questions.splice(0)) done('TIMEOUT')
+  expect([outcomes, proposed]).toEqual([[{ kind: 'failed', code: 'TIMEOUT' }], []])
+})

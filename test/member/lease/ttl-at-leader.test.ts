@@ -1,0 +1,89 @@
+// Goal: what a leader says of the time of a lease is not out of date, and only a new leadership gives leases more time.
+// Method: the parts that deal with leases, over a lessor and a quorum that answers when the test says so.
+import { expect, test } from 'vitest'
+import type { ErrorCode } from '../../../src/base/errors.js'
+import { leaseId, logIndex, memberId, term } from '../../../src/base/ids.js'
+import { Lessor } from '../../../src/core/lease/lessor.js'
+import {
+  LeaseForwarder,
+  type LeaseForwarderOptions,
+} from '../../../src/member/lease/lease-forwarder.js'
+import { LeaseKeeper, type LeaseKeeperOptions } from '../../../src/member/lease/lease-keeper.js'
+import { LeaseTtlReader } from '../../../src/member/lease/lease-ttl-reader.js'
+import { Reactions, type ReactionsOptions } from '../../../src/member/reactions.js'
+import { Entry } from '../../../src/wire/raftpb.js'
+import { optionsWith } from '../options-with.js'
+
+const LEASE = leaseId(7n)
+
+function setup() {
+  const lessor = new Lessor({ minimumTtl: 2 })
+  const clock = { nowMs: 0 }
+  const node = { committed: logIndex(1), term: term(2) }
+  const leadership = { isLeader: true, leaderId: memberId(1n) }
+  const questions: ((failure: ErrorCode | undefined) => void)[] = []
+  const answers: (number | string)[] = []
+  const member = optionsWith<LeaseKeeperOptions & LeaseForwarderOptions & ReactionsOptions>({
+    leadership,
+    node,
+    loop: { appliedIndex: logIndex(1) },
+    clock: { monotonicMs: () => clock.nowMs },
+    settings: { tickMs: 100, electionTimeoutMs: 1000 },
+    reads: { linearize: (done) => questions.push(done) },
+    leaderCalls: { timeToLive: (urls) => answers.push(`asks ${urls}`) },
+    supervisor: { decideNow: () => undefined },
+    current: {
+      state: { lessor, membership: { member: (id) => ({ peerUrls: [`http://${id}`] }) } },
+    },
+  })
+  const leases = new LeaseKeeper(member)
+  const forwarder = new LeaseForwarder(member)
+  lessor.promote(0, 0)
+  leases.tick()
+  const ask = (): void =>
+    new LeaseTtlReader({ ...member, leases, forwarder }).timeToLive(LEASE, false, (answer) =>
+      answers.push(answer.kind === 'found' ? answer.ttlSeconds : answer.code),
+    )
+  return { member, lessor, clock, node, leadership, questions, answers, ask }
+}
+
+test('a lease whose grant is committed is found, although the leader has yet to apply it', () => {
+  const { lessor, node, questions, answers, ask } = setup()
+  ask()
+  node.committed = logIndex(2)
+  ask()
+  ask()
+  lessor.grant(LEASE, 5, 0)
+  questions.shift()?.(undefined)
+  questions.shift()?.('TIMEOUT_WAIT_APPLIED')
+  expect(answers).toEqual(['LEASE_NOT_FOUND', 5, 'TIMEOUT_WAIT_APPLIED'])
+})
+
+test('a leader that stood still leaves the answer to its successor', () => {
+  const { lessor, clock, leadership, questions, answers, ask } = setup()
+  clock.nowMs = 5000
+  ask()
+  Object.assign(leadership, { isLeader: false, leaderId: memberId(2n) })
+  lessor.demote()
+  questions.shift()?.('LEADER_CHANGED')
+  expect(answers).toEqual(['asks http://2'])
+})
+
+test('a new leader answers once it answers for leases, and does not ask itself', () => {
+  const { lessor, questions, answers, ask } = setup()
+  lessor.grant(LEASE, 5, 0)
+  lessor.demote()
+  ask()
+  lessor.promote(0, 0)
+  questions.shift()?.(undefined)
+  expect(answers).toEqual([5])
+})
+
+test('a later empty entry of the term does not revive a lease whose revoke is under way', () => {
+  const { member, lessor, clock } = setup()
+  lessor.grant(LEASE, 5, 0)
+  clock.nowMs = 6000
+  expect(lessor.expired(clock.nowMs)).toEqual([LEASE])
+  new Reactions(member).onNewTerm(Entry.create({ term: term(2) }))
+  expect(lessor.renew(LEASE, clock.nowMs)).toBe('awaiting-revoke')
+})

@@ -1,0 +1,80 @@
+// Goal: a member stands for election by itself only when no one else may vote, and its end has an order that loses nothing.
+// Method: a member of which each part writes down what it is asked for.
+import { expect, test } from 'vitest'
+import { logIndex, memberId, NO_MEMBER } from '../../src/base/ids.js'
+import { MemberLifecycle, type MemberLifecycleOptions } from '../../src/member/member-lifecycle.js'
+import { optionsWith } from './options-with.js'
+
+const SELF = memberId(1n)
+
+test.each([
+  ['the only voter stands for election', [SELF], ['campaign']],
+  ['one of two voters does not', [SELF, memberId(2n)], []],
+  ['nor does a learner beside the only voter', [memberId(2n)], []],
+])('%s, once what was committed is applied', (_what, voters, expected) => {
+  const asked: string[] = []
+  const looks: (() => void)[] = []
+  const confState = { voters: [SELF] }
+  const loop = { appliedIndex: logIndex(3), run: () => undefined, poke: () => undefined }
+  const options = optionsWith<MemberLifecycleOptions>({
+    id: SELF,
+    loop,
+    leadership: { leaderId: NO_MEMBER },
+    node: { committed: logIndex(4), campaign: () => asked.push('campaign') },
+    scheduler: { later: (_delayMs: number, look: () => void) => looks.push(look) },
+    current: { confState },
+  })
+  new MemberLifecycle(options).campaignWhenAlone()
+  expect([asked, looks.length]).toEqual([[], 1])
+  // The last entry says who may vote, and is applied within the next look.
+  loop.run = () => {
+    loop.appliedIndex = logIndex(4)
+    confState.voters = voters
+  }
+  looks.pop()?.()
+  expect([asked, looks.length]).toEqual([expected, 0])
+})
+
+test('a stop hands over, finishes, refuses the rest, and closes the log before the store', () => {
+  const asked: string[] = []
+  const note =
+    (what: string) =>
+    (...given: readonly unknown[]): void => {
+      asked.push(what)
+      for (const one of given) if (typeof one === 'function') one()
+    }
+  const life = new MemberLifecycle(
+    optionsWith({
+      settings: { electionTimeoutMs: 1000 },
+      leadership: { isLeader: true },
+      transfer: { beforeStop: note('hand over') },
+      drain: { finish: note('finish') },
+      compactor: { stop: () => undefined },
+      leases: { onDemoted: () => undefined },
+      throttle: { failAll: note('refuse held writes') },
+      proposals: { failAll: note('refuse proposals') },
+      reads: { failAll: note('refuse reads') },
+      loop: { writeDeferred: note('write the log'), stop: note('end the loop') },
+      exchange: { afterReplacement: (done: () => void) => done() },
+      logWriter: { close: note('close the log') },
+      node: { tick: note('tick') },
+      current: {
+        state: { backend: { flush: note('write the store'), close: note('close the store') } },
+      },
+    }),
+  )
+  life.stop(note('stopped'))
+  const order = ['hand over', 'finish', 'refuse held writes', 'refuse proposals', 'refuse reads']
+  order.push(
+    'write the log',
+    'end the loop',
+    'write the store',
+    'close the log',
+    'close the store',
+    'stopped',
+  )
+  expect(asked).toEqual(order)
+  life.tick()
+  life.stop(note('stopped again'))
+  expect(asked).toEqual([...order, 'stopped again'])
+})

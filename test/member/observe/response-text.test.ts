@@ -1,0 +1,28 @@
+// Goal: the log names the size that an answer to a slow range has, without writing it again. Method: the size is compared
+// with that of the answer as written.
+import { expect, test } from 'vitest'
+import { framedBytes } from '../../../src/api/v3/kv/large-range.js'
+import { revision } from '../../../src/base/ids.js'
+import { rangeResponseText } from '../../../src/member/observe/response-text.js'
+import { preEncoded } from '../../../src/wire/codec.js'
+import { KeyValue } from '../../../src/wire/mvccpb.js'
+import { RangeResponse, ResponseHeader } from '../../../src/wire/rpc.js'
+
+test.each([
+  [],
+  [0],
+  [50, 127, 128],
+  [100, 16_383, 20_000, 3_000_000],
+])('values of %j bytes', (...sizes) => {
+  const kvs = sizes.map((size) =>
+    preEncoded<KeyValue>(KeyValue.encode({ key: Buffer.from('k'), value: Buffer.alloc(size) })),
+  )
+  const reply = { kvs, more: true, count: 300, header: undefined }
+  const header = ResponseHeader.create({ revision: revision(1000) })
+  const { length } = RangeResponse.encode({ ...reply, header })
+  const wanted = `range_response_count:${kvs.length} size:${length}`
+  expect(rangeResponseText({ reply, revision: 1000 })).toBe(wanted)
+  const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv as unknown as Uint8Array), 0)
+  const sent = { count: kvs.length, framedBytes: framed }
+  expect(rangeResponseText({ reply: { ...reply, kvs: [] }, revision: 1000, sent })).toBe(wanted)
+})

@@ -1,0 +1,113 @@
+// Goal: whatever another member sends, this one goes on, and says what it dropped. Method: an inbox over a core and a log that
+// answer as the test says.
+import { beforeEach, expect, test } from 'vitest'
+import { clusterId, memberId } from '../../../src/base/ids.js'
+import { Membership } from '../../../src/core/membership/membership.js'
+import { WAL_QUEUE_BYTES_MAX } from '../../../src/member/member-settings.js'
+import { PeerInbox, type PeerInboxOptions } from '../../../src/member/raft/peer-inbox.js'
+import type { RunState } from '../../../src/member/run-state.js'
+import { Message } from '../../../src/wire/raftpb.js'
+import { WireError } from '../../../src/wire/reader.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { optionsWith } from '../options-with.js'
+
+const OTHER = memberId(0xabn)
+let story: string[]
+let log: MemoryLog
+/** What the core throws, when it does. */
+let failure: Error | undefined
+let world: { runState: RunState; wal: { queuedBytes: number } }
+let inbox: PeerInbox
+beforeEach(() => {
+  story = []
+  log = new MemoryLog()
+  failure = undefined
+  const member = { id: OTHER, peerUrls: ['http://o'], clientUrls: [], isLearner: false, name: '' }
+  const stored = { members: [member], removed: [memberId(9n)], version: undefined }
+  const parts = optionsWith<PeerInboxOptions>({
+    wal: { queuedBytes: 0 },
+    log,
+    settings: {},
+    node: {
+      step: ({ type }) => {
+        if (failure !== undefined) throw failure
+        story.push(String(type))
+        return 'ok'
+      },
+      reportUnreachable: (id) => story.push(`unreachable ${id}`),
+      reportSnapshot: (id, outcome) => story.push(`snapshot ${id} ${outcome}`),
+    },
+    loop: { follow: () => story.push('follow'), poke: () => story.push('poke') },
+    onRemoved: () => story.push('removed'),
+    current: { state: { membership: new Membership({ clusterId: clusterId(1n), stored }) } },
+  })
+  world = parts as unknown as typeof world
+  inbox = new PeerInbox(parts)
+})
+const deliver = (type: Message['type']): void =>
+  inbox.deliver(Message.create({ type, from: OTHER }))
+
+test('entries are dropped while too many bytes wait for the disk, other messages are not', () => {
+  world.wal.queuedBytes = WAL_QUEUE_BYTES_MAX
+  deliver('MsgApp')
+  world.wal.queuedBytes++
+  deliver('MsgApp')
+  deliver('MsgHeartbeat')
+  expect(story).toEqual(['MsgApp', 'follow', 'MsgHeartbeat', 'follow'])
+  expect(log.lines).toEqual([
+    {
+      message: 'dropped entries from the leader: the WAL write queue is full',
+      fields: { 'queued-bytes': WAL_QUEUE_BYTES_MAX + 1 },
+    },
+  ])
+})
+
+test('an unreadable message is dropped; a mistake of ours is not hidden', () => {
+  failure = new WireError('unexpected EOF')
+  deliver('MsgProp')
+  expect(log.lines).toEqual([
+    {
+      message: 'dropped an unreadable message',
+      fields: { 'remote-peer-id': 'ab', error: 'unexpected EOF' },
+    },
+  ])
+  failure = new Error('ours')
+  expect(() => deliver('MsgProp')).toThrow('ours')
+})
+
+test('a member that is about to end takes over from no one', () => {
+  world.runState.setDraining(true)
+  deliver('MsgTimeoutNow')
+  expect(story).toEqual([])
+  deliver('MsgApp')
+  expect(story).toEqual(['MsgApp', 'follow'])
+})
+
+test('the core learns what became of messages, until the member has stopped', () => {
+  const all = (): void => {
+    inbox.unreachable(OTHER)
+    inbox.snapshotSent(OTHER, 'failure')
+    inbox.removedFromCluster()
+  }
+  all()
+  const told = ['unreachable 171', 'poke', 'snapshot 171 failure', 'poke', 'removed']
+  expect(story).toEqual(told)
+  expect(log.lines.map(({ message }) => message)).toEqual([
+    'the member has been permanently removed from the cluster',
+  ])
+  world.runState.stop()
+  all()
+  deliver('MsgApp')
+  expect([story, log.lines.length]).toEqual([told, 1])
+})
+
+test('it knows who is a member, and who was', () => {
+  const ids = [OTHER, memberId(9n), memberId(5n)]
+  expect(ids.map((id) => [inbox.isMember(id), inbox.isRemoved(id)])).toEqual([
+    ...[
+      [true, false],
+      [false, true],
+    ],
+    [false, false],
+  ])
+})

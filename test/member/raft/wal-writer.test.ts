@@ -1,0 +1,49 @@
+// Goal: nothing that the log could not write goes unsaid. Method: a log whose disk fails while it is closed.
+import { expect, test, vi } from 'vitest'
+import { WalWriter, type WalWriterOptions } from '../../../src/member/raft/wal-writer.js'
+import { optionsWith } from '../options-with.js'
+
+test('a log that cannot write its end says so, and is closed all the same', () => {
+  const failure = new Error('EIO')
+  const onFatal = vi.fn()
+  const options = optionsWith<WalWriterOptions>({
+    wal: { close: (done) => done(failure) },
+    onFatal,
+  })
+  const writer = new WalWriter(options)
+  const onClosed = vi.fn()
+  writer.close(onClosed)
+  expect(onFatal.mock.calls).toEqual([['failed to flush and close the WAL', failure]])
+  expect(onClosed).toHaveBeenCalledOnce()
+})
+
+test('what was written is reported, a failure ends the member, and a closed log takes nothing', () => {
+  const story: string[] = []
+  let failure: Error | undefined
+  const options = optionsWith<WalWriterOptions>({
+    leadership: { isLeader: true },
+    wal: {
+      save: (_write, done) => {
+        story.push('save')
+        done(failure as never)
+      },
+      close: (done) => done(undefined),
+    },
+    onFatal: (message, cause) => story.push(`${message}: ${cause}`),
+    current: { confState: { voters: [] } },
+  })
+  const writer = new WalWriter(options)
+  const write = (): void =>
+    writer.write({ entries: [], hardState: undefined, mustSync: true } as never, () =>
+      story.push('written'),
+    )
+  write()
+  failure = new Error('EIO')
+  write()
+  writer.close(() => story.push('closed'))
+  write()
+  expect(story).toEqual([
+    ...['save', 'written', 'save'],
+    ...['failed to save Raft hard state and entries: Error: EIO', 'closed'],
+  ])
+})

@@ -1,0 +1,121 @@
+// Goal: a snapshot that fails on its way is asked for again, and one that cannot be installed ends the member. Method: an exchange
+// whose disk, store and state fail when the test says so.
+import { expect, test } from 'vitest'
+import { logIndex, memberId } from '../../../src/base/ids.js'
+import { createMessage } from '../../../src/core/raft/message.js'
+import {
+  SnapshotExchange,
+  type SnapshotExchangeOptions,
+} from '../../../src/member/snapshot/snapshot-exchange.js'
+import { Snapshot } from '../../../src/wire/raftpb.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { optionsWith } from '../options-with.js'
+
+type Failing = 'read' | 'save' | 'replace'
+
+function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?: number }) {
+  const story: string[] = []
+  const log = new MemoryLog()
+  const error = (at: Failing): Error | undefined => (fails === at ? new Error('EIO') : undefined)
+  const body = { next: () => undefined, close: () => story.push('let go') }
+  const snapshots = {
+    savedIndex: logIndex(0),
+    current: (index: number) => Snapshot.create({ metadata: { index: logIndex(index) } as never }),
+    catchingUp: { add: (id: bigint, index: number) => story.push(`${id} needs from ${index}`) },
+  }
+  const state = {
+    backend: {
+      consistentIndex: storeIndex,
+      whole: {
+        openSnapshot: (done: (...given: unknown[]) => void, freeze: () => void, form: string) => {
+          freeze()
+          story.push(`as ${form}`)
+          done(error('read'), fails === 'read' ? undefined : { index: logIndex(5), body })
+        },
+      },
+    },
+  }
+  const logWriter = {
+    isClosed: false,
+    write: (_write: unknown, done: () => void) => {
+      story.push('log written')
+      done()
+    },
+  }
+  const options = optionsWith<SnapshotExchangeOptions>({
+    log,
+    snapshots: snapshots as never,
+    logWriter,
+    loop: { appliedIndex: logIndex(5) },
+    node: { reportSnapshotIndex: (id, index) => story.push(`${id} gets ${index}`) },
+    times: { begin: (work) => () => story.push(`timed ${work}`) },
+    inbox: { snapshotSent: (id, outcome) => story.push(`${id}: ${outcome}`) },
+    network: {
+      isOfThisProgram: (id) => id === 2n,
+      sendSnapshot: (message, sent) => {
+        story.push(`sent ${message.snapshot?.metadata.index}`)
+        sent.close()
+        sent.close()
+      },
+    },
+    wal: { saveSnapshot: (_snapshot, done) => done(error('save') as never) },
+    installState: (_snapshot, done) =>
+      done(error('replace'), fails === 'replace' ? undefined : ({} as never)),
+    onFatal: (message) => story.push(`fatal: ${message}`),
+    onReplaced: () => story.push('replaced'),
+    current: { state: state as never },
+  })
+  const exchange = new SnapshotExchange(options)
+  const send = (to: bigint): void =>
+    exchange.send(createMessage({ type: 'MsgSnap', to: memberId(to) }))
+  const install = (): void =>
+    exchange.install(snapshots.current(9), {} as never, () => story.push('done'))
+  return { exchange, install, log, logWriter, send, snapshots, story }
+}
+
+test('a snapshot goes in the form that its receiver reads', () => {
+  const { send, story } = exchangeThat({})
+  send(2n)
+  const rest = ['sent 5', 'let go', 'timed store-snapshot', 'let go']
+  expect(story).toEqual(['2 gets 5', '2 needs from 5', 'as own', ...rest])
+  story.length = 0
+  send(3n)
+  expect(story).toEqual(['3 gets 5', '3 needs from 5', 'as etcd', ...rest])
+})
+
+test('raft learns of one that cannot be sent', () => {
+  const broken = exchangeThat({ fails: 'read' })
+  broken.send(2n)
+  expect(broken.story.at(-1)).toBe('2: failure')
+  expect(broken.log.lines).toEqual([
+    { message: 'failed to open a database snapshot', fields: { error: 'EIO' } },
+  ])
+  // After a restart the store may be ahead of what was applied again.
+  const ahead = exchangeThat({ storeIndex: 6 })
+  ahead.send(2n)
+  expect(ahead.story).toEqual(['as own', 'let go', '2: failure'])
+})
+
+test('a received one is durable before it takes the place of the state', () => {
+  const { exchange, install, log, snapshots, story } = exchangeThat({})
+  install()
+  expect(story).toEqual(['log written', 'replaced', 'done'])
+  expect([exchange.isReplacing, snapshots.savedIndex]).toEqual([false, 9])
+  expect(log.lines.map(({ message }) => message)).toEqual([
+    ...['applying snapshot', 'applySnapshot: opened snapshot backend'],
+    ...['applied incoming Raft snapshot', 'applied snapshot'],
+  ])
+})
+
+test.each([
+  ['save', 'failed to save Raft snapshot'],
+  ['replace', 'failed to apply the snapshot'],
+] as const)('a member ends when it cannot %s one, but not when it stops', (fails, message) => {
+  const { exchange, install, logWriter, story } = exchangeThat({ fails })
+  install()
+  expect([story.at(-1), exchange.isReplacing]).toEqual([`fatal: ${message}`, true])
+  story.length = 0
+  logWriter.isClosed = true
+  install()
+  expect(story.filter((line) => line.startsWith('fatal'))).toEqual([])
+})

@@ -1,0 +1,267 @@
+// Goal: the log is cut only behind what the backend has on disk. Method: a keeper over fakes that the test completes.
+import { describe, expect, test } from 'vitest'
+import { type LogIndex, logIndex, memberId, term } from '../../../src/base/ids.js'
+import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
+import {
+  Snapshotter,
+  type SnapshotterOptions,
+  UNSAVED_BYTES_MAX,
+} from '../../../src/member/snapshot/snapshotter.js'
+import { ConfState, type Entry } from '../../../src/wire/raftpb.js'
+import { optionsWith } from '../options-with.js'
+
+interface Options {
+  readonly snapshotCount: number
+  readonly catchUpEntries: number
+  readonly logBytesMax?: number
+}
+
+function setup(options: Options, v2Bytes = 2) {
+  const storage = new MemoryStorage()
+  const story: string[] = []
+  const flushes: ((failure?: Error) => void)[] = []
+  const saves: ((failure?: Error) => void)[] = []
+  const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
+  const member = optionsWith<SnapshotterOptions>({
+    settings: options,
+    storage,
+    snapshotIndex: logIndex(0),
+    wal: {
+      saveSnapshot: ({ metadata }, done) => {
+        story.push(`save ${metadata.index}`)
+        saves.push(done as (failure?: Error) => void)
+      },
+    },
+    log: { info: () => undefined },
+    loop,
+    onFatal: (message) => story.push(`fatal: ${message}`),
+    current: {
+      confState: ConfState.create(),
+      state: {
+        membership: { downgrade: { isEnabled: false } },
+        v2: { saveNoCopy: () => new Uint8Array(v2Bytes) },
+        backend: {
+          flush: (sync, done) => {
+            story.push(sync ? 'flush and sync' : 'flush')
+            flushes.push(done as (failure?: Error) => void)
+          },
+        },
+      },
+    },
+  })
+  const keeper = new Snapshotter(member)
+  const grow = (to: number, bytes = 0): LogIndex => {
+    const entries: Entry[] = []
+    for (let index = storage.lastIndex() + 1; index <= to; index++) {
+      entries.push({
+        type: 'EntryNormal',
+        term: term(1),
+        index: logIndex(index),
+        data: new Uint8Array(bytes),
+      })
+    }
+    storage.append(entries)
+    loop.appliedBytes += entries.length * bytes
+    return logIndex(to)
+  }
+  return { storage, story, flushes, saves, keeper, grow }
+}
+
+describe('at rest', () => {
+  const entry = (at: number): Entry => ({
+    type: 'EntryNormal',
+    term: term(1),
+    index: logIndex(at),
+    data: new Uint8Array(1024 ** 2),
+  })
+
+  /** The first of 20 entries of 1 MiB that is left, when others are known to have so many. */
+  function firstLeft(matches: readonly number[], applied = 20): number {
+    const storage = new MemoryStorage()
+    storage.append(Array.from({ length: 20 }, (_, at) => entry(at + 1)))
+    const progress = new Map(matches.map((match, at) => [BigInt(at), { match }]))
+    const member = optionsWith<SnapshotterOptions>({
+      settings: {},
+      storage,
+      snapshotIndex: logIndex(0),
+      node: { status: () => ({ progress }) as never },
+      current: {
+        confState: ConfState.create(),
+        state: { membership: { downgrade: { isEnabled: false } } },
+      },
+    })
+    new Snapshotter(member).dropLargeEntries(logIndex(applied))
+    return storage.firstIndex()
+  }
+
+  test('a follower, and a leader whose followers have all, keep 4 MiB', () => {
+    expect(firstLeft([])).toBe(17)
+    expect(firstLeft([20, 20, 19])).toBe(17)
+  })
+
+  test('what a follower lacks stays, and what is not applied', () => {
+    expect(firstLeft([20, 20, 4])).toBe(5)
+    expect(firstLeft([20, 0, 20])).toBe(1)
+    expect(firstLeft([], 3)).toBe(4)
+  })
+})
+
+describe('a member that was sent a snapshot', () => {
+  /** A leader with 1,000 entries, of which it keeps 10 anyway; the snapshot ends at entry 500. */
+  function truncate(
+    match: number,
+    options: Partial<{
+      state: string
+      recentActive: boolean
+      waitedMs: number
+      bytes: number
+      logBytesMax: number
+    }> = {},
+  ): { first: number; warnings: number } {
+    const { state = 'probe', recentActive = false, waitedMs = 0, bytes = 0, logBytesMax } = options
+    const storage = new MemoryStorage()
+    const data = new Uint8Array(bytes)
+    const entries = Array.from({ length: 1000 }, (_, at): Entry => {
+      return { type: 'EntryNormal', term: term(1), index: logIndex(at + 1), data }
+    })
+    storage.append(entries)
+    let nowMs = 0
+    let warnings = 0
+    const progress = new Map([[memberId(7n), { match, state, recentActive }]])
+    const member = optionsWith<SnapshotterOptions>({
+      settings: { snapshotCount: 10_000, catchUpEntries: 10, logBytesMax },
+      storage,
+      snapshotIndex: logIndex(0),
+      node: { status: () => ({ progress }) as never },
+      clock: { monotonicMs: () => nowMs },
+      loop: { appliedBytes: 0 },
+      log: { warn: () => warnings++ },
+      current: {
+        confState: ConfState.create(),
+        state: { membership: { downgrade: { isEnabled: false } } },
+      },
+    })
+    const keeper = new Snapshotter(member)
+    keeper.catchingUp.add(memberId(7n), logIndex(500))
+    keeper.maybeSave(logIndex(1000), false)
+    nowMs += waitedMs
+    keeper.maybeSave(logIndex(1000), false)
+    return { first: storage.firstIndex(), warnings }
+  }
+
+  test('finds the entries after it in the Raft log until it has caught up', () => {
+    expect(truncate(0, { state: 'snapshot', waitedMs: 60_000 }).first).toBe(501)
+    expect(truncate(0, { recentActive: true, waitedMs: 60_000 }).first).toBe(501)
+    expect(truncate(0, { waitedMs: 20_000 }).first).toBe(501)
+    expect(truncate(700).first).toBe(701)
+    expect(truncate(995)).toEqual({ first: 991, warnings: 0 })
+  })
+
+  test('also on a member with little memory, if they fit', () => {
+    expect(truncate(0, { bytes: 1, logBytesMax: 500 })).toEqual({ first: 501, warnings: 0 })
+    expect(truncate(0, { bytes: 1, logBytesMax: 499 })).toEqual({ first: 991, warnings: 1 })
+  })
+
+  test('is abandoned when it does not respond, or would take too much memory', () => {
+    expect(truncate(0, { waitedMs: 31_000 }).first).toBe(991)
+    expect(truncate(0, { bytes: 200_000 })).toEqual({ first: 991, warnings: 1 })
+  })
+})
+
+describe('Snapshotter', () => {
+  test('saves a snapshot once the backend is on disk, every so many entries', () => {
+    const { keeper, story, flushes, saves, grow } = setup({ snapshotCount: 10, catchUpEntries: 5 })
+    keeper.maybeSave(grow(10), false)
+    expect(story).toEqual([])
+    keeper.maybeSave(grow(11), false)
+    expect(story).toEqual(['flush and sync'])
+    keeper.maybeSave(grow(30), false)
+    expect(story).toEqual(['flush and sync'])
+    flushes[0]?.()
+    expect(story).toEqual(['flush and sync', 'write commit', 'save 11'])
+    saves[0]?.()
+    keeper.maybeSave(grow(30), false)
+    expect(story.slice(3)).toEqual(['flush and sync'])
+  })
+
+  test.each([
+    [2, 32],
+    [UNSAVED_BYTES_MAX / 2, 64],
+  ])('behind one of %i bytes saves the next after %i entries of 1 MiB', (v2Bytes, count) => {
+    const options = { snapshotCount: 1_000_000, catchUpEntries: 5 }
+    const { keeper, flushes, saves, grow } = setup(options, v2Bytes)
+    keeper.maybeSave(grow(32, 1024 ** 2), false)
+    expect(flushes).toHaveLength(0)
+    keeper.maybeSave(grow(33, 1024 ** 2), false)
+    flushes[0]?.()
+    saves[0]?.()
+    keeper.maybeSave(grow(33 + count, 1024 ** 2), false)
+    expect(flushes).toHaveLength(1)
+    keeper.maybeSave(grow(34 + count, 1), false)
+    expect(flushes).toHaveLength(2)
+  })
+
+  test('saves one when it must, but not twice of the same state', () => {
+    const { keeper, story, flushes, saves, grow } = setup({ snapshotCount: 10, catchUpEntries: 5 })
+    keeper.maybeSave(grow(3), true)
+    flushes[0]?.()
+    saves[0]?.()
+    keeper.maybeSave(logIndex(3), true)
+    expect(story).toEqual(['flush and sync', 'write commit', 'save 3'])
+    keeper.savedIndex = logIndex(100)
+    keeper.maybeSave(logIndex(3), true)
+    expect(story).toHaveLength(3)
+  })
+
+  test.each(['flush', 'save'] as const)('ends the process when it cannot %s', (what) => {
+    const { keeper, story, flushes, saves, grow } = setup({ snapshotCount: 1, catchUpEntries: 5 })
+    keeper.maybeSave(grow(3), false)
+    flushes[0]?.(what === 'flush' ? new Error('EIO') : undefined)
+    saves[0]?.(new Error('EIO'))
+    expect(story.at(-1)).toBe('fatal: failed to save snapshot')
+    expect(story.includes('save 3')).toBe(what === 'save')
+  })
+
+  test('cuts the log in memory, and keeps exactly what a slow follower may need', () => {
+    const { keeper, storage, grow } = setup({ snapshotCount: 1_000_000, catchUpEntries: 50 })
+    keeper.maybeSave(grow(50), false)
+    expect(storage.firstIndex()).toBe(1)
+    keeper.maybeSave(grow(52), false)
+    expect(storage.firstIndex()).toBe(3)
+    keeper.maybeSave(grow(1100), false)
+    expect(storage.firstIndex()).toBe(1051)
+    expect(storage.lastIndex()).toBe(1100)
+  })
+
+  test('puts one in the place of all entries up to a given one, once that is applied', () => {
+    const options = { snapshotCount: 1_000_000, catchUpEntries: 1_000_000 }
+    const { keeper, storage, story, flushes, saves, grow } = setup(options)
+    grow(20)
+    keeper.cutThrough(logIndex(10))
+    keeper.maybeSave(logIndex(9), false)
+    expect([storage.firstIndex(), story]).toEqual([1, []])
+    keeper.maybeSave(logIndex(10), false)
+    expect([storage.firstIndex(), story]).toEqual([11, ['flush and sync']])
+    flushes[0]?.()
+    saves[0]?.()
+    keeper.maybeSave(logIndex(20), false)
+    expect([storage.firstIndex(), story.length]).toEqual([11, 3])
+  })
+
+  test('with a limit of bytes the log lets go of half of them, and begins anew on disk in time', () => {
+    const options = { snapshotCount: 1_000_000, catchUpEntries: 1_000_000, logBytesMax: 1000 }
+    const { keeper, storage, story, flushes, saves, grow } = setup(options)
+    keeper.maybeSave(grow(10, 100), false)
+    expect([storage.firstIndex(), story]).toEqual([1, []])
+    keeper.maybeSave(grow(11, 100), false)
+    expect([storage.firstIndex(), storage.payloadBytes]).toEqual([7, 500])
+    keeper.maybeSave(grow(15, 100), false)
+    expect(story).toEqual([])
+    keeper.maybeSave(grow(16, 100), false)
+    expect(story).toEqual(['flush and sync'])
+    flushes[0]?.()
+    saves[0]?.()
+    keeper.maybeSave(grow(21, 100), false)
+    expect(story).toHaveLength(3)
+  })
+})

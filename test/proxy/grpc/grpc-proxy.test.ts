@@ -1,0 +1,177 @@
+// Goal: what clients share at the members survives the loss of a member: watches go on with no event lost or repeated,
+// leases stay, keys that the proxy holds are up to date. Method: a member and a proxy in this process, real clients.
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { revision } from '../../../src/base/ids.js'
+import { METHODS } from '../../../src/client/methods.js'
+import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
+import type { Changes } from '../../../src/client/watch/changes.js'
+import { GrpcServer } from '../../../src/net/grpc/server.js'
+import { GrpcProxy, type GrpcProxyOptions } from '../../../src/proxy/grpc/grpc-proxy.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { startMember, type TestMember } from '../../client/test-member.js'
+
+let member: TestMember
+let direct: SimpleClient
+const ends: (() => Promise<unknown>)[] = []
+
+beforeAll(async () => {
+  member = await startMember({ maxConcurrentStreams: 20 })
+  direct = connect({ endpoints: [member.url] })
+})
+afterAll(async () => {
+  for (const end of ends.reverse()) await end()
+  await direct.close()
+  await member.stop()
+})
+
+/** A proxy in front of the member, and a client of it. */
+async function startProxy(options: Partial<GrpcProxyOptions> = {}) {
+  const log = new MemoryLog()
+  const proxy = new GrpcProxy({
+    cluster: { endpoints: [member.url] },
+    namespace: new Uint8Array(0),
+    isOrdered: false,
+    leasingPrefix: new Uint8Array(0),
+    advertiseUrl: '',
+    resolverPrefix: '',
+    resolverTtlSeconds: 0,
+    syncIntervalMs: 0,
+    hostname: 'here',
+    entropy: { below: () => 0 },
+    pageDial: { dialTimeoutMs: 1000 },
+    isPageSecure: false,
+    hasProfiles: false,
+    log,
+    ...options,
+  })
+  const grpc = new GrpcServer({ methods: proxy.methods })
+  const server: Server = createServer((socket) => grpc.handleConnection(socket))
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  await proxy.start()
+  const endpoints = [`127.0.0.1:${(server.address() as AddressInfo).port}`]
+  const client = connect({ endpoints })
+  const stop = async (): Promise<void> => {
+    await client.close()
+    grpc.close()
+    server.close()
+    await proxy.stop()
+  }
+  return { client, endpoints, log, proxy, stop }
+}
+
+/** The next values of a watch. */
+async function valuesOf(changes: Changes, count: number): Promise<(string | undefined)[]> {
+  const values: (string | undefined)[] = []
+  for await (const { value } of changes) {
+    values.push(value)
+    if (values.length === count) break
+  }
+  return values
+}
+
+test('watches of many clients lose and repeat nothing while the member is away', async () => {
+  const { client, endpoints, stop } = await startProxy()
+  ends.push(stop)
+  const others = Array.from({ length: 30 }, () => connect({ endpoints }))
+  const watches = [client, ...others].map((one) => one.watch('w'))
+  await Promise.all(watches.map((watch) => watch.ready()))
+  const seen = watches.map((watch) => valuesOf(watch, 40))
+  for (let at = 0; at < 20; at += 1) await direct.put('w', String(at))
+  await member.restart()
+  for (let at = 20; at < 40; at += 1) await direct.put('w', String(at))
+  const expected = Array.from({ length: 40 }, (_, at) => String(at))
+  for (const values of await Promise.all(seen)) expect(values).toEqual(expected)
+  await Promise.all(others.map((one) => one.close()))
+})
+
+test('a watch that begins where history was compacted ends with that reason', async () => {
+  const { client, stop } = await startProxy()
+  ends.push(stop)
+  const fromRevision = await direct.put('old', '1')
+  await direct.rpc.call(METHODS.compact, { revision: revision(await direct.put('old', '2')) })
+  const watch = client.watch('old', { fromRevision })
+  await expect(valuesOf(watch, 1)).rejects.toThrow('compacted')
+})
+
+test('leases are renewed through the proxy, also over a restart, and missing ones are said', async () => {
+  const { client, stop } = await startProxy()
+  ends.push(stop)
+  const lease = await client.lease(3)
+  await client.put('leased', 'x', { lease })
+  await member.restart()
+  const renewed = Array.from({ length: 10 }, () => client.rpc.keepAliveOnce(lease.id))
+  for (const { TTL } of await Promise.all(renewed)) expect(TTL).toBe(3)
+  expect(await client.rpc.keepAliveOnce(12345n)).toMatchObject({ ID: 12345n, TTL: 0 })
+  expect(lease.lost.aborted).toBe(false)
+  await lease.revoke()
+  expect(await direct.get('leased')).toBeUndefined()
+})
+
+test('a proxy is registered as long as it runs', async () => {
+  const options = { resolverPrefix: 'proxies', resolverTtlSeconds: 60, advertiseUrl: 'a:1' }
+  const { stop } = await startProxy(options)
+  await vi.waitFor(
+    async () => expect((await direct.get('proxies/a:1'))?.value).toContain('"Addr":"a:1"'),
+    {
+      timeout: 10_000,
+    },
+  )
+  await stop()
+  expect(await direct.get('proxies/a:1')).toBeUndefined()
+})
+
+test('a key that a proxy holds is given back to the one who writes it elsewhere', async () => {
+  const leasingPrefix = Buffer.from('leases/')
+  const [one, two] = [await startProxy({ leasingPrefix }), await startProxy({ leasingPrefix })]
+  ends.push(one.stop, two.stop)
+  const owner = (): Promise<unknown> => direct.get('leases/held')
+  await vi.waitFor(
+    async () => {
+      await one.client.get('held')
+      expect(await owner()).not.toBeUndefined()
+    },
+    { timeout: 10_000 },
+  )
+  for (const value of ['1', '2', '3']) {
+    await two.client.put('held', value)
+    expect((await one.client.get('held'))?.value).toBe(value)
+  }
+  await one.stop()
+  await two.stop()
+  ends.splice(-2)
+  expect(await owner()).toBeUndefined()
+})
+
+test('a snapshot comes through whole', async () => {
+  const { client, stop } = await startProxy()
+  ends.push(stop)
+  const bytesOf = async (from: SimpleClient): Promise<number> => {
+    let bytes = 0
+    const stream = from.rpc.stream(METHODS.snapshot)
+    await stream.send({})
+    await stream.end()
+    for await (const { blob } of stream.responses) bytes += blob.length
+    return bytes
+  }
+  expect(await bytesOf(client)).toBe(await bytesOf(direct))
+})
+
+test('a range comes in parts too, from the namespace of the proxy', async () => {
+  const { client, stop } = await startProxy({ namespace: Buffer.from('my/') })
+  ends.push(stop)
+  const expected = Array.from({ length: 25 }, (_, at) => `key${String(at).padStart(2, '0')}`)
+  for (const key of expected) await direct.put(`my/${key}`, 'value')
+  const keysFrom = async (key: string): Promise<string[]> => {
+    const keys: string[] = []
+    const stream = client.rpc.stream(METHODS.rangeStream)
+    await stream.send({ key: Buffer.from(key), rangeEnd: Uint8Array.of(0) })
+    await stream.end()
+    for await (const { rangeResponse } of stream.responses) {
+      for (const kv of rangeResponse?.kvs ?? []) keys.push(Buffer.from(kv.key).toString())
+    }
+    return keys
+  }
+  expect(await keysFrom('k')).toEqual(expected)
+  await expect(keysFrom('')).rejects.toThrow('key is not provided')
+})

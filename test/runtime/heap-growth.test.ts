@@ -1,0 +1,43 @@
+// Goal: a small heap gets more room while it is collected often, and only then. Method: collections as numbers.
+import { expect, test } from 'vitest'
+import { HeapGrowthTuner } from '../../src/runtime/heap-growth.js'
+
+function setup(mebibytes: number) {
+  const heap = { mebibytes }
+  const percents: number[] = []
+  const room = new HeapGrowthTuner({
+    heapBytes: () => heap.mebibytes * 1024 ** 2,
+    setGrowth: (percent) => percents.push(percent),
+  })
+  room.setWorking(true)
+  const collectAt = (...times: number[]): void => {
+    for (const atMs of times) room.onCollected(atMs)
+  }
+  return { heap, percents, room, collectAt }
+}
+
+test('rare collections change nothing', () => {
+  const { percents, room, collectAt } = setup(18)
+  collectAt(0, 1000, 5000)
+  room.setWorking(false)
+  expect(percents).toEqual([])
+})
+
+test('frequent ones give room, which stays until the load has ended', () => {
+  const { percents, room, collectAt } = setup(18)
+  collectAt(0, 200, 3000, 6000)
+  expect(percents).toEqual([400])
+  room.setWorking(false)
+  collectAt(6500, 7000, 7500)
+  expect(percents).toEqual([400, 0])
+})
+
+test('the room does not grow with the heap', () => {
+  const { heap, percents, collectAt } = setup(0)
+  collectAt(0)
+  for (const mebibytes of [8, 36, 72, 500]) {
+    heap.mebibytes = mebibytes
+    collectAt(mebibytes)
+  }
+  expect(percents).toEqual([500, 200, 100, 0])
+})

@@ -1,0 +1,81 @@
+// Goal: a store that was given a password is never open, and the password is never shown. Method: a whole daemon on
+// loopback, asked by a client that calls from the first moment on; the variables as an image gets them.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { connect } from '../../../src/client/index.js'
+import { withHealthSocket } from '../../../src/cmd/etcd/health-socket.js'
+import { parseServerConfig } from '../../../src/config/parse-config.js'
+import { takeRootPassword } from '../../../src/server/auth/root-password.js'
+import type * as Server from '../../../src/server/etcd-server.js'
+
+/** As built: passwords are hashed in a thread, whose program must be there. */
+const BUILT = '../../../dist/server/etcd-server.js'
+const { EtcdServer } = (await import(BUILT)) as typeof Server
+
+const PASSWORD = 'correct horse'
+let folder = ''
+const lines: string[] = []
+const write = (message: string, fields?: unknown): void => {
+  lines.push(message + JSON.stringify(fields))
+}
+const log = { isDebugEnabled: true, debug: write, info: write, warn: write, error: write }
+
+beforeAll(() => {
+  mkdirSync(resolve('.tmp'), { recursive: true })
+  folder = mkdtempSync(join(resolve('.tmp'), 'password-'))
+})
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+function start(rootPassword?: string): Promise<Server.EtcdServer> {
+  const url = 'http://127.0.0.1:0'
+  const outcome = parseServerConfig(
+    [
+      ...['--data-dir', join(folder, 'data'), '--initial-cluster', `default=${url}`],
+      ...['--listen-peer-urls', url, '--initial-advertise-peer-urls', url],
+      ...['--listen-client-urls', url, '--advertise-client-urls', url, '--bcrypt-cost', '4'],
+    ],
+    {},
+    () => new Uint8Array(),
+    () => undefined,
+  )
+  if (outcome.kind !== 'run') throw new Error(JSON.stringify(outcome))
+  const config = withHealthSocket(outcome.config, { HEALTH_SOCKET: join(folder, 'health.sock') })
+  return EtcdServer.start({ config, log, rootPassword, onEnd: () => undefined })
+}
+
+test('turns authentication on before it serves, also where there are data', async () => {
+  const open = await start()
+  const writer = connect({ endpoints: [...open.clientUrls] })
+  await writer.put('secret', 'treasure')
+  await writer.close()
+  await open.stop()
+
+  for (const password of [PASSWORD, 'another one, which comes too late']) {
+    const server = await start(password)
+    const endpoints = [...server.clientUrls]
+    const stranger = connect({ endpoints })
+    await expect(stranger.get('secret')).rejects.toThrow('user name is empty')
+    const root = connect({ endpoints, user: 'root', password: PASSWORD })
+    expect((await root.get('secret'))?.value).toBe('treasure')
+    await Promise.all([stranger.close(), root.close()])
+    await server.stop()
+  }
+  expect(lines.join('\n')).not.toContain(PASSWORD)
+})
+
+test('takes the password away from the variables, or reads the file that they name', () => {
+  const variables = { ETCD_ROOT_PASSWORD: PASSWORD, ETCD_NAME: 'one' }
+  expect(takeRootPassword(variables)).toBe(PASSWORD)
+  expect(variables).toEqual({ ETCD_NAME: 'one' })
+  const file = join(folder, 'password')
+  writeFileSync(file, `${PASSWORD}\n`)
+  expect(takeRootPassword({ ETCD_ROOT_PASSWORD_FILE: file })).toBe(PASSWORD)
+  expect(takeRootPassword({})).toBeUndefined()
+})
+
+test('an empty password opens the store only where that is asked for', () => {
+  expect(() => takeRootPassword({ ETCD_ROOT_PASSWORD: '' })).toThrow('ETCD_ROOT_PASSWORD is empty')
+  const open = { ETCD_ROOT_PASSWORD: '', ALLOW_NONE_AUTHENTICATION: 'yes' }
+  expect(takeRootPassword(open)).toBeUndefined()
+})

@@ -1,0 +1,75 @@
+// Goal: a member does not begin a cluster of its own beside the one that it is meant for, and says what to do. Method: what
+// a running member answers, and the cluster that the flags describe.
+import { expect, test } from 'vitest'
+import { memberId } from '../../../src/base/ids.js'
+import { type ClusterMember, encodeMembers } from '../../../src/core/membership/cluster-member.js'
+import { Membership } from '../../../src/core/membership/membership.js'
+import { bootstrapProblem } from '../../../src/server/bootstrap/bootstrap-guard.js'
+
+const [A, B] = ['http://a:1', 'http://b:1']
+
+function membershipOf(token: string, ...names: readonly string[]): Membership {
+  const urlsByName = new Map(names.map((name) => [name, [`http://${name}:1`]]))
+  const made = Membership.fromInitialCluster({ urlsByName, token, learnersMax: 1 })
+  if (made.kind === 'refused') throw new Error(made.reason)
+  return made.membership
+}
+
+function own(membership: Membership): ClusterMember {
+  const found = membership.memberByName('b')
+  if (found === undefined) throw new Error('no b')
+  return found
+}
+
+/** What `b` gets to read when a member of another cluster, or of its own, has these members. */
+function refusal(
+  running: Membership,
+  change: (member: ClusterMember) => ClusterMember = (m) => m,
+  token = 't',
+) {
+  const membership = membershipOf(token, 'a', 'b')
+  const membersJson = encodeMembers(running.members().map(change))
+  return bootstrapProblem(
+    { membership, own: own(membership), token },
+    { clusterId: running.clusterId, membersJson, url: A },
+  )
+}
+
+test('the others may have begun the same cluster', () => {
+  expect(refusal(membershipOf('t', 'a', 'b'))).toBeUndefined()
+})
+
+test('a member whose data are gone is replaced', () => {
+  const started = (member: ClusterMember) => ({ ...member, clientUrls: ['http://b:2'] })
+  expect(refusal(membershipOf('t', 'a', 'b'), started)).toContain('its data is missing: replace')
+})
+
+test('a member that was added joins, and one that was not is added', () => {
+  const unnamed = (member: ClusterMember) =>
+    member.peerUrls.includes(B) ? { ...member, name: '' } : member
+  const added = refusal(membershipOf('first', 'a', 'b'), unnamed)
+  expect(added).toContain('was added to it: start this one with --initial-cluster-state existing')
+  const command = `add it (etcdctl member add b --peer-urls=${B})`
+  expect(refusal(membershipOf('t', 'a'))).toContain(command)
+})
+
+test('a new cluster with a token of its own takes the place of one that runs', () => {
+  const started = (member: ClusterMember) => ({ ...member, clientUrls: [`${member.peerUrls[0]}0`] })
+  expect(refusal(membershipOf('old', 'a', 'b'), started)).toBeUndefined()
+})
+
+test('a member that lost its data begins none beside its cluster, whatever changed since', () => {
+  // `b` was replaced, so its id is another one; that of `a` shows the token.
+  const replaced = (member: ClusterMember) =>
+    member.peerUrls.includes(B)
+      ? { ...member, id: memberId(7n), clientUrls: ['http://b:2'] }
+      : member
+  const running = membershipOf('t', 'a', 'b', 'c')
+  expect(refusal(running, replaced)).toContain('the same --initial-cluster')
+})
+
+test('the common token does not say that another cluster is meant', () => {
+  const other = membershipOf('restored', 'a', 'b')
+  const text = refusal(other, (member) => member, 'etcd-cluster')
+  expect(text).toContain('needs an --initial-cluster-token of its own')
+})

@@ -1,0 +1,120 @@
+// Goal: no member answers for another one, and the log names what repairs URLs. Method: what the store of one member knows,
+// and a server in the place of the member that its directory was copied from.
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
+import { idToHex, memberId } from '../../../src/base/ids.js'
+import { parseServerUrls, type ServerUrl } from '../../../src/config/urls/server-url.js'
+import { encodeMember } from '../../../src/core/membership/cluster-member.js'
+import type { LogFields } from '../../../src/ports/log.js'
+import {
+  directoryOwnerProblem,
+  nameToPublish,
+  readStoredIdentity,
+  warnOfPlainUrls,
+} from '../../../src/server/bootstrap/member-identity.js'
+
+const calls = { dialTimeoutMs: 60_000, timeoutMs: 60_000 }
+const place = { id: '1', url: '' }
+const server = createServer((_request, response) => {
+  response.setHeader('x-etcd-member-id', place.id)
+  response.end('[]')
+})
+beforeAll(async () => {
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  place.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+})
+afterAll(() => new Promise((resolve) => server.close(resolve)))
+
+function urlsOf(url: string): readonly ServerUrl[] {
+  const parsed = parseServerUrls([url])
+  if (!('value' in parsed)) throw new Error(url)
+  return parsed.value
+}
+
+const memberOf = (id: bigint, url: string) => ({
+  id: memberId(id),
+  name: `m${id}`,
+  peerUrls: [url],
+  clientUrls: [],
+  isLearner: false,
+})
+
+function refusal(name: string, url: string): Promise<string | undefined> {
+  const members = [memberOf(1n, place.url), memberOf(2n, 'http://127.0.0.1:2')]
+  const flags = { name, dataDir: 'm1.etcd', initialAdvertisePeerUrls: urlsOf(url) }
+  return directoryOwnerProblem({ id: memberId(1n), members }, flags, calls)
+}
+
+test('a directory is refused to the flags of another member', async () => {
+  const text = await refusal('m2', 'http://127.0.0.1:2')
+  expect(text).toContain('belongs to member m1 (1), but the flags describe m2 (2)')
+})
+
+test('a row that an old restore left with the same name and URL is not another member', async () => {
+  const own = memberOf(2n, 'http://127.0.0.1:2')
+  const members = [{ ...own, id: memberId(1n) }, own]
+  const flags = { name: 'm2', dataDir: 'd', initialAdvertisePeerUrls: urlsOf('http://127.0.0.1:2') }
+  expect(await directoryOwnerProblem({ id: own.id, members }, flags, calls)).toBeUndefined()
+})
+
+test('a copy is refused while the member runs that it was made of, and only then', async () => {
+  expect(await refusal('copy', 'http://127.0.0.1:3')).toContain(`which runs at ${place.url}`)
+  place.id = '2'
+  expect(await refusal('moved', 'http://127.0.0.1:3')).toBeUndefined()
+})
+
+test('a copy of a cluster of one runs beside its original', async () => {
+  place.id = '1'
+  const flags = { name: 'm1', dataDir: 'd', initialAdvertisePeerUrls: urlsOf('http://127.0.0.1:3') }
+  const alone = { id: memberId(1n), members: [memberOf(1n, place.url)] }
+  expect(await directoryOwnerProblem(alone, flags, calls)).toBeUndefined()
+})
+
+test('its own flags are no question to anyone', async () => {
+  place.id = '1'
+  expect(await refusal('renamed', place.url)).toBeUndefined()
+})
+
+test('a member takes a new name, unless it is that of another one', () => {
+  const known = { id: memberId(1n), members: [memberOf(1n, 'http://a'), memberOf(2n, 'http://b')] }
+  const lines: unknown[] = []
+  const log = { warn: (line: string) => void lines.push(line) }
+  expect(nameToPublish(known, { name: 'new' }, log)).toBe('new')
+  expect(lines).toEqual([])
+  expect(nameToPublish(known, { name: 'm2' }, log)).toBe('m1')
+  expect(lines).toHaveLength(1)
+})
+
+test('a cluster that went to TLS gets the commands that update its URLs', () => {
+  const members = [memberOf(10n, 'http://a:2380'), memberOf(11n, 'https://b:2380')]
+  const membership = { members: () => members, member: () => members[0] }
+  const fields: (LogFields | undefined)[] = []
+  const log = { warn: (_line: string, more?: LogFields) => void fields.push(more) }
+  const member = { id: memberId(10n), membership } as unknown as Parameters<
+    typeof warnOfPlainUrls
+  >[0]
+  warnOfPlainUrls(member, { listenPeerUrls: urlsOf('http://0.0.0.0:2380') }, log)
+  expect(fields).toEqual([])
+  warnOfPlainUrls(member, { listenPeerUrls: urlsOf('https://0.0.0.0:2380') }, log)
+  const commands = ['etcdctl member update a --peer-urls=https://a:2380']
+  expect(fields).toEqual([{ 'local-member-id': 'a', commands }])
+})
+
+test('with --force-new-cluster the others of the store count no more', async () => {
+  const members = [memberOf(1n, 'http://a'), memberOf(2n, 'http://b')]
+  const entries = members.map((member) => ({
+    key: bytesFromLatin1(idToHex(member.id)),
+    value: new TextEncoder().encode(encodeMember(member)),
+  }))
+  const readBucket = (_bucket: string, done: (found: typeof entries) => void) => done(entries)
+  const backend = { readBucket }
+  const member = { id: memberId(1n), backend } as unknown as Parameters<
+    typeof readStoredIdentity
+  >[0]
+  const idsWith = async (forceNewCluster: boolean) =>
+    (await readStoredIdentity(member, { forceNewCluster })).members.map(({ id }) => id)
+  expect(await idsWith(false)).toEqual([1n, 2n])
+  expect(await idsWith(true)).toEqual([1n])
+})

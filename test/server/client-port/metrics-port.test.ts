@@ -1,0 +1,56 @@
+// Goal: the port for metrics says that a member lives while it waits for a quorum, or its supervisor would start it again
+// for ever. Method: the first member of two, asked before the second is there.
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { parseServerConfig } from '../../../src/config/parse-config.js'
+import { EtcdServer } from '../../../src/server/etcd-server.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { freePort } from '../../interop/support/ports.js'
+
+test('a member without a quorum is alive', async () => {
+  mkdirSync('.tmp', { recursive: true })
+  const folder = mkdtempSync(join('.tmp', 'metrics-port-'))
+  const peers = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`)
+  const metricsUrl = `http://127.0.0.1:${await freePort()}`
+  const start = (at: number, more: readonly string[] = []): Promise<EtcdServer> => {
+    const peer = peers[at] ?? ''
+    const outcome = parseServerConfig(
+      [
+        ...['--name', `m${at}`, '--data-dir', join(folder, `m${at}`)],
+        ...['--initial-cluster', peers.map((url, index) => `m${index}=${url}`).join(',')],
+        ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+        ...['--listen-client-urls', 'http://127.0.0.1:0'],
+        ...['--advertise-client-urls', 'http://127.0.0.1:0', ...more],
+      ],
+      {},
+      () => new Uint8Array(),
+    )
+    if (outcome.kind !== 'run') throw new Error(JSON.stringify(outcome))
+    const { config } = outcome
+    return EtcdServer.start({ config, log: new MemoryLog(), onEnd: () => undefined })
+  }
+  const statusOf = async (page: string): Promise<number> => {
+    try {
+      const answer = await fetch(`${metricsUrl}/${page}`, { headers: { connection: 'close' } })
+      await answer.text()
+      return answer.status
+    } catch {
+      return 0
+    }
+  }
+  let isReady = false
+  const first = start(0, ['--listen-metrics-urls', metricsUrl]).then((server) => {
+    isReady = true
+    return server
+  })
+  try {
+    await expect.poll(() => statusOf('livez'), { timeout: 20_000 }).toBe(200)
+    expect(isReady).toBe(false)
+  } finally {
+    const servers = await Promise.all([first, start(1)])
+    expect(await statusOf('readyz')).toBe(200)
+    await Promise.all(servers.map((server) => server.stop()))
+    rmSync(folder, { recursive: true, force: true })
+  }
+})

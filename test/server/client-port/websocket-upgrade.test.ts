@@ -1,0 +1,88 @@
+// Goal: a browser, which cannot set headers, gets its token to the gateway, and is answered with what it offered. Method: the
+// door in front of a server that answers with the Authorization header that it got.
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { createHttpAccess } from '../../../src/base/net/http-access.js'
+import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
+import { OpenResponses } from '../../../src/net/http1/response/open-responses.js'
+import { webSocketDispatcher } from '../../../src/server/client-port/websocket-upgrade.js'
+import { WebSocketClient } from '../../interop/support/clients/web-socket.js'
+
+const FRIEND = 'https://friend.example'
+let server: Server
+let host = ''
+
+beforeAll(async () => {
+  const rules = { corsOrigins: [FRIEND], hostWhitelist: [], isSecure: false }
+  const access = createHttpAccess(rules)
+  const door = webSocketDispatcher({
+    server: createGoHttpServer((request, response) => {
+      const { authorization = 'none', 'etcd-authorization': token = '' } = request.headers
+      response.end(`${authorization}${String(token)}\n`)
+    }),
+    openAnswers: new OpenResponses(),
+    messageBytesMax: 1000,
+    accessOf: ({ headers }) => access(headers.host, headers.origin),
+  })
+  // The daemon's listener has read the beginning and put it back by then.
+  server = createServer((socket) => void socket.once('readable', () => door(socket)))
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  host = `127.0.0.1:${(server.address() as AddressInfo).port}`
+})
+afterAll(() => void server.close())
+
+const offers = (protocols: string) => ({ 'Sec-WebSocket-Protocol': protocols })
+const COOKIE = { Cookie: 'a=b; token="abc.1"; c=d' }
+
+test.each([
+  ['nothing', {}, 'none', undefined],
+  ['a header', { Authorization: 'abc' }, 'abc', undefined],
+  ['a token as a protocol', offers('Bearer, abc'), 'Bearer abc', 'Bearer'],
+  ['that behind another one', offers('chat,Bearer,abc'), 'Bearer abc', 'Bearer'],
+  ['another protocol', offers('chat'), 'none', undefined],
+  [
+    'a token that leaves the header to a proxy',
+    { ...offers('Etcd-Authorization, abc'), Authorization: 'Basic YTpi' },
+    'Basic YTpiabc',
+    'Etcd-Authorization',
+  ],
+  ['a cookie', COOKIE, 'Bearer abc.1', undefined],
+  ['both', { ...COOKIE, ...offers('Bearer, x') }, 'Bearer abc.1', 'Bearer'],
+  [
+    'a cookie, from a page that --cors names',
+    { ...COOKIE, Origin: FRIEND },
+    'Bearer abc.1',
+    undefined,
+  ],
+  ['a cookie, from any other page', { ...COOKIE, Origin: 'https://x.example' }, 'none', undefined],
+])('%s', async (_what, headers, authorization, protocol) => {
+  const client = await WebSocketClient.open(`http://${host}/v3/watch`, { ...headers })
+  client.send('{}')
+  while (!client.isEnded) await new Promise(setImmediate)
+  expect(client.texts).toEqual([authorization])
+  expect(client.headers['sec-websocket-protocol']).toBe(protocol)
+})
+
+test('a cookie counts for the own page', async () => {
+  const headers = { ...COOKIE, Origin: `http://${host}` }
+  const client = await WebSocketClient.open(`http://${host}/v3/watch`, headers)
+  client.send('{}')
+  while (!client.isEnded) await new Promise(setImmediate)
+  expect(client.texts).toEqual(['Bearer abc.1'])
+})
+
+test('a page of another site may not use what its reader gave to a proxy', async () => {
+  const open = (headers: Readonly<Record<string, string>>): Promise<string> =>
+    WebSocketClient.open(`http://${host}/v3/watch`, headers).then((client) => {
+      client.close()
+      return 'open'
+    }, String)
+  const basic = { Authorization: 'Basic YTpi', Origin: 'https://x.example' }
+  expect(await open(basic)).toBe('Error: 403 ')
+  expect(await open({ ...basic, Authorization: 'abc' })).toBe('open')
+  expect(await open({ ...basic, Origin: FRIEND })).toBe('open')
+  expect(await open({ ...basic, 'X-Forwarded-Host': 'x.example' })).toBe('open')
+  expect(await open({ Authorization: 'Basic YTpi' })).toBe('open')
+})

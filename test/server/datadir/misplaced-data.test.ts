@@ -1,0 +1,33 @@
+// Goal: data that were copied a level too deep are not passed over. Method: folders as `cp -r backup DIR` leaves them.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { parseServerConfig } from '../../../src/config/parse-config.js'
+import { nodeDisk } from '../../../src/platform/disk.js'
+import { checkForMisplacedData } from '../../../src/server/datadir/misplaced-data.js'
+
+mkdirSync('.tmp', { recursive: true })
+const folder = mkdtempSync('.tmp/misplaced-data-')
+afterAll(() => rmSync(folder, { recursive: true }))
+
+/** What a start with these flags warns of. */
+function check(name: string, ...flags: readonly string[]): readonly string[] {
+  const argv = ['--data-dir', join(folder, name), ...flags]
+  const outcome = parseServerConfig(argv, {}, () => new Uint8Array(0))
+  if (outcome.kind !== 'run') throw new Error('the flags are refused')
+  const said: string[] = []
+  checkForMisplacedData(nodeDisk, outcome.config, { warn: (message) => void said.push(message) })
+  return said
+}
+
+test('a start beside data of a member says where they are', () => {
+  mkdirSync(join(folder, 'm1/backup/member/snap'), { recursive: true })
+  const problem = `data directory ${folder}/m1 has no member data, but ${folder}/m1/backup has`
+  expect(() => check('m1', '--force-new-cluster')).toThrow(`${problem}: point --data-dir at`)
+  expect(check('m1')).toEqual([`${problem}; starting a new member`])
+  mkdirSync(join(folder, 'm1/member/snap'), { recursive: true })
+  expect(check('m1', '--force-new-cluster')).toEqual([])
+  mkdirSync(join(folder, 'm2/lost+found'), { recursive: true })
+  writeFileSync(join(folder, 'm2/server.crt'), '')
+  expect([check('m2', '--force-new-cluster'), check('none')]).toEqual([[], []])
+})

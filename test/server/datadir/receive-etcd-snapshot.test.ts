@@ -1,0 +1,71 @@
+// Goal: databases that members of etcd send become staged snapshots, whole or not at all. Method: a built database file,
+// sent in pieces to real LevelDB directories.
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { logIndex } from '../../../src/base/ids.js'
+import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { databaseStage } from '../../../src/server/datadir/receive-etcd-snapshot.js'
+import { engineKey } from '../../../src/store/backend/buckets.js'
+import { stagedName } from '../../../src/store/backend/engine-names.js'
+import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
+import { boltImage } from '../../store/bolt/bolt-image.js'
+
+const TMP = join(import.meta.dirname, '../../../.tmp')
+const INDEX = logIndex(7)
+const image = boltImage({
+  small: ['alarm', [['none', 'x']]],
+  large: ['key', [[['a', 'v'.repeat(3_000_000)]], [['b', 'two']]]],
+})
+let folder = ''
+beforeEach(() => {
+  mkdirSync(TMP, { recursive: true })
+  folder = mkdtempSync(join(TMP, 'received-database-'))
+  mkdirSync(join(folder, 'snap'))
+})
+afterEach(() => rmSync(folder, { recursive: true, force: true }))
+
+async function* sent(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += 100_000) yield bytes.subarray(at, at + 100_000)
+}
+
+test('two of one entry at once leave one that is whole', async () => {
+  const engines = new LevelEngines(join(folder, 'member'))
+  const stage = databaseStage(engines, join(folder, 'snap'))
+  const outcomes = await Promise.allSettled([stage(INDEX, sent(image)), stage(INDEX, sent(image))])
+  expect(outcomes.some(({ status }) => status === 'fulfilled')).toBe(true)
+  expect(readdirSync(join(folder, 'snap'))).toEqual([])
+  const engine = await openNamed(engines, stagedName(INDEX))
+  expect(engine.get(engineKey('key', Buffer.from('a')))?.length).toBe(3_000_000)
+  expect(Buffer.from(engine.get(engineKey('key', Buffer.from('b'))) ?? []).toString()).toBe('two')
+  await completed((done) => engine.close(done))
+})
+
+test('those of two leaders at once are both staged', async () => {
+  const engines = new LevelEngines(join(folder, 'member'))
+  const stage = databaseStage(engines, join(folder, 'snap'))
+  const indexes = [INDEX, logIndex(9)]
+  await Promise.all(indexes.map((index) => stage(index, sent(image))))
+  expect(readdirSync(join(folder, 'member')).sort()).toEqual(indexes.map(stagedName).sort())
+})
+
+test('one that was cut off leaves nothing', async () => {
+  const engines = new LevelEngines(join(folder, 'member'))
+  const stage = databaseStage(engines, join(folder, 'snap'))
+  await expect(stage(INDEX, sent(image.subarray(0, image.length - 4096)))).rejects.toThrow()
+  expect(readdirSync(join(folder, 'snap'))).toEqual([])
+  expect(readdirSync(join(folder, 'member'))).toEqual([])
+})
+
+test('a member that starts at a staged snapshot takes its content, and says so', async () => {
+  const engines = new LevelEngines(join(folder, 'member'))
+  await databaseStage(engines, join(folder, 'snap'))(INDEX, sent(image))
+  const lines: string[] = []
+  const log = { info: (line: string) => lines.push(line) }
+  const engine = await openLive(engines, INDEX, log)
+  expect(Buffer.from(engine.get(engineKey('key', Buffer.from('b'))) ?? []).toString()).toBe('two')
+  await completed((done) => engine.close(done))
+  await completed((done) => openLive(engines, INDEX, log).then((again) => again.close(done), done))
+  expect(lines).toEqual(['Recovering from snapshot backend'])
+})

@@ -1,0 +1,227 @@
+// Goal: a start that fails, in any phase, leaves nothing open: the same process can start again at once.
+// Method: a whole daemon on loopback is started into each kind of trouble, then without it.
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer, type Server } from 'node:net'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import {
+  armFailpoint,
+  disarmFailpoint,
+  enableFailpoints,
+} from '../../src/base/fault-injection/failpoints.js'
+import { parseServerConfig } from '../../src/config/parse-config.js'
+import { EtcdServer } from '../../src/server/etcd-server.js'
+import { LIVE } from '../../src/store/backend/engine-names.js'
+
+const quiet = {
+  isDebugEnabled: false,
+  debug: () => undefined,
+  info: () => undefined,
+  warn: () => undefined,
+  error: () => undefined,
+}
+
+const parent = resolve('.tmp')
+let folder = ''
+let blockers: Server[] = []
+
+beforeEach(() => {
+  mkdirSync(parent, { recursive: true })
+  folder = mkdtempSync(join(parent, 'server-'))
+})
+
+afterEach(() => {
+  for (const blocker of blockers) blocker.close()
+  blockers = []
+  rmSync(folder, { recursive: true, force: true })
+})
+
+async function taken(): Promise<{ port: number; release: () => Promise<void> }> {
+  const server = createServer()
+  blockers.push(server)
+  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
+  const port = (server.address() as { port: number }).port
+  return { port, release: () => new Promise((done) => server.close(() => done())) }
+}
+
+/** Ports to listen on; 0 = any. */
+const ANY = { client: 0, peer: 0, metrics: 0 }
+
+type Ports = typeof ANY
+
+function configOf(ports: Ports, more: readonly string[] = []) {
+  const peer = `http://127.0.0.1:${ports.peer}`
+  const client = `http://127.0.0.1:${ports.client}`
+  const outcome = parseServerConfig(
+    [
+      ...['--data-dir', join(folder, 'data'), '--initial-cluster', `default=${peer}`],
+      ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+      ...['--listen-client-urls', client, '--advertise-client-urls', client],
+      ...['--listen-metrics-urls', `http://127.0.0.1:${ports.metrics}`, '--enable-v2', ...more],
+    ],
+    {},
+    (path) => readFileSync(path),
+    () => undefined,
+  )
+  if (outcome.kind !== 'run') throw new Error(JSON.stringify(outcome))
+  return outcome.config
+}
+
+const start = (ports: Ports, more?: readonly string[]) =>
+  EtcdServer.start({ config: configOf(ports, more), log: quiet, onEnd: () => undefined })
+
+/** What keeps this process alive: sockets and timers by kind. */
+const resources = (): readonly string[] =>
+  process.getActiveResourcesInfo().filter((kind) => /Timeout|TCP|Pipe|Worker/.test(kind))
+
+/** Those that the test's own runner has: at times it has a timer more. */
+async function settled(): Promise<readonly string[]> {
+  let fewest: readonly string[] | undefined
+  for (let look = 0; look < 5; look++) {
+    await sleep(20)
+    const now = resources()
+    if (fewest === undefined || now.length < fewest.length) fewest = now
+  }
+  return fewest ?? []
+}
+
+async function expectNothingOpen(before: readonly string[]) {
+  const untilMs = performance.now() + 10_000
+  let more: string[]
+  do {
+    await sleep(20)
+    const known = [...before]
+    more = resources().filter((kind) => {
+      const at = known.indexOf(kind)
+      if (at >= 0) known.splice(at, 1)
+      return at < 0
+    })
+  } while (more.length > 0 && performance.now() < untilMs)
+  expect(more).toEqual([])
+}
+
+async function expectStarts(ports: Ports) {
+  const before = await settled()
+  const server = await start(ports)
+  const answer = await fetch(`http://${server.clientAddresses[0]}/v2/keys/greeting`, {
+    method: 'PUT',
+    body: new URLSearchParams({ value: 'hello' }),
+    headers: { connection: 'close' },
+  })
+  expect(answer.ok).toBe(true)
+  await answer.text()
+  await server.stop()
+  await expectNothingOpen(before)
+}
+
+function fillDisk(terms: string) {
+  const nothing = () => undefined
+  const effects = { random: () => 0, sleep: nothing, panic: nothing, print: nothing }
+  enableFailpoints({ ...effects, delay: () => nothing })
+  armFailpoint('diskNoSpace', terms)
+}
+
+test.each(['client', 'peer', 'metrics'] as const)('a taken %s port', async (side) => {
+  const blocker = await taken()
+  const before = await settled()
+  await expect(start({ ...ANY, [side]: blocker.port })).rejects.toThrow('address already in use')
+  await expectNothingOpen(before)
+  expect(readdirSync(folder)).toEqual([])
+  await blocker.release()
+  await expectStarts({ ...ANY, [side]: blocker.port })
+})
+
+test('a bad certificate', async () => {
+  const file = join(folder, 'bad.pem')
+  writeFileSync(file, 'no certificate')
+  const before = await settled()
+  const secure = [
+    ...['--cert-file', file, '--key-file', file],
+    ...['--listen-client-urls', 'https://127.0.0.1:0'],
+  ]
+  await expect(start(ANY, secure)).rejects.toThrow()
+  await expectNothingOpen(before)
+  await expectStarts(ANY)
+})
+
+test.each([
+  ['before the log exists', 'return', 'no space left'],
+  ['once the log exists', '1*off->return', 'no space left'],
+  ['once the member runs', '3*off->return', 'failed to save'],
+])('a disk that is full %s', async (_when, terms, message) => {
+  const before = await settled()
+  fillDisk(terms)
+  try {
+    await expect(start(ANY)).rejects.toThrow(message)
+  } finally {
+    disarmFailpoint('diskNoSpace')
+  }
+  await expectNothingOpen(before)
+  await expectStarts(ANY)
+})
+
+test('a disk that fills up while the member serves', async () => {
+  const before = await settled()
+  let end = (_reason: string): void => undefined
+  const ended = new Promise<string>((resolve) => {
+    end = resolve
+  })
+  const server = await EtcdServer.start({ config: configOf(ANY), log: quiet, onEnd: end })
+  fillDisk('return')
+  try {
+    const url = `http://${server.clientAddresses[0]}/v2/keys/lost`
+    // The answer is an error, or the end of the connection.
+    const asked = fetch(url, { method: 'PUT', body: new URLSearchParams({ value: 'x' }) })
+    const isStored = asked.then(
+      ({ ok }) => ok,
+      () => false,
+    )
+    expect(await ended).toBe('failed')
+    await server.stop()
+    expect(await isStored).toBe(false)
+  } finally {
+    disarmFailpoint('diskNoSpace')
+  }
+  await expectNothingOpen(before)
+  await expectStarts(ANY)
+})
+
+test('a disk that is full when the server stops, which the log says', async () => {
+  const error = vi.fn()
+  const server = await EtcdServer.start({
+    config: configOf(ANY),
+    log: { ...quiet, error },
+    onEnd: () => undefined,
+  })
+  const before = await settled()
+  fillDisk('return')
+  try {
+    await server.stop()
+  } finally {
+    disarmFailpoint('diskNoSpace')
+  }
+  const reason = expect.stringMatching(/^wal: write failed: write .*: ENOSPC: no space left/)
+  expect(error.mock.calls).toEqual([['failed to flush and close the WAL', { error: reason }]])
+  await expectNothingOpen(before.filter((kind) => !kind.includes('TCP')))
+  await expectStarts(ANY)
+})
+
+test('a damaged store, until it is whole again', async () => {
+  await expectStarts(ANY)
+  const current = join(folder, 'data', 'member', LIVE, 'CURRENT')
+  const whole = readFileSync(current)
+  writeFileSync(current, 'MANIFEST-999999\n')
+  const before = await settled()
+  await expect(start(ANY)).rejects.toThrow()
+  await expectNothingOpen(before)
+  writeFileSync(current, whole)
+  await expectStarts(ANY)
+})
+
+test('a data directory that another server of the process uses', async () => {
+  const server = await start(ANY)
+  await expect(start(ANY)).rejects.toThrow('locked')
+  await server.stop()
+  await expectStarts(ANY)
+})

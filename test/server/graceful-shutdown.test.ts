@@ -1,0 +1,115 @@
+// Goal: a member that stops in good order ends long answers over HTTP/1 properly, and lets those arrive that are on their
+// way. Method: a member in this process, clients of each kind, then its stop.
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { connect } from 'node:http2'
+import { join, resolve } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { Etcd } from '../../src/index.js'
+import { RangeRequest } from '../../src/wire/rpc.js'
+import { WebSocketClient } from '../interop/support/clients/web-socket.js'
+
+const parent = resolve('.tmp')
+const base64 = (text: string): string => Buffer.from(text).toString('base64')
+const WATCH = { create_request: { key: base64('a') } }
+const STOPPED = 'etcdserver: server stopped'
+let folder = ''
+let etcd: Etcd
+
+beforeEach(async () => {
+  mkdirSync(parent, { recursive: true })
+  folder = mkdtempSync(join(parent, 'orderly-stop-'))
+  etcd = await Etcd.start({
+    name: 'one',
+    dataDir: folder,
+    enableV2: true,
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
+  })
+})
+afterEach(async () => {
+  await etcd.stop()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+const ask = (path: string, body: object): Promise<Response> =>
+  fetch(`${etcd.clientUrl}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
+
+/** Resolves with the rest of a body; rejects when it is cut in the middle. */
+async function rest(reader: ReadableStreamDefaultReader<Uint8Array>): Promise<string> {
+  const parts: Uint8Array[] = []
+  for (;;) {
+    const { value, done } = await reader.read()
+    if (done) return Buffer.concat(parts).toString()
+    parts.push(value)
+  }
+}
+
+function readerOf({ body }: Response): ReadableStreamDefaultReader<Uint8Array> {
+  if (body === null) throw new Error('an answer without a body')
+  return body.getReader()
+}
+
+test('streams of the gateway end with a line that names the error', async () => {
+  const watch = readerOf(await ask('watch', WATCH))
+  await watch.read()
+  await ask('lease/grant', { TTL: 60, ID: 7 })
+  await ask('lock/lock', { name: base64('lock'), lease: 7 })
+  await ask('lease/grant', { TTL: 60, ID: 8 })
+  const lock = ask('lock/lock', { name: base64('lock'), lease: 8 })
+  const waiting = await fetch(`${etcd.clientUrl}/v2/keys/a?wait=true`)
+  const socket = await WebSocketClient.open(`${etcd.clientUrl}/v3/watch`)
+  socket.send(JSON.stringify(WATCH))
+  while (socket.texts.length === 0) await new Promise(setImmediate)
+  await etcd.stop()
+  expect(JSON.parse(await rest(watch))).toMatchObject({
+    error: { grpc_code: 14, http_code: 503, message: STOPPED },
+  })
+  const refused = await lock
+  expect([refused.status, await refused.json()]).toMatchObject([503, { message: STOPPED }])
+  expect(await waiting.text()).toBe('')
+  while (!socket.isEnded) await new Promise(setImmediate)
+  expect(socket.texts).toEqual([
+    expect.stringContaining('created'),
+    expect.stringContaining(STOPPED),
+  ])
+})
+
+test('a page that is being sent arrives whole', async () => {
+  const value = base64('v'.repeat(1_000_000))
+  for (let at = 0; at < 12; at++) await ask('kv/put', { key: base64(`k${at}`), value })
+  const range = { key: base64('k'), range_end: base64('l') }
+  const page = readerOf(await ask('kv/range', range))
+  const { value: first } = await page.read()
+  const stopped = etcd.stop()
+  await new Promise((later) => setTimeout(later, 300))
+  const text = Buffer.from(first ?? []).toString() + (await rest(page))
+  await stopped
+  expect((JSON.parse(text) as { kvs: object[] }).kvs).toHaveLength(12)
+})
+
+test('so does a list by gRPC, which may take longer than other calls', async () => {
+  const value = base64('v'.repeat(1_000_000))
+  for (let at = 0; at < 12; at++) await ask('kv/put', { key: base64(`k${at}`), value })
+  const session = connect(etcd.clientUrl)
+  const call = session.request({
+    ':method': 'POST',
+    ':path': '/etcdserverpb.KV/Range',
+    'content-type': 'application/grpc',
+    te: 'trailers',
+  })
+  const range = RangeRequest.encode({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') })
+  call.end(Buffer.concat([Buffer.from([0, 0, 0, 0, range.length]), range]))
+  let status: unknown
+  call.on('trailers', (trailers) => {
+    status = trailers['grpc-status']
+  })
+  await once(call, 'readable')
+  const stopped = etcd.stop()
+  await new Promise((later) => setTimeout(later, 1500))
+  let bytes = 0
+  for await (const chunk of call) bytes += (chunk as Buffer).length
+  session.close()
+  await stopped
+  expect([bytes > 12_000_000, status]).toEqual([true, '0'])
+})

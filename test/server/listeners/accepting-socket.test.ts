@@ -1,0 +1,113 @@
+// Goal: at the limit of connections clients wait in the system's queue and are served later; none is refused. Method: a
+// listener with room for a few, more clients than that, and a look at who was accepted when.
+import { once } from 'node:events'
+import { connect, createServer, type Socket } from 'node:net'
+import { afterEach, expect, test, vi } from 'vitest'
+import { unmapIpv4 } from '../../../src/base/net/unmap-ipv4.js'
+import { BacklogKeeper } from '../../../src/runtime/backlog-keeper.js'
+import { AcceptingSocket } from '../../../src/server/listeners/accepting-socket.js'
+import { ConnectionLimit } from '../../../src/server/listeners/connection-limit.js'
+import { allocateDescriptors } from '../../../src/server/listeners/descriptor-budget.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+
+let listening: AcceptingSocket | undefined
+let clients: Socket[] = []
+afterEach(() => {
+  for (const client of clients) client.destroy()
+  clients = []
+  listening?.close()
+})
+
+test('clients beyond the limit wait, and are served when there is room', async () => {
+  const log = new MemoryLog()
+  const limit = new ConnectionLimit(4, log)
+  const accepted: Socket[] = []
+  const onConnection = (socket: Socket): void => {
+    accepted.push(socket)
+    socket.write('hello')
+  }
+  const address = { kind: 'tcp', host: '127.0.0.1', port: 0 } as const
+  listening = new AcceptingSocket({ address, log, limit, onConnection })
+  await listening.listen()
+  const port = Number(listening.boundAddress.split(':')[1])
+  let served = 0
+  for (let count = 0; count < 10; count++) {
+    const client = connect(port, '127.0.0.1')
+    client.on('data', () => {
+      served += 1
+    })
+    clients.push(client)
+  }
+  await Promise.all(clients.map((client) => once(client, 'connect')))
+  await expect.poll(() => served).toBe(4)
+  expect(log.lines.map(({ message }) => message)).toEqual([
+    'no file descriptors left for more connections; clients wait',
+  ])
+  // Twice: the socket that comes back is left again at once.
+  for (const total of [8, 10]) {
+    for (const socket of accepted.slice(-4)) socket.destroy()
+    await expect.poll(() => served, { timeout: 15_000 }).toBe(total)
+  }
+})
+
+test('a port that was lost to another program is taken back once it is free', async () => {
+  const other = createServer()
+  const hold = vi.spyOn(BacklogKeeper, 'hold').mockImplementation((server) => {
+    server.close()
+    return {
+      release: async () => {
+        other.listen(port, '127.0.0.1')
+        await once(other, 'listening')
+        return false
+      },
+      drop: () => undefined,
+    } as unknown as BacklogKeeper
+  })
+  const log = new MemoryLog()
+  const address = { kind: 'tcp', host: '127.0.0.1', port: 0 } as const
+  const onConnection = (socket: Socket): void => void socket.end('hello')
+  listening = new AcceptingSocket({ address, log, onConnection })
+  await listening.listen()
+  const port = Number(listening.boundAddress.split(':')[1])
+  listening.pause()
+  hold.mockRestore()
+  listening.resume()
+  await expect.poll(() => log.lines.map(({ message }) => message).join()).toMatch(/trying again/)
+  await new Promise((resolve) => other.close(resolve))
+  const answered = async (): Promise<string> => {
+    const client = connect(port, '127.0.0.1').on('error', () => undefined)
+    clients.push(client)
+    return String((await once(client, 'data'))[0])
+  }
+  await expect.poll(() => answered().catch(() => ''), { timeout: 10_000 }).toBe('hello')
+})
+
+test('a member needs more descriptors than those that it keeps for itself', () => {
+  expect(() => allocateDescriptors(new MemoryLog(), 150)).toThrow(
+    /limit of etcd process is too low/,
+  )
+  expect(allocateDescriptors(new MemoryLog(), 151).clients?.isFull).toBe(false)
+})
+
+test('0.0.0.0 is every address, of IPv6 too where the machine has it', async () => {
+  const onConnection = (socket: Socket): void => {
+    socket.end(unmapIpv4(socket.remoteAddress ?? ''))
+  }
+  const address = { kind: 'tcp', host: '0.0.0.0', port: 0 } as const
+  listening = new AcceptingSocket({ address, log: new MemoryLog(), onConnection })
+  await listening.listen()
+  const port = Number(listening.boundAddress.split(':').at(-1))
+  const hasIpv6 = listening.boundAddress.startsWith('[')
+  for (const host of hasIpv6 ? ['127.0.0.1', '::1'] : ['127.0.0.1']) {
+    const client = connect(port, host)
+    clients.push(client)
+    expect(String((await once(client, 'data'))[0])).toBe(host)
+  }
+})
+
+test('localhost is the address that clients dial, whatever the machine lists first', async () => {
+  const address = { kind: 'tcp', host: 'localhost', port: 0 } as const
+  listening = new AcceptingSocket({ address, log: new MemoryLog(), onConnection: () => undefined })
+  await listening.listen()
+  expect(listening.boundAddress).toMatch(/^127\.0\.0\.1:/)
+})

@@ -1,0 +1,309 @@
+// Goal: who connects and then does nothing, or only begins, is cut off in time and costs the others nothing. Method: a
+// listener with short limits, plain and TLS; sockets that stop at each point, beside one that is served.
+import { once } from 'node:events'
+import { mkdirSync, rmSync } from 'node:fs'
+import { connect, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { connect as connectTls } from 'node:tls'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
+import { NetworkChannel } from '../../../src/client/transport/network-channel.js'
+import { parseServerUrl } from '../../../src/config/urls/server-url.js'
+import type { ConnectionTargets } from '../../../src/platform/protocol-detection.js'
+import { selfSignedCertificate } from '../../../src/platform/self-signed.js'
+import { TlsIdentity } from '../../../src/platform/tls.js'
+import {
+  Listener,
+  type ListenerOptions,
+  type SecureService,
+} from '../../../src/server/listeners/listener.js'
+import { UrlListeners } from '../../../src/server/listeners/url-listeners.js'
+import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+
+const folder = join(import.meta.dirname, '../../../.tmp/listener')
+/** Short, as the tests wait for it; clients are served well within it, on a machine that stalls too. */
+const LIMIT_MS = 2000
+const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
+let tls: TlsIdentity
+let listener: Listener | undefined
+
+beforeAll(async () => {
+  rmSync(folder, { recursive: true, force: true })
+  mkdirSync(folder, { recursive: true })
+  const nowMs = Date.now()
+  const files = await selfSignedCertificate({
+    directory: folder,
+    hosts: ['127.0.0.1'],
+    validityYears: 1,
+    nowMs,
+  })
+  tls = new TlsIdentity({
+    ...files,
+    clientCertFile: '',
+    clientKeyFile: '',
+    trustedCaFile: '',
+    clientCertAuth: false,
+    minVersion: 'TLS1.2',
+    maxVersion: undefined,
+    cipherSuites: [],
+    skipServerVerification: false,
+  })
+})
+const opened: Listener[] = []
+afterEach(() => {
+  for (const one of opened.splice(0)) {
+    one.stopAccepting()
+    one.destroyConnections()
+  }
+})
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const targets: ConnectionTargets = {
+  http1: (socket) => socket.write('http1'),
+  http2: (socket) => socket.write('http2'),
+}
+
+/** A listener that says which protocol it found; returns its port. */
+async function listen(
+  options: Partial<ListenerOptions & SecureService> & { tls?: TlsIdentity },
+): Promise<number> {
+  const { tls: identity, admit, ...rest } = options
+  const own = new Listener({
+    address: { kind: 'tcp', host: '127.0.0.1', port: 0 },
+    side: 'client',
+    log: new MemoryLog(),
+    firstBytesTimeoutMs: LIMIT_MS,
+    handshakeTimeoutMs: LIMIT_MS,
+    ...rest,
+  })
+  opened.push(own)
+  listener = own
+  own.serve(identity ? { secure: { identity, admit, targets } } : { plain: targets })
+  await own.listen()
+  return Number(own.boundAddress.split(':')[1])
+}
+
+/** Resolves when the other side has closed the socket. */
+const closed = (socket: Socket): Promise<void> =>
+  new Promise((resolve) => {
+    socket.resume()
+    socket.on('error', () => undefined)
+    socket.once('close', () => resolve())
+  })
+
+/** All that the other side says. */
+const text = async (socket: Socket): Promise<string> => {
+  let all = ''
+  for await (const bytes of socket) all += String(bytes)
+  return all
+}
+
+const firstText = (socket: Socket): Promise<string> =>
+  new Promise((resolve, reject) => {
+    socket.once('data', (bytes) => resolve(String(bytes)))
+    socket.once('error', reject)
+  })
+
+/** Both wait for the limits: together. */
+test('a client that stops half-way is cut off, in plain text, in the TLS handshake and behind it', async () => {
+  const plain = async () => {
+    const port = await listen({})
+    // Without a byte, and inside the preface of HTTP/2.
+    const ends = ['', PREFACE.slice(0, 10)].map((begun) => {
+      const silent = connect(port, '127.0.0.1')
+      silent.write(begun)
+      return closed(silent)
+    })
+    const served = connect(port, '127.0.0.1')
+    served.write(PREFACE)
+    expect(await firstText(served)).toBe('http2')
+    await Promise.all(ends)
+    // What is known is not cut off here: its own engine has limits of its own.
+    expect(served.closed).toBe(false)
+    served.destroy()
+  }
+  const overTls = async () => {
+    const port = await listen({ tls })
+    // Without a byte, inside the first record, and behind a record of rubbish.
+    const ends = ['', '160301', '16030100050100000100'].map((begun) => {
+      const silent = connect(port, '127.0.0.1')
+      silent.write(Buffer.from(begun, 'hex'))
+      return closed(silent)
+    })
+    ends.push(closed(connectTls({ port, host: '127.0.0.1', rejectUnauthorized: false })))
+    const served = connectTls({
+      port,
+      host: '127.0.0.1',
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
+    })
+    expect(await firstText(served)).toBe('http2')
+    await Promise.all(ends)
+    expect(served.closed).toBe(false)
+    served.destroy()
+  }
+  await Promise.all([plain(), overTls()])
+})
+
+describe('a client that speaks the wrong protocol gets an error that says so, and the log has it once', () => {
+  test.each([
+    'GET /health HTTP/1.1\r\nHost: a\r\n\r\n',
+    'DELETE /v2/keys/a HTTP/1.1\r\nHost: a\r\n\r\n',
+  ])('HTTP at a port with TLS: %j', async (request) => {
+    const log = new MemoryLog()
+    const port = await listen({ tls, log })
+    for (let time = 0; time < 2; time++) {
+      const client = connect(port, '127.0.0.1')
+      client.write(request)
+      const answer = await text(client)
+      expect(answer).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n/)
+      expect(answer).toContain('\r\n\r\nClient sent an HTTP request to an HTTPS server.\n')
+      expect(answer).toContain('use https://')
+    }
+    const error = 'tls: first record does not look like a TLS handshake'
+    expect(log.lines.map(({ fields }) => fields.error)).toEqual([error])
+  })
+
+  test('gRPC at a port with TLS', async () => {
+    const port = await listen({ tls })
+    const channel = new NetworkChannel([parseEndpoint(`127.0.0.1:${port}`)], {
+      connectionTo: () => ({
+        tls: undefined,
+        attemptTimeoutMs: LIMIT_MS,
+        keepAliveTimeMs: 0,
+        keepAliveWhenIdle: false,
+        keepAliveTimeoutMs: 0,
+      }),
+      requestBytesMax: 1000,
+      responseBytesMax: 1000,
+    })
+    const called = {
+      path: '/etcdserverpb.KV/Range',
+      request: RangeRequest,
+      response: RangeResponse,
+    }
+    const call = channel.unary(called, RangeRequest.decode(new Uint8Array(0)))
+    await expect(call).rejects.toMatchObject({
+      status: 9,
+      message: expect.stringContaining('https://'),
+    })
+    channel.close()
+  })
+
+  test('TLS at a port without it', async () => {
+    const log = new MemoryLog()
+    const port = await listen({ log })
+    for (let time = 0; time < 2; time++) {
+      const client = connectTls({ port, host: '127.0.0.1' })
+      await expect(once(client, 'secureConnect')).rejects.toThrow('wrong version number')
+    }
+    const [line, ...others] = log.lines
+    expect([line?.message, others]).toEqual(['rejected connection on client endpoint', []])
+    expect(line?.fields.error).toContain('use http://')
+  })
+})
+
+describe('who hangs up while it is being looked at harms no one else', () => {
+  /** Connects, hangs up while `admit` waits, and lets it go on then. */
+  async function hangUp(verdict: () => string | undefined): Promise<MemoryLog> {
+    const log = new MemoryLog()
+    let goOn = (): void => undefined
+    const asked = new Promise<void>((isAsked) => {
+      const gone = new Promise<void>((resolve) => {
+        goOn = resolve
+      })
+      const admit: SecureService['admit'] = async (socket) => {
+        if (socket.servername !== 'leaves.test') return undefined
+        socket.once('close', () => goOn())
+        isAsked()
+        await gone
+        return verdict()
+      }
+      void listen({ tls, log, admit }).then((port) => {
+        const caller = connectTls({
+          port,
+          host: '127.0.0.1',
+          servername: 'leaves.test',
+          rejectUnauthorized: false,
+        })
+        caller.on('error', () => undefined)
+        void asked.then(() => caller.destroy())
+      })
+    })
+    await asked
+    const port = Number(listener?.boundAddress.split(':')[1])
+    const served = connectTls({
+      port,
+      host: '127.0.0.1',
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
+    })
+    expect(await firstText(served)).toBe('http2')
+    served.destroy()
+    return log
+  }
+
+  test('refused', async () => {
+    const log = await hangUp(() => 'its name is wrong')
+    await expect.poll(() => log.lines[0]?.fields.error).toBe('its name is wrong')
+  })
+
+  test('let in', async () => {
+    expect((await hangUp(() => undefined)).lines).toEqual([])
+  })
+
+  test('asked for what it no longer has', async () => {
+    const log = await hangUp(() => {
+      throw new TypeError('no address')
+    })
+    await expect.poll(() => log.lines[0]?.fields.error).toBe('no address')
+  })
+})
+
+test('who connects before anything is served waits, and is served then', async () => {
+  const early = new Listener({
+    address: { kind: 'tcp', host: '127.0.0.1', port: 0 },
+    side: 'client',
+    log: new MemoryLog(),
+  })
+  opened.push(early)
+  await early.listen()
+  const client = connect(Number(early.boundAddress.split(':')[1]), '127.0.0.1')
+  client.write(PREFACE)
+  await once(client, 'connect')
+  const answer = firstText(client)
+  expect(
+    await Promise.race([answer, new Promise((done) => setTimeout(done, 100, 'silence'))]),
+  ).toBe('silence')
+  early.serve({ plain: targets })
+  expect(await answer).toBe('http2')
+  client.destroy()
+})
+
+test('http and https share an address: the first byte shows which one is meant', async () => {
+  const shared = new UrlListeners()
+  const urls = ['http://127.0.0.1:0', 'https://127.0.0.1:0'].map((text) => {
+    const parsed = parseServerUrl(text)
+    if (parsed.kind === 'refused') throw new Error(parsed.reason)
+    return parsed.value
+  })
+  await shared.bind(urls, { log: new MemoryLog(), side: 'client' })
+  expect(shared.boundAddresses).toHaveLength(1)
+  const secure = { http2: (socket: Socket) => void socket.write('secure http2') }
+  shared.serve({ plain: targets, secure: { identity: tls, targets: secure } })
+  const port = Number(shared.boundAddresses[0]?.split(':')[1])
+  const plain = connect(port, '127.0.0.1')
+  plain.write(PREFACE)
+  expect(await firstText(plain)).toBe('http2')
+  const encrypted = connectTls({
+    port,
+    host: '127.0.0.1',
+    rejectUnauthorized: false,
+    ALPNProtocols: ['h2'],
+  })
+  expect(await firstText(encrypted)).toBe('secure http2')
+  for (const socket of [plain, encrypted]) socket.destroy()
+  shared.stopAccepting()
+  shared.destroyConnections()
+})

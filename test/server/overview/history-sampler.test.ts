@@ -1,0 +1,50 @@
+// Goal: a sample says what happened since the one before, from the histograms of the metrics page.
+import { expect, test } from 'vitest'
+import { bucketQuantile } from '../../../src/api/ops/bucket-quantile.js'
+import { Metrics } from '../../../src/api/ops/metrics.js'
+import { memberObserver } from '../../../src/server/metrics/member-metrics.js'
+import { HistorySampler } from '../../../src/server/overview/history-sampler.js'
+
+const transport = { longestRoundTripMs: undefined as number | undefined }
+const member = {
+  backend: { sizeBytes: 3 * 1024 },
+  hub: { watcherCount: 4 },
+  state: { lessor: { size: 5 } },
+} as never
+
+test('counts and times are those since the last sample', () => {
+  const metrics = new Metrics()
+  const observer = memberObserver(metrics)
+  observer.proposalEnded('put', true, 5000)
+  const sampler = new HistorySampler(metrics, { member, transport }, 1000)
+  expect(sampler.take(11_000)).toMatchObject({
+    requests: 0,
+    writeMicros: undefined,
+    rangeMicros: undefined,
+    roundTripMicros: undefined,
+    storeKibibytes: 3,
+    watchers: 4,
+    leases: 5,
+  })
+  observer.proposalEnded('txn', true, 1.5)
+  observer.proposalEnded('leaseGrant', true, 6000)
+  observer.rangeServed(0.5)
+  observer.readEnded('range', false, 0.5)
+  transport.longestRoundTripMs = 0.25
+  // The timer is late by an interval: the rate is half of the count.
+  const sample = sampler.take(31_000)
+  expect(sample.requests).toBe(2)
+  expect(sample.writeMicros).toBeGreaterThan(1000)
+  expect(sample.writeMicros).toBeLessThanOrEqual(2000)
+  expect(sample.rangeMicros).toBeLessThanOrEqual(1000)
+  expect(sample.roundTripMicros).toBe(250)
+  expect(sample.memoryKibibytes).toBeGreaterThan(1024)
+  expect(sampler.take(41_000)).toMatchObject({ requests: 0, writeMicros: undefined })
+})
+
+test('a quantile is even within its bucket, and at most the last bound', () => {
+  expect(bucketQuantile([1, 2, 4], [0, 0, 0, 0], 0.99)).toBeUndefined()
+  expect(bucketQuantile([1, 2, 4], [0, 10, 0, 0], 0.5)).toBe(1.5)
+  expect(bucketQuantile([1, 2, 4], [5, 0, 5, 0], 0.75)).toBe(3)
+  expect(bucketQuantile([1, 2, 4], [1, 0, 0, 9], 0.99)).toBe(4)
+})

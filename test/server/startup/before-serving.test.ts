@@ -1,0 +1,85 @@
+// Goal: a start refuses v2 keys that a stage of deprecation hides, and rewrites a store that has enough to win.
+// Method: a member of which only the v2 store, the sizes and the rewriting are real.
+import { expect, test } from 'vitest'
+import type { ServerConfig } from '../../../src/config/server-config.js'
+import { V2Store } from '../../../src/core/v2store/store.js'
+import { BootstrapError } from '../../../src/server/lifecycle/bootstrap-error.js'
+import { defragmentationHealth } from '../../../src/server/maintenance/defragmentation-health.js'
+import { checkV2Content, maybeDefragment } from '../../../src/server/startup/before-serving.js'
+
+const MIB = 1024 ** 2
+
+interface Given {
+  readonly keys?: readonly string[]
+  readonly sizeBytes?: number
+  readonly inUseBytes?: number
+  readonly stage?: ServerConfig['v2Deprecation']
+  readonly threshold?: number
+  readonly hasSnapshot?: boolean
+}
+
+/** What was logged and done, or the reason of the refusal. */
+async function prepared(given: Given): Promise<readonly string[] | string> {
+  const { keys = [], sizeBytes = 0, inUseBytes = 0, stage = 'not-yet', threshold = 0 } = given
+  const { hasSnapshot = true } = given
+  const v2 = new V2Store()
+  for (const path of keys) v2.set({ path, nowMs: 0, value: 'x', isDirectory: false })
+  const log: string[] = []
+  const tell = (message: string): void => void log.push(message)
+  const member = {
+    state: { v2 },
+    backend: { sizeBytes, inUseBytes },
+    defragment: (done: (failure: undefined) => void) => {
+      log.push('defragmented')
+      done(undefined)
+    },
+  }
+  const config = { v2Deprecation: stage, bootstrapDefragmentationBytes: threshold }
+  const logged = { info: tell, warn: tell }
+  try {
+    await maybeDefragment(member, config, logged)
+    checkV2Content(member, config, logged, hasSnapshot)
+    return log
+  } catch (error) {
+    return error instanceof BootstrapError ? error.message : String(error)
+  }
+}
+
+test('write-only refuses keys of v2', async () => {
+  expect(await prepared({ stage: 'write-only', keys: ['/1/a'] })).toBe(
+    'detected disallowed custom content in v2store for stage --v2-deprecation=write-only',
+  )
+  expect(await prepared({ stage: 'write-only', keys: ['/1/a'], hasSnapshot: false })).toBe(
+    'detected disallowed v2 WAL for stage --v2-deprecation=write-only',
+  )
+  expect(await prepared({ stage: 'write-only', keys: ['/0/version'] })).toEqual([])
+})
+
+test('keys of v2 are nothing to say at first, and a warning where the check is skipped', async () => {
+  expect(await prepared({ keys: ['/1/a'] })).toEqual([])
+  expect(await prepared({ stage: 'write-only-skip-check', keys: ['/1/a'] })).toEqual([
+    expect.stringContaining('validation check is being bypassed'),
+  ])
+})
+
+test('the store is rewritten from the threshold on, and never without one', async () => {
+  const sizes = { sizeBytes: 5 * MIB, inUseBytes: 3 * MIB }
+  expect(await prepared(sizes)).toEqual([])
+  expect(await prepared({ ...sizes, threshold: 2 * MIB + 1 })).toEqual(['Skipping defragmentation'])
+  expect(await prepared({ ...sizes, threshold: 2 * MIB })).toEqual(['defragmented'])
+})
+
+test('the health service follows the defragmentation of a member that serves', () => {
+  const said: string[] = []
+  const health = { setStatus: (_service: string, status: string) => said.push(status) }
+  const log = { info: () => undefined }
+  const member = { isServing: true, life: { isStopped: false } }
+  const announce = defragmentationHealth({ member, health, log } as never)
+  announce(true)
+  // A snapshot installation waits for the defragmentation, which therefore ends during it.
+  member.isServing = false
+  announce(false)
+  member.life.isStopped = true
+  announce(false)
+  expect(said).toEqual(['NOT_SERVING', 'SERVING'])
+})

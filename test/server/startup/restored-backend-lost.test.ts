@@ -1,0 +1,57 @@
+// Goal: a restored member that loses its store never goes on without the keys of the backup, and its advice loses none.
+// Method: a restore, a member in this process, and files removed while it is stopped.
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { connect, type SimpleClient } from '../../../src/client/index.js'
+import { Etcd } from '../../../src/server/etcd.js'
+import { run, savedDatabase } from '../../cmd/etcdutl/offline.js'
+
+const URLS = ['http://127.0.0.1:0']
+let folder: string
+const inMember = (...names: string[]): string => join(folder, 'data', 'member', ...names)
+
+async function withMember(use: (client: SimpleClient) => Promise<unknown>): Promise<unknown> {
+  const dataDir = join(folder, 'data')
+  const etcd = await Etcd.start({ dataDir, listenClientUrls: URLS, listenPeerUrls: URLS })
+  const client = connect({ endpoints: [etcd.clientUrl] })
+  try {
+    return await use(client)
+  } finally {
+    await client.close()
+    await etcd.stop()
+  }
+}
+
+const values = async (client: SimpleClient) =>
+  (await Promise.all([client.get('a'), client.get('b')])).map((entry) => entry?.value)
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'restored-'))
+  await run('snapshot', 'restore', await savedDatabase(folder), '--data-dir', join(folder, 'data'))
+  await withMember((client) => client.put('b', 'later'))
+})
+afterEach(() => rmSync(folder, { recursive: true }))
+
+test('without the restored file it refuses to start, and asks for the backup', async () => {
+  rmSync(inMember('leveldb'), { recursive: true })
+  rmSync(inMember('imported.db'))
+  await expect(withMember(values)).rejects.toThrow(/does not match with snapshot.*restore a backup/)
+})
+
+test('with the restored file its advice brings every key back', async () => {
+  writeFileSync(inMember('leveldb', 'CURRENT'), 'garbage')
+  await expect(withMember(values)).rejects.toThrow(`move ${inMember('leveldb')} away and start`)
+  rmSync(inMember('leveldb'), { recursive: true })
+  expect(await withMember(values)).toEqual(['v', 'later'])
+})
+
+test('a lost snapshot file of the restore is rebuilt, so new members get the backend', async () => {
+  const [name = ''] = readdirSync(inMember('snap'))
+  const original = readFileSync(inMember('snap', name))
+  rmSync(inMember('snap', name))
+  rmSync(inMember('snapshot.spare'))
+  expect(await withMember(values)).toEqual(['v', 'later'])
+  expect(readFileSync(inMember('snap', name))).toEqual(original)
+})

@@ -1,0 +1,62 @@
+// Goal: an operator learns of a certificate that ends before it has. Method: one certificate seen from several days.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { Metrics } from '../../../src/api/ops/metrics.js'
+import { TlsIdentity } from '../../../src/platform/tls.js'
+import { watchCertificateExpiry } from '../../../src/server/tls/certificate-expiry.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { issue } from '../../platform/issuer.js'
+
+const HOUR_MS = 3_600_000
+const base = new URL('../../../.tmp/', import.meta.url).pathname
+mkdirSync(base, { recursive: true })
+const folder = mkdtempSync(join(base, 'certificate-ends-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+test('a certificate is shown always, and warned of once on its last day and once after it', async () => {
+  const [certFile, keyFile] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]
+  const renew = async (days: number): Promise<void> => {
+    // The authority that goes along ends first.
+    const authority = await issue('authority', { authority: true, days: [-1, days] })
+    const own = await issue('own', { days: [-1, days + 5] }, authority)
+    writeFileSync(certFile, own.cert + authority.cert)
+    writeFileSync(keyFile, own.key)
+  }
+  await renew(2)
+  const peer = new TlsIdentity({
+    certFile,
+    keyFile,
+    clientCertFile: '',
+    clientKeyFile: '',
+    trustedCaFile: '',
+    clientCertAuth: false,
+    minVersion: 'TLS1.2',
+    maxVersion: undefined,
+    cipherSuites: [],
+    skipServerVerification: true,
+  })
+  const startMs = Date.now()
+  let nowMs = startMs
+  const log = new MemoryLog()
+  const metrics = new Metrics()
+  const hourly: (() => void)[] = []
+  watchCertificateExpiry(
+    { client: undefined, peer },
+    { metrics, log, every: (_ms, work) => hourly.push(work), wallMs: () => nowMs },
+  )
+  const textsAfter = (hours: number): string[] => {
+    nowMs = startMs + hours * HOUR_MS
+    for (const work of hourly) work()
+    return log.lines.map(({ message }) => message)
+  }
+  expect(textsAfter(23)).toEqual([])
+  expect(textsAfter(25)).toEqual(['certificate expires soon'])
+  expect(textsAfter(26)).toHaveLength(1)
+  await renew(9)
+  expect(textsAfter(49)).toHaveLength(1)
+  expect(textsAfter(24 * 9 + 1)).toEqual(['certificate expires soon', 'certificate has expired'])
+  const shown = /^etcd_server_certificate_end_timestamp_seconds\{side="peer"\} (\S+)$/m
+  const seconds = Number(shown.exec(await metrics.text())?.[1])
+  expect(Math.abs(seconds - startMs / 1000 - 9 * 24 * 3600)).toBeLessThan(60)
+})

@@ -1,0 +1,80 @@
+// Goal: frames arrive whole and in order, whatever their sizes and that of the ring, and a turn wakes the other side once.
+// Method: two ends in one thread over rings much smaller than what is sent.
+import { expect, test } from 'vitest'
+import { RingReader, RingWriter, ringMemory } from '../../../src/server/workers/ring-buffer.js'
+import { linkPair } from './link-pair.js'
+
+const none = (): void => undefined
+
+/** Lets a few turns pass. */
+async function until(isDone: () => boolean): Promise<void> {
+  for (let turns = 0; !isDone(); turns++) {
+    if (turns > 100_000) throw new Error('it does not happen')
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+}
+
+test('a ring goes round, gives what it has, and takes what fits', () => {
+  const memory = ringMemory(8)
+  const [writer, reader] = [new RingWriter(memory), new RingReader(memory)]
+  expect(reader.read(100)).toBeUndefined()
+  expect(writer.write(Uint8Array.of(1, 2, 3, 4, 5, 6), 0, 6)).toBe(6)
+  expect([...(reader.read(4) ?? [])]).toEqual([1, 2, 3, 4])
+  expect(writer.write(Uint8Array.of(7, 8, 9, 10, 11, 12, 13), 0, 7)).toBe(6)
+  expect([...(reader.read(100) ?? [])]).toEqual([5, 6, 7, 8, 9, 10, 11, 12])
+  expect([reader.sleep(), writer.shouldWakeReader(), writer.shouldWakeReader()]).toEqual([
+    true,
+    true,
+    false,
+  ])
+  writer.write(Uint8Array.of(1), 0, 1)
+  expect(reader.sleep()).toBe(false)
+})
+
+test('frames of all sizes come through a ring of 64 bytes', async () => {
+  const seen: string[] = []
+  const { thread, rings } = linkPair(
+    {
+      thread: none,
+      member: ({ kind, tag, flags, id, number }, bytes, start, end) => {
+        const sum = bytes.subarray(start, end).reduce((total, byte) => total + byte, 0)
+        seen.push([kind, tag, flags, id, number, end - start, sum].join(' '))
+      },
+    },
+    64,
+  )
+  const expected: string[] = []
+  for (let size = 0; size < 200; size += 3) {
+    const writer = thread.begin(1, 2, size, 0xffff_fff0 + 1, 3)
+    writer.raw(new Uint8Array(size).fill(2))
+    thread.end()
+    thread.begin(9, 9, 9)
+    thread.abort()
+    expected.push([1, 2, 3, size, 0xffff_fff1, size, size * 2].join(' '))
+  }
+  expect(rings.member).toBe(0)
+  await until(() => seen.length === expected.length)
+  expect(seen).toEqual(expected)
+  expect(thread.waitingBytes).toBe(0)
+})
+
+test('what many calls get is written once, with their ids behind it', async () => {
+  const seen: unknown[] = []
+  const { member, rings } = linkPair({
+    member: none,
+    thread: ({ kind, number }, bytes, start, end) =>
+      seen.push([kind, number, [...bytes.subarray(start, end)]]),
+  })
+  const shared = [Uint8Array.of(1), Uint8Array.of(2, 3)]
+  expect(member.sendShared(2, 7, shared)).toBe(3)
+  member.sendShared(2, 300, shared)
+  member.sendShared(2, 9, [Uint8Array.of(4)])
+  member.send(5, 1)
+  await until(() => seen.length === 3)
+  expect(seen).toEqual([
+    [2, 3, [1, 2, 3, 7, 0, 0, 0, 44, 1, 0, 0]],
+    [2, 1, [4, 9, 0, 0, 0]],
+    [5, 0, []],
+  ])
+  expect(rings.thread).toBe(1)
+})

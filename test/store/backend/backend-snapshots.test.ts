@@ -1,0 +1,299 @@
+// Goal: a snapshot of the store is of one moment, and takes everything to another member or nothing; a hash is etcd's.
+// Method: the simulated engine, with a crash at every step and each part of a stream broken; LevelDB for one round trip.
+import { mkdirSync, mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import type { KeyValueEngine, KeyValueEngines } from '../../../src/ports/key-value-engine.js'
+import type { Backend } from '../../../src/store/backend/backend.js'
+import { BUCKETS } from '../../../src/store/backend/buckets.js'
+import { discardStaged, installStaged, openEngine } from '../../../src/store/backend/open-engine.js'
+import { SnapshotLoader } from '../../../src/store/backend/snapshot-loader.js'
+import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
+import { completed, given } from '../../contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../simulation/world/engine.js'
+import {
+  applied,
+  bucketOf,
+  bytes,
+  closed,
+  defer,
+  flushed,
+  hashKvOf,
+  openFixture,
+  put,
+  remove,
+} from './store-fixture.js'
+
+const hashOf = (backend: Backend): Promise<number> =>
+  new Promise((resolve) => backend.whole.hash(resolve))
+
+async function snapshotOf(backend: Backend): Promise<StoreSnapshot> {
+  const snapshot = await given<StoreSnapshot | undefined>((done) =>
+    backend.whole.openSnapshot(done),
+  )
+  if (snapshot === undefined) throw new Error('no snapshot')
+  return snapshot
+}
+
+async function chunksOf(snapshot: StoreSnapshot): Promise<Uint8Array[]> {
+  const chunks: Uint8Array[] = []
+  for (;;) {
+    const chunk = await snapshot.body.next()
+    if (chunk === undefined) break
+    chunks.push(chunk)
+  }
+  snapshot.body.close()
+  snapshot.body.close()
+  return chunks
+}
+
+async function receive(
+  engines: KeyValueEngines,
+  index: number,
+  chunks: readonly Uint8Array[],
+): Promise<void> {
+  const receiver = await given<SnapshotLoader | undefined>((done) =>
+    SnapshotLoader.open(engines, index, done),
+  )
+  if (receiver === undefined) throw new Error('no receiver')
+  try {
+    for (const chunk of chunks) await completed((done) => receiver.push(chunk, done))
+    await completed((done) => receiver.finish(done))
+  } catch (thrown) {
+    await completed((done) => receiver.abort(done))
+    throw thrown
+  }
+}
+
+test('buckets are hashed in the order of their names, but for the consistent index', async () => {
+  const { backend } = await openFixture()
+  const names = (until: string): string => BUCKETS.filter((name) => name <= until).join('')
+  const empty = bytes(BUCKETS.join(''))
+  expect(await hashOf(backend)).toBe(crc32c(empty))
+  applied(backend, 5)
+  expect(await hashOf(backend)).toBe(crc32c(empty))
+  backend.rows.putMeta('confState', bytes('{}'))
+  backend.put('auth', bytes('authEnabled'), bytes('\x01'))
+  const rest = BUCKETS.filter((name) => name > 'auth').join('')
+  const expected = `${names('auth')}authEnabled\x01${rest}confState{}`
+  expect(await hashOf(backend)).toBe(crc32c(bytes(expected)))
+})
+
+describe('snapshot', () => {
+  async function filled(engines: KeyValueEngines): ReturnType<typeof openFixture> {
+    const fixture = await openFixture({ engines })
+    for (let at = 0; at < 700; at++) put(fixture.store, `k${at % 50}`, `v${at}`)
+    remove(fixture.store, 'k7')
+    fixture.backend.put('auth', bytes('authEnabled'), bytes('\x01'))
+    applied(fixture.backend, 701)
+    return fixture
+  }
+  /** Closes the live engine and puts the staged one in its place. */
+  async function install(engines: KeyValueEngines, index: number): Promise<void> {
+    const engine = await given<KeyValueEngine | undefined>((done) =>
+      installStaged(engines, index, done),
+    )
+    await completed((done) => engine?.close(done))
+  }
+
+  test.each(['LevelDB', 'simulated'])('moves everything to another member (%s)', async (kind) => {
+    mkdirSync('.tmp', { recursive: true })
+    const directory = mkdtempSync(join('.tmp', 'backend-'))
+    const create = (name: string): KeyValueEngines =>
+      kind === 'LevelDB' ? new LevelEngines(join(directory, name)) : new SimulatedEngines(defer)
+    const source = await filled(create('a'))
+    const snapshot = await snapshotOf(source.backend)
+    expect(snapshot.index).toBe(701)
+    const hash = await hashKvOf(source.store, 0)
+    put(source.store, 'later', 'not in it')
+    await flushed(source.backend)
+    const chunks = await chunksOf(snapshot)
+    const engines = create('b')
+    const target = await openFixture({ engines })
+    put(target.store, 'other', 'state')
+    await receive(engines, 701, chunks)
+    await closed(target.backend)
+    const waiting = await openFixture({ engines })
+    expect(waiting.staged).toEqual([701])
+    expect(waiting.store.liveKeyCount).toBe(1)
+    await closed(waiting.backend)
+    await install(engines, 701)
+    const moved = await openFixture({ engines })
+    expect(moved.staged).toEqual([])
+    expect(moved.backend.consistentIndex).toBe(701)
+    expect(await hashKvOf(moved.store, 0)).toEqual(hash)
+    expect(await bucketOf(moved.backend, 'auth')).toBe('authEnabled=\x01')
+    await closed(moved.backend)
+    await closed(source.backend)
+    await rm(directory, { recursive: true, force: true })
+  })
+
+  test('is taken however it is cut, and refused when a byte is wrong or missing', async () => {
+    const source = await filled(new SimulatedEngines(defer))
+    const chunks = await chunksOf(await snapshotOf(source.backend))
+    const whole = Uint8Array.from(chunks.flatMap((chunk) => [...chunk]))
+    const engines = new SimulatedEngines(defer)
+    const cut = (size: number): Uint8Array[] =>
+      Array.from({ length: Math.ceil(whole.length / size) }, (_, at) =>
+        whole.slice(at * size, (at + 1) * size),
+      )
+    for (const size of [7, 100, 4096, whole.length]) await receive(engines, size, cut(size))
+    for (let at = 0; at < whole.length; at += 997) {
+      const broken = whole.slice()
+      broken[at] = (broken[at] ?? 0) ^ 0x40
+      await expect(receive(engines, 1, [broken])).rejects.toThrow('invalid backend snapshot')
+      await expect(receive(engines, 1, [whole.slice(0, at)])).rejects.toThrow('truncated')
+    }
+    const longer = [whole, new Uint8Array(1)]
+    await expect(receive(engines, 1, longer)).rejects.toThrow()
+    const names = await given<readonly string[]>((done) => engines.list(done))
+    expect(names.filter((name) => name.includes('receiving') || name.includes('01.st'))).toEqual([])
+    await completed((done) => discardStaged(engines, 1e9, done))
+    expect(await given<readonly string[]>((done) => engines.list(done))).toEqual([])
+  })
+
+  test('that comes twice does not take away what is being installed', async () => {
+    const source = await filled(new SimulatedEngines(defer))
+    const chunks = await chunksOf(await snapshotOf(source.backend))
+    const engines = new SimulatedEngines(defer)
+    await closed((await openFixture({ engines })).backend)
+    await receive(engines, 701, chunks)
+    // The second may end before, while and after the first takes the place of the live engine.
+    for (let turns = 0; turns < 12; turns++) {
+      const again = receive(engines, 701, chunks)
+      for (let turn = 0; turn < turns; turn++) await new Promise((resolve) => setImmediate(resolve))
+      await Promise.all([install(engines, 701), again])
+      const installed = await openFixture({ engines })
+      expect(installed.backend.consistentIndex).toBe(701)
+      await closed(installed.backend)
+      await receive(engines, 701, chunks)
+    }
+  })
+
+  test('is installed wholly or not at all, wherever a crash cuts in', async () => {
+    const source = await filled(new SimulatedEngines(defer))
+    const chunks = await chunksOf(await snapshotOf(source.backend))
+    const outcomes: string[] = []
+    for (let stepsLeft = 0; stepsLeft < 12; stepsLeft++) {
+      const engines = new SimulatedEngines(defer)
+      const old = await openFixture({ engines })
+      put(old.store, 'old', 'state')
+      applied(old.backend, 3)
+      await receive(engines, 701, chunks)
+      await closed(old.backend)
+      let left = stepsLeft
+      const counted = new Proxy<KeyValueEngines>(engines, {
+        get(target, name: keyof KeyValueEngines) {
+          return (...parameters: readonly unknown[]): void => {
+            // The process is gone: the call neither happens nor completes.
+            if (left-- > 0) (target[name] as (...all: readonly unknown[]) => void)(...parameters)
+          }
+        },
+      })
+      installStaged(counted, 701, () => {})
+      for (let turns = 0; turns < 20; turns++) await new Promise((resolve) => setImmediate(resolve))
+      engines.crash()
+      const after = await openFixture({ engines })
+      const { liveKeyCount } = after.store
+      outcomes.push(
+        `${after.backend.consistentIndex}:${liveKeyCount} staged ${after.staged.length}`,
+      )
+      await closed(after.backend)
+    }
+    const isOld = outcomes.filter((one) => one === '3:1 staged 1').length
+    expect(new Set(outcomes)).toEqual(new Set(['3:1 staged 1', '701:49 staged 0']))
+    expect(outcomes.slice(0, isOld).every((one) => one.startsWith('3:'))).toBe(true)
+  })
+
+  test.each([
+    false,
+    true,
+  ])('is of the index it says, whatever is written next (thread is early: %s)', async (isEarly) => {
+    const engines = new SimulatedEngines(defer, () => isEarly)
+    const { backend, store } = await openFixture({ engines })
+    put(store, 'a', '1')
+    applied(backend, 1)
+    await flushed(backend)
+    // Nothing is to be written for the snapshot; what comes before it is opened is not in it.
+    const opening = snapshotOf(backend)
+    put(store, 'a', '2')
+    applied(backend, 2)
+    const writing = flushed(backend)
+    const snapshot = await opening
+    expect(snapshot.index).toBe(1)
+    await receive(engines, 1, await chunksOf(snapshot))
+    await writing
+    expect(backend.writtenIndex).toBe(2)
+    await closed(backend)
+    await install(engines, 1)
+    const moved = await openFixture({ engines })
+    expect(moved.backend.consistentIndex).toBe(1)
+    expect(moved.store.currentRevision).toBe(2)
+    await closed(moved.backend)
+  })
+
+  test('leaves nothing open', async () => {
+    const engines = new SimulatedEngines(defer)
+    const { backend, store } = await filled(engines)
+    await chunksOf(await snapshotOf(backend))
+    const body = (await snapshotOf(backend)).body
+    await body.next()
+    body.close()
+    await expect(body.next()).rejects.toThrow('closed')
+    await hashOf(backend)
+    await hashKvOf(store, 0)
+    await bucketOf(backend, 'lease')
+    expect(engines.openHandles).toBe(0)
+    await closed(backend)
+  })
+})
+
+test('a snapshot whose last write failed can be received again', async () => {
+  const { backend, store } = await openFixture()
+  put(store, 'a', '1')
+  const chunks = await chunksOf(await snapshotOf(backend))
+  const engines = new SimulatedEngines(defer)
+  const open = engines.open.bind(engines)
+  engines.open = (name, done) =>
+    open(name, (failure, engine) => {
+      if (engine !== undefined && name === 'leveldb.receiving') failLastWrite(engine)
+      done(failure, engine)
+    })
+  await expect(receive(engines, 5, chunks)).rejects.toThrow('the engine')
+  engines.open = open
+  await receive(engines, 5, chunks)
+  expect(await given<readonly string[]>((done) => engines.list(done))).toEqual([
+    'leveldb.0000000000000005.staged',
+  ])
+  await closed(backend)
+
+  function failLastWrite(engine: KeyValueEngine): void {
+    const batch = engine.batch.bind(engine)
+    engine.batch = () => {
+      const made = batch()
+      const write = made.write.bind(made)
+      made.write = (options, done) => {
+        engines.failsNextWrite = options.sync
+        write(options, done)
+      }
+      return made
+    }
+  }
+})
+
+test('a start removes what was received in part', async () => {
+  const engines = new SimulatedEngines(defer)
+  const receiver = await given<SnapshotLoader | undefined>((done) =>
+    SnapshotLoader.open(engines, 5, done),
+  )
+  expect(receiver).toBeDefined()
+  engines.crash()
+  const opened = await given<{ engine: KeyValueEngine } | undefined>((done) =>
+    openEngine(engines, done),
+  )
+  expect(await given<readonly string[]>((done) => engines.list(done))).toEqual(['leveldb'])
+  await completed((done) => opened?.engine.close(done))
+})

@@ -1,0 +1,84 @@
+// Goal: zeros in front of the log never keep a write waiting for long. Method: a file whose fills end when the test says so.
+import { expect, test } from 'vitest'
+import type { DiskDone, DiskError, DiskFile } from '../../../src/ports/disk.js'
+import { WalPreallocator } from '../../../src/store/wal/preallocator.js'
+import { diskError } from './memory-disk.js'
+
+const MIB = 1024 * 1024
+
+function setup(limit = 64 * MIB) {
+  let bytes = MIB
+  let pending: { end: number; done: DiskDone } | undefined
+  const pieces: number[] = []
+  const file: Partial<DiskFile> = {
+    get bytes() {
+      return bytes
+    },
+    fillZeros: (start, end, done) => {
+      expect(start).toBeGreaterThanOrEqual(bytes)
+      pieces.push(end - start)
+      pending = { end, done }
+    },
+  }
+  const ahead = new WalPreallocator(file as DiskFile, limit, () => undefined)
+  const endPiece = (failure?: DiskError): void => {
+    const piece = pending
+    pending = undefined
+    bytes = piece?.end ?? bytes
+    piece?.done(failure)
+  }
+  return { ahead, pieces, endPiece, bytes: () => bytes }
+}
+
+test('a write waits for the piece that it reaches, not for the whole step', () => {
+  const { ahead, endPiece } = setup()
+  expect(ahead.maybeFill(600_000)).toBe(true)
+  expect([ahead.isFree(MIB), ahead.isFree(MIB + 1)]).toEqual([true, false])
+  endPiece()
+  expect(ahead.isFree(64 * MIB)).toBe(true)
+  // The next piece begins behind what was written meanwhile.
+  expect(ahead.maybeFill(MIB + 300_000)).toBe(true)
+  expect(ahead.isFree(MIB + 300_000)).toBe(true)
+})
+
+test('a step is filled to its end, and the next begins when half of it is used', () => {
+  const { ahead, pieces, endPiece, bytes } = setup()
+  while (ahead.maybeFill(MIB)) endPiece()
+  expect(bytes()).toBe(2 * MIB)
+  expect(pieces.length).toBeGreaterThan(1)
+  expect(ahead.maybeFill(MIB + 100_000)).toBe(false)
+  while (ahead.maybeFill(MIB + 600_000)) endPiece()
+  expect(bytes()).toBe(6 * MIB)
+})
+
+test('no piece ends inside a frame or behind the limit', () => {
+  const { ahead, endPiece, bytes } = setup(2 * MIB + 4096)
+  for (let end = MIB + 1001; ahead.maybeFill(end); end = bytes() + 1001) {
+    endPiece()
+    expect(bytes() % 4096).toBe(0)
+  }
+  expect(bytes()).toBe(2 * MIB + 4096)
+})
+
+test('steps grow to 16 MiB and stay there; a step begins when less than half of the last is left', () => {
+  const { ahead, endPiece, bytes } = setup()
+  const ends: number[] = []
+  for (const lastMib of [1, 1, 4, 16]) {
+    const half = bytes() - (lastMib * MIB) / 2
+    expect(ahead.maybeFill(half)).toBe(false)
+    while (ahead.maybeFill(half + 1)) endPiece()
+    ends.push(bytes() / MIB)
+  }
+  expect(ends).toEqual([2, 6, 22, 38])
+})
+
+test('one piece is under way at a time, and none follows one that failed', () => {
+  const { ahead, pieces, endPiece } = setup()
+  expect([ahead.maybeFill(MIB), ahead.maybeFill(MIB), ahead.isFilling]).toEqual([true, false, true])
+  endPiece(diskError('NO_SPACE', 'wal'))
+  expect([ahead.maybeFill(2 * MIB), ahead.isFilling, pieces.length]).toEqual([false, false, 1])
+})
+
+test('a file that has reached its limit gets no zeros', () => {
+  expect(setup(MIB).ahead.maybeFill(MIB)).toBe(false)
+})
