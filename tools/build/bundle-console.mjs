@@ -8,8 +8,13 @@ import { rolldown } from 'rolldown'
 
 const source = resolve(import.meta.dirname, '../../console')
 const target = resolve(import.meta.dirname, '../../dist/console')
-const HASHES_LICENCE = resolve(import.meta.dirname, '../../node_modules/@noble/hashes/LICENSE')
+const BUNDLED_PACKAGES = ['@noble/hashes', 'diff', 'papaparse']
 const STYLE_LINK = '<link rel="stylesheet" href="style.css">'
+
+function licenceComment(name) {
+  const file = resolve(import.meta.dirname, '../../node_modules', name, 'LICENSE')
+  return `/*! ${name}\n${readFileSync(file, 'utf8')}*/`
+}
 
 const bundle = await rolldown({ input: join(source, 'main.ts'), platform: 'browser' })
 await bundle.write({
@@ -17,8 +22,8 @@ await bundle.write({
   entryFileNames: 'console.js',
   format: 'esm',
   minify: true,
-  // The licence requires that its text is distributed with the code.
-  postBanner: `/*! @noble/hashes\n${readFileSync(HASHES_LICENCE, 'utf8')}*/`,
+  // The licences require that their texts are distributed with the code.
+  postBanner: BUNDLED_PACKAGES.map(licenceComment).join('\n'),
   cleanDir: true,
 })
 await bundle.close()
