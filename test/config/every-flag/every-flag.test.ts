@@ -9,7 +9,7 @@ import { settingName } from '../../../src/config/settings-argv.js'
 
 /** Flags by the test file that shows their effect, below `test/`. */
 const SHOWN_IN: Readonly<Record<string, string>> = {
-  'api/v3/login-delays': 'auth-failure-delay',
+  'api/v3/auth/login-throttle': 'auth-failure-delay',
   'backup/point-in-time': 'backup-retention',
   'config/sources/config-file': 'config-file',
   'config/sections/join': 'join-user join-password',
@@ -78,8 +78,8 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'interop/auth/tls-client-verification': `
     client-cert-allowed-hostname peer-cert-allowed-cn host-whitelist peer-crl-file`,
   'interop/storage/wire-entries': 'name initial-advertise-peer-urls advertise-client-urls',
-  'member/downgrade-service': 'downgrade-check-time',
-  'member/waiting': 'experimental-enable-lease-checkpoint',
+  'member/cluster/downgrade-service': 'downgrade-check-time',
+  'member/request-completion': 'experimental-enable-lease-checkpoint',
   'net/peer/dial': 'experimental-set-member-localaddr',
   'net/peer/peer-transport': 'raft-read-timeout raft-write-timeout',
   'platform/secure-server': 'certificate-recheck-interval',

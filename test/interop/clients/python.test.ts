@@ -11,7 +11,7 @@ import { describeWith } from '../support/requirements.js'
 /** Runs the session; what it printed, and its errors after that. */
 function session(clientUrl: string, name = 'clients.py'): Promise<string> {
   const { hostname, port } = new URL(clientUrl)
-  const script = join(ROOT, 'test/interop/support', name)
+  const script = join(ROOT, 'test/interop/support/clients', name)
   return new Promise((resolve) => {
     const options = { encoding: 'utf8', timeout: 120_000 } as const
     execFile('/usr/bin/python3', [script, hostname, port], options, (_error, stdout, stderr) =>

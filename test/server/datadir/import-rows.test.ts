@@ -25,7 +25,7 @@ const { LevelEngines: Engines } = await dist<
 >('platform/leveldb/level-engine')
 const { nodeDisk } = await dist<typeof import('../../../src/platform/disk.js')>('platform/disk')
 const { openLive } = await dist<typeof import('../../../src/member/compose/engine-lifecycle.js')>(
-  'member/compose/engine-life',
+  'member/compose/engine-lifecycle',
 )
 const { Backend } =
   await dist<typeof import('../../../src/store/backend/backend.js')>('store/backend/backend')
