@@ -1,62 +1,109 @@
-// The house rules hold for every source file: layers point down only, pure folders stay pure, no import cycles.
+// Goal: the source tree follows the project rules, and the checks detect each kind of violation.
+// Method: the checks run on src/, and on a small tree that breaks the rules.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { dirname, join, resolve } from 'node:path'
+import { afterEach, describe, expect, test } from 'vitest'
+import {
+  directoryCycles,
+  importCycles,
+  importsOf,
+  layerViolations,
+} from '../tools/check/imports.js'
 import { LAYERS, layersTable } from '../tools/check/layers.js'
-import { importCycles, tidySource } from '../tools/check/tidy.js'
+import { oversizedDirectories, tidySource } from '../tools/check/tidy.js'
 
-const src = resolve(import.meta.dirname, '../src')
-const scratch = resolve(import.meta.dirname, '../.tmp/tidy/src')
-
-afterAll(() => rmSync(resolve(scratch, '..'), { recursive: true, force: true }))
-
-function write(path: string, text: string): void {
-  const file = join(scratch, path)
-  mkdirSync(resolve(file, '..'), { recursive: true })
-  writeFileSync(file, text)
-}
+const root = resolve(import.meta.dirname, '..')
+const src = join(root, 'src')
 
 describe('the source tree', () => {
-  test('keeps the layers and the house rules', () => {
+  const imports = importsOf(src)
+
+  test('follows the line rules', () => {
     expect(tidySource(src)).toEqual([])
   })
 
-  test('has no import cycles', () => {
-    expect(importCycles(src)).toEqual([])
+  test('imports only from lower layers', () => {
+    expect(layerViolations(imports)).toEqual([])
+  })
+
+  test('has no import cycles between files', () => {
+    expect(importCycles(imports)).toEqual([])
+  })
+
+  test('has no import cycles between sibling directories', () => {
+    expect(directoryCycles(imports)).toEqual([])
+  })
+
+  test.each(['src', 'console', 'test', 'tools', 'bench'])('has small directories in %s', (name) => {
+    expect(oversizedDirectories(join(root, name))).toEqual([])
   })
 
   test('is described by the table in ARCHITECTURE.md', () => {
-    expect(readFileSync(resolve(src, '../ARCHITECTURE.md'), 'utf8')).toContain(layersTable())
+    expect(readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')).toContain(layersTable())
   })
 
-  test('has its pure folders compiled without the types of Node.js', () => {
-    const { include } = JSON.parse(readFileSync(resolve(src, '../tsconfig.pure.json'), 'utf8'))
-    const pure = LAYERS.filter(({ pure }) => pure === 'yes').map(({ folder }) => `src/${folder}`)
-    expect(include).toEqual(expect.arrayContaining(pure))
+  test('has its pure layers compiled without the types of Node.js', () => {
+    const { include } = JSON.parse(readFileSync(join(root, 'tsconfig.pure.json'), 'utf8'))
+    const pure = LAYERS.filter(({ pure }) => pure === 'yes')
+    expect(include).toEqual(expect.arrayContaining(pure.map(({ directory }) => `src/${directory}`)))
   })
 })
 
-describe('the checker', () => {
-  test('finds an upward import, a clock in a pure folder, an API that knows the member, a name that stands twice, and a cycle', () => {
-    write('base/low.ts', "import { high } from '../app/high.js'\nexport const low = high\n")
-    write('app/high.ts', "import { low } from '../base/low.js'\nexport const high = low\n")
-    write('core/raft/timer.ts', 'export const now = () => Date.now()\n')
-    write('core/raft/raft-log.ts', "import { key } from '../mvcc/key.js'\nexport const log = key\n")
-    write('core/mvcc/key.ts', 'export const key = 1\n')
-    write(
-      'member/loop.ts',
-      "import { open } from '../platform/disk.js'\nexport const loop = open\n",
+describe('the checks', () => {
+  const scratch = join(root, '.tmp/tidy')
+  afterEach(() => rmSync(scratch, { recursive: true, force: true }))
+
+  function tree(files: Record<string, string>): string {
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(scratch, path)), { recursive: true })
+      writeFileSync(join(scratch, path), text)
+    }
+    return scratch
+  }
+
+  test.each([
+    ['base/a.ts', '../server/b.js', 'is not below 0'],
+    ['backup/a.ts', '../proxy/b.js', 'is not below'],
+    ['server/startup/a.ts', '../../cmd/etcd/b.js', 'is not below'],
+    ['core/raft/a.ts', '../mvcc/b.js', 'independent'],
+    ['member/a.ts', '../platform/b.js', 'use a port'],
+    ['api/v3/a.ts', '../../member/b.js', 'declare an interface'],
+    ['api/v3/a.ts', '../../index.js', 'in no layer'],
+    ['api/v3/a.ts', './b', 'end in .js'],
+  ])('reject that %s imports %s', (file, path, reason) => {
+    const imports = importsOf(tree({ [file]: `import { b } from '${path}'` }))
+    expect(layerViolations(imports)).toEqual([expect.stringContaining(reason)])
+  })
+
+  test.each([
+    "import type { A } from './a.js'",
+    "import {\n  a,\n} from './a.js'",
+    "const { a } = await import(\n  './a.js'\n)",
+    "export * from './a.js'",
+  ])('find a cycle through %j', (text) => {
+    const imports = importsOf(tree({ 'member/a.ts': "import './b.js'", 'member/b.ts': text }))
+    expect(importCycles(imports)).toEqual(['member/a.ts -> member/b.ts -> member/a.ts'])
+  })
+
+  test('find two directories that import each other', () => {
+    const imports = importsOf(
+      tree({ 'server/x/a.ts': "import '../y/z/b.js'", 'server/y/c.ts': "import '../x/d.js'" }),
     )
-    write('platform/disk.ts', 'export const open = 1\n')
-    write('net/key.ts', 'export const key = 1\n')
-    write('api/keys.ts', "export type Loop = import('../member/loop.js').Loop\n")
-    const findings = tidySource(scratch).join('\n')
-    expect(findings).toContain('base (0) imports app')
-    expect(findings).toContain('use the Clock port')
-    expect(findings).toContain('core/raft imports core/mvcc')
-    expect(findings).toContain('member imports platform')
-    expect(findings).toContain('api imports member')
-    expect(findings).toContain('net/key.ts:1: named as core/mvcc/key.ts')
-    expect(importCycles(scratch)).toHaveLength(1)
+    expect(importCycles(imports)).toEqual([])
+    expect(directoryCycles(imports)).toEqual(['server/x -> server/y -> server/x'])
+  })
+
+  test.each([
+    ['core/raft/a.ts', 'const now = Date.now()', 'use the Clock port'],
+    ['server/a.ts', 'setTimeout(run, delay)', 'use platform/timers.ts'],
+    ['server/a.ts', '// @ts-ignore', 'use a correct type'],
+    ['other/a.ts', '', 'in no layer'],
+  ])('reject %s with %j', (file, text, problem) => {
+    expect(tidySource(tree({ [file]: text }))).toEqual([expect.stringContaining(problem)])
+  })
+
+  test('find an oversized directory', () => {
+    const files = Array.from({ length: 33 }, (_, index) => [`base/${index}.ts`, ''])
+    expect(oversizedDirectories(tree(Object.fromEntries(files)))).toHaveLength(1)
   })
 })

@@ -6,11 +6,11 @@ import { expect, test } from 'vitest'
 import { limitationOf } from '../../src/config/flags/availability.js'
 import { gateEntries } from '../../src/config/flags/feature-gates.js'
 import { flagTable } from '../../src/config/flags/flag-table.js'
-import { sourceFiles } from '../../tools/check/tidy.js'
+import { sourceFiles } from '../../tools/check/imports.js'
 import { configOf, given } from './given.js'
 
 const src = new URL('../../src', import.meta.url).pathname
-const folder = join(src, 'app', 'config')
+const folder = join(src, 'config')
 const withoutComments = (file: string): string =>
   readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '')
 const files = sourceFiles(src).map((file) => ({ file, text: withoutComments(file) }))

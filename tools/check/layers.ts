@@ -1,111 +1,67 @@
-/** The folders of src/ and how they are stacked: what `tidy` checks and ARCHITECTURE.md shows. */
+/** The layers of src/. `npm run tidy` enforces them, and ARCHITECTURE.md shows them. */
 
-/** `yes`: no clock, randomness, I/O or promise; `ports only`: the world is met through src/ports. */
+/** `yes`: no clock, randomness, I/O or promises. `ports only`: all of those go through src/ports. */
 export type Purity = 'yes' | 'ports only' | ''
 
 export interface Layer {
-  /** Imports go to a strictly lower level only. */
+  /** A layer imports only from strictly lower levels. */
   readonly level: number
-  readonly folder: string
-  readonly what: string
+  readonly directory: string
+  readonly contents: string
   readonly pure: Purity
 }
 
+const layer = (level: number, directory: string, pure: Purity, contents: string): Layer => ({
+  level,
+  directory,
+  contents,
+  pure,
+})
+
 export const LAYERS: readonly Layer[] = [
-  {
-    level: 0,
-    folder: 'base',
-    what: 'invariants, ids, checksums, the catalogue of errors, JSON as Go writes it',
-    pure: 'yes',
-  },
-  {
-    level: 1,
-    folder: 'wire',
-    what: 'protobuf messages as plain data, and their codecs',
-    pure: 'yes',
-  },
-  {
-    level: 2,
-    folder: 'ports',
-    what: 'the doors to the world, as types: clock, disk, engine, network, log',
-    pure: 'yes',
-  },
-  {
-    level: 3,
-    folder: 'core',
-    what: '`raft`, `mvcc`, `lease`, `auth`, `v2store`, `membership`; above them `apply`: one committed entry → changes, outcome, events',
-    pure: 'yes',
-  },
-  {
-    level: 4,
-    folder: 'store',
-    what: '`wal`, `snapshot` and `bolt` (the database file) in the formats of etcd; above `bolt` the `backend`: buckets over a key-value engine',
-    pure: 'ports only',
-  },
-  {
-    level: 4,
-    folder: 'runtime',
-    what: 'every V8 flag, forced garbage collection and undocumented Node.js API',
-    pure: '',
-  },
-  {
-    level: 5,
-    folder: 'platform',
-    what: 'the real ports: clock, disk, log, TLS; `leveldb`: the engine, and readers and writers of its files',
-    pure: '',
-  },
-  {
-    level: 5,
-    folder: 'net',
-    what: 'the protocols: `http1` and `http2`; above them `grpc`, and `peer`: the protocol between members',
-    pure: '',
-  },
-  {
-    level: 6,
-    folder: 'member',
-    what: 'one member: proposals, reads, leases, snapshots in one loop; `watch`: events to watchers; `compose`: a member from its parts',
-    pure: 'ports only',
-  },
-  {
-    level: 7,
-    folder: 'api',
-    what: 'what clients call: `v3` (gRPC), `gateway` (v3 as JSON), `console` (its page for browsers), `v2` (HTTP), `ops` (health, version, metrics)',
-    pure: '',
-  },
-  {
-    level: 7,
-    folder: 'client',
-    what: 'the one client of an etcd, over the network or in memory; `v2`: that of the v2 API',
-    pure: '',
-  },
-  {
-    level: 8,
-    folder: 'app',
-    what: 'the program: `config`, `discovery`, `join`, `daemon`, `threads` (those that serve clients), `proxy`, `migrate`, `commands`; `ctl`, `ctl-v2` and `utl`: the tools; `command-line`: their flags, help, console, tables and failures, in the form of etcd',
-    pure: '',
-  },
+  layer(0, 'base', 'yes', 'invariants, ids, checksums, the error catalog, Go-compatible formats'),
+  layer(1, 'wire', 'yes', 'protobuf messages and their codecs'),
+  layer(2, 'ports', 'yes', 'interfaces to the clock, disk, storage engine, network and logger'),
+  layer(3, 'core', 'yes', 'Raft, MVCC, leases, auth, the v2 store, membership, and `apply`'),
+  layer(4, 'store', 'ports only', "the WAL, snapshot files, etcd's bbolt format, the backend"),
+  layer(4, 'runtime', '', 'V8 flags, forced garbage collection, undocumented Node.js APIs'),
+  layer(5, 'platform', '', 'the real ports: file system, LevelDB, logging, TLS, password hashing'),
+  layer(5, 'net', '', 'HTTP/1, HTTP/2, gRPC and the peer protocol'),
+  layer(6, 'member', 'ports only', 'the Raft loop, admission, reads, leases, snapshots, watches'),
+  layer(7, 'api', '', 'v3 gRPC, the JSON gateway, v2 HTTP, health and metrics, console routes'),
+  layer(7, 'client', '', 'the v3 client that the package exports, and an internal v2 client'),
+  layer(8, 'cli', '', 'flag parsing, help, shell completion and tables, as in etcd'),
+  layer(9, 'config', '', 'the flag table; settings from flags, variables and YAML'),
+  layer(10, 'backup', '', 'scheduled backups and the WAL archive'),
+  layer(10, 'discovery', '', 'DNS SRV, v2 and v3 discovery, and the discovery service'),
+  layer(10, 'join', '', '`--join`: bootstrapping a cluster or joining a running one'),
+  layer(11, 'proxy', '', 'the gRPC proxy, the TCP gateway and the v2 proxy'),
+  layer(12, 'server', '', 'a running server: startup, data directory, listeners, worker threads'),
+  layer(13, 'cmd', '', 'the programs `etcd`, `etcdctl` and `etcdutl`'),
 ]
 
-/** In these folders the parts do not import each other; the parts named here stand above the others. */
-export const PARTS_APART: Readonly<Record<string, readonly string[]>> = {
+/**
+ * Layers whose subdirectories are independent of each other. Only the listed subdirectories may
+ * import their siblings.
+ */
+export const INDEPENDENT_PARTS: Readonly<Record<string, readonly string[]>> = {
   core: ['apply'],
   store: ['backend'],
   net: ['grpc', 'peer'],
   api: [],
+  proxy: [],
 }
 
-/**
- * Folders that declare what they need of the ones named here instead of importing them. A folder
- * above both hands it in.
- */
-export const HANDED_IN: Readonly<Record<string, readonly string[]>> = {
+/** Lower layers that a layer may not import. It declares an interface, and `server` injects one. */
+export const INJECTED: Readonly<Record<string, readonly string[]>> = {
   api: ['member'],
 }
 
 /** The table in ARCHITECTURE.md. */
 export function layersTable(): string {
   const rows = LAYERS.map(
-    ({ level, folder, what, pure }) => `| ${level} | \`${folder}/\` | ${what} | ${pure} |`,
+    ({ level, directory, contents, pure }) =>
+      `| ${level} | \`${directory}/\` | ${contents} | ${pure} |`,
   )
-  return ['| level | folder | what it is | pure |', '|---|---|---|---|', ...rows].join('\n')
+  return ['| level | directory | contents | pure |', '|---|---|---|---|', ...rows].join('\n')
 }

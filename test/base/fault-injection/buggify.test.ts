@@ -9,7 +9,7 @@ import {
   mark,
   setSimulationSeam,
 } from '../../../src/base/fault-injection/buggify.js'
-import { sourceFiles } from '../../../tools/check/tidy.js'
+import { sourceFiles } from '../../../tools/check/imports.js'
 
 afterEach(() => setSimulationSeam(undefined))
 
