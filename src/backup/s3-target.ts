@@ -123,7 +123,8 @@ class S3Target implements BackupTarget {
         resumes += 1
         if (resumes <= RESUMES_MAX) continue
         throw new Error(
-          `the download of ${this.displayName}${name} broke off after ${bytes} bytes, ${resumes} times ` +
+          `the download of ${this.displayName}${name} broke off ` +
+            `after ${bytes} bytes, ${resumes} times ` +
             `in all (${failureText(error)}): check the connection and run the command again`,
           { cause: error },
         )

@@ -1,9 +1,9 @@
 import { NO_MEMBER } from '../base/ids.js'
-import type { PendingProposals } from './admission/pending-proposals.js'
-import type { Leadership } from './cluster/leadership.js'
 import type { LinearizableReads } from './linearizable-reads.js'
 import type { MemberOptions } from './member-options.js'
+import type { Leadership } from './raft/leadership.js'
 import type { PeerInbox } from './raft/peer-inbox.js'
+import type { PendingProposals } from './raft/pending-proposals.js'
 import type { RunState } from './run-state.js'
 
 /** Interval between checks for pending requests, ms. */

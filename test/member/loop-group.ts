@@ -1,7 +1,7 @@
 import { logIndex, type MemberId, memberId, term } from '../../src/base/ids.js'
 import { MemoryStorage } from '../../src/core/raft/memory-storage.js'
 import { type RaftMessage, RawNode } from '../../src/core/raft/raw-node.js'
-import { Leadership } from '../../src/member/cluster/leadership.js'
+import { Leadership } from '../../src/member/raft/leadership.js'
 import { RaftLoop, type RaftLoopOptions } from '../../src/member/raft/raft-loop.js'
 import type { DurableWrite } from '../../src/member/raft/wal-writer.js'
 import type { Scheduler } from '../../src/ports/clock.js'

@@ -3,7 +3,6 @@
 import { type MemberId, NO_MEMBER } from '../../src/base/ids.js'
 import type { Caller } from '../../src/core/auth/authorise.js'
 import { Membership } from '../../src/core/membership/membership.js'
-import type { ProposalOutcome } from '../../src/member/admission/pending-proposals.js'
 import { composeMember } from '../../src/member/compose/compose-member.js'
 import type {
   CompositionSettings,
@@ -13,6 +12,7 @@ import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
 import type { MemberObserver } from '../../src/member/observe/member-observer.js'
 import type { LeaderCalls } from '../../src/member/ports.js'
+import type { ProposalOutcome } from '../../src/member/raft/pending-proposals.js'
 import type { PeerEvents, PeerNetwork, SnapshotBody } from '../../src/ports/peer-network.js'
 import {
   bootstrapCluster,

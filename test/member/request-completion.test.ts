@@ -12,10 +12,6 @@ import {
   ZERO_INDEX,
 } from '../../src/base/ids.js'
 import { Lessor } from '../../src/core/lease/lessor.js'
-import {
-  PendingProposals,
-  type ProposalOutcome,
-} from '../../src/member/admission/pending-proposals.js'
 import { Compactor, type CompactorOptions } from '../../src/member/backend/compactor.js'
 import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease/lease-keeper.js'
 import {
@@ -23,6 +19,7 @@ import {
   type LinearizableReadsOptions,
 } from '../../src/member/linearizable-reads.js'
 import type { KeepAliveResult } from '../../src/member/ports.js'
+import { PendingProposals, type ProposalOutcome } from '../../src/member/raft/pending-proposals.js'
 import { RequestIds } from '../../src/member/request-ids.js'
 import { systemEntropy } from '../../src/platform/system.js'
 import type { Entropy } from '../../src/ports/clock.js'

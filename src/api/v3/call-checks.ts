@@ -7,7 +7,7 @@ import type { ErrorCode } from '../../base/errors.js'
 import { ANONYMOUS } from '../../core/auth/authorise.js'
 import type { CallContext, RequestListener } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
-import type { Caller } from './auth/access.js'
+import type { Caller } from './access.js'
 import type { ServiceContext } from './service-context.js'
 
 /** Whether a learner serves the method. */

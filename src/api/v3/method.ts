@@ -10,7 +10,7 @@ import type {
   UnaryMethod,
 } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
-import type { Caller } from './auth/access.js'
+import type { Caller } from './access.js'
 import {
   type CheckedMethod,
   checkCall,

@@ -1,6 +1,6 @@
 import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
-import type { Access } from './auth/access.js'
+import type { Access } from './access.js'
 import type { LoginThrottle } from './auth/login-throttle.js'
 import type { ClientVersionCounts } from './client-version-counts.js'
 import type { ResponseMemoryBudget } from './kv/response-memory-budget.js'

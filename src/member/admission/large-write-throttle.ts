@@ -5,7 +5,7 @@ import { NO_CLIENT } from '../../base/scheduling/fair-queue.js'
 import type { Clock, Scheduler } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import type { CallOrigin } from '../../ports/rpc.js'
-import { CANCELLED, type Proposal, type ProposalOutcome } from './pending-proposals.js'
+import { CANCELLED, type Proposal, type ProposalOutcome } from '../raft/pending-proposals.js'
 
 /** A client with more large writes in flight is throttled. Typical worker pools have fewer. */
 export const THROTTLE_WRITES_MIN = 128

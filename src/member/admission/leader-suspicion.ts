@@ -1,7 +1,7 @@
 import { NO_MEMBER } from '../../base/ids.js'
-import type { Leadership } from '../cluster/leadership.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import type { Leadership } from '../raft/leadership.js'
 
 /**
  * After a pause, the connection to the leader must be up for this fraction of an election timeout.

@@ -8,9 +8,6 @@ import type { CallOrigin } from '../../ports/rpc.js'
 import { type Operation, sealEncoded, sealedPut } from '../../wire/raft-envelope.js'
 import type { PutRequest } from '../../wire/rpc.js'
 import { encodeV2Operation, type V2Operation } from '../../wire/v2-request.js'
-import type { Leadership } from '../cluster/leadership.js'
-import type { MembershipDone, ProposedChange } from '../cluster/membership-changes.js'
-import { MembershipChanges } from '../cluster/membership-changes.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import {
@@ -19,17 +16,20 @@ import {
   PROPOSALS_MAX,
   requestTimeoutMs,
 } from '../member-settings.js'
-import type { RaftLoop } from '../raft/raft-loop.js'
-import type { RunState } from '../run-state.js'
-import type { LargeWriteThrottle } from './large-write-throttle.js'
-import { LeaderSuspicion } from './leader-suspicion.js'
-import type { PendingProposals } from './pending-proposals.js'
+import type { Leadership } from '../raft/leadership.js'
+import type { MembershipDone, ProposedChange } from '../raft/membership-changes.js'
+import { MembershipChanges } from '../raft/membership-changes.js'
+import type { PendingProposals } from '../raft/pending-proposals.js'
 import {
   CANCELLED,
   type Proposal,
   type ProposalOutcome,
   SMALL_PROPOSAL_BYTES_MAX,
-} from './pending-proposals.js'
+} from '../raft/pending-proposals.js'
+import type { RaftLoop } from '../raft/raft-loop.js'
+import type { RunState } from '../run-state.js'
+import type { LargeWriteThrottle } from './large-write-throttle.js'
+import { LeaderSuspicion } from './leader-suspicion.js'
 import { clientOf, ProposalQueue } from './proposal-queue.js'
 import { WriteFences } from './write-fences.js'
 

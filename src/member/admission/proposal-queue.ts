@@ -1,7 +1,7 @@
 import { isCallerGone } from '../../base/caller-gone.js'
 import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { FairQueue, NO_CLIENT } from '../../base/scheduling/fair-queue.js'
-import { type Proposal, SMALL_PROPOSAL_BYTES_MAX } from './pending-proposals.js'
+import { type Proposal, SMALL_PROPOSAL_BYTES_MAX } from '../raft/pending-proposals.js'
 
 /** Maximum payload of one submission, which is one message to the leader. */
 const SUBMIT_BYTES_MAX = 1 << 20

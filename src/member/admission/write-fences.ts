@@ -1,6 +1,6 @@
 import type { RequestId, Term } from '../../base/ids.js'
 import type { MemberOptions } from '../member-options.js'
-import type { PendingProposals, Proposal } from './pending-proposals.js'
+import type { PendingProposals, Proposal } from '../raft/pending-proposals.js'
 
 /** A cancelled write that may still be on its way to the leader. */
 interface ForwardedWrite {

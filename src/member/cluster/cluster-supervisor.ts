@@ -10,9 +10,9 @@ import { V2Request } from '../../wire/v2-request.js'
 import type { ProposalAdmission } from '../admission/proposal-admission.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import type { Leadership } from '../raft/leadership.js'
 import type { RunState } from '../run-state.js'
 import { decideVersion } from './decide-version.js'
-import type { Leadership } from './leadership.js'
 import { fetchPeerVersions } from './peer-versions.js'
 
 /** Interval at which the leader checks the cluster version, ms. */

@@ -11,9 +11,9 @@ import {
 import { HEALTH_INTERVAL_MS } from '../../core/membership/reconfiguration.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import type { Leadership } from '../raft/leadership.js'
+import type { MembershipDone } from '../raft/membership-changes.js'
 import type { RunState } from '../run-state.js'
-import type { Leadership } from './leadership.js'
-import type { MembershipDone } from './membership-changes.js'
 
 /** Interval between checks of which members are connected, ms. */
 const CHECK_INTERVAL_MS = 1000

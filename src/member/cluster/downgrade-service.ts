@@ -14,8 +14,8 @@ import type { ProposalAdmission, ProposalDone } from '../admission/proposal-admi
 import type { CurrentState } from '../current-state.js'
 import type { LinearizableReads } from '../linearizable-reads.js'
 import type { MemberOptions } from '../member-options.js'
+import type { Leadership } from '../raft/leadership.js'
 import type { RunState } from '../run-state.js'
-import type { Leadership } from './leadership.js'
 import { fetchPeerVersions } from './peer-versions.js'
 
 /**

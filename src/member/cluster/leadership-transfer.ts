@@ -4,9 +4,9 @@ import { goDuration } from '../../base/format/go-duration.js'
 import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import type { Leadership, LeadershipDone } from '../raft/leadership.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
-import type { Leadership, LeadershipDone } from './leadership.js'
 
 export interface LeadershipTransferOptions
   extends Pick<MemberOptions, 'clock' | 'id' | 'log' | 'network' | 'node'> {

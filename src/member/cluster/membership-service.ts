@@ -22,12 +22,12 @@ import type { ProposalAdmission } from '../admission/proposal-admission.js'
 import type { CurrentState } from '../current-state.js'
 import type { LeaseKeeper } from '../lease/lease-keeper.js'
 import type { MemberOptions } from '../member-options.js'
+import type { Leadership } from '../raft/leadership.js'
+import type { MembershipDone, ProposedChange } from '../raft/membership-changes.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { DeadMembers } from './dead-member-removal.js'
-import type { Leadership } from './leadership.js'
-import type { MembershipDone, ProposedChange } from './membership-changes.js'
 
-export type { MembershipDone, MembershipOutcome } from './membership-changes.js'
+export type { MembershipDone, MembershipOutcome } from '../raft/membership-changes.js'
 
 const TOO_FEW_HEALTHY = 'not enough healthy members'
 const NOT_CONNECTED_TO_MAJORITY =

@@ -1,8 +1,8 @@
 import type { LeaseId } from '../../base/ids.js'
-import type { Leadership } from '../cluster/leadership.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { KeepAliveResult, TimeToLiveResult } from '../ports.js'
+import type { Leadership } from '../raft/leadership.js'
 
 export interface LeaseForwarderOptions extends Pick<MemberOptions, 'leaderCalls'> {
   readonly current: Pick<CurrentState, 'state'>

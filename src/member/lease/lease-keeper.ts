@@ -12,11 +12,11 @@ import {
 } from '../../core/lease/limits.js'
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../../wire/rpc.js'
 import type { ProposalAdmission, ProposalDone } from '../admission/proposal-admission.js'
-import type { Leadership } from '../cluster/leadership.js'
 import type { CurrentState } from '../current-state.js'
 import type { LinearizableReads } from '../linearizable-reads.js'
 import type { MemberOptions } from '../member-options.js'
 import type { KeepAliveResult } from '../ports.js'
+import type { Leadership } from '../raft/leadership.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { LeaseForwarder } from './lease-forwarder.js'
 

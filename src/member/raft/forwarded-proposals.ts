@@ -1,9 +1,9 @@
 import { mark } from '../../base/fault-injection/buggify.js'
 import { NO_MEMBER } from '../../base/ids.js'
 import type { Message } from '../../wire/raftpb.js'
-import type { Leadership } from '../cluster/leadership.js'
 import type { MemberOptions } from '../member-options.js'
 import { requestTimeoutMs } from '../member-settings.js'
+import type { Leadership } from './leadership.js'
 import type { RaftLoop } from './raft-loop.js'
 
 /** Maximum queued payload; a message that would exceed it is dropped. */

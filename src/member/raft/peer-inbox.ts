@@ -2,12 +2,12 @@ import type { MemberId } from '../../base/ids.js'
 import type { PeerEvents } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'
-import type { Leadership } from '../cluster/leadership.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
 import type { RunState } from '../run-state.js'
 import { ForwardedProposals } from './forwarded-proposals.js'
+import type { Leadership } from './leadership.js'
 import type { RaftLoop } from './raft-loop.js'
 
 export interface PeerInboxOptions

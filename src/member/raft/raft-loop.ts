@@ -6,10 +6,10 @@ import type { MemoryStorage } from '../../core/raft/memory-storage.js'
 import { hardStateOf, LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from '../../core/raft/message.js'
 import type { RaftMessage, RawNode, SoftState } from '../../core/raft/raw-node.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
-import type { Leadership } from '../cluster/leadership.js'
 import { FailpointQueue } from '../failpoint-queue.js'
 import type { MemberOptions } from '../member-options.js'
-import type { LateHeartbeats } from '../observe/late-heartbeats.js'
+import type { LateHeartbeats } from './late-heartbeats.js'
+import type { Leadership } from './leadership.js'
 import type { DurableWrite, WalWriter } from './wal-writer.js'
 
 /** Applying yields to the event loop after this long. */

@@ -1,9 +1,9 @@
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import type { Entry, HardState } from '../../wire/raftpb.js'
-import type { Leadership } from '../cluster/leadership.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { OnFatal } from '../ports.js'
+import type { Leadership } from './leadership.js'
 
 /** The contents of one WAL write. */
 export interface DurableWrite {

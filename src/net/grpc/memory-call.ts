@@ -21,7 +21,7 @@ export interface MemoryCallOptions extends ClientCallOptions {
 /** Receives one response, `undefined` after the last response, or the failure of the call. */
 export interface ResponseReceiver {
   resolve(response: Uint8Array | undefined): void
-  /** Receives a chunked response and must close it. Without it, `resolve` gets all chunks joined. */
+  /** Receives a chunked response and must close it. If absent, `resolve` gets the whole. */
   resolveChunks?(chunks: ChunkedResponse): void
   reject(error: RpcError): void
 }

@@ -182,7 +182,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     this.abort(DEADLINE_EXCEEDED)
   }
 
-  /** Cancels the call, and notifies the handler so that it can release resources such as watches. */
+  /** Cancels the call. The handler is notified, so it can release resources such as watches. */
   abort(failure: RpcFailure): void {
     if (this.#isFinished) return
     this.isCancelled = true

@@ -9,9 +9,9 @@ import {
 import { type ErrorCode, errors } from '../../base/errors.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { V2ApplyResult } from '../../core/v2store/apply-request.js'
-import type { ProposalOutcome } from '../../member/admission/pending-proposals.js'
 import type { MembershipOutcome } from '../../member/cluster/membership-service.js'
 import type { Member } from '../../member/member.js'
+import type { ProposalOutcome } from '../../member/raft/pending-proposals.js'
 import type { Clock } from '../../ports/clock.js'
 
 export interface MemberSourceOptions {

@@ -27,7 +27,7 @@ export interface SecureService {
   readonly targets: ConnectionTargets
   /** Checks an accepted TLS client. Returns the reason to reject it, or undefined. */
   readonly admit?: ((socket: TLSSocket) => Promise<string | undefined>) | undefined
-  /** Offers a new TLS connection and its first bytes to a worker thread, or calls `serveOnMainThread`. */
+  /** Offers a TLS connection and its first bytes to a worker, or calls `serveOnMainThread`. */
   readonly handOver?:
     | ((socket: Socket, head: Uint8Array, serveOnMainThread: () => void) => void)
     | undefined

@@ -2,7 +2,7 @@
 // a method of each kind, called without sockets, over links that tell when they are asked.
 import { setImmediate as setImmediatePassed } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import type { Access } from '../../../src/api/v3/auth/access.js'
+import type { Access } from '../../../src/api/v3/access.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
 import { bidiStream, type ServiceContext, serverStream, unary } from '../../../src/api/v3/method.js'

@@ -1,5 +1,5 @@
 /** A whole member on a disk and an engine in memory, alone in its cluster, and the v3 API over it without sockets. */
-import type { Access } from '../../../src/api/v3/auth/access.js'
+import type { Access } from '../../../src/api/v3/access.js'
 import { accessByIdentity } from '../../../src/api/v3/auth/identity.js'
 import { LoginThrottle } from '../../../src/api/v3/auth/login-throttle.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'

@@ -8,7 +8,7 @@ import {
   THROTTLE_BYTES_PER_SECOND,
   THROTTLE_WRITES_MIN,
 } from '../../../src/member/admission/large-write-throttle.js'
-import type { ProposalOutcome } from '../../../src/member/admission/pending-proposals.js'
+import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import type { CallOrigin } from '../../../src/ports/rpc.js'
 import { ManualScheduler } from '../loop-group.js'
 

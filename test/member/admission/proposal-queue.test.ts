@@ -8,15 +8,15 @@ import {
   THROTTLE_WRITES_MIN,
 } from '../../../src/member/admission/large-write-throttle.js'
 import {
-  PendingProposals,
-  type Proposal,
-  type ProposalOutcome,
-} from '../../../src/member/admission/pending-proposals.js'
-import {
   ProposalAdmission,
   type ProposalAdmissionOptions,
 } from '../../../src/member/admission/proposal-admission.js'
 import { ProposalQueue } from '../../../src/member/admission/proposal-queue.js'
+import {
+  PendingProposals,
+  type Proposal,
+  type ProposalOutcome,
+} from '../../../src/member/raft/pending-proposals.js'
 import { PutRequest } from '../../../src/wire/rpc.js'
 import { ManualScheduler } from '../loop-group.js'
 import { optionsWith } from '../options-with.js'

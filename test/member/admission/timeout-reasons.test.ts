@@ -3,13 +3,13 @@
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId, NO_MEMBER, requestId } from '../../../src/base/ids.js'
 import {
-  PendingProposals,
-  type ProposalOutcome,
-} from '../../../src/member/admission/pending-proposals.js'
-import {
   ProposalAdmission,
   type ProposalAdmissionOptions,
 } from '../../../src/member/admission/proposal-admission.js'
+import {
+  PendingProposals,
+  type ProposalOutcome,
+} from '../../../src/member/raft/pending-proposals.js'
 import { PutRequest } from '../../../src/wire/rpc.js'
 import { optionsWith } from '../options-with.js'
 

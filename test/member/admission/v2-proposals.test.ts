@@ -2,11 +2,11 @@
 // texts survive their bytes. Method: an intake over a core that only keeps what it is given.
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, requestId } from '../../../src/base/ids.js'
-import { PendingProposals } from '../../../src/member/admission/pending-proposals.js'
 import {
   ProposalAdmission,
   type ProposalAdmissionOptions,
 } from '../../../src/member/admission/proposal-admission.js'
+import { PendingProposals } from '../../../src/member/raft/pending-proposals.js'
 import { V2Request } from '../../../src/wire/v2-request.js'
 import { optionsWith } from '../options-with.js'
 

@@ -1,11 +1,11 @@
 // Goal: the log says what a stopping member did with its leadership, in the words of etcd 3.5. Method: each case by itself.
 import { expect, test } from 'vitest'
 import { type MemberId, memberId } from '../../../src/base/ids.js'
-import { Leadership, type LeadershipDone } from '../../../src/member/cluster/leadership.js'
 import {
   LeadershipTransfer,
   type LeadershipTransferOptions,
 } from '../../../src/member/cluster/leadership-transfer.js'
+import { Leadership, type LeadershipDone } from '../../../src/member/raft/leadership.js'
 import { optionsWith } from '../options-with.js'
 
 interface Given {

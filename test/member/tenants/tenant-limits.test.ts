@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { type Tenant, tenantChange, tenantRole } from '../../../src/core/auth/tenant-role.js'
-import type { ProposalOutcome } from '../../../src/member/admission/pending-proposals.js'
+import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { MemberGroup, wordOf } from '../member-group.js'
 import { TestClient } from '../watch/test-client.js'

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { clusterId, memberId } from '../../../src/base/ids.js'
 import { parseVersion } from '../../../src/core/membership/cluster-version.js'
 import { Membership } from '../../../src/core/membership/membership.js'
-import type { ProposalOutcome } from '../../../src/member/admission/pending-proposals.js'
+import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import { type Publication, publishMember } from '../../../src/server/bootstrap/publish-member.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 

@@ -1,4 +1,4 @@
-import type { ProposalOutcome } from '../../../src/member/admission/pending-proposals.js'
+import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import { NOBODY } from '../checkers/membership-changes.js'
 import { Cluster } from '../cluster.js'
 import type { SimulatedNode } from '../node.js'

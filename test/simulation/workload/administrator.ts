@@ -1,5 +1,5 @@
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
-import type { ProposalOutcome } from '../../../src/member/admission/pending-proposals.js'
+import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import type { Operation } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import type { Prng } from '../world/prng.js'

@@ -13,7 +13,7 @@ import type {
   UnaryCall,
 } from '../../../ports/rpc.js'
 import type { WatchCreateRequest, WatchRequest } from '../../../wire/rpc.js'
-import type { Access } from '../auth/access.js'
+import type { Access } from '../access.js'
 import { observedCall } from '../observed-call.js'
 import { auditedNames, auditedRanges } from './audited-keys.js'
 

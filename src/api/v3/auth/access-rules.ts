@@ -1,7 +1,7 @@
 import { ANONYMOUS } from '../../../core/auth/authorise.js'
-import { checkInvite, inviteOfCaller } from '../cluster/invites.js'
+import type { Access } from '../access.js'
 import type { ServedMember } from '../served-member.js'
-import type { Access } from './access.js'
+import { checkInvite, inviteOfCaller } from './invites.js'
 import { requiredPermission } from './method-permissions.js'
 
 type AuthorizingMember = Pick<ServedMember, 'auth' | 'authorise'>

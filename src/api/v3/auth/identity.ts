@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto'
 import { ANONYMOUS } from '../../../core/auth/authorise.js'
 import type { Log } from '../../../ports/log.js'
 import type { CallContext } from '../../../ports/rpc.js'
+import type { Access, Caller } from '../access.js'
 import type { ServedMember } from '../served-member.js'
 import type { TokenProvider } from '../tokens/token-provider.js'
-import type { Access, Caller } from './access.js'
 import { accessByMemberRules } from './access-rules.js'
 
 export interface IdentityOptions {

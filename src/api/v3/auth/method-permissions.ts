@@ -4,7 +4,7 @@
  */
 import type { GuardedRequest } from '../../../core/auth/authorise.js'
 import type { AlarmRequest, LeaseTimeToLiveRequest, MemberAddRequest } from '../../../wire/rpc.js'
-import { arePeerUrls } from '../cluster/peer-urls.js'
+import { arePeerUrls } from '../peer-urls.js'
 
 const ANY_USER: GuardedRequest = { operation: 'any-user' }
 const ANY_ADMIN: GuardedRequest = { operation: 'any-admin' }

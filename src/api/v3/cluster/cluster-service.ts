@@ -4,10 +4,10 @@ import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { tokenOf } from '../auth/identity.js'
+import { addInvited, checkInvitedRemoval, inviteOfCaller } from '../auth/invites.js'
 import { failureOf, type ServiceContext, unary } from '../method.js'
+import { arePeerUrls } from '../peer-urls.js'
 import type { MembershipOutcome, ServedMember } from '../served-member.js'
-import { addInvited, checkInvitedRemoval, inviteOfCaller } from './invites.js'
-import { arePeerUrls } from './peer-urls.js'
 
 type Listed = { readonly members: readonly rpc.Member[] }
 

@@ -11,7 +11,7 @@ import type { RpcFailure, RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import { ClientTxnRequest } from '../../../wire/client-txn.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
-import type { Caller } from '../auth/access.js'
+import type { Caller } from '../access.js'
 import {
   checkPermission,
   isAllowed,

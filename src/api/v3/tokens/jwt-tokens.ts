@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto'
 import type { Clock } from '../../../ports/clock.js'
-import type { Caller } from '../auth/access.js'
+import type { Caller } from '../access.js'
 import { isJwtSignature, type JwtMethod, signJwt } from './jwt-method.js'
 import type { IssuedToken, TokenCheck, TokenProvider } from './token-provider.js'
 

@@ -1,5 +1,5 @@
 import type { Clock, Entropy } from '../../../ports/clock.js'
-import type { Caller } from '../auth/access.js'
+import type { Caller } from '../access.js'
 import type { IssuedToken, TokenCheck, TokenProvider } from './token-provider.js'
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'

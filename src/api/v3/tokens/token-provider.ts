@@ -1,7 +1,7 @@
 /** The interface between authentication and a token type. */
 import type { AuthObserver } from '../../../core/auth/v3-auth-state.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
-import type { Caller } from '../auth/access.js'
+import type { Caller } from '../access.js'
 
 /** The result of verifying a token. */
 export type TokenCheck =

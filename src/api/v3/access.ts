@@ -1,6 +1,6 @@
-import type { ErrorCode } from '../../../base/errors.js'
-import type { Caller } from '../../../core/auth/authorise.js'
-import type { CallContext } from '../../../ports/rpc.js'
+import type { ErrorCode } from '../../base/errors.js'
+import type { Caller } from '../../core/auth/authorise.js'
+import type { CallContext } from '../../ports/rpc.js'
 
 export type { Caller }
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import { createMessage } from '../../../src/core/raft/message.js'
-import { LateHeartbeats } from '../../../src/member/observe/late-heartbeats.js'
+import { LateHeartbeats } from '../../../src/member/raft/late-heartbeats.js'
 import type { Log } from '../../../src/ports/log.js'
 
 test('a heartbeat after more than two intervals is named, with etcd’s fields', () => {

@@ -1,7 +1,7 @@
 // Goal: a member knows who leads since when, and callers that wait for a leader are answered once. Method: a sequence of soft states.
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER } from '../../../src/base/ids.js'
-import { Leadership } from '../../../src/member/cluster/leadership.js'
+import { Leadership } from '../../../src/member/raft/leadership.js'
 
 const [SELF, SECOND, THIRD] = [memberId(1n), memberId(2n), memberId(3n)]
 

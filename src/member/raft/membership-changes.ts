@@ -4,10 +4,10 @@ import { mark } from '../../base/fault-injection/buggify.js'
 import type { MemberId } from '../../base/ids.js'
 import { NO_MEMBER, type RequestId } from '../../base/ids.js'
 import type { ConfChange } from '../../wire/raftpb.js'
-import type { PendingProposals } from '../admission/pending-proposals.js'
-import { CANCELLED } from '../admission/pending-proposals.js'
+import type { PendingProposals } from './pending-proposals.js'
+import { CANCELLED } from './pending-proposals.js'
 import type { MemberOptions } from '../member-options.js'
-import type { RaftLoop } from '../raft/raft-loop.js'
+import type { RaftLoop } from './raft-loop.js'
 import type { Leadership } from './leadership.js'
 
 /** Maximum number of pending changes; more are rejected. Raft accepts only one at a time. */

@@ -6,11 +6,11 @@ import { type MemberId, memberId, NO_MEMBER, requestId } from '../../../src/base
 import {
   PendingProposals,
   type ProposalOutcome,
-} from '../../../src/member/admission/pending-proposals.js'
+} from '../../../src/member/raft/pending-proposals.js'
 import {
   MembershipChanges,
   type MembershipChangesOptions,
-} from '../../../src/member/cluster/membership-changes.js'
+} from '../../../src/member/raft/membership-changes.js'
 import { optionsWith } from '../options-with.js'
 
 const ID = requestId(1n)
