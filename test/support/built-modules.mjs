@@ -13,7 +13,7 @@ const dist = join(root, 'dist')
 let isUsable
 
 /**
- * Extends a vitest project so that an import of `src/x.js` resolves to `dist/x.js`. A test that calls `vi.mock` still imports
+ * Extends a vitest project so that an import of `src/x.js` resolves to `dist/x.js`. A test that mocks or resets modules still imports
  * from `src/`, because Node.js loads the compiled modules natively and does not see mocks.
  */
 export function withBuiltModules(project) {
@@ -44,4 +44,4 @@ function builtModule(source, importer) {
 }
 
 const replacesModules = (file) =>
-  file.endsWith('.alone.test.ts') && readFileSync(file, 'utf8').includes('vi.mock(')
+  file.endsWith('.alone.test.ts') && /vi\.(mock|resetModules)\(/.test(readFileSync(file, 'utf8'))

@@ -10,6 +10,7 @@ import { settingName } from '../../../src/config/settings-argv.js'
 /** Flags by the test file that shows their effect, below `test/`. */
 const SHOWN_IN: Readonly<Record<string, string>> = {
   'api/v3/auth/login-throttle': 'auth-failure-delay',
+  'interop/startup/runtime-tuning': 'runtime-tuning',
   'backup/point-in-time': 'backup-retention',
   'config/sources/config-file': 'config-file',
   'config/sections/join': 'join-user join-password',

@@ -3,11 +3,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { V3Client } from './support/clients/v3-client.js'
-import { Cluster } from './support/cluster.js'
-import { logsOnFailure } from './support/logs-on-failure.js'
-import type { MemberOptions } from './support/member-process.js'
-import { describeWith } from './support/requirements.js'
+import { V3Client } from '../support/clients/v3-client.js'
+import { Cluster } from '../support/cluster.js'
+import { logsOnFailure } from '../support/logs-on-failure.js'
+import type { MemberOptions } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
 
 const REPORTER = `const used = (name) => require('node:fs').writeSync(2, 'used ' + name + '\\n')
   const spy = (owner, name) => {
