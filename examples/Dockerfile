@@ -1,4 +1,4 @@
-# docker build -f examples/Dockerfile -t etcd-server:0.8.2 -t etcd-server .
+# docker build -f examples/Dockerfile -t etcd-server:0.9.0 -t etcd-server .
 FROM node:22-slim AS build
 WORKDIR /opt/etcd-server
 COPY package.json package-lock.json ./
@@ -16,7 +16,7 @@ RUN npm run build && tools/package/name-node.sh . /usr/local/bin/node \
 FROM node:22-slim
 LABEL org.opencontainers.image.title="etcd-server" \
   org.opencontainers.image.description="An etcd-compatible key-value daemon on Node.js" \
-  org.opencontainers.image.version="0.8.2" \
+  org.opencontainers.image.version="0.9.0" \
   org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /opt/etcd-server/image /opt/etcd-server
 # A container that runs as another number, with no name, is in the group root.

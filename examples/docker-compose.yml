@@ -1,7 +1,7 @@
 # Three members: docker compose -f examples/docker-compose.yml up
 # One that loses its volume joins again by itself.
 x-member: &member
-  image: etcd-server:0.8.2
+  image: etcd-server:0.9.0
   build:
     context: ..
     dockerfile: examples/Dockerfile

@@ -71,7 +71,7 @@ spec:
                   matchLabels: { app: etcd }
       containers:
         - name: etcd
-          image: etcd-server:0.8.2
+          image: etcd-server:0.9.0
           args:
             - --name=$(POD)
             - --data-dir=/data/etcd

@@ -5,21 +5,24 @@
 
 /** The flags of `etcd` as settings. A duration is a number of ms, or a text such as `5m`. */
 export interface EtcdSettings {
-  /** Name of this member, as --initial-cluster spells it. Default `default`. */
+  /** Name of this member, as used in --initial-cluster. Default `default`. */
   readonly name?: string | undefined
   /** Directory that holds all data of this member. Default `<name>.etcd`. */
   readonly dataDir?: string | undefined
   /** Separate directory for the write-ahead log. Empty: inside the data directory. */
   readonly walDir?: string | undefined
-  /** Committed entries after which a snapshot goes to disk. Default `100000`. */
+  /** Number of committed entries that triggers a snapshot to disk. Default `100000`. */
   readonly snapshotCount?: number | undefined
-  /** Milliseconds between two heartbeats of the leader. Default `100`. */
+  /** Interval between the leader's heartbeats, in milliseconds. Default `100`. */
   readonly heartbeatInterval?: number | undefined
-  /** Milliseconds without a leader after which an election starts. Default `1000`. */
+  /**
+   * Time without contact with a leader before an election starts, in milliseconds.
+   * Default `1000`.
+   */
   readonly electionTimeout?: number | undefined
-  /** Shorten the first wait for a leader after start. Default `true`. */
+  /** Shorten the first election timeout after startup. Default `true`. */
   readonly initialElectionTickAdvance?: boolean | undefined
-  /** URLs to listen on for other members. Default `http://localhost:2380`. */
+  /** URLs to listen on for peer traffic. Default `http://localhost:2380`. */
   readonly listenPeerUrls?: readonly string[] | undefined
   /**
    * URLs to listen on for clients: gRPC, and HTTP unless --listen-client-http-urls is set.
@@ -28,19 +31,19 @@ export interface EtcdSettings {
   readonly listenClientUrls?: readonly string[] | undefined
   /** URLs to listen on for HTTP only; --listen-client-urls then serves gRPC only. */
   readonly listenClientHttpUrls?: readonly string[] | undefined
-  /** Snapshot files to keep (0: all). Default `5`. */
+  /** Maximum number of snapshot files to retain (0: unlimited). Default `5`. */
   readonly maxSnapshots?: number | undefined
-  /** Write-ahead log files to keep (0: all). Default `5`. */
+  /** Maximum number of WAL files to retain (0: unlimited). Default `5`. */
   readonly maxWals?: number | undefined
   /**
-   * Bytes of memory that the process may use (0: the limit of its container). Caches follow
-   * it, and near it requests that add data are refused.
+   * Memory limit of the process in bytes (0: the container's limit). Caches are sized
+   * accordingly, and requests that add data are rejected near the limit.
    * Default `0`.
    */
   readonly memoryLimit?: number | undefined
   /**
-   * Threads that serve the connections of clients (0: none; -1: none below four processors,
-   * else up to one for every two, started when there are more than eight connections).
+   * Number of worker threads for client connections (0: none). -1: none with fewer than four
+   * CPU cores, otherwise up to one per two cores, started above eight connections.
    * Default `-1`.
    */
   readonly clientThreads?: number | undefined
@@ -51,89 +54,87 @@ export interface EtcdSettings {
    */
   readonly runtimeTuning?: boolean | undefined
   /**
-   * Size of the store at which writes stop with an alarm (0: 2 GiB; negative: no limit).
+   * Backend size that raises an alarm and stops writes (0: 2 GiB; negative: no limit).
    * Default `0`.
    */
   readonly quotaBackendBytes?: number | undefined
-  /**
-   * Longest time that changes wait before they are written to the store (0: 100ms).
-   * Default `0s`.
-   */
+  /** Maximum time before pending changes are committed to the backend (0: 100ms). Default `0s`. */
   readonly backendBatchInterval?: number | string | undefined
-  /** Most changes that wait before they are written to the store (0: 10000). Default `0`. */
+  /** Maximum number of pending changes before a backend commit (0: 10000). Default `0`. */
   readonly backendBatchLimit?: number | undefined
-  /** Most operations in one transaction. Default `128`. */
+  /** Maximum number of operations in a transaction. Default `128`. */
   readonly maxTxnOps?: number | undefined
-  /** Largest request of a client, in bytes. Default `1572864`. */
+  /** Maximum size of a client request, in bytes. Default `1572864`. */
   readonly maxRequestBytes?: number | undefined
   /**
-   * Calls at a time for a client connection, and for the whole JSON gateway. 0 = no limit.
+   * Maximum concurrent streams per client connection, and for the JSON gateway as a whole
+   * (0: no limit).
    * Default `4294967295`.
    */
   readonly maxConcurrentStreams?: number | undefined
-  /** Shortest time a client must wait between two pings. Default `5s`. */
+  /** Minimum interval that a client must leave between keepalive pings. Default `5s`. */
   readonly grpcKeepaliveMinTime?: number | string | undefined
-  /** Time between two pings of the server on a quiet connection (0: no pings). Default `2h`. */
+  /**
+   * Interval between the server's keepalive pings on an idle connection (0: no pings).
+   * Default `2h`.
+   */
   readonly grpcKeepaliveInterval?: number | string | undefined
   /**
-   * Time to wait for the answer to a ping before the connection is closed (0: for ever).
+   * Time to wait for a ping response before closing the connection (0: no timeout).
    * Default `20s`.
    */
   readonly grpcKeepaliveTimeout?: number | string | undefined
   /** Set SO_REUSEPORT on listening sockets; needs Node.js 22.12. Default `false`. */
   readonly socketReusePort?: boolean | undefined
-  /** Set SO_REUSEADDR on listening sockets. It always is set, as by Go. Default `false`. */
+  /** Set SO_REUSEADDR on listening sockets. It is always set, as in Go. Default `false`. */
   readonly socketReuseAddress?: boolean | undefined
   /** Serve the v3 API as JSON over HTTP. Default `true`. */
   readonly enableGrpcGateway?: boolean | undefined
-  /**
-   * Serve the console for browsers at /console/, where the v3 API is served as JSON.
-   * Default `true`.
-   */
+  /** Serve the web console at /console/. Requires --enable-grpc-gateway. Default `true`. */
   readonly enableConsole?: boolean | undefined
-  /** Silence after which a connection from a peer is dropped (5s at least). Default `5s`. */
+  /** Read timeout of peer connections (at least 5s). Default `5s`. */
   readonly raftReadTimeout?: number | string | undefined
-  /**
-   * Time a write to a peer may take before the connection is dropped (5s at least).
-   * Default `5s`.
-   */
+  /** Write timeout of peer connections (at least 5s). Default `5s`. */
   readonly raftWriteTimeout?: number | string | undefined
-  /** Features to switch: Name=true|false, separated by commas. */
+  /** Comma-separated feature gates to enable or disable: Name=true|false. */
   readonly featureGates?: Readonly<Record<string, boolean>> | undefined
-  /** URLs of this member that other members connect to. Default `http://localhost:2380`. */
+  /**
+   * Peer URLs of this member to advertise to the other members.
+   * Default `http://localhost:2380`.
+   */
   readonly initialAdvertisePeerUrls?: readonly string[] | undefined
   /**
-   * All members at bootstrap: name=URL, separated by commas; a name may come again.
+   * Initial members, as comma-separated name=URL pairs. Repeat a name for several URLs.
    * Default `default=http://localhost:2380`.
    */
   readonly initialCluster?: string | readonly string[] | undefined
   /**
-   * Whether the cluster is started now ('new') or this member joins it ('existing').
-   * It matters at the first start only.
+   * Bootstrap a cluster ('new') or join a running one ('existing').
+   * Only used at the first start.
    * Default `new`.
    */
   readonly initialClusterState?: 'new' | 'existing' | undefined
   /**
-   * Text that goes into the ids of cluster and members, to tell clusters apart.
+   * Token from which the cluster and member IDs are derived, to tell clusters apart.
    * Default `etcd-cluster`.
    */
   readonly initialClusterToken?: string | undefined
   /**
-   * URLs of a running cluster that this member joins by itself, or returns to after it lost
-   * its data. With data in the directory it changes nothing. With --initial-cluster the
-   * members named there bootstrap the cluster if there is none and none of them has data,
-   * unless --initial-cluster-state is existing.
+   * URLs of a running cluster to join automatically, or to rejoin after data loss. Ignored
+   * if the data directory has data. With --initial-cluster, the members listed there
+   * bootstrap the cluster if none exists and none of them has data, unless
+   * the value of --initial-cluster-state is 'existing'.
    */
   readonly join?: readonly string[] | undefined
-  /** Token of 'etcdctl member invite', for --join where authentication is on. */
+  /** Token from 'etcdctl member invite', for --join when authentication is enabled. */
   readonly joinToken?: string | undefined
-  /** User with the role root for --join, in place of a token. */
+  /** User with the root role for --join, instead of a token. */
   readonly joinUser?: string | undefined
   /** Password of --join-user. */
   readonly joinPassword?: string | undefined
   /**
-   * URLs of this member that clients connect to.
-   * To be set whenever --listen-client-urls is.
+   * Client URLs of this member to advertise.
+   * Required when --listen-client-urls is set.
    * Default `http://localhost:2379`.
    */
   readonly advertiseClientUrls?: readonly string[] | undefined
@@ -143,13 +144,13 @@ export interface EtcdSettings {
   readonly discoveryToken?: string | undefined
   /** gRPC endpoints of the v3 discovery service. */
   readonly discoveryEndpoints?: readonly string[] | undefined
-  /** v3 discovery: time a connection may take. Default `2s`. */
+  /** v3 discovery: dial timeout. Default `2s`. */
   readonly discoveryDialTimeout?: number | string | undefined
-  /** v3 discovery: time a request may take. Default `5s`. */
+  /** v3 discovery: request timeout. Default `5s`. */
   readonly discoveryRequestTimeout?: number | string | undefined
-  /** v3 discovery: time between two pings. Default `2s`. */
+  /** v3 discovery: interval between keepalive pings. Default `2s`. */
   readonly discoveryKeepaliveTime?: number | string | undefined
-  /** v3 discovery: time to wait for the answer to a ping. Default `6s`. */
+  /** v3 discovery: timeout of a keepalive ping. Default `6s`. */
   readonly discoveryKeepaliveTimeout?: number | string | undefined
   /** v3 discovery: connect without TLS. Default `true`. */
   readonly discoveryInsecureTransport?: boolean | undefined
@@ -159,7 +160,7 @@ export interface EtcdSettings {
   readonly discoveryCert?: string | undefined
   /** v3 discovery: key file of this client. */
   readonly discoveryKey?: string | undefined
-  /** v3 discovery: file with the certificate authorities to trust. */
+  /** v3 discovery: trusted CA file. */
   readonly discoveryCacert?: string | undefined
   /** v3 discovery: user name. */
   readonly discoveryUser?: string | undefined
@@ -167,29 +168,32 @@ export interface EtcdSettings {
   readonly discoveryPassword?: string | undefined
   /** What to do when v2 discovery fails: 'exit', or serve as v2 'proxy'. Default `proxy`. */
   readonly discoveryFallback?: 'exit' | 'proxy' | undefined
-  /** HTTP proxy on the way to the v2 discovery service. */
+  /** HTTP proxy for requests to the v2 discovery service. */
   readonly discoveryProxy?: string | undefined
-  /** DNS domain whose SRV records name the members. */
+  /** DNS domain whose SRV records list the initial members. */
   readonly discoverySrv?: string | undefined
   /** Suffix to the SRV service names looked up. */
   readonly discoverySrvName?: string | undefined
-  /** Refuse membership changes that would lose the quorum. Default `true`. */
+  /** Reject membership changes that would cause quorum loss. Default `true`. */
   readonly strictReconfigCheck?: boolean | undefined
-  /** Ask whether an election could be won before starting one. Default `true`. */
+  /**
+   * Enable Raft pre-vote: check that an election can be won before starting one.
+   * Default `true`.
+   */
   readonly preVote?: boolean | undefined
   /** History to keep when compacting automatically (0: no automatic compaction). Default `0`. */
   readonly autoCompactionRetention?: string | undefined
   /**
-   * What --auto-compaction-retention counts: 'periodic' a time (hours, unless it has a unit),
-   * 'revision' a number of revisions.
+   * How to interpret --auto-compaction-retention: 'periodic' as a duration (hours if it has
+   * no unit), 'revision' as a number of revisions.
    * Default `periodic`.
    */
   readonly autoCompactionMode?: string | undefined
   /** Serve the v2 HTTP API. Default `true`. */
   readonly enableV2?: boolean | undefined
   /**
-   * How far the v2 store is phased out. 'not-yet': it is served. From 'write-only' on, the
-   * v2 API is off, and a member with keys of it does not start unless it is
+   * Deprecation stage of the v2 store. 'not-yet': the v2 API is served. From 'write-only'
+   * on, it is disabled, and a member that has v2 keys fails to start unless the stage is
    * 'write-only-skip-check'. No stage deletes keys.
    * Default `not-yet`.
    */
@@ -204,94 +208,97 @@ export interface EtcdSettings {
   readonly certFile?: string | undefined
   /** Key file of the client listeners. */
   readonly keyFile?: string | undefined
-  /** Demand a trusted certificate from clients. Default `false`. */
+  /** Require clients to present a trusted certificate. Default `false`. */
   readonly clientCertAuth?: boolean | undefined
-  /** Certificate this member shows as a client of itself. Empty: --cert-file. */
+  /** Certificate that this member presents when it connects to itself. Empty: --cert-file. */
   readonly clientCertFile?: string | undefined
-  /** Key to --client-cert-file. Empty: --key-file. */
+  /** Key file for --client-cert-file. Empty: --key-file. */
   readonly clientKeyFile?: string | undefined
   /** Revocation list for client certificates. */
   readonly clientCrlFile?: string | undefined
-  /** Common names of which a client certificate must carry one. */
+  /** Allowed common names (CN) of client certificates. */
   readonly clientCertAllowedCn?: readonly string[] | undefined
-  /** Host names of which a client certificate must carry one. */
+  /** Allowed host names of client certificates. */
   readonly clientCertAllowedHostname?: readonly string[] | undefined
-  /** File with the certificate authorities that sign client certificates. */
+  /** Trusted CA file for client certificates. */
   readonly trustedCaFile?: string | undefined
-  /** Serve clients over TLS with a certificate made at start. Default `false`. */
+  /** Use TLS for clients, with a self-signed certificate generated at startup. Default `false`. */
   readonly autoTls?: boolean | undefined
   /** Certificate file of the peer listeners. */
   readonly peerCertFile?: string | undefined
   /** Key file of the peer listeners. */
   readonly peerKeyFile?: string | undefined
-  /** Demand a trusted certificate from peers. Default `false`. */
+  /** Require peers to present a trusted certificate. Default `false`. */
   readonly peerClientCertAuth?: boolean | undefined
-  /** Certificate this member shows to peers. Empty: --peer-cert-file. */
+  /** Client certificate that this member presents to peers. Empty: --peer-cert-file. */
   readonly peerClientCertFile?: string | undefined
-  /** Key to --peer-client-cert-file. Empty: --peer-key-file. */
+  /** Key file for --peer-client-cert-file. Empty: --peer-key-file. */
   readonly peerClientKeyFile?: string | undefined
-  /** File with the certificate authorities that sign peer certificates. */
+  /** Trusted CA file for peer certificates. */
   readonly peerTrustedCaFile?: string | undefined
-  /** Common names of which a peer certificate must carry one. */
+  /** Allowed common names (CN) of peer certificates. */
   readonly peerCertAllowedCn?: readonly string[] | undefined
-  /** Host names of which a peer certificate must carry one. */
+  /** Allowed host names of peer certificates. */
   readonly peerCertAllowedHostname?: readonly string[] | undefined
-  /** Talk to peers over TLS with a certificate made at start. Default `false`. */
+  /**
+   * Use TLS between peers, with a self-signed certificate generated at startup.
+   * Default `false`.
+   */
   readonly peerAutoTls?: boolean | undefined
   /**
-   * Years that certificates of --auto-tls and --peer-auto-tls are valid (at most 7000).
+   * Validity of --auto-tls and --peer-auto-tls certificates, in years (at most 7000).
    * Default `1`.
    */
   readonly selfSignedCertValidity?: number | undefined
   /** Revocation list for peer certificates. */
   readonly peerCrlFile?: string | undefined
   /**
-   * How often the certificates of open connections are judged again.
-   * Those that expired or were revoked since are closed. 0: never, as etcd.
+   * Interval at which the certificates of open connections are verified again. Connections
+   * with an expired or revoked certificate are closed (0: never, as in etcd).
    * Default `0s`.
    */
   readonly certificateRecheckInterval?: number | string | undefined
-  /** TLS 1.2 cipher suites to offer, by Go's names. Empty: a safe choice. */
+  /** TLS 1.2 cipher suites to allow, by their Go names. Empty: secure defaults. */
   readonly cipherSuites?: readonly string[] | undefined
-  /** Origins from which browsers may call the HTTP API (*: all). Default `*`. */
+  /** Allowed CORS origins for the HTTP API (*: all). Default `*`. */
   readonly cors?: readonly string[] | undefined
-  /** Host names that plain HTTP requests may be addressed to (*: all). Default `*`. */
+  /** Allowed Host header values in plaintext HTTP requests (*: all). Default `*`. */
   readonly hostWhitelist?: readonly string[] | undefined
-  /** Lowest TLS version: TLS1.2 or TLS1.3. Default `TLS1.2`. */
+  /** Minimum TLS version: TLS1.2 or TLS1.3. Default `TLS1.2`. */
   readonly tlsMinVersion?: string | undefined
-  /** Highest TLS version: TLS1.2 or TLS1.3. Empty: the highest there is. */
+  /** Maximum TLS version: TLS1.2 or TLS1.3. Empty: the highest supported. */
   readonly tlsMaxVersion?: string | undefined
-  /** Kind of authentication token and its options: 'simple', or 'jwt,...'. Default `simple`. */
+  /** Authentication token type and options: 'simple', or 'jwt,...'. Default `simple`. */
   readonly authToken?: string | undefined
   /** Cost of hashing passwords, from 4 to 31; each step doubles the time. Default `10`. */
   readonly bcryptCost?: number | undefined
-  /** Seconds that an unused simple token stays valid. Default `300`. */
+  /** Time for which an unused simple token stays valid, in seconds. Default `300`. */
   readonly authTokenTtl?: number | undefined
   /**
-   * How long a user waits after five wrong passwords from one address.
-   * Each further one doubles it, up to 5s. 0: never, as etcd.
+   * Login delay for a user after five wrong passwords from one address.
+   * Each further failure doubles it, up to 5s (0: no delay, as in etcd).
    * Default `100ms`.
    */
   readonly authFailureDelay?: number | string | undefined
-  /** File, or 'stderr', that gets a line for each call of a client. Empty: none. */
+  /** Audit log file, or 'stderr', with one line per client request. Empty: disabled. */
   readonly auditLog?: string | undefined
-  /** Calls that --audit-log gets. 'write': changes and refusals. Default `write`. */
+  /** Requests to record in --audit-log. 'write': writes and denied requests. Default `write`. */
   readonly auditLogLevel?: 'none' | 'write' | 'all' | 'denied' | undefined
   /**
-   * When the audit log cannot be written: lose and count its lines, or refuse calls.
+   * If the audit log cannot be written: 'drop' and count records, or 'block' to reject requests.
    * Default `drop`.
    */
   readonly auditLogOnFailure?: 'drop' | 'block' | undefined
-  /** Serve profiles in the format of Go under /debug/pprof. Default `false`. */
+  /** Serve profiles in Go's pprof format under /debug/pprof. Default `false`. */
   readonly enablePprof?: boolean | undefined
   /**
    * Detail of the metrics: 'basic', or 'extensive' with histograms per gRPC method.
    * Default `basic`.
    */
   readonly metrics?: string | undefined
-  /** Further URLs to listen on for /metrics and the health checks. */
+  /** Additional URLs to listen on for /metrics and the health checks. */
   readonly listenMetricsUrls?: readonly string[] | undefined
-  /** Time after which a unary request is logged as slow. Default `300ms`. */
+  /** Log a warning when a unary request takes longer than this. Default `300ms`. */
   readonly warningUnaryRequestDuration?: number | string | undefined
   /** Export traces over OpenTelemetry. Default `false`. */
   readonly enableDistributedTracing?: boolean | undefined
@@ -301,24 +308,30 @@ export interface EtcdSettings {
   readonly distributedTracingServiceName?: string | undefined
   /** Instance id in traces; different on each member. */
   readonly distributedTracingInstanceId?: string | undefined
-  /** Traces to take out of a million requests. Default `0`. */
+  /** Number of requests to sample per million. Default `0`. */
   readonly distributedTracingSamplingRate?: number | undefined
-  /** Time between two comparisons of the stores of all members (0: none). Default `0s`. */
+  /**
+   * Interval between corruption checks that compare all members' data (0: disabled).
+   * Default `0s`.
+   */
   readonly corruptCheckTime?: number | string | undefined
-  /** Time between two comparisons of compaction hashes. Default `1m`. */
+  /** Interval between comparisons of the members' compaction hashes. Default `1m`. */
   readonly compactHashCheckTime?: number | string | undefined
-  /** Most revisions that compaction looks at in one go (0: 1000). Default `0`. */
+  /** Maximum number of revisions that compaction processes per batch (0: 1000). Default `0`. */
   readonly compactionBatchLimit?: number | undefined
   /**
-   * Do not compare the names in a peer certificate with the address it comes from.
+   * Do not verify the SANs of a peer's client certificate against its source address.
    * Default `false`.
    */
   readonly peerSkipClientSanVerification?: boolean | undefined
-  /** Time between two progress notifications of a quiet watch (0: 10m). Default `0s`. */
+  /** Interval between progress notifications on an idle watch (0: 10m). Default `0s`. */
   readonly watchProgressNotifyInterval?: number | string | undefined
-  /** Time after which applying an entry is logged as slow. Default `100ms`. */
+  /** Log a warning when applying an entry takes longer than this. Default `100ms`. */
   readonly warningApplyDuration?: number | string | undefined
-  /** Megabytes to be won that make the store be defragmented at start (0: never). Default `0`. */
+  /**
+   * Defragment the backend at startup if it frees at least this many MiB (0: never).
+   * Default `0`.
+   */
   readonly bootstrapDefragThresholdMegabytes?: number | undefined
   /**
    * Maximum number of learners in the cluster.
@@ -328,71 +341,71 @@ export interface EtcdSettings {
    */
   readonly maxLearners?: number | undefined
   /**
-   * Remove a member that no one has heard of for this long, once another one has taken its
-   * place; 0s removes none.
+   * Remove a member that has been unreachable for this long, once a replacement has joined
+   * (0s: disabled).
    * Default `0s`.
    */
   readonly replaceDeadMembersAfter?: number | string | undefined
-  /** Pause of compaction between two batches (0: 10ms). Default `0s`. */
+  /** Pause between compaction batches (0: 10ms). Default `0s`. */
   readonly compactionSleepInterval?: number | string | undefined
-  /** Time between two checks whether a downgrade is complete. Default `5s`. */
+  /** Interval between checks for the completion of a downgrade. Default `5s`. */
   readonly downgradeCheckTime?: number | string | undefined
-  /** Log entries kept after a snapshot for members that lag behind. Default `5000`. */
-  readonly snapshotCatchupEntries?: number | undefined
   /**
-   * Folder, or s3://bucket/prefix, that this member saves its store into by itself; none
-   * without one.
+   * Number of Raft log entries to retain after a snapshot, for lagging followers.
+   * Default `5000`.
    */
+  readonly snapshotCatchupEntries?: number | undefined
+  /** Directory or s3://bucket/prefix for automatic backups of this member. Empty: disabled. */
   readonly backupDir?: string | undefined
-  /** Time from one backup to the next. Default `24h0m0s`. */
+  /** Interval between automatic backups. Default `24h0m0s`. */
   readonly backupInterval?: number | string | undefined
-  /** How late the log that is kept behind the backups may be; 0s keeps none. Default `1m0s`. */
+  /**
+   * Maximum lag of the WAL archive, which allows point-in-time recovery (0s: no archive).
+   * Default `1m0s`.
+   */
   readonly backupLogInterval?: number | string | undefined
-  /** How many of its backups the member keeps. Default `7`. */
+  /** Number of automatic backups to retain. Default `7`. */
   readonly backupRetention?: number | undefined
   /**
    * Make this member, with its data, the only member of a new cluster.
-   * The other members of the old one must not run on.
+   * The other members of the old cluster must not keep running.
    * Default `false`.
    */
   readonly forceNewCluster?: boolean | undefined
-  /**
-   * Do not wait for the disk. A crash of the machine may then lose or spoil data.
-   * Default `false`.
-   */
+  /** Disable fsync. A crash of the machine can then lose or corrupt data. Default `false`. */
   readonly unsafeNoFsync?: boolean | undefined
   /**
-   * Compare compaction hashes of members from time to time.
+   * Periodically compare the members' compaction hashes.
    * Default `false`.
    * @deprecated Use `featureGates: { CompactHashCheck: true }`.
    */
   readonly experimentalCompactHashCheckEnabled?: boolean | undefined
   /**
-   * Compare the store with the peers before serving.
+   * Check for corruption by comparing data with the peers before serving.
    * Default `false`.
    * @deprecated Use `featureGates: { InitialCorruptCheck: true }`.
    */
   readonly experimentalInitialCorruptCheck?: boolean | undefined
   /**
-   * Share the remaining time of leases, so that a new leader does not start them afresh.
+   * Checkpoint the remaining TTL of leases, so that a leader change does not reset it.
    * Default `false`.
    * @deprecated Use `featureGates: { LeaseCheckpoint: true }`.
    */
   readonly experimentalEnableLeaseCheckpoint?: boolean | undefined
   /**
-   * Keep the remaining time of leases over restarts too.
+   * Persist the remaining TTL of leases across restarts.
    * Default `false`.
    * @deprecated Use `featureGates: { LeaseCheckpointPersist: true }`.
    */
   readonly experimentalEnableLeaseCheckpointPersist?: boolean | undefined
   /**
-   * Call peers from the first advertised peer URL with an IP address that is no loopback.
+   * Dial peers from the first non-loopback IP address in the advertised peer URLs.
    * Default `false`.
    * @deprecated Use `featureGates: { SetMemberLocalAddr: true }`.
    */
   readonly experimentalSetMemberLocaladdr?: boolean | undefined
   /**
-   * Have the gRPC health service say NOT_SERVING while the store is defragmented.
+   * Report NOT_SERVING from the gRPC health service during defragmentation.
    * Default `false`.
    * @deprecated Use `featureGates: { StopGRPCServiceOnDefrag: true }`.
    */

@@ -122,7 +122,7 @@ export const memberFlags = [
   {
     name: 'runtime-tuning',
     kind: 'boolean',
-    own: '0.8.2',
+    own: '0.9.0',
     default: 'true',
     help:
       'Use V8 flags, forced garbage collection and undocumented Node.js APIs to save CPU time\n' +
