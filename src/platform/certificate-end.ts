@@ -1,13 +1,15 @@
 import { certificatesIn } from './certificate-path.js'
 import type { CertificatePair } from './reloaded-pair.js'
 
-const ends = new WeakMap<CertificatePair, number>()
+const expiries = new WeakMap<CertificatePair, number>()
 
-/** When the first certificate of a file ends, ms since 1970: with an intermediate one all ends. */
+/**
+ * Earliest expiry in a certificate file, ms since 1970. An expired intermediate breaks the chain.
+ */
 export function endOf(pair: CertificatePair): number {
-  const known = ends.get(pair)
+  const known = expiries.get(pair)
   if (known !== undefined) return known
   const endMs = Math.min(...certificatesIn(pair.cert).map(({ validTo }) => Date.parse(validTo)))
-  ends.set(pair, endMs)
+  expiries.set(pair, endMs)
   return endMs
 }

@@ -2,30 +2,30 @@ import { lookup, lookupService } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { PeerCertificate } from 'node:tls'
 
-/** What a certificate says of whom it is for. */
+/** The subject names of a certificate. */
 export interface CertificateNames {
   /** '' = none. */
   readonly commonName: string
   readonly dnsNames: readonly string[]
-  /** In their shortest form. */
+  /** In canonical form. */
   readonly ipAddresses: readonly string[]
 }
 
-/** Names of which a certificate must carry one; both empty = any certificate will do. */
+/** An allowlist: a certificate must carry one of the names. Both empty = any certificate. */
 export interface AllowedNames {
   readonly allowedCommonNames: readonly string[]
   readonly allowedHostnames: readonly string[]
 }
 
 const NOT_ALLOWED = 'client certificate authentication failed'
-/** Any port: what is wanted is the name of the address. */
+/** `lookupService` requires a port, but only the host name is used. */
 const SOME_PORT = 80
 
 /**
- * One form for one address: IPv4 in IPv6 as IPv4, IPv6 without leading zeros. A link-local address
- * with its zone (`fe80::1%eth0`) stays as it is: no certificate names it, in Go neither.
+ * Canonical form of an address: IPv4-mapped IPv6 as IPv4, IPv6 without leading zeros. A link-local
+ * address with a zone (`fe80::1%eth0`) is unchanged and matches no certificate, as in Go.
  */
-function shortAddress(address: string): string {
+function canonicalAddress(address: string): string {
   if (isIP(address) !== 6 || address.includes('%')) return address
   const short = new URL(`http://[${address}]`).hostname.slice(1, -1)
   const mapped = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(short)
@@ -34,7 +34,7 @@ function shortAddress(address: string): string {
   return halves.flatMap((half) => [half >> 8, half & 0xff]).join('.')
 }
 
-/** The names in a certificate that the other side showed; `undefined` = it showed none. */
+/** The names in the remote side's certificate; `undefined` if it presented none. */
 export function namesOf(certificate: PeerCertificate): CertificateNames | undefined {
   if (Object.keys(certificate).length === 0) return undefined
   const alternatives = (certificate.subjectaltname ?? '').split(', ')
@@ -44,7 +44,7 @@ export function namesOf(certificate: PeerCertificate): CertificateNames | undefi
   return {
     commonName: (Array.isArray(CN) ? CN.at(-1) : CN) ?? '',
     dnsNames: among('DNS:'),
-    ipAddresses: among('IP Address:').map(shortAddress),
+    ipAddresses: among('IP Address:').map(canonicalAddress),
   }
 }
 
@@ -56,14 +56,16 @@ function matchesName(pattern: string, host: string): boolean {
   return dot > 0 && given.slice(dot + 1) === wanted.slice(2)
 }
 
-/** Whether a certificate is for this host or address. As in Go a common name is not one of them. */
+/**
+ * Whether a certificate is valid for this host or address. As in Go, the common name is ignored.
+ */
 export function isFor({ dnsNames, ipAddresses }: CertificateNames, host: string): boolean {
   const address = host.replace(/^\[(.*)\]$/, '$1')
-  if (isIP(address) !== 0) return ipAddresses.includes(shortAddress(address))
+  if (isIP(address) !== 0) return ipAddresses.includes(canonicalAddress(address))
   return dnsNames.some((pattern) => matchesName(pattern, host))
 }
 
-/** Why these names are not among those that are allowed, or `undefined`. */
+/** Why the allowlist rejects these names, or `undefined`. */
 export function nameProblem(
   names: CertificateNames | undefined,
   allowed: AllowedNames,
@@ -79,40 +81,47 @@ export function nameProblem(
 }
 
 /**
- * Why a certificate with alternative names is not for the address that it comes from, or
- * `undefined`. DNS names are looked up in both directions.
+ * Why a certificate's alternative names do not match the remote address, or `undefined`. DNS names
+ * are checked by reverse and forward lookup.
  */
 export async function addressProblem(
   names: CertificateNames,
   address: string,
 ): Promise<string | undefined> {
   const { dnsNames, ipAddresses } = names
-  const remote = shortAddress(address)
+  const remote = canonicalAddress(address)
   if (ipAddresses.length === 0 && dnsNames.length === 0) return undefined
-  // A caller that hung up has none, and neither has one at a unix socket.
+  // A closed connection has no address, and neither has a unix socket.
   if (isIP(address) === 0) return `address ${address}: missing port in address`
   if (ipAddresses.includes(remote)) return undefined
   if (dnsNames.length === 0)
     return `x509: certificate is valid for ${ipAddresses.join(', ')}, not ${remote}`
-  if ((await isNamed(dnsNames, remote)) || (await isAt(dnsNames, remote))) return undefined
+  if ((await matchesReverseLookup(dnsNames, remote)) || (await resolvesTo(dnsNames, remote)))
+    return undefined
   const quoted = dnsNames.map((name) => JSON.stringify(name)).join(' ')
   return `tls: ${JSON.stringify(remote)} does not match any of DNSNames [${quoted}]`
 }
 
-/** Whether the name of the address is one of these; `*.` stands for any number of labels here. */
-async function isNamed(dnsNames: readonly string[], address: string): Promise<boolean> {
+/**
+ * Whether a reverse lookup of the address gives one of the names. Here `*.` matches any number of
+ * labels.
+ */
+async function matchesReverseLookup(
+  dnsNames: readonly string[],
+  address: string,
+): Promise<boolean> {
   const found = await lookupService(address, SOME_PORT).catch(() => undefined)
   const name = found?.hostname.replace(/\.$/, '')
   if (name === undefined || isIP(name) !== 0) return false
   return dnsNames.some((one) => (one.startsWith('*.') ? name.endsWith(one.slice(1)) : name === one))
 }
 
-/** Whether one of these names has this address. */
-async function isAt(dnsNames: readonly string[], address: string): Promise<boolean> {
+/** Whether one of the names resolves to this address. */
+async function resolvesTo(dnsNames: readonly string[], address: string): Promise<boolean> {
   for (const name of dnsNames) {
     if (name.startsWith('*.')) continue
     const found = await lookup(name, { all: true }).catch(() => [])
-    if (found.some((one) => shortAddress(one.address) === address)) return true
+    if (found.some((one) => canonicalAddress(one.address) === address)) return true
   }
   return false
 }

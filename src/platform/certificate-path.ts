@@ -1,14 +1,14 @@
 import { X509Certificate } from 'node:crypto'
 import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
 
-/** Extended usages by their numbers (RFC 5280 4.2.1.12). */
+/** OIDs of extended key usages (RFC 5280 4.2.1.12). */
 export const USAGE = {
   any: '2.5.29.37.0',
   server: '1.3.6.1.5.5.7.3.1',
   client: '1.3.6.1.5.5.7.3.2',
 } as const
 
-/** Extensions that are understood when they are critical: 2.5.29 and this last number. */
+/** Extensions that may be marked critical, by the last component of their OID under 2.5.29. */
 const KNOWN_CRITICAL: ReadonlySet<string> = new Set(
   // Key usage, alternative names, basic and name constraints, policies, extended usage.
   [15, 17, 19, 30, 32, 37].map((last) => Buffer.from([0x55, 0x1d, last]).toString('hex')),
@@ -17,20 +17,20 @@ const BASIC_CONSTRAINTS = '551d13'
 /** The tag of the extensions in a certificate (RFC 5280 4.1). */
 const EXTENSIONS = 0xa3
 const PATH_LENGTH_MAX = 10
-/** Signatures that are looked at for one certificate: a stranger may have sent it. */
-const TRIALS_MAX = 30
+/** Limit of signature checks per certificate, because the chain is untrusted input. */
+const SIGNATURE_CHECKS_MAX = 30
 
 interface Constraints {
   readonly hasUnknownCritical: boolean
-  /** How many authorities may stand between this one and the certificate. */
-  readonly authoritiesMax: number
+  /** How many intermediate CAs may lie between this CA and the leaf certificate. */
+  readonly intermediatesMax: number
 }
 
 function constraintsOf(raw: Uint8Array): Constraints {
   const certificate = derElement(raw, 0, raw.length)
   const toBeSigned = derNext(derChildren(raw, certificate), DER.sequence)
   let hasUnknownCritical = false
-  let authoritiesMax = Number.POSITIVE_INFINITY
+  let intermediatesMax = Number.POSITIVE_INFINITY
   for (const field of derChildren(raw, toBeSigned)) {
     if (field.tag !== EXTENSIONS) continue
     for (const extension of derChildren(raw, derNext(derChildren(raw, field), DER.sequence))) {
@@ -40,10 +40,10 @@ function constraintsOf(raw: Uint8Array): Constraints {
       const [next, last] = [...parts]
       const isCritical = next?.tag === DER.boolean && raw[next.start] !== 0
       if (isCritical && !KNOWN_CRITICAL.has(name)) hasUnknownCritical = true
-      if (name === BASIC_CONSTRAINTS) authoritiesMax = pathLength(raw, last ?? next)
+      if (name === BASIC_CONSTRAINTS) intermediatesMax = pathLength(raw, last ?? next)
     }
   }
-  return { hasUnknownCritical, authoritiesMax }
+  return { hasUnknownCritical, intermediatesMax }
 }
 
 function pathLength(raw: Uint8Array, value: DerElement | undefined): number {
@@ -54,17 +54,17 @@ function pathLength(raw: Uint8Array, value: DerElement | undefined): number {
   return raw.subarray(length.start, length.end).reduce((sum, byte) => sum * 256 + byte, 0)
 }
 
-/** Every certificate in a PEM text. */
+/** Parses every certificate in a PEM string. */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
   return blocks.map((block) => new X509Certificate(block))
 }
 
 export interface PathOptions {
-  /** The certificate in question; those that were sent along are its `issuerCertificate`s. */
+  /** The leaf certificate. The rest of the presented chain is linked by `issuerCertificate`. */
   readonly certificate: X509Certificate
   readonly anchors: readonly X509Certificate[]
-  /** What it is used for, one of USAGE. */
+  /** The required extended key usage, one of USAGE. */
   readonly usage: string
   readonly nowMs: number
 }
@@ -72,9 +72,10 @@ export interface PathOptions {
 export type PathProblem = 'usage' | 'extension' | 'authority'
 
 /**
- * What keeps a certificate from leading to an anchor by Go's idea of usages: `any` covers each, and
- * the plain key usage is not looked at. OpenSSL refuses both, and says nothing then of what it
- * found before. So all is judged here again but names and weak keys, which OpenSSL judges last.
+ * Why a certificate has no valid path to a trust anchor, by Go's rules: the extended usage `any`
+ * matches every usage, and the plain key usage is ignored. OpenSSL rejects both cases, and that
+ * error hides any that it found earlier. So everything is verified again here, except for names and
+ * weak keys, which OpenSSL checks last.
  */
 export function pathProblem(options: PathOptions): PathProblem | undefined {
   const { certificate, anchors, usage, nowMs } = options
@@ -83,28 +84,28 @@ export function pathProblem(options: PathOptions): PathProblem | undefined {
     if (sent.length === PATH_LENGTH_MAX) return 'authority'
     sent.push(one)
   }
-  let trials = 0
-  const isFor = (one: X509Certificate): boolean => {
-    // What Node.js calls `keyUsage` are the extended usages.
+  let checks = 0
+  const allowsUsage = (one: X509Certificate): boolean => {
+    // Node.js calls the extended key usages `keyUsage`.
     const usages = one.keyUsage as readonly string[] | undefined
     return usages === undefined || usages.includes(usage) || usages.includes(USAGE.any)
   }
-  const isNow = (one: X509Certificate): boolean =>
+  const isCurrent = (one: X509Certificate): boolean =>
     Date.parse(one.validFrom) <= nowMs && nowMs <= Date.parse(one.validTo)
   const isAnchor = (one: X509Certificate): boolean =>
     anchors.some((anchor) => anchor.fingerprint256 === one.fingerprint256)
-  const leads = (from: X509Certificate, authorities: number): boolean => {
+  const hasPath = (from: X509Certificate, intermediates: number): boolean => {
     if (isAnchor(from)) return true
-    if (authorities >= PATH_LENGTH_MAX) return false
+    if (intermediates >= PATH_LENGTH_MAX) return false
     return [...anchors, ...sent].some((issuer) => {
-      if (!from.checkIssued(issuer) || !issuer.ca || trials++ >= TRIALS_MAX) return false
-      const { hasUnknownCritical, authoritiesMax } = constraintsOf(issuer.raw)
-      if (hasUnknownCritical || authoritiesMax < authorities) return false
-      if (!isFor(issuer) || !isNow(issuer)) return false
-      return from.verify(issuer.publicKey) && leads(issuer, authorities + 1)
+      if (!from.checkIssued(issuer) || !issuer.ca || checks++ >= SIGNATURE_CHECKS_MAX) return false
+      const { hasUnknownCritical, intermediatesMax } = constraintsOf(issuer.raw)
+      if (hasUnknownCritical || intermediatesMax < intermediates) return false
+      if (!allowsUsage(issuer) || !isCurrent(issuer)) return false
+      return from.verify(issuer.publicKey) && hasPath(issuer, intermediates + 1)
     })
   }
-  if (!isFor(certificate)) return 'usage'
+  if (!allowsUsage(certificate)) return 'usage'
   if (constraintsOf(certificate.raw).hasUnknownCritical) return 'extension'
-  return isNow(certificate) && leads(certificate, 0) ? undefined : 'authority'
+  return isCurrent(certificate) && hasPath(certificate, 0) ? undefined : 'authority'
 }

@@ -7,7 +7,7 @@ import { ALERT, type Alert } from './handshake-alert.js'
 import type { RevocationList } from './revocation-list.js'
 import type { Trust } from './trusted-authorities.js'
 
-/** Why a client is refused: the text of etcd's log, and the alert that the client gets. */
+/** Why a client is rejected: etcd's log message, and the TLS alert that the client receives. */
 export interface Refusal {
   readonly reason: string
   readonly alert: Alert
@@ -16,7 +16,7 @@ export interface Refusal {
 const goTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')
 const INVALID = 'tls: failed to verify certificate: x509: '
 
-/** What OpenSSL says of chains that lead nowhere, or over one that is no authority. */
+/** OpenSSL's codes for a chain that reaches no trusted CA, or has an issuer that is not a CA. */
 const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
   'CERT_CHAIN_TOO_LONG',
   'CERT_SIGNATURE_FAILURE',
@@ -27,7 +27,7 @@ const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ])
-const OUT_OF_TIME: ReadonlySet<string> = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
+const VALIDITY_CODES: ReadonlySet<string> = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
 const UNKNOWN = 'certificate is not valid'
 const OUT_OF_DATE = 'certificate has expired or is not yet valid'
 const BAD_USAGE = 'certificate specifies an incompatible key usage'
@@ -35,7 +35,7 @@ const BAD_EXTENSION = 'unhandled critical extension'
 const TOO_LONG = 'too many intermediates for path length constraint'
 const NO_AUTHORITY = 'certificate signed by unknown authority'
 
-/** Which certificate of a chain is out of its time, and how. */
+/** Describes the first certificate of a chain that has expired or is not yet valid. */
 function timeProblem(certificate: X509Certificate, nowMs: number): string {
   const now = `${OUT_OF_DATE}: current time ${goTime(nowMs)}`
   for (let one: X509Certificate | undefined = certificate; one; one = one.issuerCertificate) {
@@ -47,12 +47,12 @@ function timeProblem(certificate: X509Certificate, nowMs: number): string {
 }
 
 export interface ClientRules extends AllowedNames {
-  /** Whom the next handshake trusts. */
+  /** The trusted CAs for the next handshake. */
   readonly trust: () => Trust
   readonly revocationList: RevocationList | undefined
 }
 
-/** Judges the certificates of clients, which must show one. */
+/** Verifies client certificates. Every client must present one. */
 export class ClientVerdict {
   readonly #rules: ClientRules
 
@@ -61,19 +61,19 @@ export class ClientVerdict {
   }
 
   /**
-   * Why this client is refused, or `undefined`. Its server asked for a certificate, without
-   * rejecting by itself, and its handshake is complete.
+   * Why this client is rejected, or `undefined`. The handshake must be complete, on a server with
+   * `requestCert` and without `rejectUnauthorized`.
    */
   refusal(socket: TLSSocket): Refusal | undefined {
     const certificate = socket.getPeerX509Certificate()
     if (certificate === undefined) {
-      const isNew = socket.getProtocol() === 'TLSv1.3'
-      const alert = isNew ? ALERT.certificateRequired : ALERT.handshakeFailure
+      const isTls13 = socket.getProtocol() === 'TLSv1.3'
+      const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
       return { reason: "tls: client didn't provide a certificate", alert }
     }
     if (!socket.authorized) {
-      const refusal = this.#chainProblem(socket, certificate)
-      if (refusal !== undefined) return refusal
+      const rejection = this.#chainProblem(socket, certificate)
+      if (rejection !== undefined) return rejection
     }
     const badName = nameProblem(namesOf(socket.getPeerCertificate()), this.#rules)
     if (badName !== undefined) return { reason: badName, alert: ALERT.badCertificate }
@@ -82,8 +82,8 @@ export class ClientVerdict {
   }
 
   /**
-   * Why a client that came in at `sinceMs` may not stay: its certificate, or one that was sent
-   * along, ended since then or was revoked, or its authority is not trusted any more.
+   * Why a client that connected at `sinceMs` must be disconnected: a certificate in its chain has
+   * since expired or been revoked, or its CA is no longer trusted.
    */
   lapse(socket: TLSSocket, sinceMs: number): string | undefined {
     const certificate = socket.getPeerX509Certificate()
@@ -102,23 +102,23 @@ export class ClientVerdict {
   }
 
   #chainProblem(socket: TLSSocket, certificate: X509Certificate): Refusal | undefined {
-    // Node.js declares an error; what is there is its code.
+    // Node.js types this as an Error, but the value is the error code.
     const code = String(socket.authorizationError)
     const nowMs = Date.now()
-    const refuse = (text: string, alert: Alert): Refusal => ({ reason: INVALID + text, alert })
-    const unknown = refuse(NO_AUTHORITY, ALERT.unknownCa)
+    const reject = (text: string, alert: Alert): Refusal => ({ reason: INVALID + text, alert })
+    const unknown = reject(NO_AUTHORITY, ALERT.unknownCa)
     if (code === 'INVALID_PURPOSE') {
       const { anchors } = this.#rules.trust()
       const problem = pathProblem({ certificate, anchors, usage: USAGE.client, nowMs })
       if (problem === undefined) return undefined
       if (problem === 'authority') return unknown
-      return refuse(problem === 'usage' ? BAD_USAGE : BAD_EXTENSION, ALERT.badCertificate)
+      return reject(problem === 'usage' ? BAD_USAGE : BAD_EXTENSION, ALERT.badCertificate)
     }
-    if (OUT_OF_TIME.has(code))
-      return refuse(timeProblem(certificate, nowMs), ALERT.certificateExpired)
+    if (VALIDITY_CODES.has(code))
+      return reject(timeProblem(certificate, nowMs), ALERT.certificateExpired)
     if (UNKNOWN_AUTHORITY.has(code)) return unknown
     const text =
       code === 'PATH_LENGTH_EXCEEDED' ? TOO_LONG : (verifyError(socket)?.message ?? UNKNOWN)
-    return refuse(text, ALERT.badCertificate)
+    return reject(text, ALERT.badCertificate)
   }
 }

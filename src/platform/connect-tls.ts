@@ -3,7 +3,7 @@ import { type ConnectionOptions, checkServerIdentity, connect, type TLSSocket } 
 import { verifyError } from '../runtime/tls-internals.js'
 import { pathProblem, USAGE } from './certificate-path.js'
 
-/** What is wrong with the chain of a server, by Go's idea of usages, or `undefined`. */
+/** Why a server's chain is invalid by Go's key usage rules, or `undefined`. */
 function chainProblem(socket: TLSSocket, anchors: readonly X509Certificate[]): Error | undefined {
   const error = verifyError(socket) ?? new Error(String(socket.authorizationError))
   const certificate = socket.getPeerX509Certificate()
@@ -14,9 +14,9 @@ function chainProblem(socket: TLSSocket, anchors: readonly X509Certificate[]): E
 }
 
 /**
- * `tls.connect`, but for certificates that are for any use: Go takes them for a server's, OpenSSL
- * does not. Everything else that it refuses, and each wrong name, destroys the socket with the same
- * error, before anything that was written has left.
+ * Like `tls.connect`, but accepts a server certificate with the extended key usage `any`, as Go
+ * does and OpenSSL does not. Any other verification failure or name mismatch destroys the socket
+ * with the usual error, before any written data is sent.
  */
 export function connectTls(
   options: ConnectionOptions,
@@ -26,7 +26,7 @@ export function connectTls(
   let wrongName: Error | undefined
   const socket = connect({
     ...options,
-    // Only here, and judged below.
+    // The listener below does the verification.
     rejectUnauthorized: false,
     checkServerIdentity: (host, certificate) => {
       wrongName = check(host, certificate)
@@ -35,11 +35,11 @@ export function connectTls(
   })
   socket.prependOnceListener('secureConnect', () => {
     if (socket.authorized) return
-    // Before the other form of it is asked for: that takes it out of the chain.
-    const shown = socket.getPeerCertificate()
+    // Must precede `getPeerX509Certificate`, which removes the certificate from the chain.
+    const presented = socket.getPeerCertificate()
     const host = options.servername || options.host || 'localhost'
-    // Node.js does not look at names where the chain is in doubt.
-    const problem = wrongName ?? chainProblem(socket, anchors()) ?? check(host, shown)
+    // Node.js skips the name check when chain verification fails.
+    const problem = wrongName ?? chainProblem(socket, anchors()) ?? check(host, presented)
     if (problem !== undefined) socket.destroy(problem)
   })
   return socket

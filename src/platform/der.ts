@@ -1,4 +1,4 @@
-/** Reads the few structures of X.509 that Node.js does not take apart (ITU-T X.690, DER). */
+/** A DER reader (ITU-T X.690) for the few X.509 structures that Node.js does not parse. */
 
 export const DER = {
   boolean: 0x01,
@@ -11,21 +11,21 @@ export const DER = {
   sequence: 0x30,
 } as const
 
-/** Where one element is: `end` is behind its last byte. */
+/** An element's tag and the byte range of its content; `end` is exclusive. */
 export interface DerElement {
   readonly tag: number
   readonly start: number
   readonly end: number
 }
 
-/** The most bytes that a length may take. */
+/** Maximum size of a length field. */
 const LENGTH_BYTES_MAX = 4
 
 /** The element that begins at `at`. Throws when it does not end within `limit`. Constant cost. */
 export function derElement(bytes: Uint8Array, at: number, limit: number): DerElement {
   const tag = bytes[at]
   const first = bytes[at + 1]
-  if (tag === undefined || first === undefined || at + 2 > limit) throw cutOff()
+  if (tag === undefined || first === undefined || at + 2 > limit) throw truncated()
   let start = at + 2
   let length = first
   if (first >= 0x80) {
@@ -36,13 +36,13 @@ export function derElement(bytes: Uint8Array, at: number, limit: number): DerEle
     start += count
   }
   const end = start + length
-  if (end > limit) throw cutOff()
+  if (end > limit) throw truncated()
   return { tag, start, end }
 }
 
-const cutOff = (): Error => new Error('asn1: syntax error: data truncated')
+const truncated = (): Error => new Error('asn1: syntax error: data truncated')
 
-/** The elements inside another one, in their order. Throws when the last does not fit. */
+/** The children of an element, in order. Throws if the last one is truncated. */
 export function* derChildren(
   bytes: Uint8Array,
   parent: Pick<DerElement, 'start' | 'end'>,
@@ -54,7 +54,7 @@ export function* derChildren(
   }
 }
 
-/** The next element, which must be of this kind. */
+/** The next element, which must have this tag. */
 export function derNext(elements: Iterator<DerElement>, tag: number): DerElement {
   const { value, done } = elements.next()
   if (done === true || value.tag !== tag) throw new Error('asn1: structure error')

@@ -35,7 +35,7 @@ import { statPath } from './stat-path.js'
 
 const FILE_MODE = 0o600
 const DIRECTORY_MODE = 0o700
-/** Zeros are written in pieces, so that other writes get their turn between them. */
+/** Zeros are written in chunks, so that other writes can run in between. */
 const ZEROS_BYTES = 1024 * 1024
 let zeros: Uint8Array | undefined
 
@@ -46,7 +46,7 @@ class FileError extends Error implements DiskError {
 
   constructor(operation: string, path: string, cause: unknown) {
     const text = failureText(cause)
-    // Node.js says operation and path too, behind the reason.
+    // Node.js appends the operation and path to the reason; do not repeat them.
     const reason = text.replace(/, [a-z]+( '.*')?$/s, '')
     super(`${operation} ${path}: ${reason}`, { cause })
     this.code = codeOf(cause)
@@ -54,7 +54,7 @@ class FileError extends Error implements DiskError {
   }
 }
 
-/** What the system says of a disk that is full. */
+/** The system's error for a full disk. */
 const noSpace = (): Error =>
   Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
 
@@ -186,8 +186,8 @@ class NodeDiskFile implements DiskFile {
 }
 
 /**
- * The machine's files, through node:fs. `syncWrite` runs after each write to a durable file, on
- * systems where the file's O_DSYNC leaves it in the memory of the drive.
+ * The real file system, through node:fs. `syncWrite` runs after each write to a durable file, on
+ * systems where O_DSYNC leaves the data in the drive's cache.
  */
 export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => ({
   stat(path: string): DiskEntry | undefined {
@@ -202,7 +202,7 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
 
   makeDirectory(path: string): void {
     attempt('mkdir', path, () => {
-      // A recursive call never comes back where the parent takes no directories, as /proc.
+      // A recursive mkdir never returns if the parent allows no new directories, as in /proc.
       const hasParent = statPath(dirname(path)) !== undefined
       if (statPath(path)?.isDirectory() === true) return
       mkdirSync(path, { recursive: !hasParent, mode: DIRECTORY_MODE })
@@ -265,5 +265,5 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
   },
 })
 
-/** Node.js asks macOS for F_FULLFSYNC in its fdatasync: nothing less reaches the medium there. */
+/** On macOS only F_FULLFSYNC flushes the drive's cache, and Node.js uses it for fdatasync. */
 export const nodeDisk: Disk = createNodeDisk(process.platform === 'darwin' ? fdatasync : undefined)

@@ -1,4 +1,4 @@
-/** What gofail's HTTP server answers. */
+/** The HTTP API of gofail, etcd's failpoint library. */
 import { TERMS_CHARACTERS_MAX } from '../base/fault-injection/failpoint-terms.js'
 import {
   armFailpoint,
@@ -8,12 +8,12 @@ import {
   failpointStatus,
 } from '../base/fault-injection/failpoints.js'
 
-/** A request that arms all failpoints at once is no longer, in bytes. */
+/** Large enough for a request that arms all failpoints at once. */
 export const FAILPOINT_BODY_BYTES_MAX = 64 * TERMS_CHARACTERS_MAX
 
 export interface FailpointRequest {
   readonly method: string
-  /** Without the slash. */
+  /** The URL path without its leading slash. */
   readonly name: string
   /** Undefined when it was too long. */
   readonly body: string | undefined
@@ -25,7 +25,7 @@ export interface FailpointAnswer {
   readonly body: string
 }
 
-/** `name=terms;name=terms`; what is wrong with it, in gofail's words, when it is not that. */
+/** Parses `name=terms;name=terms`. A syntax error is reported with gofail's message. */
 export function parseAssignments(
   text: string,
 ): { readonly problem: string } | { readonly pairs: readonly (readonly [string, string])[] } {

@@ -15,18 +15,18 @@ import { setTimeout } from './timers.js'
 
 const STANDARD_OUTPUT = 1
 const STANDARD_ERROR = 2
-/** With what Go ends after a panic. */
+/** Go's exit code after a panic. */
 const PANIC_EXIT_CODE = 2
-/** No one sleeps longer in one go, ms. */
+/** Upper limit of one sleep, ms. */
 const SLEEP_MS_MAX = 2 ** 31 - 1
 
-/** What the thread that listens is given. */
+/** The `workerData` of the listener thread. */
 export interface FailpointThreadData {
   readonly host: string
   readonly port: number
   readonly bodyBytesMax: number
-  /** Rung for each request: wakes the member's thread. */
-  readonly bell: Int32Array<SharedArrayBuffer>
+  /** Incremented and notified for each request, to wake the main thread. */
+  readonly wakeup: Int32Array<SharedArrayBuffer>
   readonly requests: MessagePort
 }
 
@@ -34,43 +34,43 @@ export type FailpointThreadNews =
   | { readonly kind: 'listening'; readonly port: number }
   | { readonly kind: 'failed'; readonly reason: string }
 
-/** The failpoint port, while it is served. */
+/** The running failpoint HTTP server. */
 export interface FailpointServer {
   readonly port: number
   close(): Promise<void>
 }
 
-/** Made by the build; here seen from the bundle and from the built module alike. */
+/** Produced by the build. The relative path is the same from the bundle and the compiled module. */
 const BUILT_PROGRAM = new URL('../bundle/failpoint-worker.mjs', import.meta.url)
 
-const bell = new Int32Array(new SharedArrayBuffer(4))
-/** Answers what was asked meanwhile; nothing while no port is served. */
-let answerWaiting = (): void => undefined
+const wakeup = new Int32Array(new SharedArrayBuffer(4))
+/** Handles the queued requests. A no-op while the server is not running. */
+let handleQueued = (): void => undefined
 
-/** Blocks the thread, except for requests to the failpoint port: one of them may end the sleep. */
+/** Blocks the thread, but still handles failpoint requests: one of them may end the sleep. */
 function sleep(ms: number, isArmed: () => boolean): void {
   const endMs = performance.now() + Math.min(ms, SLEEP_MS_MAX)
   for (;;) {
-    const rung = Atomics.load(bell, 0)
-    answerWaiting()
+    const wakeups = Atomics.load(wakeup, 0)
+    handleQueued()
     const leftMs = endMs - performance.now()
     if (leftMs <= 0 || !isArmed()) return
-    Atomics.wait(bell, 0, rung, leftMs)
+    Atomics.wait(wakeup, 0, wakeups, leftMs)
   }
 }
 
-/** As Go shows where a panic came from: a line for the function, and one for its place. */
+/** A stack trace in Go's format: one line for the function and one for its location. */
 function goStack(): string {
   const frames = (new Error('panic').stack ?? '').split('\n').slice(3)
   const lines = frames.map((frame) => {
-    const [, name = 'main', place = frame.trim()] =
+    const [, name = 'main', location = frame.trim()] =
       /^\s*at (?:(.+) \()?(.*?):\d+\)?$/.exec(frame) ?? []
-    return `${name}(...)\n\t${place}`
+    return `${name}(...)\n\t${location}`
   })
   return ['goroutine 1 [running]:', ...lines].join('\n')
 }
 
-/** Ends the process where it stands: nothing that is under way is waited for. */
+/** Exits immediately, without waiting for work in flight. */
 function panic(message: string): void {
   writeSync(STANDARD_ERROR, `panic: ${message}\n\n${goStack()}\n`)
   process.exit(PANIC_EXIT_CODE)
@@ -86,8 +86,8 @@ function delay(ms: number, done: () => void): () => void {
 }
 
 /**
- * Arms what GOFAIL_FAILPOINTS names, and serves GOFAIL_HTTP (`host:port`); does nothing when
- * neither is set. Rejects with a text for the operator when it cannot.
+ * Arms the failpoints in GOFAIL_FAILPOINTS and listens on GOFAIL_HTTP (`host:port`). Does nothing
+ * if neither is set. Rejects with a message for the operator on failure.
  */
 export async function installFailpoints(
   environment: Readonly<Record<string, string | undefined>>,
@@ -100,7 +100,7 @@ export async function installFailpoints(
   if ('problem' in parsed) throw new Error(`fail to parse failpoint: ${parsed.problem}`)
   for (const [name, terms] of parsed.pairs) {
     const problem = armFailpoint(name, terms)
-    // As in gofail, a name that is not known here is of no interest.
+    // As in gofail, unknown names are ignored.
     if (problem === 'BAD_PARSE') {
       print(`failed to enable "${name}=${terms}" (${failpointErrors[problem]})`)
     }
@@ -109,8 +109,8 @@ export async function installFailpoints(
 }
 
 /**
- * The port is served by a thread of its own, so that a request is heard while the member's thread
- * sleeps in a failpoint.
+ * Listens on a separate thread, so that requests arrive while the main thread sleeps in a
+ * failpoint.
  */
 async function serve(address: string, program: URL): Promise<FailpointServer> {
   const colon = address.lastIndexOf(':')
@@ -121,32 +121,32 @@ async function serve(address: string, program: URL): Promise<FailpointServer> {
   }
   const { port1: requests, port2 } = new MessageChannel()
   const bodyBytesMax = FAILPOINT_BODY_BYTES_MAX
-  const workerData: FailpointThreadData = { host, port, bodyBytesMax, bell, requests: port2 }
+  const workerData: FailpointThreadData = { host, port, bodyBytesMax, wakeup, requests: port2 }
   const worker = new Worker(program, { workerData, transferList: [port2] })
-  const news = await new Promise<FailpointThreadNews>((resolve, reject) => {
+  const status = await new Promise<FailpointThreadNews>((resolve, reject) => {
     worker.once('message', resolve)
     worker.once('error', reject)
   })
-  if (news.kind === 'failed') {
+  if (status.kind === 'failed') {
     await worker.terminate()
-    throw new Error(`GOFAIL_HTTP: listen tcp ${address}: ${news.reason}`)
+    throw new Error(`GOFAIL_HTTP: listen tcp ${address}: ${status.reason}`)
   }
   const answer = ({ id, request }: { id: number; request: FailpointRequest }): void =>
     requests.postMessage({ id, answer: answerFailpointRequest(request) })
   requests.on('message', answer)
-  answerWaiting = () => {
+  handleQueued = () => {
     for (let next = receiveMessageOnPort(requests); next !== undefined; ) {
       answer(next.message)
       next = receiveMessageOnPort(requests)
     }
   }
-  // A process that has nothing else to do may end.
+  // The server must not keep the process alive.
   requests.unref()
   worker.unref()
   const close = async (): Promise<void> => {
-    answerWaiting = () => undefined
+    handleQueued = () => undefined
     requests.close()
     await worker.terminate()
   }
-  return { port: news.port, close }
+  return { port: status.port, close }
 }

@@ -3,13 +3,13 @@ import { closeSync, openSync } from 'node:fs'
 import type { LockOutcome } from '../ports/disk.js'
 import { isWrittenByOthers } from './file-writers.js'
 
-/** With what our flock ends when the lock is held: no other program has this code for anything. */
+/** The exit status that we request for "lock is held". The tools use it for nothing else. */
 const HELD_STATUS = 109
 
 /**
- * Sets F_OFD_SETLK (37) with F_WRLCK (1) over the whole of descriptor 3, as Linux lays out struct
- * flock on 64-bit machines. Ends with HELD_STATUS when another open file has the lock, with 3 when
- * the lock cannot be asked for.
+ * A Perl script that calls F_OFD_SETLK (37) with F_WRLCK (1) on all of descriptor 3, using the
+ * 64-bit Linux layout of struct flock. Exits with HELD_STATUS if another open file has the lock,
+ * and with 3 on any other failure.
  */
 const OFD_LOCK = `
   open(my $file, "+<&=3") or exit 3;
@@ -25,8 +25,8 @@ interface Tool {
 }
 
 /**
- * Ways to lock, best first. Only the first two are seen by etcd, which uses open-file-description
- * locks on Linux. The last is for BusyBox, whose flock knows no option for the status.
+ * Ways to lock, best first. etcd uses open-file-description locks on Linux, so it sees only the
+ * first two. The last is for BusyBox, whose flock has no option for the exit status.
  */
 const TOOLS: readonly Tool[] = [
   {
@@ -39,7 +39,7 @@ const TOOLS: readonly Tool[] = [
   { command: 'flock', args: ['-n', '3'], heldStatus: 1 },
 ]
 
-/** The tools from here on are tried: those before did not work on this machine. */
+/** Index of the first tool to try; the earlier ones did not work on this machine. */
 let firstTool = 0
 
 function run({ command, args }: Pick<Tool, 'command' | 'args'>, descriptor: number) {
@@ -47,8 +47,8 @@ function run({ command, args }: Pick<Tool, 'command' | 'args'>, descriptor: numb
 }
 
 /**
- * Whether status 1 of the tool means a held lock, and not a usage or another error: then it can
- * share the lock of a file that no one locks, the program that runs here.
+ * Whether the tool's status 1 means "lock is held" rather than a usage or other error. Tested by
+ * taking a shared lock on a file that nobody locks: the Node.js executable.
  */
 function canLock({ command }: Tool): boolean {
   const descriptor = openSync(process.execPath, 'r')
@@ -60,14 +60,12 @@ function canLock({ command }: Tool): boolean {
 }
 
 /**
- * Locks the open file of a descriptor without waiting. Node has no call for it, so another program
- * gets the descriptor as its own and locks the open file description, which we keep when it has
- * ended. Takes 2 to 3 ms.
- *
- * util-linux's flock can set the kind of lock that etcd respects from 2.41 on, perl always can.
- * With neither, an older flock or BusyBox's still keeps other daemons of this kind out. Without any
- * of them the machine's list of open files shows whether another process writes to the file. The
- * outcome is `unsupported` where there is no such list either.
+ * Locks an open file without blocking. Node.js has no API for this, so a child process inherits the
+ * descriptor and locks the open file description. The lock outlives the child. Takes 2 to 3 ms.
+ * Perl and util-linux flock 2.41 or later can take the kind of lock that etcd respects. An older
+ * flock, or BusyBox's, still excludes other instances of this server. Without any of them, /proc is
+ * searched for another process that has the file open for writing. Without /proc the outcome is
+ * `unsupported`.
  */
 export function lockDescriptor(descriptor: number): LockOutcome {
   for (let at = firstTool; at < TOOLS.length; at++) {
@@ -75,8 +73,7 @@ export function lockDescriptor(descriptor: number): LockOutcome {
     const { status, error } = run(tool, descriptor)
     if (status === 0) return 'locked'
     if (status === tool.heldStatus && (status !== 1 || canLock(tool))) return 'held'
-    // A tool that is there and cannot do it never will; a missing one may only be out of PATH for
-    // now.
+    // An installed tool that fails will always fail; a missing one may appear in PATH later.
     if (error === undefined && at === firstTool) firstTool = at + 1
   }
   const isWritten = isWrittenByOthers(descriptor)

@@ -4,9 +4,9 @@ import { constants, fstatSync, readdirSync, readFileSync, statSync } from 'node:
 const PROCESSES = '/proc'
 
 /**
- * Whether another process has the file of a descriptor open for writing; undefined where that
- * cannot be known. It sees the processes of its own container, and of its own user unless it is
- * root's. Two that open a file at the same time see each other: both then keep off it.
+ * Whether another process has this file open for writing; undefined if that cannot be determined.
+ * Sees only processes in the same container and, unless running as root, of the same user. Two
+ * processes that open the file simultaneously see each other, and both back off.
  */
 export function isWrittenByOthers(descriptor: number): boolean | undefined {
   const { dev, ino } = fstatSync(descriptor)
@@ -16,7 +16,7 @@ export function isWrittenByOthers(descriptor: number): boolean | undefined {
   for (const id of processes) {
     if (id === own) continue
     for (const open of namesIn(`${PROCESSES}/${id}/fd`) ?? []) {
-      // Any of it may be gone by now.
+      // The process or the descriptor may be gone by now.
       const file = attempt(() => statSync(`${PROCESSES}/${id}/fd/${open}`))
       if (file?.ino === ino && file.dev === dev && isForWriting(id, open)) return true
     }
@@ -24,7 +24,7 @@ export function isWrittenByOthers(descriptor: number): boolean | undefined {
   return false
 }
 
-/** From the line `flags:` of a descriptor, in octal. */
+/** Reads the octal `flags:` line of the descriptor's fdinfo. */
 function isForWriting(id: string, open: string): boolean {
   const info = attempt(() => readFileSync(`${PROCESSES}/${id}/fdinfo/${open}`, 'latin1'))
   const flags = /^flags:\s*([0-7]+)$/m.exec(info ?? '')?.[1]

@@ -1,10 +1,7 @@
 import type { Socket } from 'node:net'
 import { sleep } from './timers.js'
 
-/**
- * Ends the connections with something written that has not left yet, and waits until it has, for
- * `graceMs` at most.
- */
+/** Ends the connections that have unsent data, and waits up to `graceMs` for it to be flushed. */
 export async function finishWriting(open: Iterable<Socket>, graceMs: number): Promise<void> {
   const busy = [...open].filter((socket) => socket.writableLength > 0)
   if (busy.length === 0) return
@@ -15,7 +12,7 @@ export async function finishWriting(open: Iterable<Socket>, graceMs: number): Pr
         socket.end(resolve)
       }),
   )
-  const given = new AbortController()
-  await Promise.race([Promise.all(finished), sleep(graceMs, given.signal)])
-  given.abort()
+  const timeout = new AbortController()
+  await Promise.race([Promise.all(finished), sleep(graceMs, timeout.signal)])
+  timeout.abort()
 }

@@ -2,7 +2,7 @@ import { type Stats, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { failureText } from '../base/failure-text.js'
 
-/** The nearest folder above a path, or the path itself, that this process can look at. */
+/** The path itself or its nearest ancestor that this process can stat. */
 function nearest(path: string): { readonly path: string; readonly stats: Stats } | undefined {
   for (let at = path; ; at = dirname(at)) {
     try {
@@ -14,8 +14,8 @@ function nearest(path: string): { readonly path: string; readonly stats: Stats }
 }
 
 /**
- * Whose folder it is that this process may not use, and who runs it: in containers users are
- * numbers, and a volume often belongs to another one. '' where that is not the reason.
+ * Explains a permission error by naming the directory's owner and the user of this process. In
+ * containers, a volume often belongs to another uid. Returns '' if ownership is not the cause.
  */
 export function ownerHint(path: string, reason: string | undefined): string {
   const user = process.getuid?.()
@@ -28,7 +28,7 @@ export function ownerHint(path: string, reason: string | undefined): string {
   return ` (${owner}; this process runs as user ${user}, group ${process.getgid?.()})`
 }
 
-/** The text of a failure, with `ownerHint` where the system refused a file or folder. */
+/** The message of an error, with `ownerHint` appended if access to a path was denied. */
 export function failureWithOwner(error: unknown): string {
   const text = failureText(error)
   for (let at = error; at instanceof Error; at = at.cause) {

@@ -18,7 +18,7 @@ const FATAL = 2
 const ALERT_RECORD = 21
 const APPLICATION_RECORD = 23
 const TAG_BYTES = 16
-/** How long the other side may take to read why it was refused, ms. */
+/** How long a rejected client has to read the alert, ms. */
 const LINGER_MS = 1000
 
 interface Suite {
@@ -33,34 +33,33 @@ const SUITES: Readonly<Record<string, Suite>> = {
   TLS_CHACHA20_POLY1305_SHA256: { hash: 'sha256', cipher: 'chacha20-poly1305', keyBytes: 32 },
 }
 
-/** HKDF-Expand-Label of RFC 8446 7.1, for results that one block of the hash has room for. */
+/** HKDF-Expand-Label of RFC 8446 7.1, for outputs no longer than one hash. */
 function expandLabel(hash: string, secret: Uint8Array, label: string, bytes: number): Buffer {
   const name = Buffer.from(`tls13 ${label}`)
   const info = [Buffer.from([0, bytes, name.length]), name, Buffer.from([0, 1])]
   return createHmac(hash, secret).update(Buffer.concat(info)).digest().subarray(0, bytes)
 }
 
-/** The first record that a server sends under its traffic secret of TLS 1.3: an alert. */
+/** Encrypts an alert as the first record under the server's TLS 1.3 traffic secret. */
 export function firstAlert(suite: Suite, secret: Uint8Array, alert: number): Buffer {
   const key = expandLabel(suite.hash, secret, 'key', suite.keyBytes)
   const nonce = expandLabel(suite.hash, secret, 'iv', 12)
   const content = Buffer.from([FATAL, alert, ALERT_RECORD])
-  const head = Buffer.from([APPLICATION_RECORD, 3, 3, 0, content.length + TAG_BYTES])
-  // The types of Node.js want each cipher named; all three are called alike.
+  const header = Buffer.from([APPLICATION_RECORD, 3, 3, 0, content.length + TAG_BYTES])
+  // The Node.js typings have an overload per cipher, but all three have the same API.
   const cipher = createCipheriv(suite.cipher as 'aes-128-gcm', key, nonce, {
     authTagLength: TAG_BYTES,
   })
-  cipher.setAAD(head, { plaintextLength: content.length })
-  return Buffer.concat([head, cipher.update(content), cipher.final(), cipher.getAuthTag()])
+  cipher.setAAD(header, { plaintextLength: content.length })
+  return Buffer.concat([header, cipher.update(content), cipher.final(), cipher.getAuthTag()])
 }
 
 /**
- * Refuses connections of a TLS server inside their handshake, with an alert that says why.
- *
- * Node.js has no call for that: it completes each handshake, and then the socket can only be
- * closed. But while `secureConnection` is emitted nothing of the server's last flight has left, so
- * an alert written to the socket below is the next that the client reads. Up to TLS 1.2 it is in
- * plain text; TLS 1.3 wants it encrypted, with the secret that the event `keylog` has.
+ * Rejects connections of a TLS server during the handshake, with an alert that gives the reason.
+ * Node.js has no API for this: it completes each handshake, after which the socket can only be
+ * closed. But while `secureConnection` is emitted, the server's last flight has not been sent, so
+ * an alert written to the underlying socket is the next record that the client reads. Up to TLS 1.2
+ * the alert is plaintext. TLS 1.3 requires encrypting it with the secret from the `keylog` event.
  */
 export class HandshakeAlerts {
   readonly #secrets = new WeakMap<TLSSocket, Buffer>()
@@ -72,28 +71,28 @@ export class HandshakeAlerts {
     })
   }
 
-  /** Drops what only a refusal needs. */
+  /** Discards the traffic secret, which only a rejection needs. */
   accept(socket: TLSSocket): void {
     this.#secrets.delete(socket)
   }
 
   /**
-   * Ends the connection with this alert. Works only while `secureConnection` is emitted. Where
-   * Node.js does not show the socket below, the connection is closed without a word.
+   * Closes the connection with this alert. Works only while `secureConnection` is emitted. If
+   * Node.js does not expose the underlying socket, the connection is closed without an alert.
    */
   refuse(socket: TLSSocket, alert: Alert): void {
-    const below = underlyingSocket(socket)
+    const underlying = underlyingSocket(socket)
     const record = this.#record(socket, alert)
     this.#secrets.delete(socket)
     socket.on('error', () => undefined)
-    if (below === undefined || record === undefined) {
+    if (underlying === undefined || record === undefined) {
       socket.destroy()
       return
     }
-    below.on('error', () => undefined)
-    below.end(record)
-    // What the client sent meanwhile is read: closing over it would reset the connection, and the
-    // client would not see the alert.
+    underlying.on('error', () => undefined)
+    underlying.end(record)
+    // Drain the client's data: closing with unread data would reset the connection, and the client
+    // would not see the alert.
     socket.resume()
     const timer = setTimeout(() => socket.destroy(), LINGER_MS)
     socket.once('close', () => clearTimeout(timer))

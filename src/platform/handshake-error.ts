@@ -1,4 +1,4 @@
-/** Alerts by number, in the words of Go (RFC 8446 6). */
+/** Go's description of each alert number (RFC 8446 6). */
 const ALERT_TEXTS: Readonly<Record<number, string>> = {
   0: 'close notify',
   10: 'unexpected message',
@@ -30,7 +30,7 @@ const ALERT_TEXTS: Readonly<Record<number, string>> = {
 
 export const NO_TLS = 'tls: first record does not look like a TLS handshake'
 export const TIMED_OUT = 'i/o timeout'
-/** What ends a handshake, by the code of Node.js, in the words of Go. */
+/** Go's message for each handshake error code of Node.js. */
 const TEXTS: Readonly<Record<string, string>> = {
   ERR_SSL_HTTP_REQUEST: NO_TLS,
   ERR_SSL_HTTPS_PROXY_REQUEST: NO_TLS,
@@ -44,7 +44,7 @@ const TEXTS: Readonly<Record<string, string>> = {
   ERR_TLS_HANDSHAKE_TIMEOUT: TIMED_OUT,
 }
 
-/** The caller went away in the middle; a probe of a port does that, and it is no news. */
+/** The client closed the connection during the handshake, which is normal for a port probe. */
 export const HUNG_UP = 'EOF'
 
 /** Why a handshake failed, as etcd logs it. */
@@ -56,9 +56,9 @@ export function handshakeErrorText(error: Error): string {
   // Node.js uses one code for a connection that was reset and one that was closed.
   if (code === 'ECONNRESET')
     return syscall === undefined ? HUNG_UP : 'read: connection reset by peer'
-  // A client that writes before the handshake gets EPROTO for whatever OpenSSL finds.
+  // A client that writes before the handshake gets EPROTO for every OpenSSL error.
   const known = message.includes(':wrong version number:') ? NO_TLS : TEXTS[code]
   if (known !== undefined) return known
-  // OpenSSL's line has its reason in the sixth place: `id:error:code:library:function:reason:file`.
+  // The reason is the sixth field of OpenSSL's `id:error:code:library:function:reason:file`.
   return message.split(':')[5]?.trim() || message.trim()
 }

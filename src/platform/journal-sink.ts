@@ -3,18 +3,18 @@ import { connect, type Socket } from 'node:net'
 import type { LogSink } from './log-sink.js'
 import { setTimeout } from './timers.js'
 
-/** Where the systemd journal takes text line by line, as the output of the services it runs. */
+/** The socket on which the systemd journal receives the output of services, line by line. */
 export const JOURNAL_SOCKET = '/run/systemd/journal/stdout'
-/** Who writes, no unit, priority 6 unless a line's prefix says another; nothing passed on. */
+/** Stream header: identifier, no unit, default priority 6, level prefixes on, no forwarding. */
 const HEADER = 'etcd\n\n6\n1\n0\n0\n0\n'
-/** What may wait for the connection, bytes; the log itself keeps what is beyond it. */
-const EARLY_BYTES_MAX = 1024 * 1024
-/** Between two attempts to connect, ms. */
+/** Bytes buffered while disconnected. `LogOutput` queues anything beyond this. */
+const BUFFERED_BYTES_MAX = 1024 * 1024
+/** Delay between connection attempts, ms. */
 const RETRY_MS = 200
-/** Priorities of syslog by level; etcd gives the same. */
+/** The syslog priority of each level, as in etcd. */
 const PRIORITIES: Readonly<Record<string, number>> = { debug: 7, info: 6, warn: 4, error: 3 }
 const CRITICAL = 2
-/** The level in a line of JSON, or in one with tabs. */
+/** Matches the level in a JSON line or a tab-separated line. */
 const LEVEL = /^\{"level":"(\w+)"|^[^\t]*\t(\w+)\t/
 
 function withPriority(bytes: Uint8Array): Buffer {
@@ -25,22 +25,22 @@ function withPriority(bytes: Uint8Array): Buffer {
 }
 
 /**
- * The systemd journal. Lines wait while it is connected to, also anew after it was restarted; those
- * that still wait when the process ends go to standard error.
+ * Writes to the systemd journal. Lines are buffered while connecting, or reconnecting after a
+ * journal restart. Lines still buffered at exit go to standard error.
  */
 export class JournalSink implements LogSink {
   readonly isStderr = false
   readonly #path: string
   #socket: Socket | undefined
   #isConnected = false
-  #early: Buffer[] = []
-  #earlyBytes = 0
+  #buffered: Buffer[] = []
+  #bufferedBytes = 0
 
   constructor(path: string) {
     this.#path = path
     this.#connect()
     process.once('exit', () => {
-      for (const line of this.#early) writeSync(2, line.subarray(line.indexOf('>') + 1))
+      for (const line of this.#buffered) writeSync(2, line.subarray(line.indexOf('>') + 1))
     })
   }
 
@@ -50,9 +50,9 @@ export class JournalSink implements LogSink {
 
   write(bytes: Uint8Array): number {
     if (!this.#isConnected) {
-      if (this.#earlyBytes + bytes.length > EARLY_BYTES_MAX) return 0
-      this.#early.push(withPriority(bytes))
-      this.#earlyBytes += bytes.length
+      if (this.#bufferedBytes + bytes.length > BUFFERED_BYTES_MAX) return 0
+      this.#buffered.push(withPriority(bytes))
+      this.#bufferedBytes += bytes.length
     } else if (this.#socket === undefined || this.#socket.writableLength > 0) return 0
     else this.#socket.write(withPriority(bytes))
     return bytes.length
@@ -64,11 +64,11 @@ export class JournalSink implements LogSink {
     socket.unref()
     socket.once('connect', () => {
       this.#isConnected = true
-      socket.write(Buffer.concat([Buffer.from(HEADER), ...this.#early]))
-      this.#early = []
-      this.#earlyBytes = 0
+      socket.write(Buffer.concat([Buffer.from(HEADER), ...this.#buffered]))
+      this.#buffered = []
+      this.#bufferedBytes = 0
     })
-    // Closing follows, whatever the reason.
+    // Every error is followed by `close`.
     socket.on('error', () => undefined)
     socket.once('close', () => {
       this.#isConnected = false

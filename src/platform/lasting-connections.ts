@@ -1,24 +1,24 @@
 import type { TLSSocket } from 'node:tls'
 import { setInterval } from './timers.js'
 
-/** Looks at open connections again, for as long as they last. */
+/** Runs a periodic check on each open connection. */
 export class LastingConnections {
-  /** With the time at which each came in, ms since 1970. */
+  /** When each connection was accepted, ms since 1970. */
   readonly #open = new Map<TLSSocket, number>()
   readonly #intervalMs: number
-  readonly #judge: (socket: TLSSocket, sinceMs: number) => void
+  readonly #check: (socket: TLSSocket, sinceMs: number) => void
   #timer: NodeJS.Timeout | undefined
 
-  /** `judge` gets each open connection once in `intervalMs`, and may close it. */
-  constructor(intervalMs: number, judge: (socket: TLSSocket, sinceMs: number) => void) {
+  /** `check` is called for each open connection every `intervalMs`, and may close it. */
+  constructor(intervalMs: number, check: (socket: TLSSocket, sinceMs: number) => void) {
     this.#intervalMs = intervalMs
-    this.#judge = judge
+    this.#check = check
   }
 
   add(socket: TLSSocket): void {
     this.#open.set(socket, Date.now())
     this.#timer ??= setInterval(() => {
-      for (const [one, sinceMs] of this.#open) this.#judge(one, sinceMs)
+      for (const [one, sinceMs] of this.#open) this.#check(one, sinceMs)
     }, this.#intervalMs)
     socket.once('close', () => {
       this.#open.delete(socket)

@@ -11,13 +11,15 @@ import { basename, dirname, extname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 
-/** When a log file is put aside, and what becomes of it. All zero: at 100 MB, and kept. */
+/**
+ * When a log file is rotated, and how long rotated files are kept. All zero: at 100 MB, forever.
+ */
 export interface RotationRules {
   /** 0 = 100. */
   readonly megabytesMax: number
-  /** Days that a file put aside is kept; 0 = for ever. */
+  /** Days to keep a rotated file; 0 = forever. */
   readonly daysMax: number
-  /** How many of them are kept; 0 = all. */
+  /** Number of rotated files to keep; 0 = all. */
   readonly filesMax: number
   readonly isLocalTime: boolean
   readonly isCompressed: boolean
@@ -29,16 +31,16 @@ const DAY_MS = 24 * 60 * 60 * 1000
 const NEWLINE = 0x0a
 const COMPRESSED = '.gz'
 
-/** `2026-12-18T04-25-09.123`, of the local time or UTC: names sort by age. */
+/** `2026-12-18T04-25-09.123`, in local time or UTC, so that names sort by age. */
 function stamp(now: Date, isLocalTime: boolean): string {
   const offsetMs = isLocalTime ? now.getTimezoneOffset() * 60_000 : 0
   return new Date(now.getTime() - offsetMs).toISOString().slice(0, -1).replaceAll(':', '-')
 }
 
 /**
- * A log file. With rules it is put aside when it is full, as etcd does: `log.txt` becomes
- * `log-2026-12-18T04-25-09.123.txt`, and files that are too many or too old are removed. What fails
- * on the way costs no line: the file grows on.
+ * A log file. With rules, it is rotated when full, as in etcd: `log.txt` becomes
+ * `log-2026-12-18T04-25-09.123.txt`, and excess or expired files are removed. A failed rotation
+ * loses no lines: the file keeps growing.
  */
 export class LogFile {
   readonly #path: string
@@ -47,23 +49,23 @@ export class LogFile {
   #bytesMax = Number.POSITIVE_INFINITY
   #descriptor: number | undefined
   #bytes = 0
-  /** A line was written in part: its rest belongs into the same file. */
+  /** A line was partly written, and its remainder belongs in the same file. */
   #isInLine = false
   #tidying: Promise<void> = Promise.resolve()
 
-  /** `open` opens the file at the path to be appended to, and makes it when it is not there. */
+  /** `open` opens the path for appending, and creates the file if it is missing. */
   constructor(path: string, rules: RotationRules | undefined, open: () => number) {
     this.#path = path
     this.#rules = rules
     this.#open = open
   }
 
-  /** Opens the file now, so that an error is met at the start. */
+  /** Opens the file now, so that errors surface at startup. */
   prepare(): void {
     this.#descriptor = this.#open()
     const found = fstatSync(this.#descriptor)
     this.#bytes = found.size
-    // A device or a pipe is never put aside.
+    // A device or a pipe is never rotated.
     if (this.#rules === undefined || !found.isFile()) return
     this.#bytesMax = (this.#rules.megabytesMax || DEFAULT_MEGABYTES) * MEGABYTE
   }
@@ -79,7 +81,7 @@ export class LogFile {
     return taken
   }
 
-  /** Resolves when files put aside are compressed and removed. */
+  /** Resolves when rotated files have been compressed and pruned. */
   tidied(): Promise<void> {
     return this.#tidying
   }
@@ -88,12 +90,12 @@ export class LogFile {
     const extension = extname(this.#path)
     const stem = this.#path.slice(0, this.#path.length - extension.length)
     const old = this.#descriptor
-    // On failure it is tried again when as much has been written once more.
+    // After a failure, retry when the same amount has been written again.
     this.#bytes = 0
     try {
       renameSync(this.#path, `${stem}-${stamp(new Date(), rules.isLocalTime)}${extension}`)
     } catch (error) {
-      // Another program may have moved it; a new one is begun all the same.
+      // Another program may have moved the file; start a new one anyway.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') return
     }
     try {
@@ -106,17 +108,17 @@ export class LogFile {
   }
 
   async #tidy({ daysMax, filesMax, isCompressed }: RotationRules): Promise<void> {
-    const folder = dirname(this.#path)
+    const directory = dirname(this.#path)
     const extension = extname(this.#path)
     const prefix = `${basename(this.#path, extension)}-`
-    const isAside = (name: string): boolean =>
+    const isRotated = (name: string): boolean =>
       name.startsWith(prefix) &&
       /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/.test(
         name.slice(prefix.length).replace(COMPRESSED, '').replace(extension, ''),
       )
-    const newestFirst = (await readdir(folder)).filter(isAside).sort().reverse()
+    const newestFirst = (await readdir(directory)).filter(isRotated).sort().reverse()
     for (const [at, name] of newestFirst.entries()) {
-      const path = join(folder, name)
+      const path = join(directory, name)
       const isTooMany = filesMax > 0 && at >= filesMax
       const isTooOld = daysMax > 0 && Date.now() - (await stat(path)).mtimeMs > daysMax * DAY_MS
       if (isTooMany || isTooOld) await rm(path, { force: true })
@@ -125,7 +127,7 @@ export class LogFile {
   }
 }
 
-/** The original goes only when the compressed file is whole. */
+/** Removes the original only when the compressed file is complete. */
 async function compress(path: string): Promise<void> {
   const unfinished = `${path}.tmp`
   try {

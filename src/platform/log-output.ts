@@ -2,31 +2,33 @@ import { failureText } from '../base/failure-text.js'
 import type { LogSink } from './log-sink.js'
 import { setTimeout } from './timers.js'
 
-/** What may wait for an output that takes nothing; lines beyond it are lost. */
+/** Queue limit for a stalled output. Further lines are dropped. */
 const PENDING_BYTES_MAX = 1024 * 1024
-/** Between two attempts: a reader makes room soon, a disk or a broken pipe seldom. */
+/** Retry delays. A slow reader catches up soon; a full disk or a broken pipe rarely recovers. */
 const READER_RETRY_MS = 50
 const FAILURE_RETRY_MS = 1000
-/** How long the end of the process waits for a reader. */
+/** How long an exiting process waits for a slow reader. */
 const FLUSH_MS = 1000
 const FLUSH_STEP_MS = 10
-/** A disk that is full on and off is reported once in this time. */
+/** Minimum interval between reports, for a disk that is intermittently full. */
 const REPORT_INTERVAL_MS = 60_000
 
 export interface LogOutputEvents {
-  /** Lines wait or are lost. Called once until `onResumed`, and at most once a minute. */
+  /**
+   * Lines are being queued or dropped. Called once until `onResumed`, and at most once a minute.
+   */
   onStalled(error: string): void
-  /** All that waited is written; `lostLines` were lost since the last time. */
+  /** The queue has drained. `lostLines` were dropped since the previous call. */
   onResumed(lostLines: number): void
 }
 
-const NO_ROOM = Object.assign(new Error('no room'), { code: 'EAGAIN' })
+const WOULD_BLOCK = Object.assign(new Error('no room'), { code: 'EAGAIN' })
 const isFull = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EAGAIN'
 
 /**
- * One output of the log. A failed write never reaches the caller: the line waits, the write is
- * tried again, and a line that finds too much waiting is lost and counted. Order is kept, and a
- * line that was written in part is finished first.
+ * One output of the server log. A failed write never reaches the caller: the line is queued and
+ * retried, or dropped and counted if the queue is full. Order is preserved, and a partly written
+ * line is finished first.
  */
 export class LogOutput {
   readonly #sink: LogSink
@@ -34,7 +36,7 @@ export class LogOutput {
   readonly #pending: Uint8Array[] = []
   #pendingBytes = 0
   #lostLines = 0
-  /** Lost since the output last took everything. */
+  /** Lines dropped since the queue was last empty. */
   #lostNow = 0
   #isReported = false
   #reportedMs = Number.NEGATIVE_INFINITY
@@ -50,16 +52,16 @@ export class LogOutput {
     return this.#lostLines
   }
 
-  /** What the output has yet to take, bytes. */
+  /** Bytes in the queue. */
   get waitingBytes(): number {
     return this.#pendingBytes
   }
 
   write(line: string): void {
     const bytes = Buffer.from(line)
-    // After the first lost line all are lost until there is room again: one gap, not many.
+    // After one dropped line, drop all until the queue drains: one gap rather than many.
     if (this.#lostNow > 0 || this.#pendingBytes + bytes.length > PENDING_BYTES_MAX) {
-      this.#lose()
+      this.#drop()
       return
     }
     this.#pending.push(bytes)
@@ -67,7 +69,7 @@ export class LogOutput {
     if (this.#retry === undefined) this.#drain()
   }
 
-  /** Writes what waits before the process ends; waits a moment for a reader, not for a disk. */
+  /** Drains the queue before exit. Waits briefly for a slow reader, but not for a full disk. */
   flush(): void {
     for (let waitedMs = 0; this.#pending.length > 0; waitedMs += FLUSH_STEP_MS) {
       const error = this.#writePending()
@@ -78,19 +80,19 @@ export class LogOutput {
     }
   }
 
-  #lose(): void {
+  #drop(): void {
     this.#lostLines++
     this.#lostNow++
-    if (this.#lostNow === 1) this.#report('the reader does not read')
+    if (this.#lostNow === 1) this.#report('the reader is not keeping up')
   }
 
-  /** Returns what stopped it, or undefined when nothing waits any more. */
+  /** Returns the error that stopped it, or undefined if the queue is empty. */
   #writePending(): unknown {
     let written = 0
     try {
       for (let bytes = this.#pending[0]; bytes !== undefined; bytes = this.#pending[written]) {
         const taken = this.#sink.write(bytes)
-        if (taken === 0) return NO_ROOM
+        if (taken === 0) return WOULD_BLOCK
         this.#pendingBytes -= taken
         if (taken < bytes.length) this.#pending[written] = bytes.subarray(taken)
         else written++

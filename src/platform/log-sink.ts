@@ -2,8 +2,8 @@ export interface LogSink {
   /** Whether this is the process's standard error. */
   readonly isStderr: boolean
   /**
-   * Writes and returns how many bytes were taken; 0 while a reader has made no room. Throws what
-   * the system reports, which may be `EAGAIN` for the same.
+   * Writes without blocking and returns the number of bytes accepted, 0 if the output is full.
+   * Throws system errors, including `EAGAIN`, which also means full.
    */
   write(bytes: Uint8Array): number
 }

@@ -11,23 +11,23 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'dpanic' | 'panic' 
 export interface LogOptions {
   /** Lines below this are not written. */
   readonly level: LogLevel
-  /** Levels of single packages (log-packages.ts) instead of that; `*` = of all others. */
+  /** Per-package levels that override `level`; `*` = all other packages. */
   readonly packageLevels?: ReadonlyMap<string, LogLevel>
   /** `json` is zap's shape; `console` is zap's tab-separated form. */
   readonly format: 'json' | 'console'
   /** `stderr`, `stdout` or file paths; `default` means stderr. */
   readonly outputs: readonly string[]
-  /** When files are put aside; without it they grow. */
+  /** Rotation of log files. Without it they grow indefinitely. */
   readonly rotation?: RotationRules | undefined
 }
 
-/** A Log that the process owns: it can also write the last line of a life, and be flushed. */
+/** The Log that the process owns. It can also log a fatal error, and be flushed. */
 export interface ProcessLog extends Log {
-  /** The line etcd writes at zap's fatal level; the caller ends the process. */
+  /** Logs at zap's fatal level, as etcd does. The caller exits the process. */
   fatal(message: string, fields?: LogFields): void
-  /** Writes what waits for a slow reader, for a moment at most. */
+  /** Writes queued lines, waiting only briefly for a slow reader. */
   flush(): void
-  /** How many lines were lost, by output: full disks, closed pipes, readers that do not read. */
+  /** Lines dropped per output, because of a full disk, a closed pipe or a stalled reader. */
   lostLines(): ReadonlyMap<string, number>
 }
 
@@ -48,8 +48,8 @@ const PINO_LEVELS = {
 const zapTimestamp = (): string => `${new Date().toISOString().slice(0, -1)}000Z`
 
 function callerField(): string {
-  const place = takeCallSite()
-  return place === undefined ? '' : `,"caller":"${place}"`
+  const site = takeCallSite()
+  return site === undefined ? '' : `,"caller":"${site}"`
 }
 
 /** One tab-separated line: time, level, caller, message, fields as JSON. */
@@ -60,7 +60,7 @@ function consoleLine(line: string): string {
   return `${columns.join('\t')}\n`
 }
 
-/** From the least severe on. */
+/** In ascending severity. */
 const SEVERITIES: readonly LogLevel[] = [
   'debug',
   'info',
@@ -71,37 +71,36 @@ const SEVERITIES: readonly LogLevel[] = [
   'fatal',
 ]
 
-/** The least severe level that a line of some package may have. */
+/** The lowest level that is enabled for any package. */
 const lowestLevel = ({ level, packageLevels }: LogOptions): LogLevel => {
-  const asked = [packageLevels?.get('*') ?? level, ...(packageLevels?.values() ?? [])]
-  return SEVERITIES.find((known) => asked.includes(known)) ?? level
+  const levels = [packageLevels?.get('*') ?? level, ...(packageLevels?.values() ?? [])]
+  return SEVERITIES.find((known) => levels.includes(known)) ?? level
 }
 
 type OpenOutputs = ReadonlyMap<string, LogOutput>
 
 /**
- * Opens the outputs. What happens to one of them is reported on all, and on standard error though
- * it may not be among them: an operator looks there when a log ends.
+ * Opens the outputs. A failure of one is reported on all of them, and always on standard error,
+ * where an operator looks when a log stops.
  */
 function openOutputs({ outputs: names, format, rotation }: LogOptions): OpenOutputs {
   const outputs = new Map<string, LogOutput>()
-  let besides: LogOutput | undefined
+  let extraStderr: LogOutput | undefined
   let hasStderr = false
   const report = (msg: string, fields: LogFields): void => {
     const line = `${JSON.stringify({ level: 'warn', ts: zapTimestamp(), msg, ...fields })}\n`
     const text = format === 'json' ? line : consoleLine(line)
     for (const output of outputs.values()) output.write(text)
     if (hasStderr) return
-    besides ??= open('stderr').output
-    besides.write(text)
+    extraStderr ??= open('stderr').output
+    extraStderr.write(text)
   }
   const open = (name: string): { readonly output: LogOutput; readonly isStderr: boolean } => {
     const sink = openLogSink(name, rotation)
     const output = new LogOutput(sink, {
       onStalled: (error) =>
-        report('failed to write the log, going on without', { output: name, error }),
-      onResumed: (lines) =>
-        report('the log is written again', { output: name, 'lost-lines': lines }),
+        report('failed to write the log; continuing without it', { output: name, error }),
+      onResumed: (lines) => report('log output has resumed', { output: name, 'lost-lines': lines }),
     })
     return { output, isStderr: sink.isStderr }
   }
@@ -114,8 +113,8 @@ function openOutputs({ outputs: names, format, rotation }: LogOptions): OpenOutp
 }
 
 /**
- * Logs through pino in zap's JSON shape: level, ts, msg, then the fields. Throws when an output
- * cannot be opened. Afterwards no output can fail the caller or hold it up.
+ * Logs through pino in zap's JSON shape: level, ts, msg, then the fields. Throws if an output
+ * cannot be opened. After that, logging never throws or blocks.
  */
 export function createLog(options: LogOptions): ProcessLog {
   const outputs = openOutputs(options)
@@ -139,7 +138,7 @@ export function createLog(options: LogOptions): ProcessLog {
       base: null,
       timestamp: () => `,"ts":"${zapTimestamp()}"${callerField()}`,
       messageKey: 'msg',
-      // JSON has no fields for an Error: it would be {}.
+      // An Error would serialize to {}.
       serializers: { error: (error: unknown) => (error instanceof Error ? error.stack : error) },
       formatters: { level: (label) => ({ level: label }) },
     },

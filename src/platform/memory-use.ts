@@ -18,8 +18,8 @@ export function residentBytes(): number {
 }
 
 /**
- * Bytes that the process keeps and the system cannot take back: what counts against the limit of a
- * container. Elsewhere than on Linux all that is resident. Never throws.
+ * Resident memory that the kernel cannot reclaim, which counts against a container's limit. On
+ * systems other than Linux, the whole resident set. Never throws.
  */
 export function anonymousBytes(): number {
   try {

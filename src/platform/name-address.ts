@@ -6,13 +6,13 @@ interface Found {
   readonly family: number
 }
 
-/** Of the addresses of a name the one that Go takes: the first of IPv4, where there is one. */
+/** The address that Go would choose: the first IPv4 address, if there is one. */
 export const preferredOf = (found: readonly Found[]): string | undefined =>
   (found.find(({ family }) => family === 4) ?? found[0])?.address
 
 /**
- * The address that a host stands for. Many machines have `localhost` for ::1 first, and clients
- * that dial 127.0.0.1. Rejects with the system's reason.
+ * Resolves a host, preferring IPv4: many machines list ::1 first for `localhost`, while clients
+ * dial 127.0.0.1. Rejects with the resolver's error.
  */
 export async function addressOf(host: string): Promise<string> {
   return isIP(host) === 0 ? (preferredOf(await lookup(host, { all: true })) ?? host) : host

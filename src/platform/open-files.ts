@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
 /**
- * How many descriptors this process may have open; Node.js has raised the limit as far as it may.
- * Undefined = without a limit, or a system that does not tell.
+ * The open-file limit of this process, which Node.js has raised as far as permitted. Undefined if
+ * unlimited or unknown.
  */
 export function openFilesMax(path = '/proc/self/limits'): number | undefined {
   try {
@@ -13,7 +13,7 @@ export function openFilesMax(path = '/proc/self/limits'): number | undefined {
   }
 }
 
-/** Open descriptors of this process; 0 on a system that does not tell. */
+/** Open descriptors of this process; 0 if unknown. */
 export function openFileCount(): number {
   try {
     return readdirSync('/proc/self/fd').length
@@ -22,10 +22,7 @@ export function openFileCount(): number {
   }
 }
 
-/**
- * Bytes that the network of this process has received and sent since it began; undefined where the
- * system does not tell.
- */
+/** Total bytes received and sent in the network namespace of this process; undefined if unknown. */
 export function networkBytes(
   path = '/proc/self/net/netstat',
 ): { readonly received: number; readonly sent: number } | undefined {
@@ -43,7 +40,7 @@ export function networkBytes(
   }
 }
 
-/** Threads of this process; undefined where the system does not tell. */
+/** Threads of this process; undefined if unknown. */
 export function threadCount(): number | undefined {
   try {
     const text = readFileSync('/proc/self/status', 'latin1')

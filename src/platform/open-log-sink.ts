@@ -1,4 +1,4 @@
-/** The doors that log lines leave by. None of them waits: what has no room takes nothing. */
+/** Opens the destinations of the server log. None of them blocks: a full one accepts 0 bytes. */
 import {
   constants,
   existsSync,
@@ -21,7 +21,7 @@ const { O_APPEND, O_CREAT, O_NOCTTY, O_NONBLOCK, O_RDWR, O_WRONLY } = constants
 const FILE_MODE = 0o666
 /** The output that is the systemd journal. */
 export const JOURNAL_OUTPUT = 'systemd/journal'
-/** The disk is full: a file that cannot be made for this reason is tried again, not refused. */
+/** Disk-full errors. If they prevent creating a log file, it is retried and startup continues. */
 const FULL = new Set(['ENOSPC', 'EDQUOT'])
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
@@ -32,8 +32,8 @@ const descriptorSink = (descriptor: number, isStderr: boolean): LogSink => ({
 })
 
 /**
- * A socket, or a pipe of another user: it cannot be opened anew. Node's own stream does not wait
- * either. It is given one line at a time, so that what waits is counted in one place.
+ * For a socket or another user's pipe, which cannot be reopened. The Node.js stream does not block
+ * either. It gets one line at a time, so that only `LogOutput` queues lines.
  */
 function streamSink(stream: NodeJS.WriteStream, isStderr: boolean): LogSink {
   let failure: Error | undefined
@@ -52,9 +52,9 @@ function streamSink(stream: NodeJS.WriteStream, isStderr: boolean): LogSink {
 }
 
 /**
- * Standard output or error. A pipe whose reader sleeps would stop the whole process at a write, so
- * it is opened anew to be written without waiting; the flag on the inherited descriptor would be
- * seen by every process that shares it.
+ * Standard output or error. Writing to a pipe with a stalled reader would block the process, so the
+ * pipe is reopened as non-blocking. Setting the flag on the inherited descriptor would affect every
+ * process that shares it.
  */
 function standardSink(descriptor: 1 | 2): LogSink {
   const isStderr = descriptor === 2
@@ -68,7 +68,7 @@ function standardSink(descriptor: 1 | 2): LogSink {
   }
 }
 
-/** A named pipe opened for both directions needs no reader to be there, now or later. */
+/** A named pipe that is opened read-write never needs a reader. */
 const flagsFor = (found: Stats | undefined): number =>
   O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | (found?.isFIFO() ? O_RDWR : O_WRONLY)
 
@@ -106,8 +106,8 @@ function openOutput(output: string, rotation: RotationRules | undefined): LogSin
 
 /**
  * Opens `stdout`, `stderr`, `default` (standard error), `systemd/journal`, a path or a `file:` URL.
- * Throws with the output and the reason when it cannot be written; a full disk is no such reason.
- * `rotation` is for files.
+ * Throws with the output's name and the reason if it cannot be opened, unless the disk is full.
+ * `rotation` applies to files.
  */
 export function openLogSink(output: string, rotation?: RotationRules): LogSink {
   try {

@@ -4,12 +4,12 @@ import { systemAuthorities } from './system-authorities.js'
 import { opensslCiphers, secureVersion, type TlsVersion } from './tls.js'
 import { type Trust, trustIn } from './trusted-authorities.js'
 
-/** TLS of connections that we dial without listening ourselves. Paths; '' = not given. */
+/** TLS options of a pure client, which has no listener. Files are paths; '' = not given. */
 export interface OutgoingTlsOptions {
-  /** What we show when we are asked who we are; '' = nothing. */
+  /** The client certificate; '' = none. */
   readonly certFile: string
   readonly keyFile: string
-  /** Whom we trust; '' = the authorities of the machine. */
+  /** The trusted CAs; '' = the system's. */
   readonly trustedCaFile: string
   /** Whether to trust any server. */
   readonly skipVerification: boolean
@@ -20,7 +20,7 @@ export interface OutgoingTlsOptions {
   readonly cipherSuites: readonly string[]
 }
 
-/** What a gRPC client shows and trusts, in PEM; without authorities those of the machine. */
+/** A gRPC client's TLS context from PEM data. Without `ca`, the system's CAs are trusted. */
 export function outgoingContext(pem: {
   readonly ca: string | Buffer | undefined
   readonly cert: string | Buffer | undefined
@@ -29,7 +29,7 @@ export function outgoingContext(pem: {
   const ca = pem.ca ?? systemAuthorities()
   return createSecureContext({
     ciphers: opensslCiphers([]),
-    // As in Go, each certificate of the file is an anchor, an intermediate authority too.
+    // As in Go, every certificate in the file is a trust anchor, even an intermediate CA.
     allowPartialTrustChain: true,
     ...(ca === undefined ? {} : { ca }),
     ...(pem.cert === undefined ? {} : { cert: pem.cert }),
@@ -38,9 +38,9 @@ export function outgoingContext(pem: {
 }
 
 /**
- * Gives the options of one connection each time it is called: certificate, key and authorities are
- * read again when their files changed. Throws when a file cannot be read at first, or certificate
- * and key do not belong together.
+ * Returns a function that gives the options for one connection. Certificate, key and CAs are
+ * reloaded when their files change. Throws if a file cannot be read initially, or if certificate
+ * and key do not match.
  */
 export function outgoingTls(options: OutgoingTlsOptions): () => ConnectionOptions {
   const { certFile, keyFile, trustedCaFile, maxVersion } = options
@@ -54,15 +54,23 @@ export function outgoingTls(options: OutgoingTlsOptions): () => ConnectionOption
     allowPartialTrustChain: true,
     ...(maxVersion === undefined ? {} : { maxVersion: secureVersion(maxVersion) }),
   }
-  let made:
-    | { readonly shown: CertificatePair | undefined; readonly trust: Trust; context: SecureContext }
+  let cached:
+    | {
+        readonly presented: CertificatePair | undefined
+        readonly trust: Trust
+        context: SecureContext
+      }
     | undefined
   return () => {
-    const shown = pair?.current()
+    const presented = pair?.current()
     const trust = trustNow()
-    const dialled = { ...common, ...shown, ...(trust.pem === undefined ? {} : { ca: trust.pem }) }
-    if (made === undefined || made.shown !== shown || made.trust !== trust)
-      made = { shown, trust, context: createSecureContext(dialled) }
-    return { ...dialled, secureContext: made.context }
+    const dialled = {
+      ...common,
+      ...presented,
+      ...(trust.pem === undefined ? {} : { ca: trust.pem }),
+    }
+    if (cached === undefined || cached.presented !== presented || cached.trust !== trust)
+      cached = { presented, trust, context: createSecureContext(dialled) }
+    return { ...dialled, secureContext: cached.context }
   }
 }

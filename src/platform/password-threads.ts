@@ -1,8 +1,7 @@
 /**
- * Passwords hashed by bcrypt on threads of their own, so that heartbeats and other clients do not
- * wait meanwhile. A thread is started when there is work for it and ended when there has been none
- * for a while: most members never check a password. Where there are users one thread stays, since a
- * start takes as long as half a hash.
+ * Runs bcrypt on worker threads, so that it does not block heartbeats and other clients. Threads
+ * start on demand and exit when idle: most members never check a password. If there are users, one
+ * thread is kept, because starting one takes half as long as a hash.
  */
 
 import { availableParallelism } from 'node:os'
@@ -13,23 +12,23 @@ import { builtProgram } from './built-program.js'
 import { RightPasswords } from './right-passwords.js'
 import { setTimeout } from './timers.js'
 
-/** Threads at most; one processor is left to the member. */
+/** Thread limit. One CPU core is also left to the main thread. */
 export const PASSWORD_THREADS_MAX = 4
-/** Passwords that wait for a thread; more are refused. They are worth half a minute of one. */
+/** Queue limit, about half a minute of work for one thread. Further jobs are rejected. */
 export const PASSWORDS_WAITING_MAX = 256
-/** How long a thread is kept without work, ms. */
+/** How long an idle thread is kept, ms. */
 export const PASSWORD_THREAD_IDLE_MS = 30_000
-/** What bcrypt looks at; Go refuses to hash more. Bytes of UTF-8. */
+/** bcrypt uses only this many UTF-8 bytes, and Go rejects longer passwords. */
 export const PASSWORD_BYTES_MAX = 72
 
-/** What a thread is asked; it answers with the hash or with whether it is right. */
+/** A job for a worker, which responds with the hash or with whether the password matches. */
 export type PasswordJob =
   | { readonly kind: 'hash'; readonly password: string; readonly cost: number }
   | { readonly kind: 'check'; readonly password: string; readonly hash: string }
 
 type Result = { readonly kind: 'result'; readonly value: unknown } | PasswordFailure
 
-interface Waiting {
+interface PendingJob {
   readonly job: PasswordJob
   readonly done: (result: Result) => void
   readonly caller: WaitingCaller | undefined
@@ -38,22 +37,22 @@ interface Waiting {
 export interface PasswordThreadsOptions {
   /** bcrypt's cost, 4 to 31; each step doubles the time. etcd's v2 API uses 10. */
   readonly cost: number
-  /** Default: one less than there are processors, from 1 to PASSWORD_THREADS_MAX. */
+  /** Default: the number of CPU cores minus one, from 1 to PASSWORD_THREADS_MAX. */
   readonly threadsMax?: number
   /** Default PASSWORDS_WAITING_MAX. */
   readonly waitingMax?: number
-  /** How long a thread is kept without work, ms. Default PASSWORD_THREAD_IDLE_MS. */
+  /** How long an idle thread is kept, ms. Default PASSWORD_THREAD_IDLE_MS. */
   readonly idleMs?: number
-  /** Whether one thread stays though there is no work. Default: none does. */
+  /** Whether to keep one thread even when idle. Default: no. */
   readonly isKept?: () => boolean
-  /** The thread's program. Default: the one that was built beside this module. */
+  /** The worker's program. Default: the bundled one. */
   readonly program?: URL
 }
 
-/** One thread: starting and working, or idle until its timer ends it. */
+/** A worker thread with its current job or its idle timer. */
 class Thread {
   readonly worker: Worker
-  current: Waiting | undefined
+  current: PendingJob | undefined
   idleTimer: NodeJS.Timeout | undefined
 
   constructor(program: URL) {
@@ -69,10 +68,10 @@ export class PasswordThreads implements Passwords {
   readonly #isKept: () => boolean
   readonly #program: URL
   readonly #threads = new Set<Thread>()
-  #waiting: Waiting[] = []
-  readonly #right = new RightPasswords()
-  /** Who asks for a check that is under way already, by its digest. */
-  readonly #sharing = new Map<string, ((result: Result) => void)[]>()
+  #waiting: PendingJob[] = []
+  readonly #cache = new RightPasswords()
+  /** The callbacks of each check in flight, by digest. Identical checks share one job. */
+  readonly #checksInFlight = new Map<string, ((result: Result) => void)[]>()
   #isClosed = false
 
   constructor(options: PasswordThreadsOptions) {
@@ -90,12 +89,13 @@ export class PasswordThreads implements Passwords {
     return this.#threads.size
   }
 
-  /** Starts the thread that stays, if one is to stay: the first password need not wait for it. */
+  /** Starts the permanent thread, if one is kept, so that the first password need not wait. */
   prepare(): void {
-    if (!this.#isClosed && this.#threads.size === 0 && this.#isKept()) this.#rest(this.#start())
+    if (!this.#isClosed && this.#threads.size === 0 && this.#isKept())
+      this.#startIdleTimer(this.#start())
   }
 
-  /** The same threads, which hash at another cost. */
+  /** A view of the same pool that hashes at another cost. */
   withCost(cost: number): Passwords {
     return {
       hash: (password, done, caller) => this.#hash(password, cost, done, caller),
@@ -119,44 +119,44 @@ export class PasswordThreads implements Passwords {
     }
     const onResult = (result: Result): void =>
       done(result.kind === 'result' ? { kind: 'hash', hash: String(result.value) } : result)
-    this.#ask({ kind: 'hash', password, cost }, onResult, caller)
+    this.#enqueue({ kind: 'hash', password, cost }, onResult, caller)
   }
 
   check(hash: string, password: string, done: (outcome: CheckOutcome) => void): void {
-    const digest = this.#right.digestOf(hash, password)
-    const answer = (result: Result): void =>
+    const digest = this.#cache.digestOf(hash, password)
+    const respond = (result: Result): void =>
       done(result.kind === 'result' ? { kind: 'checked', isRight: result.value === true } : result)
-    const sharing = this.#sharing.get(digest)
-    if (this.#right.has(digest)) setImmediate(answer, { kind: 'result', value: true })
-    else if (sharing === undefined) {
-      const all = [answer]
-      this.#sharing.set(digest, all)
-      this.#ask({ kind: 'check', password, hash }, (result) => {
-        this.#sharing.delete(digest)
-        if (result.kind === 'result' && result.value === true) this.#right.add(digest)
+    const waiters = this.#checksInFlight.get(digest)
+    if (this.#cache.has(digest)) setImmediate(respond, { kind: 'result', value: true })
+    else if (waiters === undefined) {
+      const all = [respond]
+      this.#checksInFlight.set(digest, all)
+      this.#enqueue({ kind: 'check', password, hash }, (result) => {
+        this.#checksInFlight.delete(digest)
+        if (result.kind === 'result' && result.value === true) this.#cache.add(digest)
         for (const one of all) one(result)
       })
-    } else if (sharing.length < this.#waitingMax) sharing.push(answer)
-    else setImmediate(answer, { kind: 'busy' })
+    } else if (waiters.length < this.#waitingMax) waiters.push(respond)
+    else setImmediate(respond, { kind: 'busy' })
   }
 
-  /** Ends all threads; the callbacks that wait get a failure. */
+  /** Stops all threads, and fails the pending jobs. */
   async close(): Promise<void> {
     this.#isClosed = true
     const threads = [...this.#threads]
     const waiting = this.#waiting.splice(0)
-    for (const thread of threads) this.#lose(thread, 'closed')
+    for (const thread of threads) this.#removeThread(thread, 'closed')
     for (const { done } of waiting) done({ kind: 'failed', reason: 'closed' })
     await Promise.all(threads.map(({ worker }) => worker.terminate()))
   }
 
-  #ask(job: PasswordJob, done: (result: Result) => void, caller?: WaitingCaller): void {
+  #enqueue(job: PasswordJob, done: (result: Result) => void, caller?: WaitingCaller): void {
     this.#dropCancelled()
     if (this.#isClosed) setImmediate(done, { kind: 'failed', reason: 'closed' })
     else if (this.#waiting.length >= this.#waitingMax) setImmediate(done, { kind: 'busy' })
     else {
       this.#waiting.push({ job, done, caller })
-      this.#advance()
+      this.#dispatch()
     }
   }
 
@@ -169,8 +169,8 @@ export class PasswordThreads implements Passwords {
     })
   }
 
-  /** Gives what waits to threads that are idle, or new. */
-  #advance(): void {
+  /** Assigns queued jobs to idle or new threads. */
+  #dispatch(): void {
     this.#dropCancelled()
     while (this.#waiting.length > 0) {
       const idle = [...this.#threads].find(({ current }) => current === undefined)
@@ -187,8 +187,8 @@ export class PasswordThreads implements Passwords {
     const thread = new Thread(this.#program)
     thread.worker.unref()
     thread.worker.on('message', (value: unknown) => this.#finish(thread, value))
-    thread.worker.once('error', (error) => this.#lose(thread, error.message))
-    thread.worker.once('exit', (code) => this.#lose(thread, `ended with ${code}`))
+    thread.worker.once('error', (error) => this.#removeThread(thread, error.message))
+    thread.worker.once('exit', (code) => this.#removeThread(thread, `ended with ${code}`))
     this.#threads.add(thread)
     return thread
   }
@@ -196,16 +196,16 @@ export class PasswordThreads implements Passwords {
   #finish(thread: Thread, value: unknown): void {
     const finished = thread.current
     thread.current = undefined
-    this.#advance()
-    if (thread.current === undefined) this.#rest(thread)
+    this.#dispatch()
+    if (thread.current === undefined) this.#startIdleTimer(thread)
     finished?.done({ kind: 'result', value })
   }
 
-  /** Ends the thread if it gets no work, unless it is the one that stays. */
-  #rest(thread: Thread): void {
+  /** Stops the thread after the idle timeout, unless it is the one that is kept. */
+  #startIdleTimer(thread: Thread): void {
     thread.idleTimer = setTimeout(() => {
       if (this.#threads.size === 1 && this.#isKept()) {
-        this.#rest(thread)
+        this.#startIdleTimer(thread)
         return
       }
       this.#threads.delete(thread)
@@ -213,13 +213,13 @@ export class PasswordThreads implements Passwords {
     }, this.#idleMs).unref()
   }
 
-  /** A thread that ended takes its job with it; the next job gets another thread. */
-  #lose(thread: Thread, reason: string): void {
+  /** Fails the job of a thread that has exited. The next job gets another thread. */
+  #removeThread(thread: Thread, reason: string): void {
     if (!this.#threads.delete(thread)) return
     clearTimeout(thread.idleTimer)
     const { current } = thread
     thread.current = undefined
-    if (!this.#isClosed) this.#advance()
+    if (!this.#isClosed) this.#dispatch()
     current?.done({ kind: 'failed', reason })
   }
 }

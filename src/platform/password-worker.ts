@@ -1,12 +1,10 @@
-/** The thread that hashes passwords (src/platform/password-threads.ts): one job at a time. */
+/** The worker of `PasswordThreads`: runs one bcrypt job at a time. */
 import { parentPort } from 'node:worker_threads'
 import { compareSync, genSaltSync, hashSync } from 'bcryptjs'
 import { invariant } from '../base/invariant.js'
 import type { PasswordJob } from './password-threads.js'
 
-/**
- * A salt as Go's bcrypt marks it. The `2b` that the library writes stands for the same algorithm.
- */
+/** A salt with Go's `2a` prefix. The library's `2b` denotes the same algorithm. */
 const goSalt = (cost: number): string => genSaltSync(cost).replace(/^\$2b\$/, '$2a$')
 
 invariant(parentPort !== null, 'runs as a worker thread')

@@ -2,14 +2,14 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { systemReason } from '../base/system-reason.js'
 
-/** Why a file could not be opened, as etcd says it. */
+/** The error for a file that cannot be opened, with etcd's message. */
 export function openError(path: string, cause: unknown): Error {
   const reason = systemReason(cause)
   if (reason !== undefined) return new Error(`open ${path}: ${reason}`, { cause })
   return cause instanceof Error ? cause : new Error(String(cause))
 }
 
-/** The whole file. Throws with etcd's words when there is none. */
+/** Reads a whole file. Throws with etcd's message on failure. */
 export function readPath(path: string): Buffer {
   try {
     return readFileSync(path)
@@ -57,9 +57,8 @@ function keyProblem(types: readonly string[]): string | undefined {
 }
 
 /**
- * Throws when certificate and key, in PEM, are not what they should be or do not belong together,
- * in the words of Go. OpenSSL alone takes two of different kinds for a pair, and fails at
- * handshakes.
+ * Throws Go's error if the PEM certificate or key is invalid, or if they do not match. OpenSSL
+ * alone accepts a certificate and key of different types, and then fails every handshake.
  */
 export function assertPair(cert: string, key: string): void {
   const problem = certificateProblem(blockTypes(cert)) ?? keyProblem(blockTypes(key))
@@ -76,8 +75,8 @@ export function assertPair(cert: string, key: string): void {
 }
 
 /**
- * Throws when a PEM text ends inside a block, as it does while the file is being written. Text
- * behind the last block is allowed, but not the beginning of another one.
+ * Throws if PEM data ends inside a block, as it does while the file is being written. Text after
+ * the last block is allowed, unless it starts another block.
  */
 export function assertWhole(path: string, pem: string): void {
   const begun = [...pem.matchAll(/^-----BEGIN /gm)].length

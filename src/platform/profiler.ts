@@ -1,16 +1,16 @@
-/** What V8 knows of where the process spends its time and memory, by Node's inspector. */
+/** CPU and heap profiles from V8, through the Node.js inspector. */
 import { type HeapProfiler, type Profiler, Session } from 'node:inspector/promises'
 import { sleep } from './timers.js'
 
-/** Between two looks at the stack, µs: as often as Go does. */
+/** CPU sampling interval, µs, as in Go. */
 export const CPU_PERIOD_MICROS = 10_000
-/** Bytes between two allocations that are noted down: as Go does. */
+/** Heap sampling interval, as in Go. */
 export const HEAP_PERIOD_BYTES = 512 * 1024
 
 export type CpuProfile = Profiler.Profile
 export type HeapNode = HeapProfiler.SamplingHeapProfileNode
 
-/** One for the process: V8 has one profiler of each kind. */
+/** Create only one per process: V8 has one profiler of each kind. */
 export class ProcessProfiler {
   readonly #session = new Session()
   #isProfiling = false
@@ -19,7 +19,7 @@ export class ProcessProfiler {
     this.#session.connect()
   }
 
-  /** From now on allocations are sampled, which costs about nothing. */
+  /** Starts sampling allocations, which has negligible cost. */
   static async start(): Promise<ProcessProfiler> {
     const profiler = new ProcessProfiler()
     const session = profiler.#session
@@ -29,7 +29,7 @@ export class ProcessProfiler {
     return profiler
   }
 
-  /** Where the main thread is for this long; undefined when a profile is under way. */
+  /** Profiles the main thread for this long; undefined if a profile is already running. */
   async cpu(durationMs: number, signal: AbortSignal): Promise<CpuProfile | undefined> {
     if (this.#isProfiling) return undefined
     this.#isProfiling = true
@@ -42,7 +42,7 @@ export class ProcessProfiler {
     }
   }
 
-  /** What is allocated now, by the stack that did it. */
+  /** Live allocations, by call stack. */
   async heap(): Promise<HeapNode> {
     return (await this.#session.post('HeapProfiler.getSamplingProfile')).profile.head
   }

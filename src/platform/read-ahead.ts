@@ -1,18 +1,17 @@
 import { readSync } from 'node:fs'
 
-/** What is read at once while reads follow each other. */
+/** Read size during sequential access. */
 const AHEAD_BYTES = 256 * 1024
 
 /**
- * Reads pieces of a file that does not change. Pieces that follow each other come from larger
- * reads, which saves most calls of the system; others are read as they are asked for. Throws when
- * the file ends before a piece does.
+ * Returns a reader for an immutable file. Sequential reads are served from larger reads, which
+ * saves most system calls; other reads go straight to the file. Throws on a read past the end.
  */
 export function readAhead(
   descriptor: number,
   file: { readonly path: string; readonly bytes: number },
 ): (offset: number, bytes: number) => Uint8Array {
-  /** Never written again: pieces of it are out in the world. */
+  /** Never overwritten, because callers hold views of it. */
   let window: Uint8Array = new Uint8Array(0)
   let windowStart = 0
   let lastEnd = -1

@@ -3,7 +3,7 @@ import { failureText } from '../base/failure-text.js'
 import type { Log } from '../ports/log.js'
 import { assertPair, assertWhole, fileStamp, readPath } from './pem-files.js'
 
-/** A certificate, with those that go along with it, and its key; both in PEM. */
+/** A certificate chain and its key, both in PEM. */
 export interface CertificatePair {
   readonly cert: string
   readonly key: string
@@ -41,9 +41,9 @@ export class ReloadedPair {
   readonly #certificate: WatchedFile
   readonly #key: WatchedFile
   readonly #log: Log | undefined
-  /** Whether the files hold something that was not taken up yet. */
+  /** Whether the files have changes that are not loaded yet. */
   #isStale = true
-  /** Whether the log says already that the files cannot be used. */
+  /** Whether the current failure has been logged. */
   #isReported = false
   #current: CertificatePair | undefined
 
@@ -54,9 +54,9 @@ export class ReloadedPair {
   }
 
   /**
-   * The newest pair that is whole and belongs together. Files that are being written, or a renewal
-   * half done, leave the last good pair in use; the log says so once. Throws when there has never
-   * been one. The same object while nothing changed.
+   * The newest complete and matching pair; the same object while nothing changes. During a partial
+   * write or renewal, the last good pair stays in use and one warning is logged. Throws if there
+   * has never been a good pair.
    */
   current(): CertificatePair {
     try {
@@ -81,7 +81,7 @@ export class ReloadedPair {
       assertWhole(this.#certificate.path, pair.cert)
       assertWhole(this.#key.path, pair.key)
     }
-    // The check of the pair reads the first certificate only. OpenSSL reads the others too.
+    // `assertPair` parses only the first certificate. OpenSSL parses the rest of the chain too.
     createSecureContext(pair)
     return pair
   }

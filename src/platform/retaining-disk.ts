@@ -17,7 +17,7 @@ const TEMPORARY = /^tmp\.|\.tmp$/
 export class RetainingDisk implements Disk {
   readonly #disk: Disk
   readonly #policy: Pick<RetentionPolicy, 'shouldRetain'>
-  /** Sizes by path, in the order of removal: WAL segments must go from the oldest on. */
+  /** Sizes by path, in order of removal: WAL segments must be deleted oldest first. */
   readonly #retained = new Map<string, number>()
 
   constructor(disk: Disk, policy: Pick<RetentionPolicy, 'shouldRetain'>) {

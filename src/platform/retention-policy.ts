@@ -37,8 +37,8 @@ export class RetentionPolicy {
   }
 
   /**
-   * Whether obsolete files of this total size stay. After false the caller deletes all of them at
-   * once: that fails one copy at most, where deleting them one by one would fail every copy.
+   * Whether to keep obsolete files of this total size. On false the caller deletes all of them at
+   * once: that fails at most one copy, whereas deleting them one by one would fail every copy.
    */
   shouldRetain(bytes: number): boolean {
     const isRetained = this.#options.detector.poll() && (bytes === 0 || this.#isWithinLimits(bytes))

@@ -4,18 +4,18 @@ import type { Log } from '../ports/log.js'
 import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
 import { fileStamp, readPath } from './pem-files.js'
 
-/** The most certificates of a chain that are looked at. */
+/** Maximum number of certificates checked per chain. */
 const CHAIN_LENGTH_MAX = 10
 const PEM_START = '-----BEGIN X509 CRL-----'
 const PEM_END = '-----END X509 CRL-----'
 
-/** Serial numbers as Go prints their bytes: lower case, no byte that is zero in front. */
+/** Formats a serial number as Go prints its bytes: lower case, without leading zero bytes. */
 function serialText(hex: string): string {
   const digits = hex.toLowerCase().replace(/^(?:00)+/, '')
   return digits.length % 2 === 0 ? digits : `0${digits}`
 }
 
-/** The serial numbers of a certificate and of those that were sent along. */
+/** The serial numbers of a certificate and the rest of its presented chain. */
 function sentSerials(own: X509Certificate): readonly string[] {
   const serials: string[] = []
   let certificate: X509Certificate | undefined = own
@@ -27,9 +27,8 @@ function sentSerials(own: X509Certificate): readonly string[] {
 }
 
 /**
- * A file of revoked certificates, in DER or PEM, that is read again for a new connection when it
- * changed. As with etcd only serial numbers count: who signed the list, and until when it is meant
- * to be used, is not looked at.
+ * A CRL file in DER or PEM, reloaded for a new connection if it has changed. As in etcd, only
+ * serial numbers count: the list's signature and expiry are not checked.
  */
 export class RevocationList {
   readonly #file: string
@@ -44,9 +43,9 @@ export class RevocationList {
   }
 
   /**
-   * Why this certificate is refused, or `undefined`. A list that cannot be read, or is being
-   * written, leaves the last good one in force. Without one every certificate is refused, as in
-   * etcd. Reads and takes apart the whole file when it changed, else a constant cost.
+   * Why this certificate is rejected, or `undefined`. If the file is unreadable or partly written,
+   * the last good list stays in force. Without one, every certificate is rejected, as in etcd.
+   * Cost: constant, unless the file has changed and must be parsed.
    */
   problem(certificate: X509Certificate): string | undefined {
     const unreadable = this.#refresh()
@@ -69,7 +68,7 @@ export class RevocationList {
       if (!this.#isReported)
         this.#log?.warn(
           this.#revoked === undefined
-            ? 'revocation list cannot be read; every certificate is refused'
+            ? 'revocation list cannot be read; every certificate is rejected'
             : 'revocation list cannot be read; the last good one stays in force',
           { 'crl-file': this.#file, error: text },
         )
@@ -80,8 +79,8 @@ export class RevocationList {
 }
 
 /**
- * The serial numbers in a list, in lower-case hex. Throws when it is not whole. Costs time and
- * memory that grow with the list: 100,000 entries take less than 0.1 s.
+ * The serial numbers in a CRL, in lower-case hex. Throws if it is truncated. Time and memory grow
+ * with the list: 100,000 entries take less than 0.1 s.
  */
 export function revokedSerials(bytes: Buffer): ReadonlySet<string> {
   const der = bytes.subarray(0, PEM_START.length).equals(Buffer.from(PEM_START))
@@ -111,7 +110,7 @@ function fromPem(text: string): Buffer {
   return Buffer.from(text.slice(PEM_START.length, end), 'base64')
 }
 
-/** Where the revoked certificates are (RFC 5280 5.1); `undefined` = there are none. */
+/** The `revokedCertificates` field (RFC 5280 5.1); `undefined` if there is none. */
 function entriesOf(der: Uint8Array, list: DerElement): DerElement | undefined {
   const fields = derChildren(der, derNext(derChildren(der, list), DER.sequence))
   // Version, algorithm, issuer and one or two times come before them, extensions after.

@@ -1,31 +1,31 @@
 import { createHmac, randomBytes } from 'node:crypto'
 
-/** How long a right password is known without being used, ms: as long as etcd's simple tokens. */
+/** How long an unused entry stays valid, ms: the lifetime of etcd's simple tokens. */
 export const RIGHT_PASSWORD_MS = 300_000
-/** Right passwords that are known; of more the one that was used longest ago is forgotten. */
+/** Cache capacity. The least recently used entry is evicted. */
 export const RIGHT_PASSWORDS_MAX = 1000
 
 /**
- * Passwords that were right lately, so that each costs one bcrypt and not one a request. Clients
- * log in again all at once when a member restarts, and the v2 API has a password in every request.
- * Only digests are kept, under a key that never leaves this process.
+ * Caches recently verified passwords, to avoid one bcrypt per request. All clients log in again
+ * when a member restarts, and the v2 API sends a password with every request. Only HMAC digests are
+ * stored, under a key that never leaves this process.
  */
 export class RightPasswords {
   readonly #key = randomBytes(32)
   readonly #nowMs: () => number
-  /** When each was used, by digest; the last one is at the end. */
+  /** Last use of each digest, least recent first. */
   readonly #usedMs = new Map<string, number>()
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.#nowMs = nowMs
   }
 
-  /** Names a password and the hash that it is to fit. A new password has a new hash. */
+  /** The cache key of a password and its stored hash. Changing a password changes the hash. */
   digestOf(hash: string, password: string): string {
     return createHmac('sha256', this.#key).update(`${hash} ${password}`).digest('base64')
   }
 
-  /** Whether it was right lately. Asking counts as use. */
+  /** Whether the password was verified recently. A hit counts as a use. */
   has(digest: string): boolean {
     const usedMs = this.#usedMs.get(digest)
     if (usedMs === undefined) return false

@@ -7,13 +7,13 @@ import { handshakeErrorText } from './handshake-error.js'
 import { LastingConnections } from './lasting-connections.js'
 import type { TlsIdentity } from './tls.js'
 
-/** A connection that does not get in. It ends by itself. */
+/** A rejected connection. The server closes the socket. */
 export interface Rejection {
   readonly socket: TLSSocket
   /** '' = not known, as over a unix socket. */
   readonly address: string
   readonly port: number
-  /** In the words of etcd's log. */
+  /** The reason as etcd logs it. */
   readonly reason: string
 }
 
@@ -21,7 +21,7 @@ export interface SecureServerOptions {
   readonly identity: TlsIdentity
   readonly alpnProtocols: readonly string[]
   readonly handshakeTimeoutMs: number
-  /** Looks at who came in, when its certificate is good; a text refuses it. */
+  /** An extra check after certificate verification. Resolving with a reason rejects the client. */
   readonly admit: ((socket: TLSSocket) => Promise<string | undefined>) | undefined
   /** A handshake is complete; `onSecure` or `onRejected` follows. */
   readonly onOpen: (socket: TLSSocket) => void
@@ -30,14 +30,14 @@ export interface SecureServerOptions {
 }
 
 function rejectionOf(socket: TLSSocket, reason: string): Rejection {
-  // A connection that was reset has its address from when it came.
+  // After a reset, only the underlying socket still has the cached address.
   const { remoteAddress, remotePort } =
     socket.remoteAddress === undefined ? (underlyingSocket(socket) ?? socket) : socket
   return { socket, reason, address: remoteAddress ?? '', port: remotePort ?? 0 }
 }
 
-/** Who came in is judged again now and then, where that is wanted. */
-function lastingConnections(options: SecureServerOptions): LastingConnections | undefined {
+/** Periodically re-verifies the certificates of open connections, if configured. */
+function createRechecker(options: SecureServerOptions): LastingConnections | undefined {
   const { identity, onRejected } = options
   const { recheckIntervalMs: intervalMs = 0 } = identity.options
   if (intervalMs === 0 || !identity.asksForClientCertificate) return undefined
@@ -50,7 +50,7 @@ function lastingConnections(options: SecureServerOptions): LastingConnections | 
 }
 
 /**
- * A TLS server that judges its clients as Go does, inside the handshake. A certificate that was
+ * A TLS server that verifies clients as Go does, during the handshake. A certificate that is
  * replaced on disk is used from the next connection on.
  */
 export function createSecureServer(options: SecureServerOptions): Server {
@@ -58,18 +58,18 @@ export function createSecureServer(options: SecureServerOptions): Server {
   const server = createServer({
     ALPNProtocols: [...options.alpnProtocols],
     requestCert: identity.asksForClientCertificate,
-    // Node.js would close without an alert, and refuse certificates that Go takes.
+    // Node.js would close without an alert, and reject certificates that Go accepts.
     rejectUnauthorized: false,
     handshakeTimeout: options.handshakeTimeoutMs,
     noDelay: true,
   })
   server.prependListener('connection', (socket: Socket) => {
-    // Asked once, the address is remembered.
+    // Reading the address makes Node.js cache it.
     void socket.remoteAddress
     setServerContext(server, identity.serverContext())
   })
   const alerts = identity.asksForClientCertificate ? new HandshakeAlerts(server) : undefined
-  const lasting = lastingConnections(options)
+  const rechecker = createRechecker(options)
   server.on('tlsClientError', (error, socket) => {
     onRejected(rejectionOf(socket, handshakeErrorText(error)))
     socket.destroy()
@@ -78,7 +78,7 @@ export function createSecureServer(options: SecureServerOptions): Server {
     if (reason !== undefined) {
       onRejected(rejectionOf(socket, reason))
       socket.destroy()
-      // The caller may have hung up while its names were looked up.
+      // The client may have disconnected during the DNS lookups.
     } else if (!socket.destroyed) onSecure(socket)
   }
   server.on('secureConnection', (socket) => {
@@ -90,7 +90,7 @@ export function createSecureServer(options: SecureServerOptions): Server {
       return
     }
     alerts?.accept(socket)
-    lasting?.add(socket)
+    rechecker?.add(socket)
     onOpen(socket)
     if (admit === undefined) onSecure(socket)
     else

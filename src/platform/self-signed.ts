@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { writeWholeFile } from './whole-file.js'
 
 const YEAR_MS = 365 * 24 * 3600 * 1000
-/** What every TLS client has. etcd takes P-521, which Chromium refuses. */
+/** Supported by every TLS client. etcd uses P-521, which Chromium rejects. */
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 
 export interface SelfSignedOptions {
-  /** Folder for cert.pem and key.pem; made when missing, files that exist are used again. */
+  /** Directory of cert.pem and key.pem, created if missing. Existing files are reused. */
   readonly directory: string
   /** Host names and IP addresses that the certificate is for. */
   readonly hosts: readonly string[]
@@ -28,8 +28,8 @@ export async function selfSignedCertificate(
   const certFile = join(options.directory, 'cert.pem')
   const keyFile = join(options.directory, 'key.pem')
   if (existsSync(certFile) && existsSync(keyFile)) return { certFile, keyFile }
-  // The certificate library is loaded only when one has to be made; its container needs this one
-  // first. By `require`: V8 forgets how to import in code that it kept compiled.
+  // Load the certificate library lazily; its dependency injection needs reflect-metadata first. Use
+  // `require`, because dynamic import does not work in code from the V8 code cache.
   const load = createRequire(import.meta.url)
   load('reflect-metadata')
   const x509 = load('@peculiar/x509') as typeof import('@peculiar/x509')

@@ -1,8 +1,8 @@
 import { type Stats, statSync } from 'node:fs'
 
 /**
- * What the system knows of a path; undefined when nothing is there. Where a part before the last is
- * a file there is nothing either, but Node.js throws.
+ * Stats a path; undefined if it does not exist. That includes ENOTDIR (a parent is a file), for
+ * which Node.js throws.
  */
 export function statPath(path: string): Stats | undefined {
   try {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** Where Go looks for the authorities that a Linux machine trusts; the first file counts. */
+/** Where Go looks for the system's CA bundle on Linux. The first readable file is used. */
 const BUNDLES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
@@ -11,8 +11,8 @@ const BUNDLES = [
 ]
 
 /**
- * The authorities that this machine trusts, in PEM: of the file in SSL_CERT_FILE if that is set, as
- * Go does. `undefined` when there are none, which leaves Node's own in force.
+ * The system's trusted CAs in PEM, from SSL_CERT_FILE if that is set, as in Go. `undefined` if
+ * there are none, in which case the built-in CAs of Node.js apply.
  */
 export function systemAuthorities(
   environment: Readonly<Record<string, string | undefined>> = process.env,
@@ -22,7 +22,7 @@ export function systemAuthorities(
     try {
       return readFileSync(file, 'utf8')
     } catch {
-      // The next place may have it.
+      // Try the next file.
     }
   }
   return undefined

@@ -2,21 +2,21 @@ import { randomInt } from 'node:crypto'
 import type { Clock, Entropy, Scheduler } from '../ports/clock.js'
 import { setTimeout } from './timers.js'
 
-/** Taken out once: a look at `process` is a function call. */
+/** Cached, because each access to the global `process` calls a getter. */
 const { uptime } = process
-/** Between the beginnings of Node's two clocks, ms. */
+/** Offset between the origins of `performance.now` and `process.uptime`, ms. */
 const uptimeStartMs = performance.now() - uptime() * 1000
 
 export const systemClock: Clock = {
-  /** That of `performance.now`, which is three function calls; this one is none of Node's. */
+  /** Same clock as `performance.now`, without its three JavaScript calls inside Node.js. */
   monotonicMs: () => uptimeStartMs + uptime() * 1000,
   wallMs: () => Date.now(),
 }
 
-/** What is chained here runs once the running callback has returned, without 20 calls of Node's. */
+/** Chaining on this runs work after the current callback, and avoids 20 calls inside Node.js. */
 const returned = Promise.resolve()
 
-/** After the sockets that are readable now were read: the check phase of libuv's loop. */
+/** `soon` runs in libuv's check phase, after the currently readable sockets have been read. */
 export const turnScheduler: Scheduler = {
   soon: (work) => {
     setImmediate(work)

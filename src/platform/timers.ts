@@ -1,14 +1,14 @@
 /**
- * The timers of the process. Node.js fires a timer of more than 2^31 - 1 ms after 1 ms, and
- * operators do write `720h`. These have the names of the global ones and take any delay.
+ * Replacements for the global timers that accept any delay. Node.js fires a timer of more than 2^31
+ * - 1 ms after 1 ms, and operators do write `720h`.
  */
 
-/** Longest delay that a timer of Node.js takes, ms: almost 25 days. */
+/** Longest delay that Node.js supports, ms: almost 25 days. */
 export const TIMER_MS_MAX = 2 ** 31 - 1
 
 type Timer = NodeJS.Timeout
 
-/** Equal parts of a delay that each fit; an endless one is as long as numbers are exact. */
+/** Splits a delay into equal supported parts. Infinity is capped at MAX_SAFE_INTEGER. */
 function partsOf(delayMs: number): { parts: number; partMs: number } {
   const wholeMs = Math.min(delayMs, Number.MAX_SAFE_INTEGER)
   const parts = Math.max(1, Math.ceil(wholeMs / TIMER_MS_MAX))
@@ -22,7 +22,7 @@ export function setTimeout(work: () => void, delayMs: number): Timer {
   let left = parts
   const timer: Timer = globalThis.setTimeout(() => {
     left--
-    // The same timer again, so that the caller can still end it.
+    // Reuse the timer, so that the caller can still clear it.
     if (left > 0) timer.refresh()
     else work()
   }, partMs)
@@ -42,7 +42,7 @@ export function setInterval(work: () => void, intervalMs: number): Timer {
   }, partMs)
 }
 
-/** Resolves after `delayMs`, or at once when `signal` ends the wait. */
+/** Resolves after `delayMs`, or as soon as `signal` is aborted. */
 export function sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) {
@@ -60,8 +60,8 @@ export function sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
 }
 
 /**
- * Milliseconds on a clock that only goes forward, from a moment of its own. `performance.now` says
- * the same, but loads more of Node.js than all that a short command does.
+ * Monotonic milliseconds from an arbitrary origin. `performance.now` would do, but loading its
+ * Node.js modules takes longer than all the work of a short command.
  */
 export function monotonicMs(): number {
   const [seconds, nanoseconds] = process.hrtime()

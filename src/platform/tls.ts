@@ -24,8 +24,8 @@ import { type Trust, trustIn } from './trusted-authorities.js'
 export type TlsVersion = 'TLS1.2' | 'TLS1.3'
 
 /**
- * One side's TLS set-up: which files identify us, whom we trust, whom we let in. Paths; '' = not
- * given.
+ * TLS options of one side: its own certificate, trusted CAs and allowed clients. Files are paths;
+ * '' = not given.
  */
 export interface TlsOptions {
   readonly certFile: string
@@ -34,31 +34,26 @@ export interface TlsOptions {
   readonly clientCertFile: string
   readonly clientKeyFile: string
   readonly trustedCaFile: string
-  /**
-   * Whether a client must show a certificate signed by the trusted CA. A trusted CA alone asks for
-   * it too.
-   */
+  /** Whether clients must present a certificate from a trusted CA. `trustedCaFile` implies it. */
   readonly clientCertAuth: boolean
   readonly minVersion: TlsVersion
   /** undefined = the newest. */
   readonly maxVersion: TlsVersion | undefined
   /** Go names of TLS 1.2 suites; empty = the default list. */
   readonly cipherSuites: readonly string[]
-  /**
-   * Names of the certificate we accept when dialling self-signed peers (auto TLS) are not checked.
-   */
+  /** Skips verification of the servers that we dial, for self-signed peers (auto TLS). */
   readonly skipServerVerification: boolean
-  /** Names of which the certificate of a server that we dial must carry one; default any. */
+  /** The remote certificate must carry one of these names; default: any name. */
   readonly allowedCommonNames?: readonly string[]
   readonly allowedHostnames?: readonly string[]
-  /** A list of revoked certificates, read again when it changed; default none. */
+  /** A CRL file, reloaded when it changes; default: none. */
   readonly revocationListFile?: string
   /**
-   * How often the certificates of open connections are judged again, ms. Those that ended or were
-   * revoked since are closed. Default 0: never, as in etcd.
+   * How often the certificates of open connections are re-verified, ms. Connections with an expired
+   * or revoked certificate are closed. Default 0: never, as in etcd.
    */
   readonly recheckIntervalMs?: number
-  /** Gets a warning when files that changed cannot be used. */
+  /** Receives a warning when changed files cannot be loaded. */
   readonly log?: Log | undefined
 }
 
@@ -69,7 +64,7 @@ const TLS13_SUITES = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AE
 export const secureVersion = (version: TlsVersion): SecureVersion =>
   version.replace('TLS', 'TLSv') as SecureVersion
 
-/** What Go offers by itself, but for its suites of CBC. */
+/** Go's default suites, without the CBC ones. */
 const DEFAULT_SUITES = [
   'ECDHE-ECDSA-AES128-GCM-SHA256',
   'ECDHE-RSA-AES128-GCM-SHA256',
@@ -86,36 +81,36 @@ export function opensslCiphers(goNames: readonly string[]): string {
 }
 
 /**
- * As in Go. A client could show another certificate in a second handshake on its connection, and no
- * one would judge that.
+ * As in Go. A client could present another certificate in a renegotiation, and it would not be
+ * verified.
  */
-const ONE_HANDSHAKE = constants.SSL_OP_NO_RENEGOTIATION
-/** A resumed session would let in a certificate that has expired or was revoked since. */
-const JUDGED_ANEW = constants.SSL_OP_NO_TICKET
-/** Any text: it keeps sessions of another listener apart, and OpenSSL wants one. */
+const NO_RENEGOTIATION = constants.SSL_OP_NO_RENEGOTIATION
+/** A resumed session would admit a certificate that has since expired or been revoked. */
+const NO_TICKETS = constants.SSL_OP_NO_TICKET
+/** OpenSSL requires a session id context, to separate listeners. Any string will do. */
 const SESSION_CONTEXT = 'etcd'
 
-/** What a handshake takes, with the files that it was made of. */
-interface MadeContext {
+/** A secure context with the certificate pair and CAs that it was built from. */
+interface CachedContext {
   readonly pair: CertificatePair
   readonly trust: Trust
   readonly context: SecureContext
 }
 
 /**
- * The certificates of one listener and of the connections dialled in its name. Certificate, key and
- * trusted authorities are read again when their files change.
+ * The certificates of one listener and of its outgoing connections. Certificate, key and trusted
+ * CAs are reloaded when their files change.
  */
 export class TlsIdentity {
   readonly options: TlsOptions
   readonly #pair: ReloadedPair
   readonly #clientPair: ReloadedPair
   readonly #trust: () => Trust
-  #server: MadeContext | undefined
-  #client: MadeContext | undefined
-  readonly #verdict: ClientVerdict
+  #server: CachedContext | undefined
+  #client: CachedContext | undefined
+  readonly #verifier: ClientVerdict
 
-  /** Throws when a file cannot be read or certificate and key do not belong together. */
+  /** Throws if a file cannot be read, or if certificate and key do not match. */
   constructor(options: TlsOptions) {
     const { certFile, keyFile, clientCertFile, clientKeyFile, log } = options
     this.options = options
@@ -125,10 +120,10 @@ export class TlsIdentity {
         ? this.#pair
         : new ReloadedPair(clientCertFile, clientKeyFile || keyFile, log)
     const { revocationListFile: list = '' } = options
-    const needsOthers = options.clientCertAuth || !options.skipServerVerification
-    const others = needsOthers ? systemAuthorities : () => undefined
-    this.#trust = trustIn(options.trustedCaFile, others, log)
-    this.#verdict = new ClientVerdict({
+    const needsSystemCas = options.clientCertAuth || !options.skipServerVerification
+    const fallback = needsSystemCas ? systemAuthorities : () => undefined
+    this.#trust = trustIn(options.trustedCaFile, fallback, log)
+    this.#verifier = new ClientVerdict({
       trust: this.#trust,
       allowedCommonNames: options.allowedCommonNames ?? [],
       allowedHostnames: options.allowedHostnames ?? [],
@@ -143,8 +138,8 @@ export class TlsIdentity {
   }
 
   /**
-   * What the next handshake is to use: the same object until new files are taken up. Files that are
-   * not whole, or do not match, leave the last good ones in use.
+   * The context for the next handshake: the same object until files are reloaded. If they are
+   * incomplete or do not match, the last good ones stay in use.
    */
   serverContext(): SecureContext {
     const pair = this.#pair.current()
@@ -156,7 +151,9 @@ export class TlsIdentity {
         ...this.#common(),
         ...(ca === undefined ? {} : { ca }),
         sessionIdContext: SESSION_CONTEXT,
-        secureOptions: this.asksForClientCertificate ? ONE_HANDSHAKE | JUDGED_ANEW : ONE_HANDSHAKE,
+        secureOptions: this.asksForClientCertificate
+          ? NO_RENEGOTIATION | NO_TICKETS
+          : NO_RENEGOTIATION,
       }
       this.#server = { pair, trust, context: createSecureContext(options) }
     }
@@ -164,16 +161,16 @@ export class TlsIdentity {
   }
 
   /**
-   * Why a client that completed its handshake is refused, or `undefined`. Where no certificate is
-   * asked for, each client is welcome.
+   * Why a client that completed its handshake is rejected, or `undefined`. If no client certificate
+   * is required, every client is accepted.
    */
   refusal(socket: TLSSocket): Refusal | undefined {
-    return this.asksForClientCertificate ? this.#verdict.refusal(socket) : undefined
+    return this.asksForClientCertificate ? this.#verifier.refusal(socket) : undefined
   }
 
-  /** Why a client that came in at `sinceMs` may not stay: its certificate ended or was revoked. */
+  /** Why a client that connected at `sinceMs` must be disconnected, or `undefined`. */
   lapse(socket: TLSSocket, sinceMs: number): string | undefined {
-    return this.#verdict.lapse(socket, sinceMs)
+    return this.#verifier.lapse(socket, sinceMs)
   }
 
   /** Options for one connection that we dial, with the newest good pair of files. */
@@ -195,13 +192,13 @@ export class TlsIdentity {
     return { ...options, secureContext: this.#client.context }
   }
 
-  /** Makes a connection with `clientOptions`, to servers with a certificate for any use too. */
+  /** Connects with `clientOptions`. Also accepts servers with the extended key usage `any`. */
   readonly connect = (options: ConnectionOptions): TLSSocket => {
     if (this.options.skipServerVerification) return connect(options)
     return connectTls(options, () => this.#trust().anchors)
   }
 
-  /** When the first of the own certificates ends, ms since 1970, with its file. */
+  /** The earliest expiry among our own certificates, ms since 1970, and its file. */
   firstEnd(): { readonly file: string; readonly endMs: number } {
     const { certFile, clientCertFile } = this.options
     const server = { file: certFile, endMs: endOf(this.#pair.current()) }
@@ -209,7 +206,7 @@ export class TlsIdentity {
     return client.endMs < server.endMs ? client : server
   }
 
-  /** As etcd does, whom we dial must carry one of the names that we let in. */
+  /** As in etcd, the name allowlist also applies to the servers that we dial. */
   readonly #checkServer: NonNullable<ConnectionOptions['checkServerIdentity']> = (
     host,
     certificate,
@@ -228,7 +225,7 @@ export class TlsIdentity {
       minVersion: secureVersion(minVersion),
       ...(maxVersion === undefined ? {} : { maxVersion: secureVersion(maxVersion) }),
       ciphers: opensslCiphers(cipherSuites),
-      // As in Go, each certificate of the file is an anchor, an intermediate authority too.
+      // As in Go, every certificate in the file is a trust anchor, even an intermediate CA.
       allowPartialTrustChain: true,
     }
   }

@@ -5,11 +5,11 @@ import type { Log } from '../ports/log.js'
 import { certificatesIn } from './certificate-path.js'
 import { assertWhole, fileStamp, readPath } from './pem-files.js'
 
-/** Whom one side trusts. Another object once that changed. */
+/** An immutable set of trusted CAs. A reload creates a new object. */
 export class Trust {
-  /** `undefined` = those that Node.js knows. */
+  /** `undefined` = the built-in CAs of Node.js. */
   readonly pem: string | undefined
-  /** From when on they count, ms since 1970. */
+  /** When the set took effect, ms since 1970. */
   readonly sinceMs: number
   #anchors: readonly X509Certificate[] | undefined
 
@@ -18,14 +18,14 @@ export class Trust {
     this.sinceMs = sinceMs
   }
 
-  /** Taken apart when first asked for: a machine's own authorities are many. */
+  /** Parsed lazily, because the system's bundle is large. */
   get anchors(): readonly X509Certificate[] {
     this.#anchors ??= certificatesIn(this.pem ?? '')
     return this.#anchors
   }
 }
 
-/** A file of trusted certificates that is read again when it changed. */
+/** A file of trusted CAs that is reloaded when it changes. */
 export class TrustedAuthorities {
   readonly #file: string
   readonly #log: Log | undefined
@@ -42,8 +42,8 @@ export class TrustedAuthorities {
   }
 
   /**
-   * Those of the newest whole file. One that is gone, being written or without a certificate leaves
-   * the last good one in force; the log says so once.
+   * The CAs of the newest complete file. If the file is missing, partly written or has no
+   * certificate, the last good set stays in force and one warning is logged.
    */
   current(): Trust {
     try {
@@ -57,7 +57,7 @@ export class TrustedAuthorities {
       this.#stamp = stamp
       this.#current = next
       this.#isReported = false
-      this.#log?.info('trusted authorities were read again', {
+      this.#log?.info('reloaded the trusted CA file', {
         'trusted-ca-file': this.#file,
         certificates: next.anchors.length,
       })
@@ -70,7 +70,7 @@ export class TrustedAuthorities {
   #report(error: unknown): void {
     if (this.#isReported) return
     this.#isReported = true
-    this.#log?.warn('trusted authorities cannot be read; the last good ones stay in force', {
+    this.#log?.warn('trusted CA file cannot be read; the last good CAs stay in force', {
       'trusted-ca-file': this.#file,
       error: failureText(error),
     })
@@ -78,18 +78,18 @@ export class TrustedAuthorities {
 }
 
 /**
- * Whom to trust at the moment: those in the file, or without one ('') what `others` gives now.
- * Reading a machine's own takes milliseconds, so that is done once.
+ * Returns a getter for the trusted CAs: those in `file`, or those from `fallback` if `file` is ''.
+ * `fallback` is called only once, because reading the system's bundle takes milliseconds.
  */
 export function trustIn(
   file: string,
-  others: () => string | undefined,
+  fallback: () => string | undefined,
   log?: Log | undefined,
 ): () => Trust {
   if (file !== '') {
-    const authorities = new TrustedAuthorities(file, log)
-    return () => authorities.current()
+    const caFile = new TrustedAuthorities(file, log)
+    return () => caFile.current()
   }
-  const trust = new Trust(others(), 0)
+  const trust = new Trust(fallback(), 0)
   return () => trust
 }

@@ -2,8 +2,8 @@ import { realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { statPath } from './stat-path.js'
 
 /**
- * Writes a file that is there whole or not at all, whatever ends the process. What is no file, such
- * as a terminal, is written to as it is. Throws what the system says.
+ * Writes a file atomically, even if the process crashes. A path that is not a regular file, such as
+ * a terminal, is written directly. Throws system errors.
  */
 export function writeWholeFile(path: string, content: string, mode = 0o666): void {
   const isFile = (name: string) => statPath(name)?.isFile()
@@ -12,7 +12,7 @@ export function writeWholeFile(path: string, content: string, mode = 0o666): voi
     writeFileSync(path, content)
     return
   }
-  // A link stays one.
+  // Preserve a symbolic link by replacing its target.
   const target = found === true ? realpathSync(path) : path
   const unfinished = `${target}.part`
   try {

@@ -1,9 +1,8 @@
 /**
- * Hands open sockets from one thread of the process to another. Node.js has no way of its own for
- * that, but libuv can send a descriptor through a local socket, as `child_process` does between
- * processes: the receiver gets a descriptor of its own. Both ends must know that descriptors come,
- * so the sending end is made anew around the descriptor of the accepted connection.
- *
+ * Transfers open sockets between threads of the process. Node.js has no API for this, but libuv can
+ * send a descriptor over a unix socket, as `child_process` does between processes: the receiver
+ * gets a duplicate. Both ends must be in IPC mode, so the sender wraps the descriptor of the
+ * accepted connection in a new handle.
  * Each descriptor is attached to a message that holds the socket's id. At the open-file limit the
  * kernel delivers the message without the descriptor, so the receiver learns which socket was lost.
  */
@@ -14,7 +13,7 @@ import { join } from 'node:path'
 import { getSystemErrorName } from 'node:util'
 import { invariant } from '../base/invariant.js'
 
-/** The type of a `Pipe` that takes descriptors. */
+/** The `Pipe` type that can carry descriptors (IPC mode). */
 const WITH_DESCRIPTORS = 2
 const SECRET_BYTES = 32
 /** A message is one 32-bit socket id in hexadecimal. */
@@ -34,30 +33,32 @@ interface Handle {
 }
 
 interface WriteRequest {
-  /** Gets 0, or the negative number of an error. */
+  /** Receives 0, or a negative errno. */
   oncomplete: (status: number) => void
 }
 
 const handleOf = (socket: Socket): Handle | undefined =>
   (Reflect.get(socket, '_handle') as Handle | null) ?? undefined
 
-/** Has the system keep what arrives for a socket that reads, until the result is called. */
+/**
+ * Stops reading from a socket, so that the kernel buffers its input. The result resumes reading.
+ */
 export function holdSocket(socket: Socket): () => void {
   handleOf(socket)?.readStop()
   return () => void handleOf(socket)?.readStart()
 }
 
-/** Where the other thread finds the line; only who knows the secret gets it. */
+/** Where the receiving thread connects, and the secret that authenticates it. */
 export interface SocketLineAddress {
   readonly path: string
   readonly secret: string
 }
 
 /**
- * Kept for ever: the descriptor of such a handle is closed by the one that was made around it, and
- * closing it twice could hit another file.
+ * Never released: the wrapping handle closes the descriptor of each of these sockets, and a second
+ * close could hit an unrelated file.
  */
-const spent: Socket[] = []
+const retired: Socket[] = []
 
 /** A socket that waits to be sent. */
 interface Outgoing {
@@ -67,13 +68,13 @@ interface Outgoing {
   readonly done: (error: Error | undefined) => void
 }
 
-/** The end that gives sockets away. */
+/** The sending end of the channel. */
 export class SocketLine {
   readonly address: SocketLineAddress
   readonly #server: Server
   readonly #onOpen: () => void
   readonly #onFailure: (error: Error) => void
-  #line: Socket | undefined
+  #channel: Socket | undefined
   #handle: Handle | undefined
   readonly #requestType = writeRequestType()
   /**
@@ -82,12 +83,12 @@ export class SocketLine {
    */
   readonly #outgoing: Outgoing[] = []
 
-  /** `onOpen`: sockets can be sent. `onFailure`: the line could not be opened. */
+  /** `onOpen`: sockets can be sent. `onFailure`: the channel could not be opened. */
   constructor(onOpen: () => void, onFailure: (error: Error) => void) {
     this.#onOpen = onOpen
     this.#onFailure = onFailure
     const name = `etcd-${randomBytes(16).toString('hex')}`
-    // Linux has names for sockets that are no files.
+    // Linux has abstract socket names, which need no file.
     const path = process.platform === 'linux' ? `\0${name}` : join(tmpdir(), name)
     this.address = { path, secret: randomBytes(SECRET_BYTES).toString('hex') }
     this.#server = createServer((socket) => this.#admit(socket))
@@ -100,13 +101,13 @@ export class SocketLine {
    * Sends a socket with a 32-bit `id` and closes this thread's descriptor. The caller hands over
    * any bytes that it has already read. `done` is called once; after an error the connection is
    * closed and the receiver never sees the id. Returns false, without calling `done`, if the socket
-   * is already closed or the line is not open.
+   * is already closed or the channel is not open.
    */
   send(socket: Socket, id: number, done: Outgoing['done']): boolean {
     const given = handleOf(socket)
     if (given === undefined || this.#handle === undefined) return false
     given.readStop()
-    // Whatever is done with the socket from now on, it does not read.
+    // Detach the handle, so that nothing can make the socket read again.
     Reflect.set(socket, '_handle', null)
     if (this.#outgoing.push({ id, socket, given, done }) === 1) this.#writeNext()
     return true
@@ -115,7 +116,7 @@ export class SocketLine {
   close(): void {
     this.#server.close()
     this.#handle = undefined
-    this.#line?.destroy()
+    this.#channel?.destroy()
   }
 
   #writeNext(): void {
@@ -134,15 +135,15 @@ export class SocketLine {
     if (code !== 0) process.nextTick(request.oncomplete, code ?? -constants.errno.EPIPE)
   }
 
-  /** The first who says the secret is the other thread. */
+  /** Accepts the first connection that sends the secret as the receiving thread. */
   #admit(socket: Socket): void {
-    let said = ''
+    let received = ''
     socket.on('error', () => socket.destroy())
     socket.on('data', (chunk) => {
-      said += chunk.toString('latin1')
+      received += chunk.toString('latin1')
       const { secret } = this.address
-      if (said !== secret && secret.startsWith(said)) return
-      if (said !== secret || this.#line !== undefined) {
+      if (received !== secret && secret.startsWith(received)) return
+      if (received !== secret || this.#channel !== undefined) {
         socket.destroy()
         return
       }
@@ -153,9 +154,9 @@ export class SocketLine {
 
   #open(socket: Socket): void {
     const accepted = handleOf(socket)
-    invariant(accepted !== undefined, 'a connection that says something has a handle')
+    invariant(accepted !== undefined, 'a connection that sent data has a handle')
     accepted.readStop()
-    spent.push(socket)
+    retired.push(socket)
     const handle = new accepted.constructor(WITH_DESCRIPTORS)
     const code = handle.open(accepted.fd)
     if (code !== 0) {
@@ -163,16 +164,16 @@ export class SocketLine {
       this.#onFailure(new Error(`a local socket could not be opened again: error ${code}`))
       return
     }
-    const line = new Socket({ handle, readable: false, manualStart: true } as object)
-    line.on('error', () => undefined)
-    line.unref()
-    this.#line = line
+    const channel = new Socket({ handle, readable: false, manualStart: true } as object)
+    channel.on('error', () => undefined)
+    channel.unref()
+    this.#channel = channel
     this.#handle = handle
     this.#onOpen()
   }
 }
 
-/** The class of Node's requests to write, which nothing else gives. */
+/** The internal class of write requests, which only `process.binding` exposes. */
 function writeRequestType(): new () => WriteRequest {
   type Binding = (name: string) => { readonly WriteWrap: new () => WriteRequest }
   return (Reflect.get(process, 'binding') as Binding)('stream_wrap').WriteWrap
@@ -180,14 +181,14 @@ function writeRequestType(): new () => WriteRequest {
 
 /**
  * The receiving end. Calls `onSocket` once for each id that was sent, with a socket that does not
- * read yet, or with undefined if the descriptor was lost. The result closes when the line does.
+ * read yet, or with undefined if the descriptor was lost. The result closes with the channel.
  */
 export function receiveSockets(
   { path, secret }: SocketLineAddress,
   onSocket: (id: number, socket: Socket | undefined) => void,
 ): Socket {
   const handle = new (pipeType())(WITH_DESCRIPTORS)
-  const line = new Socket({ handle, manualStart: true } as object)
+  const channel = new Socket({ handle, manualStart: true } as object)
   handle.onread = (bytes) => {
     const received = handle.pendingHandle ?? undefined
     handle.pendingHandle = null
@@ -195,17 +196,17 @@ export function receiveSockets(
     // In a read of any other length, the owner of a descriptor would be a guess.
     if (bytes?.byteLength !== MESSAGE_BYTES) {
       received?.close()
-      line.destroy()
+      channel.destroy()
       return
     }
     const id = Number.parseInt(Buffer.from(bytes).toString('latin1'), 16)
     onSocket(id, received && new Socket({ handle: received, manualStart: true } as object))
   }
-  line.connect({ path }, () => line.write(secret, 'latin1'))
-  return line
+  channel.connect({ path }, () => channel.write(secret, 'latin1'))
+  return channel
 }
 
-/** The class of local sockets, which any such socket has. */
+/** The internal `Pipe` class, taken from the handle of a throwaway unix socket. */
 function pipeType(): new (type: number) => Handle {
   const socket = new Socket()
   socket.on('error', () => undefined)

@@ -50,11 +50,11 @@ test('lines beyond what may wait are lost, in one gap, and counted', () => {
   for (let n = 0; n < 5; n++) output.write(line)
   output.write('short\n')
   expect(output.lostLines).toBe(6)
-  expect(world.reports).toEqual(['the reader does not read'])
+  expect(world.reports).toEqual(['the reader is not keeping up'])
   world.room = 2 ** 30
   vi.advanceTimersByTime(100)
   output.write('after\n')
-  expect(world.reports).toEqual(['the reader does not read', 6])
+  expect(world.reports).toEqual(['the reader is not keeping up', 6])
   expect(world.text).toBe(`${line.repeat(1024)}after\n`)
   expect(output.lostLines).toBe(6)
 })

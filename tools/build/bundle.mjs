@@ -38,7 +38,7 @@ const WORKERS = [
   'platform/leveldb/level-check-worker.js',
   'platform/failpoint-worker.js',
   'platform/leveldb/database-worker.js',
-  'platform/leveldb/take-over-worker.js',
+  'platform/leveldb/import-worker.js',
   'platform/leveldb/log-watch-worker.js',
   'server/workers/client-thread.js',
 ]

@@ -4,8 +4,8 @@ const toError = (thrown: unknown): Error =>
   thrown instanceof Error ? thrown : new Error(String(thrown))
 
 /**
- * Turns a promise into a completion in a turn of its own: what `done` throws ends the process, as
- * it should.
+ * Calls `done` with a promise's outcome outside the promise chain, so that an exception from `done`
+ * is uncaught and stops the process.
  */
 export function complete<T>(promise: Promise<T>, done: CompletionWith<T>, otherwise: T): void {
   promise.then(

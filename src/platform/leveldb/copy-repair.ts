@@ -1,4 +1,4 @@
-/** Makes a LevelDB directory consistent that was copied, file by file, while it was in use. */
+/** Repairs a LevelDB directory that was copied, file by file, while it was in use. */
 import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -11,7 +11,7 @@ import { LINK_SUFFIX } from './log-placeholder.js'
 import { type Manifest, readManifest } from './manifest-reader.js'
 import { LOG_OR_TABLE } from './obsolete-files.js'
 
-/** An earlier version of the manifest whose files are all there. */
+/** An earlier version of the manifest whose files all exist. */
 interface Rollback {
   readonly path: string
   /** Length of the manifest up to that version. */
@@ -24,8 +24,8 @@ const fileName = (number: number, extension: 'log' | 'ldb'): string =>
   `${String(number).padStart(6, '0')}.${extension}`
 
 /**
- * Undoes what `ObsoleteFiles` left in a copy or at a crash, and rolls back a manifest that was
- * copied after the directory was listed. Other damage is left to `checkLevelDirectory`. Rejects
+ * Removes what `ObsoleteFiles` left in a copy or after a crash, and rolls back a manifest that was
+ * copied after the directory was listed. Other corruption is left to `checkLevelDirectory`. Rejects
  * with LevelDB's error, before any change, when the database is in use.
  */
 export async function repairCopy(directory: string, log: Log | undefined): Promise<void> {
@@ -38,7 +38,7 @@ export async function repairCopy(directory: string, log: Log | undefined): Promi
   if (rollback !== undefined) rollBack(directory, rollback, log)
 }
 
-/** LevelDB takes its lock first, and only then refuses a database that exists. */
+/** LevelDB takes its lock before it checks `errorIfExists`. */
 async function assertUnlocked(directory: string): Promise<void> {
   const probe = new Level(directory, { createIfMissing: false, errorIfExists: true })
   try {
@@ -59,7 +59,7 @@ function leftovers(directory: string): readonly string[] {
   return [...placeholders, ...links].map(({ name }) => name)
 }
 
-/** A placeholder becomes its log again, by way of the link: a crash in between loses nothing. */
+/** Turns a placeholder back into its log. Going through the link makes this crash-safe. */
 function removeLeftover(directory: string, name: string): void {
   const path = join(directory, name)
   if (name.endsWith(LINK_SUFFIX)) {
@@ -76,10 +76,10 @@ function removeLeftover(directory: string, name: string): void {
 }
 
 /**
- * A manifest that is copied late names tables that were created after the listing. Going back to
- * an earlier version loses nothing that the copy has, provided that its log is there too: later
- * tables were made of that version's tables and logs. Undefined when the newest version is
- * complete, or none is.
+ * A manifest that is copied late names tables that were created after the listing. Rolling back to
+ * an earlier version loses nothing that the copy has, provided that the version's log exists too:
+ * the later tables were built from that version's tables and logs. Undefined if the newest version
+ * is complete, or if no version is.
  */
 function findRollback(directory: string): Rollback | undefined {
   const name = /^(MANIFEST-\d+)\n$/.exec(readFileSync(join(directory, 'CURRENT'), 'latin1'))?.[1]
@@ -108,7 +108,7 @@ const hasTables = (directory: string, { tables }: Manifest): boolean =>
     ([number, bytes]) => statPath(join(directory, fileName(number, 'ldb')))?.size === bytes,
   )
 
-/** What is dropped stays in `*.broken` files: LevelDB would delete the later tables. */
+/** Keeps the dropped data in `*.broken` files: LevelDB would delete the later tables. */
 function rollBack(directory: string, rollback: Rollback, log: Log | undefined): void {
   const { path, bytes, laterTables } = rollback
   log?.warn('rolling back a LevelDB manifest that names missing tables, as in a live copy', {

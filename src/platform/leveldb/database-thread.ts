@@ -4,22 +4,23 @@ import type { DatabaseFile } from '../../ports/key-value-engine.js'
 import { type FilesOfLevel, type FrozenFiles, freezeFiles } from './frozen-files.js'
 
 /**
- * What the thread says: first the length of the file, then a part for each time it is asked, and
- * its end with the SHA-256 of all parts.
+ * Messages from the worker: the file's length, then one chunk per request, then the end with the
+ * SHA-256 of all chunks.
  */
 export type DatabaseNews =
   | { readonly kind: 'planned'; readonly bytes: number }
   | { readonly kind: 'part'; readonly part: Uint8Array }
   | { readonly kind: 'end'; readonly sum: Uint8Array }
 
-/** For what the thread needs for a row or two only. */
+/** A small young generation suffices: the worker holds only a row or two at a time. */
 const YOUNG_MEGABYTES = 6
-/** Parts that are made before they are asked for. */
-const PARTS_AHEAD = 2
+/** Number of chunks to prefetch. */
+const PREFETCH_CHUNKS = 2
 
 /**
- * The database file of a LevelDB store, made by a thread that reads the store's files: the engine's
- * binding takes longer to hand over a row than all the rest does. The store goes on meanwhile.
+ * Exports the backend as an etcd database file, on a worker thread that reads LevelDB's files
+ * directly: fetching a row through the binding costs more than all the other work. The backend
+ * stays in use meanwhile.
  */
 export class DatabaseThread implements DatabaseFile {
   bytes = 0
@@ -33,7 +34,7 @@ export class DatabaseThread implements DatabaseFile {
   readonly #planned: Promise<void>
   #ended: Promise<void> | undefined
 
-  /** Freezes the store now, which must have no write under way. */
+  /** Freezes the database's files now. No write may be in flight. */
   constructor(
     database: FilesOfLevel,
     { program, onEnded }: { readonly program: URL; readonly onEnded: () => void },
@@ -48,14 +49,14 @@ export class DatabaseThread implements DatabaseFile {
     })
     this.#worker.unref()
     this.#planned = new Promise((resolve, reject) => {
-      this.#worker.on('message', (news: DatabaseNews) => {
-        if (news.kind === 'part') this.#take(news.part)
-        else if (news.kind === 'end') {
-          this.#sum = news.sum
-          this.#take(undefined)
+      this.#worker.on('message', (message: DatabaseNews) => {
+        if (message.kind === 'part') this.#receive(message.part)
+        else if (message.kind === 'end') {
+          this.#sum = message.sum
+          this.#receive(undefined)
         } else {
-          this.bytes = news.bytes
-          for (let part = 0; part < PARTS_AHEAD; part++) this.#ask()
+          this.bytes = message.bytes
+          for (let part = 0; part < PREFETCH_CHUNKS; part++) this.#requestChunk()
           resolve()
         }
       })
@@ -65,11 +66,11 @@ export class DatabaseThread implements DatabaseFile {
         reject(error)
       }
       this.#worker.once('error', fail)
-      this.#worker.once('exit', () => fail(new Error('the thread that reads the store has ended')))
+      this.#worker.once('exit', () => fail(new Error('the database export thread has exited')))
     })
   }
 
-  /** Resolves when the length is known; rejects, and is closed, when the thread fails. */
+  /** Resolves when the length is known. If the worker fails, closes it and rejects. */
   async planned(): Promise<this> {
     try {
       await this.#planned
@@ -82,7 +83,7 @@ export class DatabaseThread implements DatabaseFile {
 
   next(): Promise<Uint8Array | undefined> {
     if (this.#ready.length > 0) {
-      this.#ask()
+      this.#requestChunk()
       return Promise.resolve(this.#ready.shift())
     }
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
@@ -100,7 +101,7 @@ export class DatabaseThread implements DatabaseFile {
     void this.end()
   }
 
-  /** Resolves when the thread reads no more. */
+  /** Stops the worker, and resolves when it no longer reads the files. */
   end(): Promise<void> {
     this.#ended ??= this.#worker.terminate().then(() => {
       this.#files.close()
@@ -109,16 +110,16 @@ export class DatabaseThread implements DatabaseFile {
     return this.#ended
   }
 
-  #ask(): void {
+  #requestChunk(): void {
     this.#worker.postMessage('next')
   }
 
-  #take(part: Uint8Array | undefined): void {
+  #receive(part: Uint8Array | undefined): void {
     const waiting = this.#waiting
     this.#waiting = undefined
     if (waiting === undefined) this.#ready.push(part)
     else {
-      this.#ask()
+      this.#requestChunk()
       waiting.resolve(part)
     }
   }

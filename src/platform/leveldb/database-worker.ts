@@ -1,4 +1,4 @@
-/** Makes etcd's database file of a store, as src/platform/leveldb/database-thread.ts asks. */
+/** The worker of `DatabaseThread`: exports the backend as an etcd database file. */
 import { createHash } from 'node:crypto'
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../base/invariant.js'
@@ -10,25 +10,25 @@ import { FrozenRows } from './frozen-rows.js'
 
 invariant(parentPort !== null, 'runs as a worker thread')
 const port = parentPort
-const say = (news: DatabaseNews, moved: readonly ArrayBuffer[] = []): void =>
-  port.postMessage(news, moved)
+const send = (message: DatabaseNews, transfer: readonly ArrayBuffer[] = []): void =>
+  port.postMessage(message, transfer)
 
 const rows = new FrozenRows(workerData as FrozenFiles, bucketByte(BUCKETS[0]))
 const planned = await planDatabase(
   BUCKETS.map((name) => ({ name, rows: () => rows.rowsOf(bucketByte(name)) })),
 )
-say({ kind: 'planned', bytes: planned.bytes })
+send({ kind: 'planned', bytes: planned.bytes })
 const parts = planned.parts()
-// Summed up here, so that the main thread has more time for clients.
+// Hashing here saves CPU time on the main thread.
 const hash = createHash('sha256')
 let sum: Uint8Array | undefined
 port.on('message', async () => {
   const { value: part } = await parts.next()
   if (part === undefined) {
     sum ??= hash.digest()
-    say({ kind: 'end', sum })
+    send({ kind: 'end', sum })
     return
   }
   hash.update(part)
-  say({ kind: 'part', part }, [part.buffer as ArrayBuffer])
+  send({ kind: 'part', part }, [part.buffer as ArrayBuffer])
 })

@@ -13,9 +13,9 @@ async function syncFile(path: string): Promise<void> {
 }
 
 /**
- * Makes durable what an open store wrote into the logs before its newest one. LevelDB syncs only
- * that, while the content of the log before it may still be on its way into a table: power that
- * fails then would take changes from in front of those that were synced.
+ * Syncs all LevelDB logs of an open database except the newest. LevelDB syncs only the newest,
+ * while the previous log may not have been flushed to a table yet. A power failure would then lose
+ * changes that precede the synced ones.
  */
 export async function syncFormerLogs(directory: string): Promise<void> {
   // Directories are placeholders of deleted logs: see `ObsoleteFiles`.

@@ -2,38 +2,40 @@ import { closeSync, fstatSync, openSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Database, openIterator } from './level-iterator.js'
 
-/** What this takes of the class that `level` has for Node.js. */
+/** The members of `level`'s Node.js class that are needed to find its files. */
 export interface FilesOfLevel extends Database {
   readonly location: string
   getProperty(name: string): string
 }
 
-/** The files that a LevelDB store consists of at one moment, for a thread to read. */
+/** The files that make up a LevelDB database at one point in time, for a thread to read. */
 export interface FrozenFiles {
   readonly directory: string
   /**
-   * Names of tables. The tables of one list follow each other in the order of keys; a key that is
-   * in several lists is newest in the first.
+   * Table names. The tables of one list are in key order. If a key is in several lists, the first
+   * list has its newest entry.
    */
   readonly tables: readonly (readonly string[])[]
-  /** Open logs, the oldest first: what is in no table yet. Behind `bytes` they go on. */
+  /**
+   * Open logs, oldest first, with the data that is in no table yet. They may grow beyond `bytes`.
+   */
   readonly logs: readonly { readonly file: number; readonly bytes: number }[]
 }
 
-/** LevelDB writes one log, and has the one before it until that is in a table. */
+/** LevelDB writes one log, and keeps the previous one until it is flushed to a table. */
 const LIVE_LOGS_MAX = 2
 const LEVEL = /^--- level (\d+) ---$/
 const TABLE = /^ (\d+):\d+\[/
 
 /**
- * Freezes a store between two writes: the caller has none under way. LevelDB keeps the tables that
- * an iterator may need, until `close`; open logs stay readable when they are removed.
+ * Pins the current files of a database. No write may be in flight. Until `close`, an iterator keeps
+ * LevelDB from deleting the tables, and open descriptors keep deleted logs readable.
  */
 export function freezeFiles(database: FilesOfLevel): FrozenFiles & { close(): void } {
   const directory = database.location
   const logs = openLogs(directory)
   const tablesNow = (): string => database.getProperty('leveldb.sstables')
-  // A compaction may end between any two of these calls.
+  // A compaction may finish between any two of these calls.
   let listed = tablesNow()
   let iterator = openIterator(database)
   for (let again = tablesNow(); again !== listed; again = tablesNow()) {
@@ -72,7 +74,10 @@ function openLogs(directory: string): FrozenFiles['logs'] {
   })
 }
 
-/** Level 0 has tables that overlap, the later numbers newer; the others are in order. */
+/**
+ * Parses `leveldb.sstables`. Level 0 tables overlap, and higher numbers are newer. The tables of
+ * each other level are in key order.
+ */
 export function tablesIn(listed: string): readonly (readonly string[])[] {
   const levels: number[][] = []
   for (const line of listed.split('\n')) {

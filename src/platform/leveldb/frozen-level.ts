@@ -7,23 +7,23 @@ import type {
 import { complete } from './completions.js'
 import { type Database, entriesOf, type OpenIterator, openIterator } from './level-iterator.js'
 
-/** How far a reader has got. */
-interface Place {
-  /** The next key, or one before it. */
+/** A reader's position in its range. */
+interface Position {
+  /** Inclusive lower bound of the next key. */
   from: Uint8Array
   readonly end: Uint8Array
   isAtEnd: boolean
 }
 
 /**
- * The state of a database at one moment. Its readers share one iterator, which goes to where each
- * of them stands: that holds no snapshot of LevelDB, see `openIterator`.
+ * A point-in-time view of a database. Its readers share one iterator, which seeks to each reader's
+ * position. This avoids holding a LevelDB snapshot: see `openIterator`.
  */
 export class FrozenLevel implements EngineSnapshot {
   readonly #iterator: OpenIterator
-  /** Where the iterator stands. */
-  #place: Place | undefined
-  /** Settles when the last read that was asked for has ended. */
+  /** The reader that the iterator is positioned for. */
+  #position: Position | undefined
+  /** Settles when the last queued read has finished. */
   #read: Promise<unknown> = Promise.resolve()
 
   constructor(database: Database) {
@@ -31,10 +31,10 @@ export class FrozenLevel implements EngineSnapshot {
   }
 
   iterator({ start, end }: EngineRange): EngineIterator {
-    const place = { from: start, end, isAtEnd: false }
+    const position = { from: start, end, isAtEnd: false }
     return {
       next: (entriesMax, done) => {
-        const read = this.#read.then(() => this.#next(place, entriesMax))
+        const read = this.#read.then(() => this.#next(position, entriesMax))
         this.#read = read.catch(() => undefined)
         complete<readonly EngineEntry[]>(read, done, [])
       },
@@ -46,15 +46,15 @@ export class FrozenLevel implements EngineSnapshot {
     void this.#iterator.close()
   }
 
-  async #next(place: Place, entriesMax: number): Promise<readonly EngineEntry[]> {
-    if (place.isAtEnd) return []
-    if (this.#place !== place) this.#iterator.seek(place.from)
-    this.#place = place
+  async #next(position: Position, entriesMax: number): Promise<readonly EngineEntry[]> {
+    if (position.isAtEnd) return []
+    if (this.#position !== position) this.#iterator.seek(position.from)
+    this.#position = position
     const read = entriesOf(await this.#iterator.nextv(entriesMax))
-    const entries = read.filter(({ key }) => Buffer.compare(key, place.end) < 0)
+    const entries = read.filter(({ key }) => Buffer.compare(key, position.end) < 0)
     const last = entries.at(-1)
-    place.isAtEnd = last === undefined || entries.length < read.length
-    if (last !== undefined) place.from = Buffer.concat([last.key, new Uint8Array(1)])
+    position.isAtEnd = last === undefined || entries.length < read.length
+    if (last !== undefined) position.from = Buffer.concat([last.key, new Uint8Array(1)])
     return entries
   }
 }

@@ -6,11 +6,11 @@ import { MergedRows } from './merged-rows.js'
 import { type Block, type BlockSource, SortedRun } from './sorted-run.js'
 import { readFully, TableBlocks } from './table-blocks.js'
 
-/** The rows of a frozen store, read from its files on the thread at hand. */
+/** The rows of a frozen database, read from its files on the calling thread. */
 export class FrozenRows {
   readonly #files: FrozenFiles
   readonly #firstByte: number
-  /** What is in no table yet. */
+  /** The changes that are in no table yet. */
   readonly #changes: Block
   #runs: readonly SortedRun[] = []
   #rows = new MergedRows([])
@@ -24,9 +24,8 @@ export class FrozenRows {
   }
 
   /**
-   * The rows whose keys begin with a byte, without that byte; each holds until the next one is
-   * asked for. One walk over the store meets all bytes in their order; an earlier one begins
-   * another.
+   * The rows whose keys begin with `byte`, with that byte removed. A row is valid until the next is
+   * requested. Calls with ascending bytes share one scan; any other call starts a new scan.
    */
   rowsOf(byte: number): IterableIterator<BoltEntry, undefined> {
     if (byte <= this.#lastByte) {
@@ -41,7 +40,7 @@ export class FrozenRows {
     return this.#rows.rowsOf(byte)
   }
 
-  /** Ends a walk that is under way. */
+  /** Closes the scan in progress. */
   close(): void {
     for (const run of this.#runs) run.close()
   }
@@ -51,7 +50,7 @@ function recordsOf(file: number, length: number): readonly Uint8Array[] {
   const bytes = new Uint8Array(length)
   readFully(file, bytes, 0)
   const { records, goodEnd } = scanLog(bytes)
-  if (goodEnd !== length) throw new Error('a log of the store cannot be read')
+  if (goodEnd !== length) throw new Error('a LevelDB log is corrupt or truncated')
   return records
 }
 

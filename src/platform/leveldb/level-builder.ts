@@ -4,18 +4,17 @@ import type { EngineEntry } from '../../ports/key-value-engine.js'
 import { FIRST_TABLE, manifestOf, tableName } from './level-manifest.js'
 import { TableWriter, type WrittenTable } from './table-writer.js'
 
-/** A table ends with the entry that reaches this: as large as the engine's own. */
+/** A table ends with the entry that reaches this size, which matches LevelDB's own tables. */
 const TABLE_BYTES = 8 * 1024 * 1024
-/** What is written at once. */
-const PART_BYTES = 1024 * 1024
+/** Size of one write. */
+const CHUNK_BYTES = 1024 * 1024
 const MANIFEST = 'MANIFEST-000001'
 
 /**
- * Makes a LevelDB database in an empty directory, of entries in the order of their keys: nothing is
- * logged, sorted or compacted, which takes LevelDB most of its time. Resolves with the number of
- * entries once everything in the directory is on disk. The value of an entry is used only until the
- * next one is asked for; its key must not change. Throws a RangeError for keys that are not in
- * order.
+ * Creates a LevelDB database in an empty directory from entries in key order. This bypasses
+ * logging, sorting and compaction, where LevelDB spends most of its time. Resolves with the number
+ * of entries once the directory is durable. An entry's value is used only until the next entry is
+ * requested; its key must not change. Throws a RangeError for keys that are out of order.
  */
 export async function buildLevel(
   directory: string,
@@ -23,32 +22,32 @@ export async function buildLevel(
 ): Promise<number> {
   const tables: WrittenTable[] = []
   let file: FileHandle | undefined
-  let sealed = Promise.resolve()
+  let synced = Promise.resolve()
   try {
-    for (const { bytes, table } of partsOf(entries)) {
+    for (const { bytes, table } of chunksOf(entries)) {
       file ??= await open(join(directory, tableName(FIRST_TABLE + tables.length)), 'wx')
       await file.writeFile(bytes)
       if (table === undefined) continue
       tables.push(table)
-      await sealed
+      await synced
       // The table is synced while the next one is written.
-      sealed = seal(file)
-      sealed.catch(() => undefined)
+      synced = syncAndClose(file)
+      synced.catch(() => undefined)
       file = undefined
     }
   } finally {
-    await Promise.all([sealed, file?.close()])
+    await Promise.all([synced, file?.close()])
   }
   await writeFile(join(directory, MANIFEST), manifestOf(tables), { flush: true })
   await writeFile(join(directory, 'CURRENT'), `${MANIFEST}\n`, { flush: true })
-  await seal(await open(directory))
+  await syncAndClose(await open(directory))
   return tables.reduce((sum, { count }) => sum + count, 0)
 }
 
-const seal = (file: FileHandle): Promise<void> => file.sync().finally(() => file.close())
+const syncAndClose = (file: FileHandle): Promise<void> => file.sync().finally(() => file.close())
 
-/** The bytes of the tables, in order; the last part of each comes with what it has. */
-function* partsOf(
+/** The bytes of the tables, in order. The last chunk of each table comes with its metadata. */
+function* chunksOf(
   entries: Iterable<EngineEntry>,
 ): Generator<{ readonly bytes: Uint8Array; readonly table: WrittenTable | undefined }> {
   let writer = new TableWriter()
@@ -58,7 +57,7 @@ function* partsOf(
       const table = writer.end()
       yield { bytes: writer.take(), table }
       writer = new TableWriter(writer.lastKey)
-    } else if (writer.waitingBytes >= PART_BYTES) yield { bytes: writer.take(), table: undefined }
+    } else if (writer.waitingBytes >= CHUNK_BYTES) yield { bytes: writer.take(), table: undefined }
   }
   if (writer.count === 0) return
   const table = writer.end()

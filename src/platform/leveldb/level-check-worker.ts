@@ -1,4 +1,4 @@
-/** A thread that verifies tables of a store (src/platform/leveldb/table-checks.ts). */
+/** The worker of `TableThreads`: verifies LevelDB tables. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../base/invariant.js'
 import { type TableQueue, takeSound } from './table-queue.js'

@@ -6,9 +6,9 @@ import { checkTable, type Damage, scanLog, sequencesOf } from './level-format.js
 import { type Manifest, readManifest } from './manifest-reader.js'
 import { splitKeysOf } from './split-keys.js'
 
-/** The store cannot be opened without losing something: says where, why, and what to do. */
+/** The backend cannot be opened without data loss. The message says where, why and what to do. */
 export class StoreDamaged extends Error {
-  override readonly name = 'StoreDamaged'
+  override readonly name = 'BackendCorrupt'
 
   constructor(path: string, { offset, why }: Damage) {
     super(`store: ${path} at offset ${offset}: ${why}; ${REPLACE_MEMBER_HINT}`)
@@ -25,7 +25,7 @@ export interface CheckedDirectory {
   readonly tables: readonly TableFile[]
   /** See splitKeysOf. */
   readonly splitKeys: readonly Uint8Array[]
-  /** Whether a damaged end was cut off, by this look or an earlier one. */
+  /** Whether a corrupt log tail was truncated, by this check or an earlier one. */
   readonly wasCut: boolean
 }
 
@@ -36,18 +36,18 @@ const TABLE = /^(\d+)\.(?:ldb|sst)$/
 export const isTable = (name: string): boolean => TABLE.test(name)
 
 /**
- * Looks at a LevelDB directory before it is opened, because LevelDB itself leaves out what it
- * cannot read in its log and goes on behind it, begins anew where its list of files is gone, and
- * does not verify its tables. Throws StoreDamaged for damage that cannot be undone. A log is cut at
- * its first damaged record, and what came behind is kept aside, as is a log that does not go on
- * where the one before ends: what is left is the state after an earlier entry, from which the
- * write-ahead log is played again. Returns the tables, whose content is still to be verified.
+ * Checks a LevelDB directory before it is opened. LevelDB itself skips unreadable log records,
+ * starts an empty database if its list of files is missing, and does not verify its tables.
+ * A LevelDB log is truncated at its first corrupt record. The original is kept as `*.broken`, as is
+ * any log that does not continue the previous one. What remains is the state after an earlier Raft
+ * entry, from which the WAL is replayed. Throws BackendCorrupt if no such repair is possible.
+ * Returns the tables, whose content is still to be verified.
  */
 export function checkLevelDirectory(disk: Disk, directory: string, log?: Log): CheckedDirectory {
   const names = disk.stat(directory) === undefined ? [] : disk.list(directory)
   const files = names.filter((name) => LOG.test(name) || TABLE.test(name))
   if (!names.includes(CURRENT)) {
-    // A database that was never written to the end of its creation has no files yet.
+    // A database whose creation was interrupted has no logs or tables yet.
     if (files.length === 0) return { tables: [], splitKeys: [], wasCut: false }
     throw new StoreDamaged(`${directory}/${CURRENT}`, { offset: 0, why: 'the file is missing' })
   }
@@ -61,22 +61,22 @@ export function checkLevelDirectory(disk: Disk, directory: string, log?: Log): C
     .filter(({ number }) => number >= first && number >= 0)
     .sort((a, b) => a.number - b.number)
   let { lastSequence } = manifest
-  let isBehindDamage = false
+  let isAfterCorruption = false
   for (const { name } of logs) {
     const path = `${directory}/${name}`
     const content = disk.read(path)
     const { records, goodEnd, damage } = scanLog(content)
     const written = sequencesOf(records)
-    // Power that fails can take the end of one log and leave the next.
-    isBehindDamage ||= written !== undefined && written.first > lastSequence + 1
-    if (isBehindDamage) setAside(disk, path, log)
+    // A power failure can lose the tail of one log and keep the next log.
+    isAfterCorruption ||= written !== undefined && written.first > lastSequence + 1
+    if (isAfterCorruption) setAside(disk, path, log)
     else if (damage !== undefined) {
-      cut(disk, { path, content, goodEnd, damage }, log)
-      isBehindDamage = true
+      truncateLog(disk, { path, content, goodEnd, damage }, log)
+      isAfterCorruption = true
     }
     lastSequence = Math.max(lastSequence, written?.last ?? 0)
   }
-  const wasCut = isBehindDamage || names.some((name) => name.endsWith('.broken'))
+  const wasCut = isAfterCorruption || names.some((name) => name.endsWith('.broken'))
   return { tables, splitKeys: splitKeysOf(manifest), wasCut }
 }
 
@@ -116,26 +116,26 @@ function tableFile(
   return { path, bytes: size }
 }
 
-/** Verifies the blocks of a table: about 1 s a GB. */
+/** Verifies the blocks of a table: about 1 s per GB. */
 export function checkTableContent(path: string, content: Uint8Array): StoreDamaged | undefined {
   const damage = checkTable(content)
   return damage === undefined ? undefined : new StoreDamaged(path, damage)
 }
 
-interface DamagedLog {
+interface CorruptLog {
   readonly path: string
   readonly content: Uint8Array
   readonly goodEnd: number
   readonly damage: Damage
 }
 
-/** Cuts a log in front of its first damaged record. */
-function cut(
+/** Truncates a log before its first corrupt record. */
+function truncateLog(
   disk: Disk,
-  { path, content, goodEnd, damage }: DamagedLog,
+  { path, content, goodEnd, damage }: CorruptLog,
   log: Log | undefined,
 ): void {
-  log?.warn('cutting off a damaged end of the store’s log', {
+  log?.warn('truncating the corrupt tail of a LevelDB log', {
     path,
     offset: damage.offset,
     error: damage.why,
@@ -155,5 +155,5 @@ function cut(
 
 function setAside(disk: Disk, path: string, log: Log | undefined): void {
   disk.rename(path, `${path}.broken`)
-  log?.warn('set aside a log of the store behind a damaged one', { path: `${path}.broken` })
+  log?.warn('set aside a LevelDB log that follows a corrupt one', { path: `${path}.broken` })
 }

@@ -1,4 +1,4 @@
-/** Reads LevelDB's varints and what they announce; throws RangeError behind the end. */
+/** Reads LevelDB's varints and length-prefixed bytes. Throws RangeError past the end. */
 export class Cursor {
   readonly #bytes: Uint8Array
   at: number
@@ -16,13 +16,13 @@ export class Cursor {
     let value = 0
     for (let factor = 1; ; factor *= 128) {
       const byte = this.#bytes[this.at++]
-      if (byte === undefined || factor > 2 ** 56) throw new RangeError('behind the end')
+      if (byte === undefined || factor > 2 ** 56) throw new RangeError('read past the end')
       value += (byte & 0x7f) * factor
       if (byte < 0x80) return value
     }
   }
 
-  /** Bytes behind their length, as a view. */
+  /** Reads length-prefixed bytes, as a view. */
   bytes(): Uint8Array {
     const length = this.varint()
     this.skip(length)
@@ -31,6 +31,6 @@ export class Cursor {
 
   skip(bytes: number): void {
     this.at += bytes
-    if (this.at > this.#bytes.length) throw new RangeError('behind the end')
+    if (this.at > this.#bytes.length) throw new RangeError('read past the end')
   }
 }

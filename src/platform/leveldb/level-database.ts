@@ -22,19 +22,16 @@ import { type Database, LevelIterator } from './level-iterator.js'
 import { ManyReads } from './many-reads.js'
 import { ObsoleteFiles, type ObsoleteFilesOptions } from './obsolete-files.js'
 
-/**
- * `level` has a class for browsers and one for Node; only the latter has these, and it is the one
- * we get.
- */
+/** Methods that only `level`'s Node.js class has. Its typings also cover browsers. */
 interface NativeDatabase extends FilesOfLevel {
   approximateSize(start: Uint8Array, end: Uint8Array): Promise<number>
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
-/** Database files that are made at the same time by threads; others take the main one. */
+/** Limit of concurrent export threads. Further exports run on the main thread. */
 const DATABASE_THREADS_MAX = 2
 
-/** What a change takes in the memtable apart from its value, roughly. */
+/** Approximate memtable overhead of one change, excluding its value. */
 const CHANGE_BYTES = 48
 
 /** Called with how long LevelDB took to write a batch, ms. */
@@ -44,7 +41,7 @@ export interface EngineHooks {
   readonly directory: string
   readonly overheadBytes: number
   readonly wasCut: boolean
-  /** Of the thread that makes database files. Without one there are none. */
+  /** The program of the export thread. Undefined = no export threads. */
   readonly program: URL | undefined
   readonly log: Log | undefined
   readonly onWritten: OnWritten | undefined
@@ -137,7 +134,7 @@ export class LevelEngine implements KeyValueEngine {
       completeVoid(this.#compact(range), done)
       return
     }
-    // A defragmentation is asked for to free disk space, so it retains nothing.
+    // The purpose of a defragmentation is to free disk space, so it retains nothing.
     const compacted = obsolete.suspend().then(() => this.#compact(range))
     completeVoid(
       compacted.finally(() => obsolete.resume()),
@@ -151,7 +148,7 @@ export class LevelEngine implements KeyValueEngine {
 
   close(done: Completion): void {
     this.#isClosing = true
-    // Another store may have the directory next, with files of the same names.
+    // Wait for the threads: another database may reuse the directory and its file names.
     const ended = Promise.all([
       ...[...this.#threads].map((thread) => thread.end()),
       this.#obsolete?.suspend(),
@@ -161,7 +158,7 @@ export class LevelEngine implements KeyValueEngine {
 
   #startThread(program: URL): PlannedFile {
     let thread: DatabaseThread | undefined
-    let isGivenUp = false
+    let isCancelled = false
     const plan = async (): Promise<DatabaseThread> => {
       if (this.#threads.size >= DATABASE_THREADS_MAX) throw new Error('all threads are busy')
       const started = new DatabaseThread(this.#native, {
@@ -173,8 +170,8 @@ export class LevelEngine implements KeyValueEngine {
       try {
         return await started.planned()
       } catch (error) {
-        if (!this.#isClosing && !isGivenUp) {
-          this.#hooks.log?.warn('making a database file without a thread, which takes longer', {
+        if (!this.#isClosing && !isCancelled) {
+          this.#hooks.log?.warn('database export thread failed; using the slower main thread', {
             error: failureText(error),
           })
         }
@@ -184,7 +181,7 @@ export class LevelEngine implements KeyValueEngine {
     return {
       planned: plan(),
       cancel: () => {
-        isGivenUp = true
+        isCancelled = true
         thread?.close()
       },
     }
@@ -192,8 +189,8 @@ export class LevelEngine implements KeyValueEngine {
 }
 
 /**
- * The methods behind `put` and `del`, which every implementation of `abstract-level` has. Keys and
- * values are bytes here: there is nothing to check or encode, which costs ten times the call.
+ * The `abstract-level` methods that `put` and `del` call. Keys and values are already bytes, so
+ * validation and encoding, which cost ten times as much as the call, can be skipped.
  */
 interface RawBatch {
   _put(key: Uint8Array, value: Uint8Array): void
@@ -225,7 +222,7 @@ class LevelBatch implements EngineBatch {
 
   put(key: Uint8Array, value: Uint8Array): void {
     this.#valueBytes += value.length
-    // Node's batch gets the first row at once, so that it knows that it is not empty.
+    // The first change goes through the public API, so that the batch knows it is not empty.
     if (this.count++ === 0) this.#batch.put(key, value)
     else this.#raw._put(key, value)
   }

@@ -31,8 +31,7 @@ type Database = Level<Uint8Array, Uint8Array>
 const OPEN_OPTIONS = {
   keyEncoding: 'view',
   valueEncoding: 'view',
-  // The size of the database has to say what was stored, as etcd's does; quotas are tested with
-  // zeros.
+  // The database size must reflect the stored bytes, as in etcd. Quotas are tested with zeros.
   compression: false,
   cacheSize: 16 * 1024 * 1024,
   writeBufferSize: 8 * 1024 * 1024,
@@ -40,17 +39,17 @@ const OPEN_OPTIONS = {
   maxOpenFiles: 256,
 } as const
 
-/** A smaller file is taken over before a thread has started. */
+/** Importing a smaller file takes less time than starting a thread. */
 const THREAD_BYTES_MIN = 16 * 1024 * 1024
 
-/** Memtables that may stay in memory for the sake of a copy, and the same with little memory. */
+/** Limit of memtables pinned for a live copy: the default, and the limit with little memory. */
 const PINNED_MEMTABLES_MAX = 8
 const PINNED_MEMTABLES_MAX_SMALL = 3
 
-/** Says what is damaged; nothing is opened while it is there. */
-const DAMAGED = 'leveldb.damaged'
+/** A marker file that describes a corruption. No database is opened while it exists. */
+const CORRUPTION_MARKER = 'leveldb.damaged'
 
-/** What LevelDB may keep in memory; it has two buffers at times. */
+/** LevelDB's memory budget. At times it holds two write buffers. */
 export interface EngineMemory {
   readonly cacheBytes: number
   readonly writeBufferBytes: number
@@ -65,12 +64,12 @@ export class LevelEngines implements KeyValueEngines {
   readonly #memory: EngineMemory | undefined
   readonly #retention: RetentionPolicy | undefined
   readonly #openNames = new Set<string>()
-  /** Settles when the last change of the directories that was asked for has ended. */
+  /** Settles when the last queued directory change has finished. */
   #changed: Promise<unknown> = Promise.resolve()
   readonly #opened = new Set<Database>()
-  /** Makes a store, or did so last. */
+  /** The current or most recent import thread. */
   #thread: TakeOverThread | undefined
-  /** Stores whose content was written and synced a moment ago: it needs no check. */
+  /** Databases that were just written and synced, and need no verification. */
   readonly #justBuilt = new Set<string>()
   #isClosed = false
 
@@ -91,21 +90,21 @@ export class LevelEngines implements KeyValueEngines {
     this.#onWritten = onWritten
     this.#log = log
     this.#checks = new TableChecks({
-      mark: join(parent, DAMAGED),
-      // A thread takes as much memory as a small store.
+      mark: join(parent, CORRUPTION_MARKER),
+      // A thread needs as much memory as a small database.
       ...(memory && { inlineBytesMax: Number.POSITIVE_INFINITY }),
     })
   }
 
   /**
-   * Begins to verify an engine that will be opened soon, or takes over threads that have begun. Its
-   * directory is only read.
+   * Starts verifying an engine that will be opened soon, or adopts threads that have already
+   * started. The directory is only read.
    */
-  verifyAhead(name: string, begun?: TableThreads): void {
-    this.#checks.ahead(join(this.#parent, name), begun)
+  verifyAhead(name: string, started?: TableThreads): void {
+    this.#checks.ahead(join(this.#parent, name), started)
   }
 
-  /** Resolves when what was opened so far is verified; rejects when some of it is damaged. */
+  /** Resolves when all engines opened so far are verified; rejects if one is corrupt. */
   verified(): Promise<void> {
     return this.#checks.finish()
   }
@@ -123,8 +122,8 @@ export class LevelEngines implements KeyValueEngines {
   }
 
   /**
-   * Makes the named engine, which is absent and stays closed, of entries in the order of their
-   * keys: see `buildLevel`.
+   * Creates the named engine from entries in key order, without opening it: see `buildLevel`. The
+   * engine must not exist.
    */
   build(name: string, entries: Iterable<EngineEntry>): Promise<number> {
     return this.#change(name, async () => {
@@ -135,12 +134,12 @@ export class LevelEngines implements KeyValueEngines {
   }
 
   /**
-   * Makes the named engine, which is absent and stays closed, of etcd's database file, by a thread
-   * of its own. Undefined where that does not pay. Rejects for whatever goes wrong; `build` then
-   * says what it is.
+   * Imports an etcd database file as the named engine, on a worker thread, without opening it. The
+   * engine must not exist. Returns undefined if a thread is not worthwhile. Rejects on any failure;
+   * falling back to `build` then gives the precise error.
    */
   buildInThread(name: string, file: TakenFile): Promise<number> | undefined {
-    // As with the checks: a thread takes as much memory as a small store.
+    // A thread needs as much memory as a small database.
     if (this.#memory !== undefined || file.bytes < THREAD_BYTES_MIN) return undefined
     return this.#change(name, async () => {
       const directory = join(this.#parent, name)
@@ -152,7 +151,7 @@ export class LevelEngines implements KeyValueEngines {
         .finally(() => thread.end())
         .catch((error) => {
           if (!this.#isClosed) {
-            this.#log?.warn('taking over a database without a thread, which takes longer', {
+            this.#log?.warn('database import thread failed; using the slower main thread', {
               path: file.path,
               error: failureText(error),
             })
@@ -196,8 +195,8 @@ export class LevelEngines implements KeyValueEngines {
   }
 
   /**
-   * Changes a directory, one change after the other. Refuses that of an open engine: LevelDB would
-   * go on writing to files that are gone. Two snapshots that arrive at once want the same name.
+   * Serializes directory changes: two snapshots that arrive at once use the same name. Rejects a
+   * change to an open engine, because LevelDB would keep writing to deleted files.
    */
   #change<T>(name: string, change: () => Promise<T>): Promise<T> {
     const changed = this.#changed.then(() => {
@@ -227,11 +226,11 @@ export class LevelEngines implements KeyValueEngines {
     try {
       await database.open()
     } catch (error) {
-      // LevelDB's own words, and the file they are about, are in the cause.
+      // The cause has LevelDB's own message and the file name.
       const cause = error instanceof Error ? (error.cause ?? error) : error
       const why = failureText(cause)
-      const cure = why.startsWith('Corruption') ? `; ${REPLACE_MEMBER_HINT}` : ''
-      throw new Error(`store: cannot open ${directory}: ${why}${cure}`, { cause: error })
+      const hint = why.startsWith('Corruption') ? `; ${REPLACE_MEMBER_HINT}` : ''
+      throw new Error(`store: cannot open ${directory}: ${why}${hint}`, { cause: error })
     }
     await writeAgain(database, checked.splitKeys)
     const overheadBytes = await overheadOf(directory)
@@ -251,12 +250,12 @@ export class LevelEngines implements KeyValueEngines {
       onClosed,
       log: this.#log,
       wasCut: checked.wasCut,
-      // As with the checks: a thread takes as much memory as a small store.
+      // A thread needs as much memory as a small database.
       program: this.#memory === undefined ? builtProgram('database-worker') : undefined,
     })
   }
 
-  /** The same entries, until the engines are closed. */
+  /** Yields the entries, and throws once the engines are closed. */
   *#whileOpen(entries: Iterable<EngineEntry>): Generator<EngineEntry> {
     for (const entry of entries) {
       if (this.#isClosed) throw new Error('store: closed')

@@ -1,38 +1,38 @@
 /**
- * What is on disk in a LevelDB directory: its logs and manifests are records with a checksum each,
- * its tables are blocks with one. Read here, and written by src/platform/leveldb/level-builder.ts.
+ * LevelDB's on-disk format. Logs and manifests consist of checksummed records, and tables of
+ * checksummed blocks.
  */
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { Cursor } from './level-cursor.js'
 
-/** Of a log: no record's part goes over the end of one. */
+/** Block size of a log. A record fragment never crosses a block boundary. */
 export const LOG_BLOCK_BYTES = 32_768
 export const RECORD_HEADER_BYTES = 7
 const RECORD_FULL = 1
 const RECORD_LAST = 4
-/** Of a batch in a log: the number of its first change, and how many it has. */
+/** Header of a batch in a log: its first sequence number and its number of changes. */
 const BATCH_HEADER_BYTES = 12
 const FOOTER_BYTES = 48
 const TRAILER_BYTES = 5
 export const TABLE_MAGIC = 0xdb4775248b80fb57n
 const MASK_DELTA = 0xa282ead8
 
-/** Where a file is not what it should be, and why. */
+/** Where a file is corrupt, and why. */
 export interface Damage {
   readonly offset: number
   readonly why: string
 }
 
 export interface LogScan {
-  /** The records that are whole, up to the first that is not. */
+  /** The intact records, up to the first incomplete or corrupt one. */
   readonly records: readonly Uint8Array[]
-  /** Behind the last of them. */
+  /** Offset after the last intact record. */
   readonly goodEnd: number
-  /** Undefined when the log ends where a record does, or within one: a write that was cut off. */
+  /** Undefined if the log ends at a record boundary, or inside a record (a torn write). */
   readonly damage: Damage | undefined
 }
 
-/** LevelDB stores a checksum in this form, because it may be part of what another one covers. */
+/** LevelDB masks stored checksums, because they may be covered by another checksum. */
 export const masked = (sum: number): number => (((sum >>> 15) | (sum << 17)) + MASK_DELTA) >>> 0
 
 function unmasked(stored: number): number {
@@ -43,7 +43,7 @@ function unmasked(stored: number): number {
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-/** Walks the records of a log or a manifest. */
+/** Reads the records of a log or a manifest. */
 export function scanLog(bytes: Uint8Array): LogScan {
   const view = viewOf(bytes)
   const records: Uint8Array[] = []
@@ -60,7 +60,7 @@ export function scanLog(bytes: Uint8Array): LogScan {
     const length = view.getUint16(at + 4, true)
     const type = bytes[at + 6] as number
     const end = at + RECORD_HEADER_BYTES + length
-    // A file may have its length before its content when power fails.
+    // After a power failure, a file may have its new length but not the new content.
     if (type === 0 && length === 0 && isZeroFrom(bytes, at)) return stop()
     if (RECORD_HEADER_BYTES + length > left) return stop({ offset: at, why: 'bad record length' })
     if (end > bytes.length) return stop()
@@ -99,7 +99,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
   return out
 }
 
-/** The numbers of the first and the last change in a log; undefined when it has none. */
+/** The first and last sequence numbers in a log; undefined if it is empty. */
 export function sequencesOf(
   batches: readonly Uint8Array[],
 ): { readonly first: number; readonly last: number } | undefined {
@@ -113,7 +113,7 @@ export function sequencesOf(
   return { first: first.start, last: last.end }
 }
 
-/** Where a block of a table is; behind it are its kind and a checksum. */
+/** The location of a table block. Its compression type and checksum follow it. */
 export interface Handle {
   readonly offset: number
   readonly bytes: number
@@ -123,10 +123,10 @@ function readHandle(cursor: Cursor): Handle {
   return { offset: cursor.varint(), bytes: cursor.varint() }
 }
 
-/** Bytes at the end of a table that say where its index is. */
+/** Size of a table's footer, which locates the index. */
 export const TABLE_TAIL_BYTES = FOOTER_BYTES
 
-/** The index of a table, from its last bytes. */
+/** The location of a table's index, from its footer. */
 export function readFooter(footer: Uint8Array): Handle {
   if (viewOf(footer).getBigUint64(FOOTER_BYTES - 8, true) !== TABLE_MAGIC) {
     throw new RangeError('not a table: bad magic number')
@@ -136,7 +136,7 @@ export function readFooter(footer: Uint8Array): Handle {
   return readHandle(cursor)
 }
 
-/** The blocks that an index names, without those whose keys all begin with a smaller byte. */
+/** The blocks in an index, except those whose keys all begin with a byte below `firstByte`. */
 export function tableIndex(index: Uint8Array, firstByte: number): readonly Handle[] {
   const blocks: Handle[] = []
   const end = entriesEnd(index, 0, index.length)
@@ -146,7 +146,7 @@ export function tableIndex(index: Uint8Array, firstByte: number): readonly Handl
     const shared = cursor.varint()
     const keyBytes = cursor.varint()
     cursor.varint()
-    // The key is at least the last one of its block.
+    // An index key is at least the last key of its block.
     if (shared === 0) first = index[cursor.at] ?? 0
     cursor.skip(keyBytes)
     const block = readHandle(cursor)
@@ -155,7 +155,7 @@ export function tableIndex(index: Uint8Array, firstByte: number): readonly Handl
   return blocks
 }
 
-/** Behind the entries of a block that begins at `start`; the kind stands behind its bytes. */
+/** Offset after the entries of the block at `start`. The compression type follows the block. */
 export function blockEnd(bytes: Uint8Array, start: number, length: number): number {
   if (bytes[start + length] !== 0) throw new RangeError('a block is compressed')
   return entriesEnd(bytes, start, length)
@@ -163,18 +163,18 @@ export function blockEnd(bytes: Uint8Array, start: number, length: number): numb
 
 function entriesEnd(bytes: Uint8Array, start: number, length: number): number {
   const at = start + length - 4
-  // A view for each block of 4 KiB would take as long as its entries.
+  // Creating a DataView for each 4 KiB block would cost as much as reading its entries.
   const [a = 0, b = 0, c = 0] = [bytes[at], bytes[at + 1], bytes[at + 2]]
   return at - 4 * (a + b * 256 + c * 65_536)
 }
 
-/** A change that a log has: without a value the key was deleted. */
+/** A change in a log. No value means a deletion. */
 export interface LogChange {
   readonly key: Uint8Array
   readonly value: Uint8Array | undefined
 }
 
-/** The changes of one record of a log, in the order in which they were made. */
+/** The changes of one log record, in order. */
 export function logChanges(record: Uint8Array): readonly LogChange[] {
   const entries: LogChange[] = []
   const cursor = new Cursor(record, BATCH_HEADER_BYTES)
@@ -204,7 +204,7 @@ export function checkTable(bytes: Uint8Array): Damage | undefined {
   }
 }
 
-/** An index and every block that it names. */
+/** Verifies an index and every block that it lists. */
 function checkBlocks(bytes: Uint8Array, index: Handle): Damage | undefined {
   const view = viewOf(bytes)
   const damage = checkBlock(bytes, view, index)
@@ -231,7 +231,8 @@ function checkBlock(
   { offset, bytes: length }: Handle,
 ): Damage | undefined {
   const end = offset + length + 1
-  if (end + TRAILER_BYTES - 1 > bytes.length) return { offset, why: 'a block is behind the end' }
-  const isRight = crc32c(bytes, offset, end) === unmasked(view.getUint32(end, true))
-  return isRight ? undefined : { offset, why: 'block checksum mismatch' }
+  if (end + TRAILER_BYTES - 1 > bytes.length)
+    return { offset, why: 'a block lies past the end of the file' }
+  const isValid = crc32c(bytes, offset, end) === unmasked(view.getUint32(end, true))
+  return isValid ? undefined : { offset, why: 'block checksum mismatch' }
 }

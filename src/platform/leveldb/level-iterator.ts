@@ -18,17 +18,16 @@ const READ_AHEAD_BYTES = 1024 * 1024
 const unused = { value: (): void => undefined }
 
 /**
- * An iterator over the state at this call. It keeps the tables and the memory that it reads, and
- * holds no snapshot of LevelDB, as one of `level` would until its end.
- *
- * While a snapshot is held, compactions keep an older value of a key behind the newer one or the
- * deletion, and may put the two into neighbouring tables. The next compaction can take the first
- * table alone, and what was deleted is back. That is LevelDB's issue 320, which the version in use
- * has. Without snapshots a compaction leaves one entry of each key.
+ * An iterator over the current state. It pins the tables and memtables that it reads, but unlike a
+ * plain `level` iterator it holds no LevelDB snapshot.
+ * While a snapshot is held, compactions keep a key's older value after its newer value or deletion,
+ * and may split the two across adjacent tables. The next compaction can take the first table alone,
+ * which resurrects the deleted value. This is LevelDB issue 320, which affects the version in use.
+ * Without snapshots, a compaction leaves one entry per key.
  */
 export function openIterator(database: Database, options: IteratorOptions = {}): OpenIterator {
   const snapshot = database.snapshot()
-  // LevelDB needs it to make the iterator only; `level` would ask for it at each read.
+  // LevelDB needs the snapshot only to create the iterator; `level` would ref it on each read.
   const forCreation = Object.create(snapshot, { ref: unused, unref: unused }) as LevelSnapshot
   const readAhead = { highWaterMarkBytes: READ_AHEAD_BYTES }
   try {
@@ -39,7 +38,7 @@ export function openIterator(database: Database, options: IteratorOptions = {}):
   }
 }
 
-/** Walks a range of the state at its creation. */
+/** Iterates over a range, as of the iterator's creation. */
 export class LevelIterator implements EngineIterator {
   readonly #iterator: OpenIterator
 
@@ -56,6 +55,6 @@ export class LevelIterator implements EngineIterator {
   }
 }
 
-/** Pairs of an iterator; the types of `level` do not know what they hold. */
+/** Converts an iterator's pairs, which `level` types as unknown. */
 export const entriesOf = (pairs: readonly [unknown, unknown][]): readonly EngineEntry[] =>
   pairs.map(([key, value]) => ({ key, value }) as EngineEntry)

@@ -4,11 +4,11 @@ import { Writer } from '../../wire/writer.js'
 import { LOG_BLOCK_BYTES, masked, RECORD_HEADER_BYTES } from './level-format.js'
 import type { WrittenTable } from './table-writer.js'
 
-/** LevelDB's name for the order of bytes. */
+/** LevelDB's name for bytewise key order. */
 const COMPARATOR = 'leveldb.BytewiseComparator'
-/** Number of the first table: the manifest has one too. */
+/** File number of the first table. The manifest has number 1. */
 export const FIRST_TABLE = 2
-/** What the second level holds before it is compacted; each further one ten times as much. */
+/** Size at which level 1 is compacted. Each further level holds ten times as much. */
 const LEVEL_BYTES = 10 * 1024 * 1024
 const LEVEL_MAX = 6
 
@@ -17,19 +17,19 @@ const Field = { comparator: 1, log: 2, nextFile: 3, lastChange: 4, table: 7 } as
 
 export const tableName = (number: number): string => `${String(number).padStart(6, '0')}.ldb`
 
-/** The manifest of a database that has these tables, in the order of their keys, and no log. */
+/** The manifest of a database with these tables, in key order, and no log. */
 export function manifestOf(tables: readonly WrittenTable[]): Uint8Array {
-  const head = new Writer()
-  head.uint32(Field.comparator)
-  head.bytes(bytesFromLatin1(COMPARATOR))
+  const header = new Writer()
+  header.uint32(Field.comparator)
+  header.bytes(bytesFromLatin1(COMPARATOR))
   const numbers = [
     [Field.log, 0],
     [Field.nextFile, FIRST_TABLE + tables.length],
     [Field.lastChange, 1],
   ] as const
   for (const [field, value] of numbers) {
-    head.uint32(field)
-    head.counter(value)
+    header.uint32(field)
+    header.counter(value)
   }
   const level = levelFor(tables.reduce((sum, { bytes }) => sum + bytes, 0))
   const records = tables.map((table, at) => {
@@ -42,37 +42,37 @@ export function manifestOf(tables: readonly WrittenTable[]): Uint8Array {
     record.bytes(table.lastKey)
     return record.view()
   })
-  return logOf([head.view(), ...records])
+  return logOf([header.view(), ...records])
 }
 
-/** The level that keeps so much as it is. */
+/** The first level that holds this many bytes without a compaction. */
 function levelFor(bytes: number): number {
   let level = 1
   for (let most = LEVEL_BYTES; most < bytes && level < LEVEL_MAX; most *= 10) level += 1
   return level
 }
 
-/** The records as a log has them: whole, or in parts where one is behind the end of a block. */
+/** Encodes records in the log format, fragmenting those that cross a block boundary. */
 function logOf(records: readonly Uint8Array[]): Uint8Array {
   const writer = new Writer()
   for (const record of records) {
     for (let from = 0; from < record.length; ) {
-      let room = LOG_BLOCK_BYTES - (writer.position % LOG_BLOCK_BYTES)
-      if (room < RECORD_HEADER_BYTES) {
-        writer.raw(new Uint8Array(room))
-        room = LOG_BLOCK_BYTES
+      let free = LOG_BLOCK_BYTES - (writer.position % LOG_BLOCK_BYTES)
+      if (free < RECORD_HEADER_BYTES) {
+        writer.raw(new Uint8Array(free))
+        free = LOG_BLOCK_BYTES
       }
-      const part = record.subarray(from, from + room - RECORD_HEADER_BYTES)
+      const part = record.subarray(from, from + free - RECORD_HEADER_BYTES)
       const isLast = from + part.length === record.length
-      writer.raw(partOf(part, from === 0, isLast))
+      writer.raw(encodeFragment(part, from === 0, isLast))
       from += part.length
     }
   }
   return writer.view()
 }
 
-/** Its checksum and length, which part of its record it is, and its bytes. */
-function partOf(part: Uint8Array, isFirst: boolean, isLast: boolean): Uint8Array {
+/** Encodes one fragment: checksum, length, fragment type and payload. */
+function encodeFragment(part: Uint8Array, isFirst: boolean, isLast: boolean): Uint8Array {
   const bytes = new Uint8Array(RECORD_HEADER_BYTES + part.length)
   const kinds = isFirst ? { whole: 1, more: 2 } : { whole: 4, more: 3 }
   bytes[RECORD_HEADER_BYTES - 1] = isLast ? kinds.whole : kinds.more

@@ -1,10 +1,10 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** What a file takes on disk is a multiple of this, and no file takes less. */
+/** A file occupies a whole number of blocks of this size, and at least one. */
 const BLOCK_BYTES = 4096
 
-/** The blocks of all files but tables, whose size the engine reports. */
+/** Disk usage of all files except the tables, whose size the engine reports. */
 export async function overheadOf(directory: string): Promise<number> {
   const names = (await readdir(directory)).filter((name) => !/\.(ldb|sst)$/.test(name))
   // The engine may remove an old file at any time.

@@ -8,12 +8,12 @@ const DELETED = tailOf(true)
 const WRITTEN = tailOf(false)
 
 /**
- * The changes of LevelDB's logs as one block of a table. `logs` are the records of each, the oldest
- * log first: two write buffers at most.
+ * Converts the changes in LevelDB's logs to one table block. `logs` has the records of each log,
+ * oldest log first: at most two write buffers of data.
  */
 export function logBlock(logs: readonly (readonly Uint8Array[])[]): Block {
   const changes = logs.flat().flatMap(logChanges)
-  // Of equal keys the latest first, as in tables.
+  // For equal keys the newest comes first, as in tables.
   changes.reverse().sort((a, b) => Buffer.compare(a.key, b.key))
   const bytes = changes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0)
   const writer = new Writer(bytes + changes.length * ENTRY_HEAD_BYTES_MAX)
@@ -28,5 +28,5 @@ export function logBlock(logs: readonly (readonly Uint8Array[])[]): Block {
   return { bytes: writer.buffer, at: 0, end: writer.position }
 }
 
-/** Three lengths, and what is behind the key. */
+/** Three lengths and the key's trailer. */
 const ENTRY_HEAD_BYTES_MAX = 1 + 5 + 5 + KEY_TAIL_BYTES

@@ -1,25 +1,25 @@
 import { Cursor } from './level-cursor.js'
 
-/** Where a table is; behind each key stand the kind and the number of its change. */
+/** A table's level and key range. Each key ends with its type and sequence number. */
 export interface TableEnds {
   readonly level: number
   readonly keys: readonly [first: Uint8Array, last: Uint8Array]
 }
 
-/** What a manifest says of the files that make up the database. */
+/** The files that make up a database, according to its manifest. */
 export interface Manifest {
   /** Size in bytes of each live table, by its number. */
   readonly tables: ReadonlyMap<number, number>
-  /** Of the same tables. */
+  /** Level and key range of each live table, by its number. */
   readonly ends: ReadonlyMap<number, TableEnds>
   /** Logs from this number on hold what is in no table yet. */
   readonly logNumber: number
   readonly previousLogNumber: number
-  /** Number of the last change when the first of these logs was in use, or a little later. */
+  /** The last sequence number when the first of these logs came into use, or slightly later. */
   readonly lastSequence: number
 }
 
-/** Plays a manifest's records; undefined when one of them cannot be read. */
+/** Replays a manifest's records; undefined if one of them cannot be parsed. */
 export function readManifest(records: readonly Uint8Array[]): Manifest | undefined {
   const tables = new Map<number, number>()
   const ends = new Map<number, TableEnds>()

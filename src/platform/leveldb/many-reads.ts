@@ -2,20 +2,19 @@ import type { Database } from './level-iterator.js'
 
 type Values = readonly (Uint8Array | undefined)[]
 
-/** Keys that are read on the main thread before others get their turn. */
-const KEYS_PER_TURN = 100
+/** Keys read on the main thread per event-loop iteration. */
+const KEYS_PER_ITERATION = 100
 
 /**
- * Reads many keys at once, off the main thread. `level` holds a snapshot of LevelDB meanwhile, and
- * no deletion may come into a table while a snapshot from before it is held (see `openIterator`).
- *
- * A batch stays in LevelDB's memory until a later one is written, or a compaction of a range is
- * asked for. So each write waits for the reads under way, which take milliseconds, and so does a
- * compaction; reads that begin beside one take the main thread, and no snapshot.
+ * Reads many keys at once, off the main thread. `level` holds a LevelDB snapshot meanwhile, and no
+ * deletion may reach a table while an older snapshot is held (see `openIterator`).
+ * A batch stays in the memtable until a later batch is written or a range is compacted. So writes
+ * and compactions wait for the reads in flight, which take milliseconds. Reads that start during a
+ * compaction run on the main thread, without a snapshot.
  */
 export class ManyReads {
   readonly #database: Database
-  readonly #underWay = new Set<Promise<Values>>()
+  readonly #inFlight = new Set<Promise<Values>>()
   #compactionCount = 0
 
   constructor(database: Database) {
@@ -23,18 +22,18 @@ export class ManyReads {
   }
 
   read(keys: readonly Uint8Array[]): Promise<Values> {
-    if (this.#compactionCount > 0) return this.#readHere(keys)
+    if (this.#compactionCount > 0) return this.#readOnMainThread(keys)
     const read = this.#database.getMany([...keys])
-    this.#underWay.add(read)
-    const end = (): unknown => this.#underWay.delete(read)
+    this.#inFlight.add(read)
+    const end = (): unknown => this.#inFlight.delete(read)
     read.then(end, end)
     return read
   }
 
-  /** Writes once the reads under way have ended; at once when there are none. */
+  /** Calls `write` after the reads in flight have finished, or immediately if there are none. */
   beforeWrite<T>(write: () => Promise<T>): Promise<T> {
-    if (this.#underWay.size === 0) return write()
-    return Promise.allSettled(this.#underWay).then(write)
+    if (this.#inFlight.size === 0) return write()
+    return Promise.allSettled(this.#inFlight).then(write)
   }
 
   async besideCompaction(compact: () => Promise<void>): Promise<void> {
@@ -46,10 +45,11 @@ export class ManyReads {
     }
   }
 
-  async #readHere(keys: readonly Uint8Array[]): Promise<Values> {
+  async #readOnMainThread(keys: readonly Uint8Array[]): Promise<Values> {
     const values: (Uint8Array | undefined)[] = []
     for (const key of keys) {
-      if (values.length % KEYS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve))
+      if (values.length % KEYS_PER_ITERATION === 0)
+        await new Promise((resolve) => setImmediate(resolve))
       values.push(this.#database.getSync(key))
     }
     return values

@@ -5,8 +5,8 @@ const FIRST_KEY_BYTES = 64
 
 const NOTHING = new Uint8Array()
 
-/** A row as long as it is at hand. Its value is looked up only when it is asked for. */
-class RowAtHand implements BoltEntry {
+/** The current row of a scan. Its value is looked up lazily. */
+class CurrentRow implements BoltEntry {
   key = NOTHING
   run: SortedRun | undefined
 
@@ -19,12 +19,12 @@ class RowAtHand implements BoltEntry {
   }
 }
 
-/** Hands out one object again and again: millions of rows would leave as many behind. */
-class RowWalk implements IterableIterator<BoltEntry, undefined> {
-  readonly #next: () => RowAtHand | undefined
-  readonly #result: { done: false; value: BoltEntry } = { done: false, value: new RowAtHand() }
+/** Reuses one result object, so that millions of rows produce no garbage. */
+class RowIterator implements IterableIterator<BoltEntry, undefined> {
+  readonly #next: () => CurrentRow | undefined
+  readonly #result: { done: false; value: BoltEntry } = { done: false, value: new CurrentRow() }
 
-  constructor(next: () => RowAtHand | undefined) {
+  constructor(next: () => CurrentRow | undefined) {
     this.#next = next
   }
 
@@ -40,19 +40,19 @@ class RowWalk implements IterableIterator<BoltEntry, undefined> {
   }
 }
 
-/** The rows of several runs together, in the order of keys: of each key the newest entry counts. */
+/** Merges sorted runs in key order. The newest entry of each key wins. */
 export class MergedRows {
   /** The newest first. */
   #runs: readonly SortedRun[]
-  /** The run that the row at hand is of; of the others the nearest begins with `#limit`. */
+  /** The run with the current row. `#limit` is the run with the next smallest key. */
   #current: SortedRun | undefined
   #limit: SortedRun | undefined
-  /** The key at hand is in its first `#keyBytes` bytes. */
+  /** The first `#keyBytes` bytes are the current key. */
   #key = new Uint8Array(FIRST_KEY_BYTES)
   #keyBytes = 0
   #isAtEnd = false
-  readonly #row = new RowAtHand()
-  /** Whether a caller has the row at hand already. */
+  readonly #row = new CurrentRow()
+  /** Whether the current row has already been returned. */
   #isHandedOut = false
 
   constructor(runs: readonly SortedRun[]) {
@@ -63,15 +63,15 @@ export class MergedRows {
   }
 
   /**
-   * The rows whose keys begin with a byte, without that byte. Whatever is before them is passed
-   * over. A row holds until the next one is asked for.
+   * The rows whose keys begin with `firstByte`, with that byte removed. Earlier rows are skipped. A
+   * row is valid until the next is requested.
    */
   rowsOf(firstByte: number): IterableIterator<BoltEntry, undefined> {
-    return new RowWalk(() => this.#rowOf(firstByte))
+    return new RowIterator(() => this.#rowOf(firstByte))
   }
 
-  /** Goes to the next row of these; undefined behind the last. */
-  #rowOf(firstByte: number): RowAtHand | undefined {
+  /** Advances to the next row with this first byte; undefined after the last. */
+  #rowOf(firstByte: number): CurrentRow | undefined {
     if (this.#isHandedOut) this.#next()
     this.#isHandedOut = false
     while (!this.#isAtEnd && (this.#key[0] as number) < firstByte) this.#next()
@@ -85,7 +85,7 @@ export class MergedRows {
     return row
   }
 
-  /** Goes on to an entry that is the newest of its key and no deletion. */
+  /** Advances to the next entry that is the newest of its key and not a deletion. */
   #next(): void {
     for (let current = this.#current; current !== undefined; current = this.#current) {
       const limit = this.#limit
@@ -102,7 +102,7 @@ export class MergedRows {
     this.#isAtEnd = true
   }
 
-  /** Remembers the key, whose older entries do not count; says whether it was deleted. */
+  /** Remembers the key, so that its older entries are skipped. Returns whether it was deleted. */
   #take({ key, keyBytes, isDeletion }: SortedRun): boolean {
     if (keyBytes > this.#key.length) this.#key = new Uint8Array(keyBytes * 2)
     const own = this.#key
@@ -111,7 +111,7 @@ export class MergedRows {
     return isDeletion
   }
 
-  /** Finds the run with the smallest key, of equal ones the newest, and the next one. */
+  /** Finds the run with the smallest key (the newest run on a tie), and the runner-up. */
   #select(): void {
     const [first, second] = this.#runs.toSorted((a, b) => compare(a, b.key, b.keyBytes))
     this.#current = first

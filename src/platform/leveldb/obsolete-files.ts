@@ -29,7 +29,7 @@ export interface ObsoleteFilesOptions {
   readonly policy: Pick<RetentionPolicy, 'shouldRetain' | 'listingCount'>
   /** A pin also keeps its memtable in memory: this is the limit of pinned memtables. */
   readonly memtablesMax: number
-  /** Of the thread that watches logs. Without one their names are absent for longer. */
+  /** The program of the thread that watches logs. Without it, their names are absent for longer. */
   readonly program?: URL | undefined
 }
 
@@ -62,7 +62,7 @@ export class ObsoleteFiles {
   #files = new Set<string>()
   /** Tables that were live since the first pin. */
   #seenTables = new Set<string>()
-  /** The same of the previous retention, which a limit may have ended during a copy. */
+  /** The same for the previous retention period, which a limit may have ended during a copy. */
   #releasedTables = new Set<string>()
   /** Logs that have a second link. */
   readonly #linkedLogs = new Set<string>()
@@ -109,7 +109,7 @@ export class ObsoleteFiles {
     }
     const { policy } = this.#options
     const isRetaining = policy.shouldRetain(this.#placeholderBytes + this.#tableBytes)
-    // The oldest pins serve a long copy best. They make way only for a later copy.
+    // The oldest pins serve a long copy best. They are released only for a later copy.
     const isSuperseded = this.#isPinLimitReached && policy.listingCount !== this.#firstListing
     if (!isRetaining || isSuperseded) void this.#release()
     if (isRetaining) this.#retain()

@@ -1,18 +1,18 @@
-/** Entries as a table's blocks have them, from `at` to `end`. */
+/** Entries in the table block format, from `at` to `end`. */
 export interface Block {
   readonly bytes: Uint8Array
   readonly at: number
   readonly end: number
 }
 
-/** Blocks in the order of their keys. */
+/** Blocks in key order. */
 export interface BlockSource {
-  /** The next block, which holds until the next call; undefined behind the last. */
+  /** The next block, valid until the next call; undefined after the last. */
   next(): Block | undefined
   close(): void
 }
 
-/** Behind a key: first whether it is a deletion, then a sequence number. */
+/** The trailer of a key: its type (value or deletion), then a sequence number. */
 export const KEY_TAIL_BYTES = 8
 export const DELETION = 0
 const FIRST_KEY_BYTES = 64
@@ -20,16 +20,15 @@ const FIRST_KEY_BYTES = 64
 const VARINT_END = 2 ** 35
 
 /**
- * Entries in the order of their keys, one at hand at a time; of equal keys the newest comes first.
- * One class for all sources: the engine of JavaScript compiles what it does for each row once.
- * Checksums are not looked at: damage ends in a RangeError or gives entries that never were, but
- * takes neither time nor memory.
+ * A cursor over entries in key order; for equal keys the newest comes first. One class serves all
+ * sources, so that V8 compiles the per-row code once. Checksums are not verified: corruption causes
+ * a RangeError or bogus entries, but no excessive time or memory use.
  */
 export class SortedRun {
-  /** The key at hand is in its first `keyBytes` bytes. */
+  /** The first `keyBytes` bytes are the current key. */
   key = new Uint8Array(FIRST_KEY_BYTES)
   keyBytes = 0
-  /** Whether the entry says that its key is gone. */
+  /** Whether the current entry is a tombstone. */
   isDeletion = false
   readonly #source: BlockSource
   #bytes = new Uint8Array()
@@ -41,7 +40,7 @@ export class SortedRun {
     this.#source = source
   }
 
-  /** Goes to the next entry, at first to the first; false behind the last. */
+  /** Advances to the next entry, initially the first. Returns false after the last. */
   next(): boolean {
     while (this.#at >= this.#end) {
       const block = this.#source.next()
@@ -56,13 +55,13 @@ export class SortedRun {
     const keyEnd = shared + ownBytes
     const isWithin = this.#at + ownBytes + valueBytes <= this.#end
     if (!isWithin || shared > this.keyBytes + KEY_TAIL_BYTES || keyEnd < KEY_TAIL_BYTES) {
-      throw new RangeError('an entry of the store is damaged')
+      throw new RangeError('a LevelDB entry is corrupt')
     }
     if (keyEnd > this.key.length) this.#growKey(keyEnd)
     const bytes = this.#bytes
     const { key } = this
     let at = this.#at
-    for (let place = shared; place < keyEnd; place++) key[place] = bytes[at++] as number
+    for (let index = shared; index < keyEnd; index++) key[index] = bytes[at++] as number
     this.keyBytes = keyEnd - KEY_TAIL_BYTES
     this.isDeletion = key[this.keyBytes] === DELETION
     this.#valueAt = at
@@ -70,12 +69,12 @@ export class SortedRun {
     return true
   }
 
-  /** Length of the value at hand. */
+  /** Length of the current value. */
   get valueBytes(): number {
     return this.#at - this.#valueAt
   }
 
-  /** The value at hand: a view that holds until the next call of `next`. */
+  /** The current value, as a view that is valid until the next call of `next`. */
   value(): Uint8Array {
     return this.#bytes.subarray(this.#valueAt, this.#at)
   }
@@ -98,6 +97,6 @@ export class SortedRun {
       if (byte < 0x80) return value + byte * factor
       value += (byte - 0x80) * factor
     }
-    throw new RangeError('a length in the store is damaged')
+    throw new RangeError('a length in a LevelDB entry is corrupt')
   }
 }

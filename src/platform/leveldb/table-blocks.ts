@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import { blockEnd, type Handle, readFooter, TABLE_TAIL_BYTES, tableIndex } from './level-format.js'
 import type { Block, BlockSource } from './sorted-run.js'
 
-/** Blocks are read together up to this size: each read has a price of its own. */
+/** Adjacent blocks are read together up to this size, to save system calls. */
 const READ_BYTES = 128 * 1024
 
 /**
- * The blocks of tables that follow each other in the order of keys. Memory: one read, or the
- * largest block. Stores of ours have no compressed blocks; one throws.
+ * The blocks of consecutive tables, in key order. Memory: one read, or the largest block. This
+ * server writes no compressed blocks, and throws on one.
  */
 export class TableBlocks implements BlockSource {
   readonly #directory: string
@@ -18,10 +18,10 @@ export class TableBlocks implements BlockSource {
   #file: number | undefined
   #fileBytes = 0
   #index: readonly Handle[] = []
-  /** The next block to hand over, and the next one to read, of the open table. */
+  /** The next block to return and the next block to read, in the open table. */
   #next = 0
   #unread = 0
-  /** What was read, and where that begins in the table. */
+  /** The read buffer, and its offset in the table. */
   #bytes = new Uint8Array()
   #offset = 0
 
@@ -53,7 +53,7 @@ export class TableBlocks implements BlockSource {
     this.#fill(offset, this.#endOf(this.#unread - 1) - offset)
   }
 
-  /** Where a block ends, its kind included; infinite behind the last one. */
+  /** End offset of a block, including its compression type; infinite after the last block. */
   #endOf(at: number): number {
     const block = this.#index[at]
     return block === undefined ? Number.POSITIVE_INFINITY : block.offset + block.bytes + 1
@@ -74,9 +74,9 @@ export class TableBlocks implements BlockSource {
   }
 
   #fill(offset: number, bytes: number): Uint8Array {
-    // Damage can name any place, and any length.
+    // A corrupt table can contain any offset and length.
     if (offset < 0 || offset + bytes > this.#fileBytes) {
-      throw new RangeError('a table of the store ends too early')
+      throw new RangeError('a LevelDB table is truncated')
     }
     if (this.#bytes.length < bytes) this.#bytes = new Uint8Array(Math.max(bytes, READ_BYTES))
     const target = this.#bytes.subarray(0, bytes)
@@ -85,11 +85,11 @@ export class TableBlocks implements BlockSource {
   }
 }
 
-/** Fills `target` from a place in a file; throws where the file has less. */
+/** Fills `target` from an offset in a file. Throws if the file is too short. */
 export function readFully(file: number, target: Uint8Array, offset: number): void {
   for (let at = 0; at < target.length; ) {
     const read = readSync(file, target, at, target.length - at, offset + at)
-    if (read === 0) throw new RangeError('a file of the store ends too early')
+    if (read === 0) throw new RangeError('a LevelDB file is truncated')
     at += read
   }
 }

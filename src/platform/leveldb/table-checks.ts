@@ -9,15 +9,15 @@ import { TableThreads } from './table-threads.js'
 import { TableVerifier } from './table-verifier.js'
 import { forgetLinks, leftTables, linkTables } from './unchecked-tables.js'
 
-/** So little is verified at once: a thread would take longer to start. Bytes. */
+/** Up to this size, verifying on the main thread is faster than starting a worker. */
 const INLINE_BYTES_MAX = 16 * 1024 * 1024
-/** More than this is verified while the store is in use already: 0.5 s on one thread. Bytes. */
+/** Above this size (0.5 s on one thread), tables are verified while the database is in use. */
 const FIRST_BYTES_MAX = 512 * 1024 * 1024
 
 export interface TableCheckOptions {
-  /** File in which 0.2.0 said that a table is damaged; while it is there nothing is opened. */
+  /** The file in which version 0.2.0 recorded a corrupt table. While it exists, nothing opens. */
   readonly mark: string
-  /** The threads' program. Default: the one that the build made. */
+  /** The workers' program. Default: the bundled one. */
   readonly program?: () => URL
   /** Default INLINE_BYTES_MAX. */
   readonly inlineBytesMax?: number
@@ -25,7 +25,7 @@ export interface TableCheckOptions {
   readonly firstBytesMax?: number
 }
 
-const USUAL: Required<Omit<TableCheckOptions, 'mark'>> = {
+const DEFAULTS: Required<Omit<TableCheckOptions, 'mark'>> = {
   program: () => builtProgram('level-check-worker'),
   inlineBytesMax: INLINE_BYTES_MAX,
   firstBytesMax: FIRST_BYTES_MAX,
@@ -35,12 +35,12 @@ const bytesOf = (tables: readonly TableFile[]): number =>
   tables.reduce((sum, { bytes }) => sum + bytes, 0)
 
 /**
- * Threads that begin with a directory which will be opened soon; undefined where that does not pay.
- * It is only read, so another process may have it still.
+ * Starts threads that verify a directory that will be opened soon; undefined if that is not
+ * worthwhile. The directory is only read, so another process may still be using it.
  */
 export function threadsAhead(
   directory: string,
-  { program, inlineBytesMax, firstBytesMax } = USUAL,
+  { program, inlineBytesMax, firstBytesMax } = DEFAULTS,
 ): TableThreads | undefined {
   const tables = tablesIn(directory)
   const bytes = bytesOf(tables)
@@ -50,71 +50,71 @@ export function threadsAhead(
 }
 
 /**
- * Verifies the content of a store's tables, which LevelDB trusts: it ends the process over some
- * damage, and writes other damage anew with a checksum that is right. So tables are verified before
- * LevelDB opens them; threads begin with it while the log is read (`ahead`), and the main
- * thread joins them for what is left. Only a very large store is verified beside its use, and links
- * keep its tables until then (src/platform/leveldb/unchecked-tables.ts).
+ * Verifies the content of tables, which LevelDB trusts: some corruption crashes the process, and
+ * other corruption is rewritten with a valid checksum. So tables are verified before LevelDB opens
+ * them. Workers start while the WAL is read (`ahead`), and the main thread joins them for the
+ * remainder. Only a very large database is verified in the background while in use, with hard links
+ * that preserve its tables until then (see `linkTables`).
  */
 export class TableChecks {
   readonly #options: Required<TableCheckOptions>
-  /** By the directory of the store, as are the others. */
+  /** This map and the next two are keyed by database directory. */
   readonly #threads = new Map<string, TableThreads>()
-  /** Threads that began before the store is opened. */
+  /** Threads that started before the database is opened. */
   readonly #ahead = new Map<string, TableThreads>()
-  /** Checks beside the use of a store. */
-  readonly #beside = new Map<string, Promise<void>>()
-  #isOver = false
+  /** Background checks of databases that are in use. */
+  readonly #background = new Map<string, Promise<void>>()
+  #isFinished = false
 
   constructor(options: TableCheckOptions) {
-    this.#options = { ...USUAL, ...options }
+    this.#options = { ...DEFAULTS, ...options }
   }
 
-  /** Begins with a directory that will be opened soon, unless `begun` has: see `threadsAhead`. */
-  ahead(directory: string, begun?: TableThreads): void {
-    const threads = begun ?? threadsAhead(directory, this.#options)
+  /** Starts on a directory that will be opened soon, or adopts `started`: see `threadsAhead`. */
+  ahead(directory: string, started?: TableThreads): void {
+    const threads = started ?? threadsAhead(directory, this.#options)
     if (threads === undefined) return
     this.#threads.set(directory, threads)
     this.#ahead.set(directory, threads)
   }
 
   /**
-   * Resolves as soon as LevelDB may open the directory with these tables; rejects with damage that
-   * is known by then.
+   * Resolves as soon as LevelDB may open the directory with these tables. Rejects if corruption has
+   * been found by then.
    */
   async begin(directory: string, tables: readonly TableFile[]): Promise<void> {
-    // Without tables the damaged store is gone, and the note was of that one.
+    // Without tables, the corrupt database that the marker describes is gone.
     if (tables.length === 0) rmSync(this.#options.mark, { force: true })
-    else if (existsSync(this.#options.mark)) throw new Error(this.#markedDamage())
-    // A store that was received a moment ago was written by this process.
-    if (this.#isOver) return
+    else if (existsSync(this.#options.mark)) throw new Error(this.#markerMessage())
+    // After startup, this process has itself just written any database that it opens.
+    if (this.#isFinished) return
     const left = leftTables(directory)
-    const isBeside = left.length === 0 && bytesOf(tables) > this.#options.firstBytesMax
-    const links = isBeside ? linkTables(directory, tables) : undefined
+    const isBackground = left.length === 0 && bytesOf(tables) > this.#options.firstBytesMax
+    const links = isBackground ? linkTables(directory, tables) : undefined
     if (links !== undefined) {
       const checked = this.#verify(directory, links, true).then(() => forgetLinks(directory))
       // `finish` reports it, and may never be called.
       checked.catch(() => undefined)
-      this.#beside.set(directory, checked)
+      this.#background.set(directory, checked)
       return
     }
-    const sound = new Set(await this.#ahead.get(directory)?.join())
+    const intact = new Set(await this.#ahead.get(directory)?.join())
     this.#ahead.delete(directory)
-    const rest = [...left, ...tables].filter(({ path }) => !sound.has(path))
+    const rest = [...left, ...tables].filter(({ path }) => !intact.has(path))
     await this.#verify(directory, rest, false)
     forgetLinks(directory)
   }
 
-  /** Rejects with the first damage, which this thread looks at again to say what it is. */
+  /** Rejects with the first corruption. This thread rechecks the table to describe it. */
   async #verify(directory: string, tables: readonly TableFile[], areLinks: boolean): Promise<void> {
-    const isMuch = bytesOf(tables) > this.#options.inlineBytesMax
-    const threads = isMuch ? this.#startThreads(directory, tables, areLinks) : undefined
-    // Beside the use of the store this thread has the index to read.
-    const sound = new Set(await (areLinks ? threads?.sound : threads?.join()))
+    const isLarge = bytesOf(tables) > this.#options.inlineBytesMax
+    const threads = isLarge ? this.#startThreads(directory, tables, areLinks) : undefined
+    // During a background check, the main thread is busy loading the index.
+    const intact = new Set(await (areLinks ? threads?.sound : threads?.join()))
     const verifier = new TableVerifier()
     for (const { path } of tables) {
-      // A thread that failed may have removed links before.
-      if (sound.has(path) || (areLinks && !existsSync(path))) continue
+      // A worker may have removed links before it failed.
+      if (intact.has(path) || (areLinks && !existsSync(path))) continue
       const damage = verifier.damageOf(path)
       if (damage !== undefined) throw damage
     }
@@ -127,33 +127,33 @@ export class TableChecks {
     return threads
   }
 
-  /** The text of the mark, of which a crash may have left only a part. */
-  #markedDamage(): string {
+  /** The marker's message, which a crash may have truncated. */
+  #markerMessage(): string {
     const text = readFileSync(this.#options.mark, 'utf8').trim() || 'store: a table is damaged'
     return text.includes(REPLACE_MEMBER_HINT) ? text : `${text}; ${REPLACE_MEMBER_HINT}`
   }
 
-  /** Resolves when everything is verified; rejects with what was found. */
+  /** Resolves when everything is verified; rejects with the corruption that was found. */
   async finish(): Promise<void> {
-    this.#isOver = true
-    await Promise.all(this.#beside.values())
+    this.#isFinished = true
+    await Promise.all(this.#background.values())
   }
 
-  /** Gives up the check of a store that is about to be moved or removed; its links go with it. */
+  /** Cancels the check of a database that is about to be moved or removed, along with its links. */
   async giveUp(directory: string): Promise<void> {
     this.#ahead.delete(directory)
-    this.#beside.delete(directory)
+    this.#background.delete(directory)
     await this.#threads.get(directory)?.end()
     this.#threads.delete(directory)
   }
 
-  /** Stops the checks that are under way. */
+  /** Stops the checks in progress. */
   async close(): Promise<void> {
     await Promise.all([...this.#threads.values()].map((threads) => threads.end()))
   }
 }
 
-/** All tables that lie in a directory, also those that the store does not need any more. */
+/** All tables in a directory, including obsolete ones. */
 function tablesIn(directory: string): readonly TableFile[] {
   if (!existsSync(directory)) return []
   return readdirSync(directory)

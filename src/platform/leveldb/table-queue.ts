@@ -1,22 +1,22 @@
 import { rmSync } from 'node:fs'
 import { TableVerifier } from './table-verifier.js'
 
-/** Tables that threads verify together: each takes the next one when it is free. */
+/** A work queue of tables to verify, shared between threads. */
 export interface TableQueue {
   readonly paths: readonly string[]
-  /** Whether a path is removed as soon as its content was found sound. */
+  /** Whether each path is removed once its content is verified. */
   readonly areLinks: boolean
   /** One number in shared memory: how many paths were taken. */
   readonly taken: Int32Array
 }
 
-/** A queue of which nothing is taken yet; it can be sent to threads. */
+/** A new queue, which can be sent to threads. */
 export function createTableQueue(paths: readonly string[], areLinks: boolean): TableQueue {
   const taken = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
   return { paths, areLinks, taken }
 }
 
-/** Verifies tables until none is left, and gives the path of each that is sound. */
+/** Verifies tables until the queue is empty, and yields the path of each intact one. */
 export function* takeSound({ paths, areLinks, taken }: TableQueue): Generator<string> {
   const verifier = new TableVerifier()
   for (;;) {
@@ -26,7 +26,7 @@ export function* takeSound({ paths, areLinks, taken }: TableQueue): Generator<st
       if (verifier.damageOf(path) !== undefined) continue
       if (areLinks) rmSync(path)
     } catch {
-      // The owner of the queue looks at it again, and says what is wrong.
+      // The queue's owner rechecks the table and reports the error.
       continue
     }
     yield path

@@ -7,8 +7,8 @@ const THREADS_MAX = 4
 /** Threads that verify tables together. */
 export class TableThreads {
   /**
-   * The paths of what is sound, without those of a thread that failed; rejects when `end` comes
-   * before.
+   * The paths of the intact tables, except those of a worker that failed. Rejects if `end` is
+   * called first.
    */
   readonly sound: Promise<readonly string[]>
   readonly #workers: readonly Worker[]
@@ -17,18 +17,18 @@ export class TableThreads {
 
   constructor(program: URL, queue: TableQueue) {
     this.#queue = queue
-    // The main thread reads the log meanwhile, and needs a processor of its own.
-    const processors = Math.max(1, availableParallelism() - 1)
-    const count = Math.min(THREADS_MAX, processors, queue.paths.length)
+    // Leave one CPU core to the main thread, which reads the WAL meanwhile.
+    const cores = Math.max(1, availableParallelism() - 1)
+    const count = Math.min(THREADS_MAX, cores, queue.paths.length)
     this.#workers = Array.from({ length: count }, () => new Worker(program, { workerData: queue }))
-    this.sound = Promise.all(this.#workers.map((worker) => this.#soundOf(worker))).then((parts) =>
+    this.sound = Promise.all(this.#workers.map((worker) => this.#resultOf(worker))).then((parts) =>
       parts.flat(),
     )
-    // Its owner may end it without having asked.
+    // The owner may call `end` without ever awaiting the result.
     this.sound.catch(() => undefined)
   }
 
-  /** As `sound`, for a caller with nothing else to do: its thread takes tables too. */
+  /** Like `intact`, but the calling thread also verifies tables. */
   async join(): Promise<readonly string[]> {
     const own: string[] = []
     for (const path of takeSound(this.#queue)) {
@@ -44,11 +44,11 @@ export class TableThreads {
     await Promise.all(this.#workers.map((worker) => worker.terminate()))
   }
 
-  #soundOf(worker: Worker): Promise<readonly string[]> {
+  #resultOf(worker: Worker): Promise<readonly string[]> {
     return new Promise((resolve, reject) => {
       worker.once('message', resolve)
       worker.once('error', () => resolve([]))
-      // Behind the result this changes nothing.
+      // Has no effect once the result has arrived.
       worker.once('exit', () => {
         if (this.#isEnded) reject(new Error('store: closed'))
         else resolve([])

@@ -2,17 +2,17 @@ import { closeSync, fstatSync, openSync } from 'node:fs'
 import { checkTableContent, type StoreDamaged } from './level-check.js'
 import { readFully } from './table-blocks.js'
 
-/** The buffer grows in such steps: most tables differ by some bytes only. */
+/** The buffer grows in steps of this size, because most tables differ by only a few bytes. */
 const STEP_BYTES = 1024 * 1024
 
 /**
- * Verifies tables one after the other in one buffer. New memory for each would take longer than
- * its checksums: the system provides it page by page.
+ * Verifies tables one after another in a reused buffer. The page faults of a new buffer for each
+ * table would take longer than the checksums.
  */
 export class TableVerifier {
   #buffer = new Uint8Array(0)
 
-  /** What is wrong with a table; undefined = it is sound. Throws when it cannot be read. */
+  /** The table's corruption, or undefined if it is intact. Throws if it cannot be read. */
   damageOf(path: string): StoreDamaged | undefined {
     const file = openSync(path, 'r')
     try {

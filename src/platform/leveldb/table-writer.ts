@@ -3,22 +3,22 @@ import { Writer } from '../../wire/writer.js'
 import { masked, TABLE_MAGIC } from './level-format.js'
 import { KEY_TAIL_BYTES } from './sorted-run.js'
 
-/** Content of a block, as LevelDB has it by default. */
+/** LevelDB's default block size. */
 const BLOCK_BYTES = 4096
-/** Each so many entries one has its whole key, for readers that seek. */
+/** Every nth entry stores its full key, so that readers can seek. */
 const RESTART_INTERVAL = 16
 const HANDLE_BYTES_MAX = 20
-/** Behind a block: its kind and a checksum. */
+/** The trailer of a block: its compression type and checksum. */
 const BLOCK_TAIL_BYTES = 5
-/** Two lengths of up to 5 bytes and one that is shorter than the value. */
+/** Three lengths of up to 5 bytes each. */
 const ENTRY_HEAD_BYTES_MAX = 15
-/** Behind each key: the first change, and no deletion. All entries are of one moment. */
+/** The trailer of every key: type "value", sequence number 1. */
 const TAIL = Uint8Array.of(1, 1, 0, 0, 0, 0, 0, 0)
 
-/** In front of all keys, the empty one too. */
+/** Sorts before all keys, including the empty key. */
 const NO_KEY = new Uint8Array()
 
-/** The entries of one block, each with what its key does not share with the one before. */
+/** Writes the entries of one block, with prefix-compressed keys. */
 class BlockWriter {
   readonly #restartInterval: number
   readonly #writer = new Writer(2 * BLOCK_BYTES)
@@ -46,13 +46,13 @@ class BlockWriter {
     writer.uint32(value.length)
     const { buffer } = writer
     let at = writer.position
-    for (let place = from; place < key.length; place++) buffer[at++] = key[place] as number
-    for (let place = 0; place < KEY_TAIL_BYTES; place++) buffer[at++] = TAIL[place] as number
+    for (let index = from; index < key.length; index++) buffer[at++] = key[index] as number
+    for (let index = 0; index < KEY_TAIL_BYTES; index++) buffer[at++] = TAIL[index] as number
     buffer.set(value, at)
     writer.position = at + value.length
   }
 
-  /** The whole block with its kind and its checksum: a view that holds until the next `add`. */
+  /** The finished block with its trailer, as a view that is valid until the next `add`. */
   end(): Uint8Array {
     const writer = this.#writer
     if (this.#restarts.length === 0) this.#restarts.push(0)
@@ -73,7 +73,7 @@ function word(value: number): Uint8Array {
   return Uint8Array.of(value, value >>> 8, value >>> 16, value >>> 24)
 }
 
-/** A key as tables have it. */
+/** A key with its trailer, as stored in tables. */
 function internalKey(key: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(key.length + KEY_TAIL_BYTES)
   bytes.set(key)
@@ -81,7 +81,7 @@ function internalKey(key: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** Tables have their entries in the order of keys, each key once. */
+/** The keys of a table must be strictly ascending. */
 export class KeysNotInOrder extends RangeError {
   override readonly name = 'KeysNotInOrder'
 
@@ -90,20 +90,17 @@ export class KeysNotInOrder extends RangeError {
   }
 }
 
-/** What a manifest says of a table. */
+/** The metadata of a table, for the manifest. */
 export interface WrittenTable {
   readonly bytes: number
-  /** Its entries. */
+  /** Number of entries. */
   readonly count: number
-  /** As tables have them. */
+  /** Internal keys, with their trailers. */
   readonly firstKey: Uint8Array
   readonly lastKey: Uint8Array
 }
 
-/**
- * One of LevelDB's tables, made of entries in the order of their keys. Its bytes gather here until
- * `take` hands them out.
- */
+/** Writes one LevelDB table from entries in key order. Output is buffered until `take`. */
 export class TableWriter {
   /** Entries so far. */
   count = 0
@@ -115,7 +112,7 @@ export class TableWriter {
   #firstKey: Uint8Array | undefined
   #lastKey: Uint8Array
 
-  /** `lastKey` is that of the table before: keys go on behind it. */
+  /** `lastKey` is the last key of the previous table; all keys must sort after it. */
   constructor(lastKey: Uint8Array = NO_KEY) {
     this.#lastKey = lastKey
   }
@@ -125,30 +122,30 @@ export class TableWriter {
     return this.#lastKey
   }
 
-  /** Bytes so far, without those of the block at hand. */
+  /** Bytes so far, excluding the current block. */
   get bytes(): number {
     return this.#taken + this.#out.position
   }
 
-  /** What can be taken. */
+  /** Bytes that `take` would return. */
   get waitingBytes(): number {
     return this.#out.position
   }
 
   /**
-   * Adds an entry, whose key must not change afterwards. Throws KeysNotInOrder for a key that is
-   * not behind the one before.
+   * Adds an entry, whose key must not change afterwards. Throws KeysNotInOrder unless the key sorts
+   * after the previous one.
    */
   add(key: Uint8Array, value: Uint8Array): void {
     const last = this.#lastKey
     const both = Math.min(key.length, last.length)
     let shared = 0
     while (shared < both && key[shared] === last[shared]) shared++
-    const isBehind =
+    const isAfter =
       shared < both
         ? (key[shared] as number) > (last[shared] as number)
         : key.length > last.length || last === NO_KEY
-    if (!isBehind) throw new KeysNotInOrder()
+    if (!isAfter) throw new KeysNotInOrder()
     this.#firstKey ??= internalKey(key)
     this.#entries.add(key, shared, value)
     this.count += 1
@@ -156,7 +153,7 @@ export class TableWriter {
     if (this.#entries.bytes >= BLOCK_BYTES) this.#endBlock()
   }
 
-  /** The bytes since the last call. They hold until the next `add`. */
+  /** The output since the last call, valid until the next `add`. */
   take(): Uint8Array {
     const taken = this.#out.view()
     this.#taken += taken.length
@@ -164,7 +161,7 @@ export class TableWriter {
     return taken
   }
 
-  /** After the last entry: the rest of the bytes can be taken then. */
+  /** Finishes the table. Call `take` afterwards for the remaining bytes. */
   end(): WrittenTable {
     if (this.#entries.bytes > 0) this.#endBlock()
     const filters = this.#write(new BlockWriter(1).end())
@@ -188,7 +185,7 @@ export class TableWriter {
     this.#index.add(this.#lastKey, 0, this.#write(this.#entries.end()))
   }
 
-  /** Adds a block; gives where it is, as an index has it. */
+  /** Appends a block, and returns its encoded handle for the index. */
   #write(block: Uint8Array): Uint8Array {
     const handle = new Writer(HANDLE_BYTES_MAX)
     handle.counter(this.bytes)

@@ -5,40 +5,40 @@ import { statPath } from '../stat-path.js'
 import type { TableFile } from './level-check.js'
 
 /**
- * Folder in a store's directory, which LevelDB leaves alone, with a second link to each table whose
- * content is not verified yet. LevelDB may write such content anew, with a checksum that is right,
- * and remove the table. The link stays until the content was found sound, also when the process
- * ends before: damage is found at this start or at the next.
+ * A subdirectory, ignored by LevelDB, with a hard link to each table that is not verified yet.
+ * LevelDB may rewrite a corrupt table with valid checksums and delete the original. The link stays
+ * until the table is verified, even across a restart, so corruption is found at this start or the
+ * next.
  */
-const uncheckedFolder = (directory: string): string => join(directory, 'unchecked')
+const linkDirectoryOf = (directory: string): string => join(directory, 'unchecked')
 
-/** The tables that the last start did not get to verify. */
+/** The tables that the previous run did not finish verifying. */
 export function leftTables(directory: string): readonly TableFile[] {
-  const folder = uncheckedFolder(directory)
-  if (statPath(folder)?.isDirectory() !== true) return []
-  return readdirSync(folder).map((name) => {
-    const path = join(folder, name)
+  const linkDirectory = linkDirectoryOf(directory)
+  if (statPath(linkDirectory)?.isDirectory() !== true) return []
+  return readdirSync(linkDirectory).map((name) => {
+    const path = join(linkDirectory, name)
     return { path, bytes: statSync(path).size }
   })
 }
 
 /**
- * Links the tables of a store that is about to be opened, durably; nothing may be left there.
- * Undefined where there can be no links, as on some file systems.
+ * Durably links the tables of a database that is about to be opened. No earlier links may remain.
+ * Undefined if linking fails, as on file systems without hard links.
  */
 export function linkTables(
   directory: string,
   tables: readonly TableFile[],
 ): readonly TableFile[] | undefined {
-  const folder = uncheckedFolder(directory)
+  const linkDirectory = linkDirectoryOf(directory)
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    mkdirSync(linkDirectory, { recursive: true, mode: 0o700 })
     const links = tables.map(({ path, bytes }) => {
-      const link = join(folder, basename(path))
+      const link = join(linkDirectory, basename(path))
       linkSync(path, link)
       return { path: link, bytes }
     })
-    nodeDisk.syncDirectory(folder)
+    nodeDisk.syncDirectory(linkDirectory)
     nodeDisk.syncDirectory(directory)
     return links
   } catch {
@@ -46,6 +46,6 @@ export function linkTables(
   }
 }
 
-/** Everything that there are links to was found sound. */
+/** Call when all linked tables have been verified. */
 export const forgetLinks = (directory: string): void =>
-  rmSync(uncheckedFolder(directory), { recursive: true, force: true })
+  rmSync(linkDirectoryOf(directory), { recursive: true, force: true })

@@ -132,6 +132,6 @@ test('a thread that fails, and one that is ended', async () => {
   const thread = start()
   const planned = thread.planned()
   await thread.end()
-  await expect(planned).rejects.toThrow('has ended')
-  await expect(thread.next()).rejects.toThrow('has ended')
+  await expect(planned).rejects.toThrow('has exited')
+  await expect(thread.next()).rejects.toThrow('has exited')
 })

@@ -152,7 +152,7 @@ test('a thread that fails says so, and the store is made without it', async () =
   const engines = new Engines(join(folder, 'member'), { ...log, warn })
   expect(await takeOver(engines)).toBeUndefined()
   expect(warn.mock.calls[0]).toEqual([
-    'taking over a database without a thread, which takes longer',
+    'database import thread failed; using the slower main thread',
     { path: join(folder, 'db'), error: expect.stringContaining('order') },
   ])
   expect((await startOf(engines)).liveKeyCount).toBeGreaterThan(3000)

@@ -1,4 +1,4 @@
-/** Makes a store of etcd's database file, as src/platform/leveldb/take-over-thread.ts asks. */
+/** The worker of `ImportThread`: imports an etcd database file. */
 import { closeSync, openSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../base/invariant.js'
