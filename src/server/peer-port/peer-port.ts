@@ -126,7 +126,7 @@ export class PeerPort {
       try {
         if (!transport.handlePeerRequest(request, response)) routes.handle(request, response)
       } catch (error) {
-        log.error('failed to answer a peer', { error: failureText(error) })
+        log.error('failed to respond to a peer', { error: failureText(error) })
         request.socket.destroy()
       }
     })

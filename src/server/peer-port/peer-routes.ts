@@ -88,7 +88,7 @@ export class PeerRoutes {
       writeRawResponse(response, status, headers, body)
     })
     responded.catch((error: unknown) => {
-      this.#log.error('failed to answer a peer', { error: failureText(error) })
+      this.#log.error('failed to respond to a peer', { error: failureText(error) })
       response.destroy()
     })
   }
