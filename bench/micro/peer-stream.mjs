@@ -137,9 +137,9 @@ function encoding() {
     const start = performance.now()
     for (let round = 0; round < 20_000; round++) {
       shared.block(entries)
-      if (!isShared) shared.forget()
+      if (!isShared) shared.clear()
       shared.block(entries)
-      shared.forget()
+      shared.clear()
     }
     const nanos = ((performance.now() - start) * 1e6) / (20_000 * 128)
     console.log(

@@ -81,7 +81,7 @@ async function findEndpoints(values: FlagValues, log: ProcessLog): Promise<reado
 }
 
 /** Dial options for the members' HTTP endpoints. */
-function pageDial(values: FlagValues): DialOptions {
+function httpDial(values: FlagValues): DialOptions {
   const options = outgoingTls({
     certFile: values.text('cert'),
     keyFile: values.text('key'),
@@ -138,9 +138,9 @@ async function listenIdentity(
 function createProxy(values: FlagValues, endpoints: readonly string[], log: ProcessLog): GrpcProxy {
   return new GrpcProxy({
     cluster: clusterOf(values, endpoints),
-    pageDial: pageDial(values),
+    httpDial: httpDial(values),
     hasProfiles: values.isOn('enable-pprof'),
-    isPageSecure: hasUpstreamTls(values),
+    isHttpSecure: hasUpstreamTls(values),
     namespace: Buffer.from(values.text('namespace')),
     isOrdered: values.isOn('experimental-serializable-ordering'),
     leasingPrefix: Buffer.from(values.text('experimental-leasing-prefix')),
@@ -177,9 +177,9 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
     onLimit: warnOfLimits(log),
     ...(values.isOn('experimental-enable-grpc-logging') ? { observer: callLog(log) } : {}),
   })
-  enableHttpTimeouts(proxy.pages.server)
+  enableHttpTimeouts(proxy.http.server)
   const http1 = (socket: import('node:net').Socket): void => {
-    proxy.pages.server.emit('connection', socket)
+    proxy.http.server.emit('connection', socket)
   }
   const servicesOf = (targets: ConnectionTargets, isSecure = identity !== undefined): Services =>
     isSecure && identity !== undefined ? { secure: { identity, targets } } : { plain: targets }

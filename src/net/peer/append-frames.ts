@@ -38,10 +38,7 @@ const APP_ENTRIES = 1
 const WHOLE_APPEND = 2
 const NO_BYTES = new Uint8Array(0)
 
-/**
- * The index that an append reaches: its last entry's, or the one before its entries when it has
- * none.
- */
+/** The index of the append's last entry, or of the preceding entry if the append is empty. */
 const reachedIndex = (message: Message): LogIndex => message.entries.at(-1)?.index ?? message.index
 
 export class AppendFrameEncoder implements FrameEncoder {
@@ -91,7 +88,7 @@ export class AppendFrameDecoder extends FrameDecoder {
   readonly #options: AppendDecoderOptions
   #term: Term = ZERO_TERM
   #index: LogIndex = ZERO_INDEX
-  /** How far the frame at hand was looked at: bytes from its start, and entries still to pass. */
+  /** Scan state of the current frame: bytes scanned from its start, and entries left to scan. */
   #scanned = 0
   #entriesLeft = 0
 

@@ -1,6 +1,4 @@
-/**
- * What a member asks others before and beside consensus.
- */
+/** HTTP requests to other members outside of Raft: membership, versions and downgrade status. */
 import { failureText } from '../../base/failure-text.js'
 import { parseExactJson } from '../../base/format/go-json.js'
 import { type ClusterId, clusterId, type MemberId, memberId, parseHexId } from '../../base/ids.js'
@@ -8,15 +6,15 @@ import type { DialOptions } from './dial.js'
 import { MEMBER_ID_HEADER } from './peer-headers.js'
 import { callPeer, type PeerAnswer } from './peer-request.js'
 
-/** Members, versions and hashes are short; a cluster of 1,000 members stays far below this. */
-const ANSWER_BYTES_MAX = 1024 * 1024
+/** These responses are small; even a cluster of 1,000 members stays far below this limit. */
+const RESPONSE_BYTES_MAX = 1024 * 1024
 
 export interface CallOptions extends DialOptions {
-  /** For one URL, from the dial to the end of the answer. */
+  /** Timeout per URL, from the dial to the end of the response. */
   readonly timeoutMs: number
 }
 
-/** A call to one URL that failed: for the log. */
+/** A failed request to one URL, for the server log. */
 export interface UrlFailure {
   readonly address: string
   readonly error: string
@@ -24,14 +22,16 @@ export interface UrlFailure {
 
 export interface RemoteCluster {
   readonly clusterId: ClusterId
-  /** The JSON array of members as it came: its ids exceed what a number holds exactly. */
+  /** The JSON array of members, unparsed: member ids exceed the precision of a number. */
   readonly membersJson: string
-  /** The URL that answered. */
+  /** The URL that responded. */
   readonly url: string
 }
 
 export interface RemoteVersions {
-  /** What the member runs, also where it claims less to leaders of etcd during a downgrade. */
+  /**
+   * The member's real version, even if it reports a lower one to etcd leaders during a downgrade.
+   */
   readonly etcdserver: string
   /** `not_decided` before the first election. */
   readonly etcdcluster: string
@@ -39,23 +39,23 @@ export interface RemoteVersions {
 
 async function get(url: string, path: string, options: CallOptions): Promise<PeerAnswer> {
   const { timeoutMs } = options
-  const answer = await callPeer({
+  const response = await callPeer({
     url: new URL(url),
     method: 'GET',
     path,
     agent: options,
     timeoutMs,
-    responseBytesMax: ANSWER_BYTES_MAX,
+    responseBytesMax: RESPONSE_BYTES_MAX,
   })
-  if (answer.status !== 200) throw new Error(`unhandled http status ${answer.status}`)
-  return answer
+  if (response.status !== 200) throw new Error(`unhandled http status ${response.status}`)
+  return response
 }
 
 /**
- * Tries URL after URL; the first useful answer wins. Undefined = none; each failure goes to
- * `onFailure`.
+ * Tries the URLs in order and returns the first result, or undefined if all fail. Each failure is
+ * passed to `onFailure`.
  */
-async function firstAnswer<Result>(
+async function firstSuccess<Result>(
   urls: readonly string[],
   path: string,
   attempt: (url: string) => Promise<Result>,
@@ -72,7 +72,7 @@ async function firstAnswer<Result>(
   return undefined
 }
 
-/** The members as one of these peer URLs knows them, and the id of their cluster. */
+/** Fetches the member list and the cluster id from the first of these peer URLs that has them. */
 export function fetchMembers(
   urls: readonly string[],
   options: CallOptions,
@@ -85,14 +85,18 @@ export function fetchMembers(
     const membersJson = body.toString('utf8')
     const members = parseExactJson(membersJson)
     if (!Array.isArray(members)) throw new Error('failed to unmarshal cluster response')
-    // A member that has just started knows no members yet: this would empty the list of the caller.
+    // A member that has just started knows no members yet. Accepting that would empty the caller's
+    // list.
     if (members.length === 0) throw new Error('the member does not know its cluster yet')
     return { clusterId: clusterId(id), membersJson, url }
   }
-  return firstAnswer(urls, '/members', attempt, onFailure)
+  return firstSuccess(urls, '/members', attempt, onFailure)
 }
 
-/** The id of the member behind these peer URLs; undefined = none answers, or it does not say. */
+/**
+ * The id of the member at these peer URLs; undefined = no URL responds, or the id header is
+ * missing.
+ */
 export function fetchMemberId(
   urls: readonly string[],
   options: CallOptions,
@@ -102,10 +106,10 @@ export function fetchMemberId(
     const id = parseHexId(String(headers[MEMBER_ID_HEADER] ?? ''))
     return id === undefined ? undefined : memberId(id)
   }
-  return firstAnswer(urls, '/members', attempt, () => undefined)
+  return firstSuccess(urls, '/members', attempt, () => undefined)
 }
 
-/** The versions of the member behind these peer URLs. */
+/** The versions of the member at these peer URLs. */
 export function fetchVersion(
   urls: readonly string[],
   options: CallOptions,
@@ -113,19 +117,18 @@ export function fetchVersion(
 ): Promise<RemoteVersions | undefined> {
   const attempt = async (url: string): Promise<RemoteVersions> => {
     const { body } = await get(url, '/version', options)
-    const answer = JSON.parse(body.toString('utf8')) as Record<string, unknown>
-    const { etcdcluster, etcdserver: claimed, release: etcdserver = claimed } = answer
+    const response = JSON.parse(body.toString('utf8')) as Record<string, unknown>
+    const { etcdcluster, etcdserver: claimed, release: etcdserver = claimed } = response
     if (typeof etcdserver !== 'string' || typeof etcdcluster !== 'string') {
       throw new Error('failed to unmarshal response')
     }
     return { etcdserver, etcdcluster }
   }
-  return firstAnswer(urls, '/version', attempt, onFailure)
+  return firstSuccess(urls, '/version', attempt, onFailure)
 }
 
 /**
- * Whether a downgrade is under way, as the member behind these peer URLs knows; undefined before
- * etcd 3.5.
+ * Whether the member at these peer URLs reports a downgrade in progress; undefined before etcd 3.5.
  */
 export function fetchDowngradeEnabled(
   urls: readonly string[],
@@ -137,5 +140,5 @@ export function fetchDowngradeEnabled(
     if (text !== 'true' && text !== 'false') throw new Error('failed to convert response')
     return text === 'true'
   }
-  return firstAnswer(urls, '/downgrade/enabled', attempt, onFailure)
+  return firstSuccess(urls, '/downgrade/enabled', attempt, onFailure)
 }

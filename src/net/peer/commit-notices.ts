@@ -2,70 +2,74 @@ import { invariant } from '../../base/invariant.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Message } from '../../wire/raftpb.js'
 
-/** How long a notice may be kept back, ms. */
+/** Maximum delay of a commit update, ms. */
 export const NOTICE_HOLD_MS = 3
-/** After too many were kept back in vain, so many leave at once: a client may wait for each. */
+/**
+ * Number of updates sent without delay after too many delayed ones timed out: a client may be
+ * waiting for each.
+ */
 export const PROMPT_NOTICES = 100
-/** A smaller share of the latest notices is kept back in vain for pauses of a busy machine. */
-const VAIN_SHARE_MAX = 0.2
-/** How much the latest notice that was kept back counts in that share. */
+/** Up to this share of delayed updates may time out merely because a busy machine pauses. */
+const TIMEOUT_SHARE_MAX = 0.2
+/** Weight of the latest delayed update in the moving average of that share. */
 const LATEST_WEIGHT = 1 / 16
 
 export interface CommitNoticesOptions {
   readonly clock: Clock
-  /** Hands an append to the peer's stream; `nowMs` is the present time. */
+  /** Writes an append to the peer's stream; `nowMs` is the current time. */
   readonly send: (message: Message, nowMs: number) => void
 }
 
 /**
- * Appends without entries bring a follower the commit index. With one write after the other each
- * would cost the leader and its follower a message there and one back, a fifth of a millisecond
- * before the next append says the same. So while writes follow each other closely, a notice is
- * kept back until that append replaces it, for NOTICE_HOLD_MS at most. Raft allows for it: a notice
- * that is replaced is a message that was lost (Raft §5.3: appends carry the commit index).
+ * Coalesces commit updates (empty MsgApp messages that carry only the commit index) for one
+ * follower. With sequential writes, each update would cost a message and its response, a fifth of a
+ * millisecond before the next append carries the same commit index. So while writes follow each
+ * other closely, an update is delayed until that append replaces it, for at most COMMIT_DELAY_MS.
+ * This is safe: to Raft, a replaced update is a lost message (Raft §5.3: appends carry the commit
+ * index).
  *
- * A follower that forwarded a proposal gets its notices at once, until all that it was sent since
- * is committed. The answer to a read goes behind the notice like every other message.
+ * A follower that forwarded a proposal gets its updates without delay, until everything sent to it
+ * since is committed.
  *
- * States: empty ↔ holding one notice. Order per peer is kept: whatever does not replace the notice
- * is sent behind it.
+ * States: empty ↔ holding one update. Message order is preserved: any message that does not replace
+ * the update, including a ReadIndex response, is sent after it.
  */
 export class CommitNotices {
   readonly #options: CommitNoticesOptions
   #held: Message | undefined
   #heldAtMs = 0
   #timer: NodeJS.Timeout | undefined
-  /** Whether the latest notice was followed closely by an append that says the same. */
+  /** Whether the latest update was closely followed by an append that made it redundant. */
   #isSteady = false
-  #noticedAtMs = Number.NEGATIVE_INFINITY
-  #promptCount = 0
-  /** Of the latest notices that were kept back, those that no append replaced. */
-  #vainShare = VAIN_SHARE_MAX
-  /** How far the last proposal of the follower has come. */
+  #lastUpdateMs = Number.NEGATIVE_INFINITY
+  #undelayedLeft = 0
+  /** Moving average of the share of delayed updates that timed out without being replaced. */
+  #timeoutShare = TIMEOUT_SHARE_MAX
+  /** Progress of the follower's last forwarded proposal. */
   #proposal: 'arrived' | 'sent' | 'committed' = 'committed'
 
   constructor(options: CommitNoticesOptions) {
     this.#options = options
   }
 
-  /** Sends an append, or keeps it back when it has nothing but a commit index. */
+  /** Sends an append, or delays it if it carries only a commit index. */
   offer(message: Message, nowMs: number): void {
-    invariant(message.type === 'MsgApp', 'notices are appends')
+    invariant(message.type === 'MsgApp', 'commit updates are appends')
     const held = this.#held
     if (held !== undefined) {
-      if (replaces(message, held)) this.#vainShare *= 1 - LATEST_WEIGHT
+      if (replaces(message, held)) this.#timeoutShare *= 1 - LATEST_WEIGHT
       else this.flush()
       this.#held = undefined
     }
     if (message.entries.length > 0) {
-      this.#isSteady = nowMs - this.#noticedAtMs <= NOTICE_HOLD_MS
+      this.#isSteady = nowMs - this.#lastUpdateMs <= NOTICE_HOLD_MS
       if (this.#proposal === 'arrived') this.#proposal = 'sent'
       this.#options.send(message, nowMs)
       return
     }
-    this.#noticedAtMs = nowMs
-    if (!this.#isSteady || this.#proposal !== 'committed' || this.#promptCount > 0) {
-      if (this.#promptCount > 0) this.#promptCount--
+    this.#lastUpdateMs = nowMs
+    if (!this.#isSteady || this.#proposal !== 'committed' || this.#undelayedLeft > 0) {
+      if (this.#undelayedLeft > 0) this.#undelayedLeft--
       if (this.#proposal === 'sent' && message.commit >= message.index) this.#proposal = 'committed'
       this.#options.send(message, nowMs)
       return
@@ -75,12 +79,14 @@ export class CommitNotices {
     this.#timer ??= setTimeout(() => this.#onTimer(), NOTICE_HOLD_MS)
   }
 
-  /** The follower forwarded a proposal, whose client waits until it is committed there. */
+  /**
+   * The follower forwarded a proposal. Its client waits until the follower learns of the commit.
+   */
   onProposal(): void {
     this.#proposal = 'arrived'
   }
 
-  /** Sends the notice that is kept back: something else is about to be sent. */
+  /** Sends the delayed update, if any. Call before sending any other message. */
   flush(): void {
     const held = this.#held
     if (held === undefined) return
@@ -88,7 +94,7 @@ export class CommitNotices {
     this.#options.send(held, this.#options.clock.monotonicMs())
   }
 
-  /** Sends what is kept back and ends the timer. */
+  /** Sends the delayed update and clears the timer. */
   stop(): void {
     this.flush()
     clearTimeout(this.#timer)
@@ -103,15 +109,15 @@ export class CommitNotices {
       this.#timer = setTimeout(() => this.#onTimer(), leftMs)
       return
     }
-    this.#vainShare += (1 - this.#vainShare) * LATEST_WEIGHT
-    if (this.#vainShare > VAIN_SHARE_MAX) this.#promptCount = PROMPT_NOTICES
+    this.#timeoutShare += (1 - this.#timeoutShare) * LATEST_WEIGHT
+    if (this.#timeoutShare > TIMEOUT_SHARE_MAX) this.#undelayedLeft = PROMPT_NOTICES
     this.flush()
   }
 }
 
-/** Whether a follower that gets this append needs the notice no more. */
-function replaces(message: Message, notice: Message): boolean {
+/** Whether this append makes the commit update redundant. */
+function replaces(message: Message, update: Message): boolean {
   return (
-    message.term === notice.term && message.index >= notice.index && message.commit >= notice.commit
+    message.term === update.term && message.index >= update.index && message.commit >= update.commit
   )
 }

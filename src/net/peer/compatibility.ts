@@ -1,7 +1,7 @@
-/** The check that every request between members passes first. */
+/** The version and cluster id check that every peer request must pass. */
 import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../base/version.js'
 
-/** What a peer too old to say so is taken for. */
+/** The version assumed for a peer that sends no version header. */
 const OLDEST_VERSION = '2.0.0'
 /** Streams exist since this version. */
 const FIRST_STREAM_VERSION = '2.1.0'
@@ -28,7 +28,7 @@ export interface RemoteIdentity {
   readonly clusterIdText: string | undefined
 }
 
-/** The error text to refuse a request with, or undefined when it may pass. */
+/** The error message to reject a request with, or undefined if the peer is compatible. */
 export function incompatibility(
   remote: RemoteIdentity,
   localClusterIdText: string,
@@ -40,14 +40,15 @@ export function incompatibility(
   return remote.clusterIdText === localClusterIdText ? undefined : CLUSTER_ID_MISMATCH
 }
 
-/** Whether a peer of this version (from its response) can write streams at all. */
+/** Whether a peer of this version (from its response) supports streams. */
 export function supportsStreams(serverVersion: string | undefined): boolean {
   return !isLower(serverVersion ?? OLDEST_VERSION, FIRST_STREAM_VERSION)
 }
 
 /**
- * Whether a stream's response is of etcd's own server. This program names itself; its releases
- * before that are known by a header that Node.js sends and Go does not.
+ * Whether a stream response comes from etcd's own server. This program identifies itself in
+ * `X-Server-Program`. Its older releases are recognized by `Keep-Alive`, which Node.js sends and Go
+ * does not.
  */
 export const isOfEtcd = (headers: ReadonlyMap<string, string>): boolean =>
   headers.get('x-server-program') !== PROGRAM && !headers.has('keep-alive')

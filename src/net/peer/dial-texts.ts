@@ -1,4 +1,4 @@
-/** Why no connection could be made, by the code of Node.js, as Go says it. */
+/** Go's messages for dial errors, by Node.js error code. */
 export const DIAL_TEXTS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connect: connection refused',
   EHOSTUNREACH: 'connect: no route to host',

@@ -1,6 +1,4 @@
-/**
- * Connections to peers: TCP, TLS or a unix socket, standing within the dial timeout or not at all.
- */
+/** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
 import { Agent, type ClientRequestArgs } from 'node:http'
 import { connect, isIP, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -9,16 +7,16 @@ import { invariant } from '../../base/invariant.js'
 import { DIAL_TEXTS } from './dial-texts.js'
 
 /**
- * What is read without TLS comes here, whatever the connection: it is used before the next read.
- * Node's streams, which need none, cost 25 calls a read.
+ * Read buffer shared by all plaintext connections; its content is consumed before the next read. It
+ * bypasses Node's streams, which cost 25 function calls per read.
  */
 const READ_BUFFER = new Uint8Array(64 * 1024)
-/** Between two TCP keep-alive probes. */
+/** Interval of TCP keep-alive probes. */
 const KEEP_ALIVE_MS = 30_000
 
 export interface DialOptions {
   readonly dialTimeoutMs: number
-  /** IP address that connections leave from. Default: the system's choice. */
+  /** Source IP address of outgoing connections. Default: chosen by the OS. */
   readonly localAddress?: string | undefined
   readonly tlsClientOptions?: () => ConnectionOptions | undefined
   /** Makes the TLS connection. Default: Node's own `tls.connect`. */
@@ -30,7 +28,7 @@ const isUnix = (url: URL): boolean => url.protocol === 'unix:' || url.protocol =
 
 type Target = { path: string } | { host: string; port: number; localAddress?: string }
 
-/** Where a URL leads. `unix://host:port` names a socket file `host:port`, as in etcd. */
+/** The address to connect to. `unix://host:port` names a socket file `host:port`, as in etcd. */
 function targetOf(url: URL, localAddress: string | undefined): Target {
   if (isUnix(url)) return { path: url.host + url.pathname.replace(/\/$/, '') }
   const port = url.port === '' ? (isTls(url) ? 443 : 80) : Number(url.port)
@@ -39,9 +37,9 @@ function targetOf(url: URL, localAddress: string | undefined): Target {
 }
 
 /**
- * Starts a connection. The socket may be written at once; it is destroyed with an error when it
- * does not stand in time. Throws when the TLS options cannot be had. `onBytes` gets what is read,
- * to be used before it returns; without it the caller reads the socket.
+ * Opens a connection. The socket may be written to immediately; it is destroyed with an error if it
+ * does not connect in time. Throws if the TLS options cannot be loaded. `onBytes` receives incoming
+ * data, which is valid only during the call; without it, the caller reads the socket.
  */
 export function dial(
   url: URL,
@@ -51,7 +49,7 @@ export function dial(
   const target = targetOf(url, options.localAddress)
   const socket = isTls(url) ? dialTls(url, target, options) : dialPlain(target, onBytes)
   if (isTls(url) && onBytes !== undefined) socket.on('data', onBytes)
-  // A request listens only until it has its answer; a reset may come later.
+  // A request listens for errors only until it has its response, but a reset may come later.
   socket.on('error', () => undefined)
   socket.setNoDelay(true)
   socket.setKeepAlive(true, KEEP_ALIVE_MS)
@@ -80,12 +78,12 @@ function dialTls(url: URL, target: Target, options: DialOptions): Socket {
     ...target,
     ALPNProtocols: ['http/1.1'],
     ...(isIP(name) === 0 && !isUnix(url) ? { servername: name } : {}),
-    // Last, as they may name the server in place of its host.
+    // Spread last, because these options may override the server name.
     ...options.tlsClientOptions?.(),
   })
 }
 
-/** A failure as Go prints it, so that logs of both daemons can be searched alike. */
+/** Formats a network error as Go does, so that the same searches work in our logs and etcd's. */
 export function networkErrorText(error: Error): string {
   const { code, address, port, syscall, hostname } = error as NodeJS.ErrnoException & {
     address?: string
@@ -111,11 +109,11 @@ export function networkErrorText(error: Error): string {
 }
 
 interface PeerRequestArgs extends ClientRequestArgs {
-  /** Where this request goes; the agent dials it. */
+  /** The URL that the agent dials for this request. */
   readonly peerUrl?: URL
 }
 
-/** Keeps connections to peers for pipelined messages and probes. */
+/** Keep-alive connection pool for pipelined messages and probes. */
 export class PeerAgent extends Agent {
   readonly #options: DialOptions
 
@@ -124,7 +122,10 @@ export class PeerAgent extends Agent {
     this.#options = options
   }
 
-  /** Fails through the callback, because Node's agent lets what is thrown here escape. */
+  /**
+   * Reports errors through the callback, because Node's agent does not catch exceptions thrown
+   * here.
+   */
   override createConnection(
     args: PeerRequestArgs,
     callback?: (error: Error | null, stream: Duplex) => void,

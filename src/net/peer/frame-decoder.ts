@@ -1,29 +1,29 @@
 /**
- * Cuts frames out of a stream that arrives in arbitrary pieces, without looking at any byte twice.
+ * Splits a stream that arrives in arbitrary chunks into frames, without scanning any byte twice.
  */
 import { invariant } from '../../base/invariant.js'
 import type { Message } from '../../wire/raftpb.js'
 
-/** The peer sent something that is not the stream it should be. The connection is closed. */
+/** The peer sent malformed stream data. The connection is closed. */
 export class StreamFormatError extends Error {
   override readonly name = 'StreamFormatError'
 }
 
-/** Frames that end exactly where the input ends need no room of ours; others are gathered here. */
+/** Initial size of the buffer for incomplete frames. Complete frames do not need that buffer. */
 const PENDING_BYTES_MIN = 4096
-/** Room up to this size is kept for the next frame that arrives in pieces. */
+/** A buffer up to this size is kept for the next incomplete frame. */
 const PENDING_KEPT_BYTES_MAX = 256 * 1024
 /**
- * Frames between these sizes share slabs, which glibc returns to the system when they are freed, as
- * it does larger frames. A small one may be the only one for hours, and would hold a whole slab.
+ * Frames between these sizes share slabs. glibc returns freed slabs to the OS, as it does larger
+ * frames. A smaller frame may be the only one for hours, and would pin a whole slab.
  */
 const SHARED_BYTES_MIN = 4096
 const SHARED_BYTES_MAX = 128 * 1024
 const SLAB_BYTES = 4 * SHARED_BYTES_MAX
 
-/** Reads an unsigned big-endian 64-bit number; throws when it is beyond what a counter can be. */
+/** Reads an unsigned big-endian 64-bit number; throws if it is not a safe integer. */
 export function readU64(bytes: Uint8Array, at: number): number {
-  // By hand: a DataView made for it costs several times the reading.
+  // Creating a DataView would cost several times as much as the read itself.
   let high = 0
   let low = 0
   for (let next = at; next < at + 4; next++) {
@@ -35,13 +35,13 @@ export function readU64(bytes: Uint8Array, at: number): number {
 }
 
 export interface FrameSink {
-  /** One message; `bytes` is the size of its frame. Link heartbeats come as `undefined`. */
+  /** `bytes` is the size of the message's frame. For a link heartbeat, `message` is undefined. */
   onFrame(message: Message | undefined, bytes: number): void
 }
 
 /**
- * States: between frames (nothing pending) or inside one (its bytes so far are pending). Memory
- * follows what has arrived, never what a length claims.
+ * States: between frames (nothing pending) or inside a frame (its bytes so far are pending). Memory
+ * is allocated for bytes that have arrived, never for a declared length.
  */
 export abstract class FrameDecoder {
   readonly #sink: FrameSink
@@ -56,32 +56,30 @@ export abstract class FrameDecoder {
   }
 
   /**
-   * Where the frame that begins at `start` ends, or -1 when that is not known before more than `end
-   * - start` bytes are there. May keep how far it looked; `start` then stands for the same byte.
+   * The end offset of the frame that begins at `start`, or -1 if more input is needed. An
+   * implementation may remember how far it has scanned: the next call is for the same frame.
    */
   protected abstract frameEnd(bytes: Uint8Array, start: number, end: number): number
 
-  /** Decodes one whole frame, whose bytes belong to the message from now on. */
+  /** Decodes one complete frame. The message takes ownership of the bytes. */
   protected abstract decode(frame: Uint8Array): Message | undefined
 
-  /** Ends the decoding, also from within `onFrame`: what is left of the input is ignored. */
+  /** Stops decoding and ignores the remaining input. May be called from `onFrame`. */
   stop(): void {
     this.#isStopped = true
     this.#pending = new Uint8Array(0)
     this.#pendingBytes = 0
   }
 
-  /**
-   * Takes the next bytes, which may be reused by the caller afterwards. Throws StreamFormatError.
-   */
+  /** Consumes the next chunk; the caller may reuse it afterwards. Throws StreamFormatError. */
   feed(input: Uint8Array): void {
     if (this.#pendingBytes === 0) {
-      const used = this.#framesOf(input, input.length)
-      if (used < input.length && !this.#isStopped) this.#keep(input.subarray(used))
+      const used = this.#decodeFrames(input, input.length)
+      if (used < input.length && !this.#isStopped) this.#appendPending(input.subarray(used))
       return
     }
-    this.#keep(input)
-    const used = this.#framesOf(this.#pending, this.#pendingBytes)
+    this.#appendPending(input)
+    const used = this.#decodeFrames(this.#pending, this.#pendingBytes)
     if (used === 0 || this.#isStopped) return
     this.#pending.copyWithin(0, used, this.#pendingBytes)
     this.#pendingBytes -= used
@@ -89,7 +87,7 @@ export abstract class FrameDecoder {
     this.#pending = new Uint8Array(0)
   }
 
-  #framesOf(bytes: Uint8Array, end: number): number {
+  #decodeFrames(bytes: Uint8Array, end: number): number {
     let start = 0
     while (start < end && !this.#isStopped) {
       const frameEnd = this.frameEnd(bytes, start, end)
@@ -97,7 +95,7 @@ export abstract class FrameDecoder {
       invariant(frameEnd > start && frameEnd <= end, 'a frame lies within the input')
       const size = frameEnd - start
       const isShared = size >= SHARED_BYTES_MIN && size < SHARED_BYTES_MAX
-      const frame = isShared ? this.#roomInSlab(size) : new Uint8Array(size)
+      const frame = isShared ? this.#allocateInSlab(size) : new Uint8Array(size)
       frame.set(bytes.subarray(start, frameEnd))
       const message = this.decode(frame)
       start = frameEnd
@@ -106,17 +104,17 @@ export abstract class FrameDecoder {
     return start
   }
 
-  #roomInSlab(bytes: number): Uint8Array {
+  #allocateInSlab(bytes: number): Uint8Array {
     if (this.#slabUsedBytes + bytes > this.#slab.byteLength) {
       this.#slab = new ArrayBuffer(SLAB_BYTES)
       this.#slabUsedBytes = 0
     }
-    const room = new Uint8Array(this.#slab, this.#slabUsedBytes, bytes)
+    const view = new Uint8Array(this.#slab, this.#slabUsedBytes, bytes)
     this.#slabUsedBytes += bytes
-    return room
+    return view
   }
 
-  #keep(input: Uint8Array): void {
+  #appendPending(input: Uint8Array): void {
     const needed = this.#pendingBytes + input.length
     if (needed > this.#pending.length) {
       const grown = new Uint8Array(Math.max(PENDING_BYTES_MIN, needed, this.#pending.length * 2))

@@ -15,7 +15,7 @@ export function writeU64(out: Writer, value: number): void {
   out.position += 8
 }
 
-/** By hand: a DataView made for it costs several times the writing. */
+/** Creating a DataView would cost several times as much as the write itself. */
 function putU64(bytes: Uint8Array, at: number, value: number): void {
   const high = Math.floor(value / 0x1_0000_0000)
   bytes[at] = high >>> 24
@@ -29,7 +29,8 @@ function putU64(bytes: Uint8Array, at: number, value: number): void {
 }
 
 /**
- * Reserves the eight bytes of a length; give the result to `closeU64` once the content is written.
+ * Reserves eight bytes for a length prefix. Pass the result to `closeU64` after writing the
+ * content.
  */
 export function openU64(out: Writer): number {
   if (out.position + 8 > out.buffer.length) out.reserve(8)
@@ -41,33 +42,33 @@ export function closeU64(out: Writer, contentStart: number): void {
   putU64(out.buffer, contentStart - 8, out.position - contentStart)
 }
 
-/** The scratch buffer is given back when a batch made it larger than this. */
+/** The scratch buffer is released if a batch grew it beyond this size. */
 const KEPT_BYTES_MAX = 1 << 22
 
 /**
- * Entries in the form of the append stream, encoded once for all followers: the same entries
- * usually go to each of them within one `send`. `forget` at its end frees what was shared.
+ * Caches entries in the encoding of the append stream, because one `send` usually sends the same
+ * entries to every follower. Call `clear` at the end of the `send`.
  */
 export class SharedEntries {
   #entries: readonly Entry[] = []
   #writer = new Writer(4096)
-  /** Where each entry begins in the scratch buffer, its length's eight bytes included. */
+  /** Offset of each entry's eight-byte length prefix in the scratch buffer. */
   #starts: number[] = []
 
-  /** `count × { u64 size; Entry }`, valid until the next call. Cost: one pass, or a comparison. */
+  /** `count × { u64 size; Entry }`, valid until the next call. On a cache hit it only compares. */
   block(entries: readonly Entry[]): Uint8Array {
     this.#prepare(entries)
     return this.#writer.view()
   }
 
-  /** Each entry's encoding alone, valid until the next call. */
+  /** The encoded entries without length prefixes, valid until the next call. */
   each(entries: readonly Entry[]): Uint8Array[] {
     this.#prepare(entries)
     const bytes = this.#writer.view()
     return this.#starts.map((start, at) => bytes.subarray(start + 8, this.#starts[at + 1]))
   }
 
-  forget(): void {
+  clear(): void {
     if (this.#entries.length === 0) return
     this.#entries = []
     this.#starts = []

@@ -1,7 +1,7 @@
 /**
  * Distinguishes clusters that have the same cluster id but different Raft logs.
  *
- * A cluster id follows from the flags, so a second bootstrap or a restore with the same flags
+ * A cluster id is derived from the flags, so a second bootstrap or a restore with the same flags
  * reuses it. Raft compares logs by index and term only, and would mix the entries of both clusters.
  */
 

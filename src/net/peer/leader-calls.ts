@@ -1,6 +1,4 @@
-/**
- * What a follower asks the leader over HTTP on behalf of its clients.
- */
+/** HTTP requests that a follower sends to the leader on behalf of its clients. */
 import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import type { LeaseId, MemberId } from '../../base/ids.js'
 import { parseSilenceReport, type SilenceReport } from '../../core/membership/dead-members.js'
@@ -15,12 +13,12 @@ import {
 import type { CallOptions } from './cluster-discovery.js'
 import { callPeer, type PeerAnswer } from './peer-request.js'
 
-/** Where a member says whom it has not heard lately. This project's own. */
+/** The endpoint where a member reports the peers it has not heard from recently. Not in etcd. */
 export const SILENCES_PATH = '/members/silences'
-/** A lease may hold many keys; its list of them is the largest answer. */
-const ANSWER_BYTES_MAX = 512 * 1024 * 1024
+/** The largest response is the key list of a lease, which may have many keys. */
+const RESPONSE_BYTES_MAX = 512 * 1024 * 1024
 
-/** leasepb: the body of `/leases/internal` and of its answer. */
+/** leasepb: the request and response bodies of `/leases/internal`. */
 export const LeaseInternalRequest = define('leasepb.LeaseInternalRequest', {
   request: message(1, () => LeaseTimeToLiveRequest),
 })
@@ -44,14 +42,15 @@ interface LeaderRequest {
   readonly body?: Uint8Array
 }
 
-/** Which error an answer other than 200 stands for; undefined = one without a name. */
+/** Maps a response other than 200 to an error code; undefined = unrecognized error. */
 type ErrorOf = (status: number, text: string) => ErrorCode | undefined
 
 /**
- * Asks URL after URL until one answers 200, or with an error that would be the same anywhere.
- * Throws that error, else the last one met: TIMEOUT, or INTERNAL with the cause.
+ * Tries the URLs in order until one responds with 200. A recognized error is thrown immediately,
+ * because every URL would return it. If all URLs fail, throws the last error: TIMEOUT, or INTERNAL
+ * with the cause.
  */
-async function ask(
+async function requestFromAny(
   urls: readonly string[],
   request: LeaderRequest,
   options: CallOptions,
@@ -59,9 +58,9 @@ async function ask(
 ): Promise<Buffer> {
   let last: DaemonError = new DaemonError('NO_LEADER')
   for (const url of urls) {
-    let answer: PeerAnswer
+    let reply: PeerAnswer
     try {
-      answer = await callPeer({
+      reply = await callPeer({
         url: new URL(url),
         method: request.method,
         path: request.path,
@@ -72,16 +71,16 @@ async function ask(
         body: request.body,
         agent: options,
         timeoutMs: options.timeoutMs,
-        responseBytesMax: ANSWER_BYTES_MAX,
+        responseBytesMax: RESPONSE_BYTES_MAX,
       })
     } catch (error) {
       const isTimeout = error instanceof Error && error.message.endsWith('i/o timeout')
       last = new DaemonError(isTimeout ? 'TIMEOUT' : 'INTERNAL', { cause: error })
       continue
     }
-    if (answer.status === 200) return answer.body
-    const text = answer.body.toString('utf8').replace(/\n$/, '')
-    const code = answer.status === 408 ? 'TIMEOUT' : errorOf(answer.status, text)
+    if (reply.status === 200) return reply.body
+    const text = reply.body.toString('utf8').replace(/\n$/, '')
+    const code = reply.status === 408 ? 'TIMEOUT' : errorOf(reply.status, text)
     if (code !== undefined && code !== 'TIMEOUT') throw new DaemonError(code)
     const cause = new Error(`${request.path}: unknown error(${text})`)
     last = new DaemonError(code ?? 'INTERNAL', { cause })
@@ -89,8 +88,8 @@ async function ask(
   throw last
 }
 
-/** The bytes as a message, or INTERNAL: the leader answered in a way that we cannot read. */
-function decodeAnswer<Value>(
+/** Decodes a response body. Throws INTERNAL if it is malformed. */
+function decodeResponse<Value>(
   codec: { readonly decode: (bytes: Uint8Array) => Value },
   bytes: Uint8Array,
 ): Value {
@@ -105,7 +104,8 @@ function decodeAnswer<Value>(
 const leaseError: ErrorOf = (status) => (status === 404 ? 'LEASE_NOT_FOUND' : undefined)
 
 /**
- * Renews a lease at the leader; the new TTL in seconds. Throws LEASE_NOT_FOUND, TIMEOUT, INTERNAL.
+ * Renews a lease at the leader and returns the new TTL in seconds. Throws LEASE_NOT_FOUND, TIMEOUT,
+ * INTERNAL.
  */
 export async function postLeaseKeepAlive(
   urls: readonly string[],
@@ -115,12 +115,15 @@ export async function postLeaseKeepAlive(
   const contentType = 'application/protobuf'
   const body = LeaseKeepAliveRequest.encode({ ID: id })
   const request = { method: 'POST', path: '/leases', contentType, body } as const
-  const answer = decodeAnswer(LeaseKeepAliveResponse, await ask(urls, request, options, leaseError))
-  if (answer.ID === id) return answer.TTL
+  const reply = decodeResponse(
+    LeaseKeepAliveResponse,
+    await requestFromAny(urls, request, options, leaseError),
+  )
+  if (reply.ID === id) return reply.TTL
   throw new DaemonError('INTERNAL', { cause: new Error('lease: renew id mismatch') })
 }
 
-/** Asks the leader what is left of a lease. Throws LEASE_NOT_FOUND, TIMEOUT, INTERNAL. */
+/** Asks the leader for the remaining TTL of a lease. Throws LEASE_NOT_FOUND, TIMEOUT, INTERNAL. */
 export async function postLeaseTimeToLive(
   urls: readonly string[],
   timeToLive: LeaseTimeToLiveRequest,
@@ -129,16 +132,17 @@ export async function postLeaseTimeToLive(
   const contentType = 'application/protobuf'
   const body = LeaseInternalRequest.encode({ request: timeToLive })
   const request = { method: 'POST', path: '/leases/internal', contentType, body } as const
-  const bytes = await ask(urls, request, options, leaseError)
-  const { response } = decodeAnswer(LeaseInternalResponse, bytes)
+  const bytes = await requestFromAny(urls, request, options, leaseError)
+  const { response } = decodeResponse(LeaseInternalResponse, bytes)
   if (response !== undefined && response.ID === timeToLive.ID) return response
   throw new DaemonError('INTERNAL', { cause: new Error('lease: TTL id mismatch') })
 }
 
 /**
- * Asks the leader to promote a learner; the members afterwards, as JSON text (their ids exceed what
- * a number holds). With authentication on, a leader of etcd wants the caller's `token`. Throws
- * MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, LEARNER_NOT_READY, TIMEOUT, INTERNAL.
+ * Asks the leader to promote a learner. Returns the new member list as a JSON string (member ids
+ * exceed the precision of a number). With authentication enabled, an etcd leader requires the
+ * caller's `token`. Throws MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, LEARNER_NOT_READY, TIMEOUT,
+ * INTERNAL.
  */
 export async function postPromote(
   urls: readonly string[],
@@ -155,7 +159,7 @@ export async function postPromote(
   }
   const headers = options.token === undefined ? {} : { Authorization: options.token }
   const request = { method: 'POST', path: `/members/promote/${id}`, headers } as const
-  return (await ask(urls, request, options, errorOf)).toString('utf8')
+  return (await requestFromAny(urls, request, options, errorOf)).toString('utf8')
 }
 
 /**
@@ -182,21 +186,21 @@ export async function getHashKV(
     headers: { 'X-Etcd-Cluster-ID': options.clusterIdText },
     body: Buffer.from(JSON.stringify({ revision })),
   } as const
-  const text = (await ask(urls, request, options, errorOf)).toString('utf8')
+  const text = (await requestFromAny(urls, request, options, errorOf)).toString('utf8')
   return parseHash(text)
 }
 
-/** Whom another member has not heard lately. Never rejects. */
+/** Fetches the peers that another member has not heard from recently. Never rejects. */
 export async function getSilences(
   urls: readonly string[],
   options: CallOptions,
 ): Promise<SilenceReport | 'silent' | 'unable'> {
   try {
     const request = { method: 'GET', path: SILENCES_PATH } as const
-    const answer = await ask(urls, request, options, (status) =>
+    const reply = await requestFromAny(urls, request, options, (status) =>
       status === 404 ? 'MEMBER_NOT_FOUND' : undefined,
     )
-    return parseSilenceReport(answer.toString('utf8')) ?? 'unable'
+    return parseSilenceReport(reply.toString('utf8')) ?? 'unable'
   } catch (error) {
     return DaemonError.from(error).code === 'MEMBER_NOT_FOUND' ? 'unable' : 'silent'
   }
@@ -205,14 +209,14 @@ export async function getSilences(
 /** Ids in the header lose precision here, but they are not used. */
 function parseHash(text: string): RemoteHash {
   try {
-    const answer = JSON.parse(text) as Record<string, unknown>
-    const header = (answer.header ?? {}) as Record<string, unknown>
+    const reply = JSON.parse(text) as Record<string, unknown>
+    const header = (reply.header ?? {}) as Record<string, unknown>
     const count = (value: unknown): number => (typeof value === 'number' ? value : 0)
     return {
-      hash: count(answer.hash),
+      hash: count(reply.hash),
       revision: count(header.revision),
-      compactRevision: count(answer.compact_revision),
-      hashRevision: count(answer.hash_revision),
+      compactRevision: count(reply.compact_revision),
+      hashRevision: count(reply.hash_revision),
     }
   } catch (error) {
     throw new DaemonError('INTERNAL', { cause: error })

@@ -10,19 +10,20 @@ import { FRAME_BYTES_MAX } from './peer-limits.js'
 
 const LENGTH_BYTES = 8
 const NO_BYTES: Uint8Array = new Uint8Array(0)
-/** Heartbeats and their answers: all that an idle member says. */
+/** Heartbeats and their responses: the only messages that an idle member sends. */
 const HEARTBEATS: ReadonlySet<Message['type']> = new Set(['MsgHeartbeat', 'MsgHeartbeatResp'])
 const LINK_HEARTBEAT = Message.create({ type: 'MsgHeartbeat' })
 
-/**
- * Writers differ in the zero fields they write, so it is recognised by value.
- */
+/** Compares decoded values, because encoders differ in which zero fields they write. */
 export function isLinkHeartbeat(message: Message): boolean {
   return message.type === 'MsgHeartbeat' && message.from === 0n && message.to === 0n
 }
 
 export class MessageFrameEncoder implements FrameEncoder {
-  /** The last heartbeat or answer to one, and its frame: an idle member says the same each time. */
+  /**
+   * The last heartbeat or heartbeat response and its frame, cached because an idle member repeats
+   * it.
+   */
   #heartbeat: Message | undefined
   #heartbeatFrame = NO_BYTES
 
@@ -30,7 +31,7 @@ export class MessageFrameEncoder implements FrameEncoder {
     const { type, from, term, commit, context } = message
     const isHeartbeat = HEARTBEATS.has(type)
     const last = this.#heartbeat
-    // The stream has one receiver, and a heartbeat has nothing else.
+    // A stream has one receiver, and a heartbeat has no other fields to compare.
     if (isHeartbeat && context.length === 0 && last?.type === type) {
       if (last.from === from && last.term === term && last.commit === commit) {
         out.raw(this.#heartbeatFrame)
@@ -56,7 +57,7 @@ function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return true
 }
 
-/** Decodes protobuf that a peer sent; what is not a message is an error of the stream. */
+/** Decodes a Raft message from a peer. Throws StreamFormatError if it is malformed. */
 export function decodeMessage(bytes: Uint8Array): Message {
   try {
     return Message.decode(bytes)
@@ -67,7 +68,7 @@ export function decodeMessage(bytes: Uint8Array): Message {
 }
 
 export class MessageFrameDecoder extends FrameDecoder {
-  /** The last heartbeat or answer to one, which is decoded once as long as it stays the same. */
+  /** The last heartbeat or heartbeat response, cached so that identical frames are decoded once. */
   #heartbeatFrame = NO_BYTES
   #heartbeat: Message | undefined
 

@@ -1,11 +1,9 @@
-/** Which messages from the network may reach the consensus core. */
+/** Filters messages from the network before they reach the Raft core. */
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { Message } from '../../wire/raftpb.js'
 import type { PeerContext } from './peer-context.js'
 
-/**
- * Types that cross the wire; all others are a member talking to itself.
- */
+/** Message types that are sent between members. All other types are local. */
 const WIRE_TYPES: ReadonlySet<Message['type']> = new Set([
   'MsgProp',
   'MsgApp',
@@ -27,9 +25,9 @@ const WIRE_TYPES: ReadonlySet<Message['type']> = new Set([
 export type Admission = 'admitted' | 'ignored' | 'removed-sender' | 'other-target'
 
 /**
- * Decides about one message and logs what is refused. Ignored ones are answered like admitted ones.
- * `peerId`: the member that the stream is of. That ends with its membership, so it need not be
- * looked up for each of its messages.
+ * Checks one message and logs a rejection. An ignored message gets the same response as an admitted
+ * one. `peerId` is the member at the other end of the stream. The stream is closed when that member
+ * is removed, so its messages skip the removal check.
  */
 export function admit(context: PeerContext, message: Message, peerId?: MemberId): Admission {
   if (message.from !== peerId && context.events.isRemoved(message.from)) {

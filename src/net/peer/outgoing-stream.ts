@@ -12,18 +12,19 @@ import { STREAM_BYTES_MAX, STREAM_MESSAGES_MAX } from './peer-limits.js'
  * `XXXXXXXX\r\n`: the size line of a chunk, written when its content is known. Leading zeros are
  * legal.
  */
-const CHUNK_HEAD_BYTES = 10
-/** Makes the reader see that the stream ends on purpose. */
+const CHUNK_HEADER_BYTES = 10
+/** Tells the reader that the stream was closed deliberately. */
 const LAST_CHUNK = '0\r\n\r\n'
 const OUTPUT_BYTES = 16 * 1024
 /**
- * Follows a chunk of more than a quarter of it: each chunk that waits for a slow peer holds its
- * whole buffer. glibc returns one of this size to the system, but not those it would grow through.
+ * Size of the next buffer after a chunk larger than a quarter of this: each chunk queued for a slow
+ * peer pins its whole buffer. glibc returns a buffer of this size to the OS, but not the smaller
+ * ones that a growing buffer would leave behind.
  */
 const LARGE_OUTPUT_BYTES = 256 * 1024
 /**
- * What a slow peer must take in each idle period: Node reports a write when it is done, not how
- * far it got, so a large one is given its time.
+ * Bytes that a slow peer must accept per `streamStuckMs`. Node reports only the completion of a
+ * write, not its progress, so the timeout grows with the size of the write.
  */
 const SLOW_PEER_BYTES = 4 * 1024 * 1024
 const CR = 13
@@ -33,36 +34,36 @@ const HEX = '0123456789abcdef'
 export interface OutgoingStreamEvents {
   /** Bytes were handed to the kernel. */
   onSent(bytes: number): void
-  /** The connection ended without our wish; `lostMessages` were not handed to the kernel. */
+  /** The connection was lost; `lostMessages` were not handed to the kernel. */
   onLost(action: 'write' | 'heartbeat', reason: string, lostMessages: number): void
 }
 
 /**
- * One response that we write frames to, for as long as its connection lives. What is written within
- * one turn goes into one chunk and one socket write, made as soon as the code that wrote it has
- * returned: nothing waits for a timer. States: open → closed, once.
+ * A long-lived HTTP response that frames are written to. Messages queued by one synchronous run of
+ * code go into one chunk and one socket write as soon as that code has returned; no timer is
+ * involved. States: open → closed.
  */
 export class OutgoingStream {
   readonly #context: PeerContext
   readonly #socket: Socket
   readonly #encoder: FrameEncoder
   readonly #events: OutgoingStreamEvents
-  readonly #endHeartbeats: () => void
+  readonly #stopHeartbeats: () => void
   readonly #onClose = (): void => this.#lose('write', 'EOF')
   readonly #onError = (error: Error): void => this.#lose('write', networkErrorText(error))
   #out = new Writer(OUTPUT_BYTES)
   #isFlushQueued = false
   #isOpen = true
-  /** Messages in `#out`; since the start, those given to the socket and those that left it. */
-  #turnMessages = 0
-  #givenMessages = 0
-  #takenMessages = 0
-  /** The same in bytes; `#takenBytes` is as of the last look. */
-  #givenBytes = 0
-  #takenBytes = 0
-  /** The socket had more than the kernel took when it was looked at last. */
-  #isBehind = false
-  /** When the kernel took something last, as far as a look at the socket can say. */
+  /** Messages in `#out`, then running totals: written to the socket, and accepted by the kernel. */
+  #queuedMessages = 0
+  #writtenMessages = 0
+  #acceptedMessages = 0
+  /** The same totals in bytes; `#acceptedBytes` is as of the last check. */
+  #writtenBytes = 0
+  #acceptedBytes = 0
+  /** At the last check, the socket still held bytes that the kernel had not accepted. */
+  #hasBacklog = false
+  /** The time of the last check that found that the kernel had accepted bytes. */
   #lastProgressMs: number
 
   constructor(
@@ -78,28 +79,28 @@ export class OutgoingStream {
     this.#encoder = encoder
     this.#events = events
     this.#lastProgressMs = context.clock.monotonicMs()
-    this.#out.position = CHUNK_HEAD_BYTES
+    this.#out.position = CHUNK_HEADER_BYTES
     socket.setNoDelay(true)
-    // A stuck stream is noticed by #beat; the server's timer would be set anew for each write.
+    // #beat detects a stalled stream. The server's socket timeout would be reset on every write.
     socket.setTimeout(0)
     socket.on('close', this.#onClose)
     socket.on('error', this.#onError)
-    this.#endHeartbeats = context.linkHeartbeats.add(() => this.#beat())
+    this.#stopHeartbeats = context.linkHeartbeats.add(() => this.#beat())
   }
 
   get pendingMessages(): number {
-    return this.#turnMessages + this.#givenMessages - this.#takenMessages
+    return this.#queuedMessages + this.#writtenMessages - this.#acceptedMessages
   }
 
-  /** Queues one message; false = there is no room, and the message was not taken. */
+  /** Queues one message. Returns false, without queuing it, if the send buffer is full. */
   send(message: Message): boolean {
     invariant(this.#isOpen, 'a closed stream takes no messages')
-    const messages = this.#turnMessages + this.#givenMessages - this.#takenMessages
+    const messages = this.#queuedMessages + this.#writtenMessages - this.#acceptedMessages
     if (messages >= STREAM_MESSAGES_MAX) return false
-    const waitingBytes = this.#isBehind ? this.#socket.writableLength : 0
+    const waitingBytes = this.#hasBacklog ? this.#socket.writableLength : 0
     if (waitingBytes + this.#out.position > STREAM_BYTES_MAX) return false
     this.#encoder.message(message, this.#out)
-    this.#turnMessages++
+    this.#queuedMessages++
     if (!this.#isFlushQueued) {
       this.#isFlushQueued = true
       this.#context.unsent.add(this)
@@ -107,7 +108,9 @@ export class OutgoingStream {
     return true
   }
 
-  /** Ends the connection: at once, or behind what was sent if the peer takes that quickly. */
+  /**
+   * Closes the connection. A graceful close first sends the queued data, for at most `lingerMs`.
+   */
   close(isGraceful: boolean): void {
     if (!this.#isOpen) return
     if (isGraceful) this.flush()
@@ -122,45 +125,45 @@ export class OutgoingStream {
     socket.end(LAST_CHUNK, () => socket.destroySoon())
   }
 
-  /** Gives what was written to the socket, without waiting for the end of the turn. */
+  /** Writes the queued frames to the socket now. */
   flush(): void {
     this.#isFlushQueued = false
     if (!this.#isOpen) return
     const out = this.#out
-    const contentBytes = out.position - CHUNK_HEAD_BYTES
+    const contentBytes = out.position - CHUNK_HEADER_BYTES
     if (contentBytes === 0) return
-    writeChunkHead(out.buffer, contentBytes)
+    writeChunkHeader(out.buffer, contentBytes)
     if (out.position + 2 > out.buffer.length) out.reserve(2)
     out.buffer[out.position++] = CR
     out.buffer[out.position++] = LF
-    this.#givenMessages += this.#turnMessages
-    this.#givenBytes += out.position
-    this.#turnMessages = 0
-    const given = this.#givenMessages
-    // Most often the kernel takes all at once, and a callback would only say so.
-    if (this.#isBehind) {
+    this.#writtenMessages += this.#queuedMessages
+    this.#writtenBytes += out.position
+    this.#queuedMessages = 0
+    const written = this.#writtenMessages
+    // Usually the kernel accepts everything at once, so a callback is used only under backpressure.
+    if (this.#hasBacklog) {
       this.#socket.write(out.view(), () => {
-        if (given > this.#takenMessages) this.#takenMessages = given
+        if (written > this.#acceptedMessages) this.#acceptedMessages = written
       })
     } else this.#socket.write(out.view())
     const waitingBytes = this.#socket.writableLength
-    if (waitingBytes === 0) this.#takenMessages = given
-    else if (!this.#isBehind) this.#noteProgress(waitingBytes)
-    this.#isBehind = waitingBytes > 0
-    // The bytes are the socket's until it is empty again.
-    if (this.#isBehind || out.buffer.length > LARGE_OUTPUT_BYTES) {
+    if (waitingBytes === 0) this.#acceptedMessages = written
+    else if (!this.#hasBacklog) this.#noteProgress(waitingBytes)
+    this.#hasBacklog = waitingBytes > 0
+    // The socket owns the buffer until it has drained.
+    if (this.#hasBacklog || out.buffer.length > LARGE_OUTPUT_BYTES) {
       const isLarge = contentBytes > LARGE_OUTPUT_BYTES / 4
       this.#out = new Writer(isLarge ? LARGE_OUTPUT_BYTES : OUTPUT_BYTES)
     }
-    this.#out.position = CHUNK_HEAD_BYTES
+    this.#out.position = CHUNK_HEADER_BYTES
     this.#events.onSent(contentBytes)
   }
 
-  /** The kernel has all but `waitingBytes`. */
+  /** Records that the kernel has accepted all but `waitingBytes`. */
   #noteProgress(waitingBytes: number): void {
-    const takenBytes = this.#givenBytes - waitingBytes
-    const isProgress = takenBytes > this.#takenBytes || waitingBytes === 0
-    this.#takenBytes = takenBytes
+    const acceptedBytes = this.#writtenBytes - waitingBytes
+    const isProgress = acceptedBytes > this.#acceptedBytes || waitingBytes === 0
+    this.#acceptedBytes = acceptedBytes
     if (isProgress) this.#lastProgressMs = this.#context.clock.monotonicMs()
   }
 
@@ -168,8 +171,8 @@ export class OutgoingStream {
     const waitingBytes = this.#socket.writableLength
     const isStuck = waitingBytes > 0
     if (!isStuck) {
-      this.#isBehind = false
-      this.#takenMessages = this.#givenMessages
+      this.#hasBacklog = false
+      this.#acceptedMessages = this.#writtenMessages
     }
     this.#noteProgress(waitingBytes)
     const now = this.#context.clock.monotonicMs()
@@ -178,7 +181,7 @@ export class OutgoingStream {
       this.#lose('heartbeat', 'i/o timeout')
       return
     }
-    // A stuck connection has enough to bring; beats behind it would only pile up.
+    // On a stalled connection, heartbeats would only pile up after the queued data.
     if (isStuck) return
     this.#encoder.linkHeartbeat(this.#out)
     this.flush()
@@ -194,15 +197,15 @@ export class OutgoingStream {
 
   #detach(): void {
     this.#isOpen = false
-    this.#endHeartbeats()
+    this.#stopHeartbeats()
     this.#socket.off('close', this.#onClose)
     this.#socket.off('error', this.#onError)
-    // A late reset of a connection that we gave up changes nothing.
+    // Ignore a late reset of the abandoned connection.
     this.#socket.on('error', () => undefined)
   }
 }
 
-function writeChunkHead(buffer: Uint8Array, contentBytes: number): void {
+function writeChunkHeader(buffer: Uint8Array, contentBytes: number): void {
   let rest = contentBytes
   for (let at = 7; at >= 0; at--) {
     buffer[at] = HEX.charCodeAt(rest & 15)

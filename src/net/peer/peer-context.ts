@@ -1,4 +1,4 @@
-/** What every part of the transport shares: its own identity, and its callbacks. */
+/** State shared by all parts of the transport: the local member's identity and the callbacks. */
 import type { ConnectionOptions } from 'node:tls'
 import type { ClusterId, MemberId } from '../../base/ids.js'
 import type { Clock } from '../../ports/clock.js'
@@ -11,7 +11,7 @@ import type { LocalHistory } from './history-id.js'
 import type { PeerTimings } from './peer-limits.js'
 import type { SharedInterval } from './shared-interval.js'
 
-/** Callbacks on traffic, for metrics and the v2 statistics. Calls are quick and do not throw. */
+/** Traffic callbacks for metrics and the v2 statistics. They must be fast and must not throw. */
 export interface PeerObserver {
   /** Bytes that went to a peer by stream, pipeline or snapshot. */
   sent(to: MemberId, bytes: number): void
@@ -20,17 +20,16 @@ export interface PeerObserver {
   received(from: MemberId, bytes: number): void
   /** A message from this address could not be read. */
   receiveFailed(remoteAddress: string): void
-  /** A smoothed round trip, observed with each look at the probes. */
+  /** The smoothed round-trip time, observed at each probe report. */
   roundTrip(to: MemberId, seconds: number): void
-  /** A peer became reachable or stopped being so; the latter also counts as a disconnection. */
+  /** A peer became reachable or unreachable; the latter also counts as a disconnection. */
   activeChanged(peer: MemberId, isActive: boolean): void
   snapshotSendStarted(to: MemberId): void
   snapshotSendEnded(to: MemberId, outcome: 'finish' | 'failure', seconds: number): void
   snapshotReceiveStarted(from: MemberId): void
   snapshotReceiveEnded(from: MemberId, outcome: 'finish' | 'failure', seconds: number): void
   /**
-   * One MsgApp was handed to the network at `nowMs`; `seconds` is what that took (v2 leader
-   * statistics).
+   * One MsgApp was handed to the network at `nowMs`, which took `seconds` (v2 leader statistics).
    */
   appendSent(to: MemberId, bytes: number, seconds: number, nowMs: number): void
   appendFailed(to: MemberId): void
@@ -41,8 +40,8 @@ export interface PeerTransportOptions {
   readonly id: MemberId
   readonly clusterId: ClusterId
   /**
-   * Our advertised peer URLs, asked at each request: the receiver may have to answer an unknown
-   * sender.
+   * Our advertised peer URLs, sent with each request so that a receiver that does not know us can
+   * respond.
    */
   readonly ownUrls: () => readonly string[]
   readonly events: PeerEvents
@@ -50,14 +49,11 @@ export interface PeerTransportOptions {
   readonly history?: LocalHistory
   readonly log: Log
   readonly clock: Clock
-  /** Until a TCP connection must stand: 1 s + the election timeout. */
+  /** Timeout for establishing a TCP connection: 1 s + the election timeout. */
   readonly dialTimeoutMs: number
-  /** IP address that connections leave from; undefined = the system's choice. */
+  /** Source IP address of outgoing connections; undefined = chosen by the OS. */
   readonly localAddress?: string | undefined
-  /**
-   * Options for one TLS connection, asked at each dial of an https URL; undefined = Node's
-   * defaults.
-   */
+  /** Called at each dial of an https URL; undefined = Node's defaults. */
   readonly tlsClientOptions?: () => ConnectionOptions | undefined
   /** Makes the TLS connection; undefined = Node's own `tls.connect`. */
   readonly connectTls?: DialOptions['connectTls']
@@ -66,14 +62,17 @@ export interface PeerTransportOptions {
   readonly timings?: Partial<PeerTimings>
 }
 
-/** The same for the parts inside, with what is made once from it. */
+/** The transport's options plus the state derived from them. */
 export interface PeerContext extends Omit<PeerTransportOptions, 'timings'> {
   readonly timings: PeerTimings
-  /** Gives the member a message whose sender's cluster id, version and membership were checked. */
+  /**
+   * Delivers a message to the member after the sender's cluster id, version and membership were
+   * checked.
+   */
   readonly deliver: (message: Message) => void
-  /** When streams send a heartbeat of the link, and when they look for one. */
+  /** Timers on which streams send link heartbeats and check for read timeouts. */
   readonly linkHeartbeats: SharedInterval
-  readonly silenceLooks: SharedInterval
+  readonly idleChecks: SharedInterval
   /** Streams with output that has not been written. */
   readonly unsent: FlushQueue
   readonly idText: string

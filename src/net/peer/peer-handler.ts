@@ -1,4 +1,4 @@
-/** The server's side of `/raft…` on the peer port. */
+/** Serves the `/raft…` endpoints on the peer port. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureText } from '../../base/failure-text.js'
 import { formatRfc3339Nano } from '../../base/format/rfc3339.js'
@@ -51,7 +51,9 @@ export class PeerHandler {
     this.#snapshots = new SnapshotReceiver(context)
   }
 
-  /** Answers one request; false = the path is not one of these, and nothing was done. */
+  /**
+   * Handles one request. Returns false, without touching it, if the path is not a Raft endpoint.
+   */
   handle(request: IncomingMessage, response: ServerResponse): boolean {
     const path = (request.url ?? '').replace(/[?#].*$/s, '')
     const isStream = path.startsWith(STREAM_PREFIX)
@@ -62,29 +64,31 @@ export class PeerHandler {
       request.socket.destroy()
       return true
     }
-    if (path === '/raft/probing') this.#answerProbe(response)
+    if (path === '/raft/probing') this.#handleProbe(response)
     else if (isStream) this.#openStream(path, request, response)
-    else this.#takePost(path, request, response)
+    else this.#handlePost(path, request, response)
     return true
   }
 
-  #answerProbe(response: ServerResponse): void {
+  #handleProbe(response: ServerResponse): void {
     const nanos = BigInt(Math.round(this.#context.clock.wallMs() * 1000)) * 1000n
     const body = `{"OK":true,"Now":"${formatRfc3339Nano(nanos)}"}\n`
     writeRawResponse(response, 200, ['Content-Type', TEXT_TYPE, ...contentLengthHeader(body)], body)
   }
 
-  #refuseMethod(response: ServerResponse, allowed: 'GET' | 'POST'): void {
+  #rejectMethod(response: ServerResponse, allowed: 'GET' | 'POST'): void {
     response.setHeader('Allow', allowed)
     sendPeerText(response, 405, 'Method Not Allowed')
   }
 
-  /** Whether the sender may talk to us; if not, it has been answered. */
+  /**
+   * Checks the sender's version, cluster id and history. On a mismatch, responds and returns false.
+   */
   #isCompatible(request: IncomingMessage, response: ServerResponse): boolean {
     const remoteClusterId = header(request, 'x-etcd-cluster-id')
     const remoteVersion = header(request, 'x-server-version')
     const remoteMinVersion = header(request, 'x-min-cluster-version')
-    const refusal = incompatibility(
+    const mismatch = incompatibility(
       {
         serverVersion: remoteVersion,
         minClusterVersion: remoteMinVersion,
@@ -92,9 +96,9 @@ export class PeerHandler {
       },
       this.#context.clusterIdText,
     )
-    if (refusal === undefined) return this.#sharesHistory(request, response)
+    if (mismatch === undefined) return this.#sharesHistory(request, response)
     const line =
-      refusal === 'incompatible version'
+      mismatch === 'incompatible version'
         ? 'failed to check version compatibility'
         : 'request cluster ID mismatch'
     this.#context.log.warn(line, {
@@ -107,7 +111,7 @@ export class PeerHandler {
       'remote-peer-server-minimum-cluster-version': remoteMinVersion ?? '',
       'remote-peer-cluster-id': remoteClusterId ?? '',
     })
-    sendPeerText(response, 412, refusal)
+    sendPeerText(response, 412, mismatch)
     return false
   }
 
@@ -121,7 +125,7 @@ export class PeerHandler {
   }
 
   /** Remembers how to reach a sender that we may not know as a member yet. */
-  #noteSender(id: MemberId, request: IncomingMessage): void {
+  #rememberSender(id: MemberId, request: IncomingMessage): void {
     const urls = (header(request, 'x-peerurls') ?? '').split(',').filter(isPeerUrl)
     if (urls.length > 0) this.#target.addRemote(id, urls)
   }
@@ -129,7 +133,7 @@ export class PeerHandler {
   #openStream(path: string, request: IncomingMessage, response: ServerResponse): void {
     const { log, idText, clusterIdText, events } = this.#context
     if (request.method !== 'GET') {
-      this.#refuseMethod(response, 'GET')
+      this.#rejectMethod(response, 'GET')
       return
     }
     response.setHeader('X-Server-Version', SERVER_VERSION)
@@ -157,7 +161,7 @@ export class PeerHandler {
       return
     }
     if (!this.#target.hasPeer(from)) {
-      this.#noteSender(from, request)
+      this.#rememberSender(from, request)
       const cluster = { 'cluster-id': clusterIdText }
       log.warn('failed to find remote peer in cluster', { ...ids, ...cluster })
       sendPeerText(response, 404, 'error sender not found')
@@ -179,8 +183,8 @@ export class PeerHandler {
     request: IncomingMessage,
     response: ServerResponse,
   ): void {
-    // A pipelined request has no socket of its own yet, and an HTTP/1.0 one no chunks: no member
-    // sends them.
+    // An HTTP-pipelined request has no socket yet, and HTTP/1.0 has no chunked encoding. No member
+    // sends either.
     if (response.socket === null || request.httpVersion !== '1.1') {
       request.socket.destroy()
       return
@@ -189,9 +193,9 @@ export class PeerHandler {
     if (!this.#target.attach(from, kind, response, historyOf(request))) request.socket.destroy()
   }
 
-  #takePost(path: string, request: IncomingMessage, response: ServerResponse): void {
+  #handlePost(path: string, request: IncomingMessage, response: ServerResponse): void {
     if (request.method !== 'POST') {
-      this.#refuseMethod(response, 'POST')
+      this.#rejectMethod(response, 'POST')
       return
     }
     response.setHeader('X-Etcd-Cluster-ID', this.#context.clusterIdText)
@@ -200,28 +204,28 @@ export class PeerHandler {
       return
     }
     const from = parseHexId(header(request, 'x-server-from') ?? '')
-    if (from !== undefined) this.#noteSender(memberId(from), request)
-    const answered =
+    if (from !== undefined) this.#rememberSender(memberId(from), request)
+    const handled =
       path === '/raft/snapshot'
-        ? this.#takeSnapshot(request, response)
-        : this.#takeMessage(request, response)
-    answered.catch((error: unknown) => {
+        ? this.#handleSnapshot(request, response)
+        : this.#handleMessage(request, response)
+    handled.catch((error: unknown) => {
       const reason = failureText(error)
       const { log, idText } = this.#context
-      log.error('failed to answer a peer', { 'local-member-id': idText, error: reason })
+      log.error('failed to respond to a peer', { 'local-member-id': idText, error: reason })
       request.socket.destroy()
     })
   }
 
-  async #takeSnapshot(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handleSnapshot(request: IncomingMessage, response: ServerResponse): Promise<void> {
     await this.#snapshots.receive(request, response)
-    // A member that starts from a snapshot never sees the beginning of the log.
+    // A member that starts from a snapshot never sees the beginning of the Raft log.
     if (response.statusCode === 204) this.#context.history?.adopt(historyOf(request))
   }
 
-  async #takeMessage(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handleMessage(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { log, idText, observer } = this.#context
-    const refuse = (line: string, error: unknown, text: string): void => {
+    const reject = (line: string, error: unknown, text: string): void => {
       const reason = failureText(error)
       log.warn(line, { 'local-member-id': idText, error: reason })
       observer?.receiveFailed(unmapIpv4(request.socket.remoteAddress ?? ''))
@@ -232,7 +236,7 @@ export class PeerHandler {
     try {
       body = await readWhole(request, FRAME_BYTES_MAX)
     } catch (error) {
-      refuse('failed to read Raft message', error, 'error reading raft message')
+      reject('failed to read Raft message', error, 'error reading raft message')
       return
     }
     let message: Message
@@ -240,7 +244,7 @@ export class PeerHandler {
       message = Message.decode(body)
     } catch (error) {
       if (!(error instanceof WireError)) throw error
-      refuse('failed to unmarshal Raft message', error, 'error unmarshalling raft message')
+      reject('failed to unmarshal Raft message', error, 'error unmarshalling raft message')
       return
     }
     observer?.received(message.from, body.length)
@@ -250,8 +254,8 @@ export class PeerHandler {
     }
     switch (admit(this.#context, message)) {
       case 'removed-sender':
-        // The member that forwards it may not know of the removal yet, and would take a refusal as
-        // its own removal.
+        // A member that forwards the message may not know of the removal yet, and would read a 403
+        // as its own removal.
         if (header(request, 'x-server-from') !== idToHex(message.from)) break
         sendPeerMessage(response, 403, 'cannot process message from removed member')
         return

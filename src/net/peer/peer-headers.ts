@@ -2,10 +2,10 @@ import { MIN_CLUSTER_VERSION, SERVER_VERSION } from '../../base/version.js'
 import { formatHistoryId, HISTORY_HEADER } from './history-id.js'
 import type { PeerContext } from './peer-context.js'
 
-/** Which member answers for its cluster: others ask whether a data directory is in use. */
+/** Identifies the responding member. Others use it to check whether a data directory is in use. */
 export const MEMBER_ID_HEADER = 'x-etcd-member-id'
 
-/** The headers by which a member shows itself to another. */
+/** The headers that identify a member to a peer. */
 export function peerHeaders(context: PeerContext): Record<string, string> {
   return {
     'X-Server-From': context.idText,

@@ -1,13 +1,10 @@
-/**
- * HTTP requests to peers that are answered once: pipelined messages, probes, calls to other
- * members.
- */
+/** Non-streaming HTTP requests to peers: pipelined messages, probes and calls to other members. */
 import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { readWhole } from '../http1/request/read-body.js'
 import { isReadMethod, isResetOfReusedSocket } from '../http1/resend.js'
 import { type DialOptions, dial, networkErrorText } from './dial.js'
 
-/** Opens a request to a path at a peer URL, over the agent's connections or one of its own. */
+/** Opens a request to a peer URL, on a pooled connection of the agent or on a dedicated one. */
 export function openPeerRequest(
   url: URL,
   init: Readonly<{
@@ -38,7 +35,7 @@ export interface PeerCall {
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array | undefined
   readonly agent: Agent | DialOptions
-  /** From now to the end of the answer. */
+  /** Timeout for the whole call, up to the end of the response. */
   readonly timeoutMs: number
   readonly responseBytesMax: number
   /** Whether the peer may receive the request twice. Default: only a GET may. */
@@ -56,12 +53,12 @@ export function callPeer(call: PeerCall, isRetry = false): Promise<PeerAnswer> &
     headers: { ...call.headers, ...(body === undefined ? {} : { 'Content-Length': body.length }) },
   })
   let abortRetry: (() => void) | undefined
-  const answer = new Promise<PeerAnswer>((resolve, reject) => {
+  const result = new Promise<PeerAnswer>((resolve, reject) => {
     const timer = setTimeout(() => outgoing.destroy(new Error('i/o timeout')), call.timeoutMs)
     const fail = (error: Error): void => {
       clearTimeout(timer)
       reject(new Error(networkErrorText(error), { cause: error }))
-      // An answer that was not read to its end would hold its connection.
+      // A partly read response would keep its connection occupied.
       outgoing.destroy()
     }
     outgoing.on('error', (error: NodeJS.ErrnoException) => {
@@ -70,9 +67,9 @@ export function callPeer(call: PeerCall, isRetry = false): Promise<PeerAnswer> &
         return
       }
       clearTimeout(timer)
-      const again = callPeer(call, true)
-      abortRetry = () => again.abort()
-      again.then(resolve, reject)
+      const retry = callPeer(call, true)
+      abortRetry = () => retry.abort()
+      retry.then(resolve, reject)
     })
     outgoing.on('response', (response) => {
       readWhole(response, call.responseBytesMax).then((content) => {
@@ -86,5 +83,5 @@ export function callPeer(call: PeerCall, isRetry = false): Promise<PeerAnswer> &
     outgoing.destroy(new Error('stopped'))
     abortRetry?.()
   }
-  return Object.assign(answer, { abort })
+  return Object.assign(result, { abort })
 }

@@ -9,18 +9,21 @@ export interface PeerFailure {
 }
 
 /**
- * Whether a peer is reachable, and since when. Any channel that works makes it so, any that fails
- * unmakes it.
+ * Whether a peer is reachable, and since when. A success on any channel activates the peer, and a
+ * failure on any channel deactivates it.
  */
 export class PeerStatus {
   readonly #context: PeerContext
   readonly #id: MemberId
   #activeSinceMs: number | undefined
-  /** Whose server the peer's last stream was of. */
+  /** The server implementation that the peer's last stream came from. */
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
-  /** The version that the peer's server named on a stream which stands; undefined = ask for it. */
+  /**
+   * The version that the peer reported on a stream that is still open; undefined = it must be
+   * fetched.
+   */
   version: string | undefined
-  /** Whether the peer said that it is of another cluster. */
+  /** Whether the peer reported a cluster id mismatch. */
   isForeign = false
 
   constructor(context: PeerContext, id: MemberId) {
@@ -60,7 +63,7 @@ export class PeerStatus {
     observer?.activeChanged(this.#id, false)
   }
 
-  /** The peer is no peer any more: what was counted as active is not. */
+  /** The peer was removed: stops counting it as active. */
   retire(): void {
     if (!this.isActive) return
     this.#activeSinceMs = undefined

@@ -23,7 +23,7 @@ function createContext(
     ...transport,
     timings,
     linkHeartbeats: new SharedInterval(timings.linkHeartbeatMs),
-    silenceLooks: new SharedInterval(timings.streamIdleMs / SILENCE_LOOKS),
+    idleChecks: new SharedInterval(timings.streamIdleMs / SILENCE_LOOKS),
     unsent: new FlushQueue(),
     idText: idToHex(options.id),
     clusterIdText: idToHex(options.clusterId),
@@ -36,8 +36,8 @@ function createContext(
 }
 
 /**
- * etcd's peer protocol over HTTP/1.1: the PeerNetwork of production. States: running → stopped; a
- * stopped one ignores every call. The daemon's listener gives it the requests of the peer port.
+ * The production PeerNetwork: etcd's peer protocol over HTTP/1.1. The server's listener passes it
+ * the requests of the peer port. States: running → stopped; a stopped transport ignores every call.
  */
 export class PeerTransport implements PeerNetwork {
   readonly #context: PeerContext
@@ -46,7 +46,7 @@ export class PeerTransport implements PeerNetwork {
   readonly #peers = new Map<MemberId, Peer>()
   readonly #remotes = new Map<MemberId, Remote>()
   readonly #handler: PeerHandler
-  #snapshotsUnderWay = 0
+  #snapshotsInFlight = 0
   #isStopped = false
 
   constructor(options: PeerTransportOptions) {
@@ -77,8 +77,8 @@ export class PeerTransport implements PeerNetwork {
   }
 
   /**
-   * Answers one HTTP/1.1 request of the peer port. False = the path is not one of `/raft`,
-   * `/raft/stream/…`, `/raft/snapshot`, `/raft/probing`, and nothing was done with the request.
+   * Handles one HTTP/1.1 request of the peer port. Returns false, without touching the request, if
+   * the path is not `/raft`, `/raft/stream/…`, `/raft/snapshot` or `/raft/probing`.
    */
   handlePeerRequest(request: IncomingMessage, response: ServerResponse): boolean {
     return this.#handler.handle(request, response)
@@ -108,7 +108,7 @@ export class PeerTransport implements PeerNetwork {
         'unknown-target-peer-id': idToHex(message.to),
       })
     }
-    if (nowMs !== undefined) this.#shared.forget()
+    if (nowMs !== undefined) this.#shared.clear()
   }
 
   readonly #deliver = (message: Message): void => {
@@ -116,9 +116,10 @@ export class PeerTransport implements PeerNetwork {
     try {
       this.#context.events.deliver(message)
     } catch (error) {
-      // Whatever the member fails on, its state is in doubt. All else here ends one connection.
+      // An exception in the member leaves its state in doubt, so it is fatal. Other errors in the
+      // transport close only one connection.
       if (error instanceof InvariantViolation) throw error
-      throw new InvariantViolation('the member failed on a message', { cause: error })
+      throw new InvariantViolation('the member failed to process a Raft message', { cause: error })
     }
   }
 
@@ -128,13 +129,13 @@ export class PeerTransport implements PeerNetwork {
 
   sendSnapshot(message: Message, body: SnapshotBody): void {
     const peer = this.#peers.get(message.to)
-    if (this.#isStopped || peer === undefined || this.#snapshotsUnderWay >= SNAPSHOTS_MAX) {
+    if (this.#isStopped || peer === undefined || this.#snapshotsInFlight >= SNAPSHOTS_MAX) {
       body.close()
       if (!this.#isStopped) this.#context.events.snapshotSent(message.to, 'failure')
       return
     }
-    this.#snapshotsUnderWay++
-    void peer.sendSnapshot(message, body).finally(() => this.#snapshotsUnderWay--)
+    this.#snapshotsInFlight++
+    void peer.sendSnapshot(message, body).finally(() => this.#snapshotsInFlight--)
   }
 
   addPeer(id: MemberId, urls: readonly string[]): void {
@@ -192,7 +193,7 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.program === 'this'
   }
 
-  /** The version that a member's server runs, as long as a stream from it stands. */
+  /** The server version of a member, known while a stream from it is open. */
   versionOf(id: MemberId): string | undefined {
     return this.#peers.get(id)?.version
   }
@@ -201,7 +202,7 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.activeSinceMs
   }
 
-  /** That to the member which takes longest; undefined = none was measured. */
+  /** The highest round-trip time to any peer; undefined = none was measured. */
   get longestRoundTripMs(): number | undefined {
     const all = [...this.#peers.values()].map(({ roundTripMs }) => roundTripMs ?? -1)
     const longest = Math.max(...all)
@@ -209,8 +210,8 @@ export class PeerTransport implements PeerNetwork {
   }
 
   /**
-   * Ends every connection and timer; what was sent before still goes to streams that take it
-   * quickly.
+   * Closes all connections and clears all timers. Queued stream data is still sent, for at most
+   * `lingerMs`.
    */
   stop(): void {
     if (this.#isStopped) return

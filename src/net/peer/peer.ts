@@ -25,7 +25,10 @@ export interface PeerOptions {
   readonly urls: readonly string[]
 }
 
-/** Logs and reports a message that found no room; `channel` is etcd's name of where. */
+/**
+ * Logs and reports a message dropped because a send buffer is full; `channel` is etcd's name for
+ * it.
+ */
 export function reportDropped(
   context: PeerContext,
   status: PeerStatus,
@@ -49,8 +52,8 @@ export function reportDropped(
 }
 
 /**
- * Another member: two streams that it dialled and we write, two that we dialled and read, and POSTs
- * for what the streams cannot take.
+ * The connections to another member: two streams that it dials and we write, two that we dial and
+ * read, and POST requests for messages that cannot use a stream.
  */
 export class Peer {
   readonly #context: PeerContext
@@ -61,9 +64,9 @@ export class Peer {
   readonly #readers: readonly StreamReader[]
   readonly #pipeline: Pipeline
   readonly #snapshots: SnapshotSender
-  readonly #notices: CommitNotices
+  readonly #commits: CommitNotices
   #prober: Prober
-  /** As the peer sent it when it last opened a stream. */
+  /** The history id that the peer sent when it last opened a stream. */
   #history = UNKNOWN_HISTORY
 
   constructor(options: PeerOptions) {
@@ -80,9 +83,9 @@ export class Peer {
       append: new StreamWriter({ ...common, shared, kind: 'append' }),
       message: new StreamWriter({ ...common, shared, kind: 'message' }),
     }
-    this.#notices = new CommitNotices({
+    this.#commits = new CommitNotices({
       clock: context.clock,
-      // Without its stream a notice is lost; heartbeats carry the commit index too.
+      // Without a stream the commit update is dropped; heartbeats carry the commit index too.
       send: (message, nowMs) => {
         const { stream } = this.#writers.append
         if (stream !== undefined) this.#append(stream, message, nowMs)
@@ -113,21 +116,21 @@ export class Peer {
     return this.#status.isActive
   }
 
-  /** Smoothed; undefined = it is not known. */
+  /** Smoothed round-trip time; undefined = unknown. */
   get roundTripMs(): number | undefined {
     return this.#prober.roundTripMs
   }
 
-  /** Sends a MsgApp; `nowMs`: the present time. */
+  /** Sends a MsgApp; `nowMs` is the current time. */
   sendAppend(message: Message, nowMs: number): void {
     if (this.#writers.append.stream === undefined) this.send(message)
-    else this.#notices.offer(message, nowMs)
+    else this.#commits.offer(message, nowMs)
   }
 
-  /** Never blocks: what finds no room is dropped and reported. */
+  /** Never blocks: if the send buffer is full, the message is dropped and reported. */
   send(message: Message): void {
     const { message: general } = this.#writers
-    this.#notices.flush()
+    this.#commits.flush()
     if (message.type === 'MsgSnap') {
       if (!this.#pipeline.send(message)) this.#drop(message, 'pipeline')
     } else if (general.stream !== undefined) {
@@ -137,9 +140,9 @@ export class Peer {
     }
   }
 
-  /** The peer forwarded a proposal: see CommitNotices. */
+  /** The peer forwarded a proposal: see CommitCoalescer. */
   onProposal(): void {
-    this.#notices.onProposal()
+    this.#commits.onProposal()
   }
 
   #append(stream: OutgoingStream, message: Message, startMs: number): void {
@@ -170,7 +173,7 @@ export class Peer {
     this.#prober = new Prober(context, agent, id, urls)
   }
 
-  /** Takes over a response that this peer asked for and whose head was sent. */
+  /** Attaches the response to this peer's stream request. Its headers have been sent. */
   attach(kind: StreamKind, response: ServerResponse, history: HistoryId): void {
     this.#history = history
     this.#writers[kind].attach(response)
@@ -185,11 +188,11 @@ export class Peer {
     for (const reader of this.#readers) reader.redial()
   }
 
-  /** Ends all connections; what was written to streams before still goes out. */
+  /** Closes all connections. Data already queued on streams is still sent. */
   stop(): void {
     const fields = { 'remote-peer-id': idToHex(this.#options.id) }
     this.#context.log.info('stopping remote peer', fields)
-    this.#notices.stop()
+    this.#commits.stop()
     this.#writers.append.stop(true)
     this.#writers.message.stop(true)
     this.#pipeline.stop()
@@ -201,7 +204,10 @@ export class Peer {
   }
 }
 
-/** A sender outside our membership: it is answered by POST only, until it becomes a peer. */
+/**
+ * A sender that is not a known member. Messages to it are sent by POST only, until it becomes a
+ * peer.
+ */
 export class Remote {
   readonly #context: PeerContext
   readonly #status: PeerStatus

@@ -27,7 +27,7 @@ export interface PipelineOptions {
   readonly picker: UrlPicker
 }
 
-/** Posts messages one by one while no stream is attached. */
+/** Sends each message in its own POST request. Used while no stream is attached. */
 export class Pipeline {
   readonly #options: PipelineOptions
   readonly #queue: Message[] = []
@@ -39,7 +39,7 @@ export class Pipeline {
     options.context.log.info('started HTTP pipelining with remote peer', this.#fields())
   }
 
-  /** False = the queue is full, and the message was not taken. */
+  /** Returns false, without queuing the message, if the queue is full. */
   send(message: Message): boolean {
     if (this.#isStopped || this.#queue.length >= PIPELINE_QUEUE_MAX) return false
     this.#queue.push(message)
@@ -68,7 +68,7 @@ export class Pipeline {
       headers: { 'Content-Type': 'application/protobuf', ...peerHeaders(context) },
       body,
       agent,
-      timeoutMs: context.timings.pipelineAnswerMs,
+      timeoutMs: context.timings.pipelineResponseMs,
       responseBytesMax: ERROR_BODY_BYTES_MAX,
       isIdempotent: !AT_MOST_ONCE.has(message.type),
     })
@@ -77,17 +77,17 @@ export class Pipeline {
     const finish = (failure: string | undefined): void => {
       this.#aborts.delete(abort)
       if (this.#isStopped) return
-      if (failure === undefined) this.#onTaken(message, body.length, startMs)
+      if (failure === undefined) this.#onAccepted(message, body.length, startMs)
       else this.#onFailed(message, url, failure)
       this.#work()
     }
     call.then(
-      ({ status, headers, body: answer }) =>
+      ({ status, headers, body: responseBody }) =>
         finish(
           postFailure(context, this.#options.peerId, {
             sender: message.from,
             status,
-            body: answer.toString('latin1'),
+            body: responseBody.toString('latin1'),
             clusterIdText: String(headers['x-etcd-cluster-id'] ?? ''),
             address: `${url.protocol}//${url.host}/raft`,
           }),
@@ -96,7 +96,7 @@ export class Pipeline {
     )
   }
 
-  #onTaken(message: Message, bytes: number, startMs: number): void {
+  #onAccepted(message: Message, bytes: number, startMs: number): void {
     const { context, peerId, status } = this.#options
     status.activate()
     if (message.type === 'MsgSnap') context.events.snapshotSent(peerId, 'finish')

@@ -4,39 +4,37 @@ import { CLUSTER_ID_MISMATCH, INCOMPATIBLE_VERSION } from './compatibility.js'
 import type { PeerContext } from './peer-context.js'
 
 export interface PostAnswer {
-  /** Whom the posted message is from: the core passes on messages of other members too. */
+  /** The original sender of the posted message: Raft also forwards messages of other members. */
   readonly sender: MemberId
   readonly status: number
   readonly body: string
   readonly clusterIdText: string
-  /** Where the POST went, for the error text. */
+  /** The URL of the POST, for the error message. */
   readonly address: string
 }
 
-/**
- * What an answered POST means: undefined = taken, else the error text.
- */
+/** Interprets the response to a POST: undefined = accepted, otherwise the error message. */
 export function postFailure(
   context: PeerContext,
   to: MemberId,
-  answer: PostAnswer,
+  response: PostAnswer,
 ): string | undefined {
   const peer = idToHex(to)
-  switch (answer.status) {
+  switch (response.status) {
     case 204:
       return undefined
     case 403:
-      if (!isAboutUs(context, answer)) return `peer ${peer} refused a message: ${answer.body}`
+      if (!isAboutUs(context, response)) return `peer ${peer} rejected a message: ${response.body}`
       context.reportRemoved()
       return 'the member has been permanently removed from the cluster'
     case 412:
       break
     default: {
-      const text = STATUS_CODES[answer.status] ?? ''
-      return `unexpected http status ${text} while posting to "${answer.address}"`
+      const text = STATUS_CODES[response.status] ?? ''
+      return `unexpected http status ${text} while posting to "${response.address}"`
     }
   }
-  const body = answer.body.replace(/\n$/, '')
+  const body = response.body.replace(/\n$/, '')
   if (body === INCOMPATIBLE_VERSION) {
     context.log.error('request sent was ignored by peer', { 'remote-peer-id': peer })
     return body
@@ -44,17 +42,18 @@ export function postFailure(
   if (body === CLUSTER_ID_MISMATCH) {
     context.log.error('request sent was ignored due to cluster ID mismatch', {
       'remote-peer-id': peer,
-      'remote-peer-cluster-id': answer.clusterIdText,
+      'remote-peer-cluster-id': response.clusterIdText,
       'local-member-cluster-id': context.clusterIdText,
     })
     return body
   }
-  return `unhandled error ${JSON.stringify(answer.body)} when precondition failed`
+  return `unhandled error ${JSON.stringify(response.body)} when precondition failed`
 }
 
 /**
- * A refusal of what was passed on for a removed member, or of what was meant for the member that
- * had the address before, is not one of this member. (etcd's senders take it for one, and end.)
+ * A 403 does not mean that this member was removed if it rejects a message forwarded for a removed
+ * member, or one meant for the previous member at that address. (etcd's senders assume that it
+ * does, and exit.)
  */
 function isAboutUs({ id }: PeerContext, { sender, body }: PostAnswer): boolean {
   return sender === id && !body.includes('mismatch member')

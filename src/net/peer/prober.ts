@@ -5,20 +5,24 @@ import type { PeerAgent } from './dial.js'
 import type { PeerContext } from './peer-context.js'
 import { callPeer } from './peer-request.js'
 
-/** Of each new measurement in the smoothed round trip, which begins with the first (RFC 6298). */
+/**
+ * Weight of a new sample in the smoothed round-trip time, which starts at the first sample (RFC
+ * 6298).
+ */
 const SMOOTHING = 0.125
-/** Clocks further apart than this are warned of. */
+/** A larger clock drift is logged as a warning. */
 const CLOCK_DRIFT_MAX_MS = 1000
-const ANSWER_BYTES_MAX = 4096
-/** Probes of a healthy peer before each look at them. */
-const PROBES_BEFORE_LOOK = 2
+const RESPONSE_BYTES_MAX = 4096
+/** Number of probes of a healthy peer before each report. */
+const PROBES_BEFORE_REPORT = 2
 
-/** What etcd probes; operators know them by these names. */
+/** The names of etcd's two probed transports, which operators know from its logs. */
 const TRANSPORTS = ['ROUND_TRIPPER_SNAPSHOT', 'ROUND_TRIPPER_RAFT_MESSAGE'] as const
 
 /**
- * Watches over the way to one peer by asking for its time. Logs and metrics only. Here the two
- * transports share their connections: one question answers for both.
+ * Measures the round-trip time and clock drift of one peer by requesting its time. Used for logs
+ * and metrics only. Unlike in etcd, the two transports share their connections, so one probe serves
+ * both.
  */
 export class Prober {
   readonly #context: PeerContext
@@ -26,16 +30,16 @@ export class Prober {
   readonly #peerId: MemberId
   readonly #urls: readonly URL[]
   readonly #interval: NodeJS.Timeout
-  #report: NodeJS.Timeout
+  #reportTimer: NodeJS.Timeout
   #abort: (() => void) | undefined
   #at = 0
-  /** When the probes are looked at next, monotonic ms. */
-  #lookMs: number
+  /** Time of the next report, monotonic ms. */
+  #nextReportMs: number
   /** undefined = not measured yet. */
   #smoothedMs: number | undefined
   #driftMs = 0
   /**
-   * The last failure; undefined = the last probe was answered. Unhealthy until the first answer.
+   * The last probe's error; undefined = it succeeded. A peer is unhealthy until its first response.
    */
   #error: string | undefined = 'not probed yet'
 
@@ -46,20 +50,20 @@ export class Prober {
     this.#urls = urls.map((url) => new URL(url))
     const { probeMs, probeReportUnhealthyMs } = context.timings
     this.#interval = setInterval(() => this.#probe(), probeMs)
-    this.#report = setTimeout(() => this.#look(), probeReportUnhealthyMs)
-    this.#lookMs = context.clock.monotonicMs() + probeReportUnhealthyMs
+    this.#reportTimer = setTimeout(() => this.#reportStatus(), probeReportUnhealthyMs)
+    this.#nextReportMs = context.clock.monotonicMs() + probeReportUnhealthyMs
     this.#interval.unref()
-    this.#report.unref()
+    this.#reportTimer.unref()
   }
 
-  /** Smoothed; undefined = it is not known, or the last probe failed. */
+  /** Smoothed round-trip time; undefined = unknown, or the last probe failed. */
   get roundTripMs(): number | undefined {
     return this.#error === undefined ? this.#smoothedMs : undefined
   }
 
   stop(): void {
     clearInterval(this.#interval)
-    clearTimeout(this.#report)
+    clearTimeout(this.#reportTimer)
     this.#abort?.()
   }
 
@@ -69,29 +73,30 @@ export class Prober {
     const url = this.#urls[this.#at % this.#urls.length]
     if (url === undefined) return
     const startMs = context.clock.monotonicMs()
-    // While a peer answers, only the last measurements before a look are used.
-    const isSeen = startMs + PROBES_BEFORE_LOOK * context.timings.probeMs > this.#lookMs
-    if (this.#error === undefined && !isSeen) return
+    // While a peer is healthy, only the last samples before a report are used.
+    const isReportNear =
+      startMs + PROBES_BEFORE_REPORT * context.timings.probeMs > this.#nextReportMs
+    if (this.#error === undefined && !isReportNear) return
     const call = callPeer({
       url,
       method: 'GET',
       path: '/raft/probing',
       agent: this.#agent,
       timeoutMs: context.timings.streamIdleMs,
-      responseBytesMax: ANSWER_BYTES_MAX,
+      responseBytesMax: RESPONSE_BYTES_MAX,
     })
     this.#abort = () => call.abort()
     call.then(
-      ({ body }) => this.#onAnswer(context.clock.monotonicMs() - startMs, body.toString('utf8')),
+      ({ body }) => this.#onResponse(context.clock.monotonicMs() - startMs, body.toString('utf8')),
       (error: Error) => this.#onFailure(error.message),
     )
   }
 
-  #onAnswer(roundTripMs: number, text: string): void {
+  #onResponse(roundTripMs: number, text: string): void {
     this.#abort = undefined
     const unixNanos = remoteTime(text)
     if (unixNanos === undefined) {
-      this.#onFailure('the answer is not a probe')
+      this.#onFailure('invalid probe response')
       return
     }
     this.#error = undefined
@@ -108,7 +113,7 @@ export class Prober {
     this.#at++
   }
 
-  #look(): void {
+  #reportStatus(): void {
     const { observer, timings } = this.#context
     for (const name of TRANSPORTS) {
       this.#warn(name)
@@ -116,9 +121,9 @@ export class Prober {
     }
     const { probeReportHealthyMs, probeReportUnhealthyMs } = timings
     const nextMs = this.#error === undefined ? probeReportHealthyMs : probeReportUnhealthyMs
-    this.#report = setTimeout(() => this.#look(), nextMs)
-    this.#lookMs = this.#context.clock.monotonicMs() + nextMs
-    this.#report.unref()
+    this.#reportTimer = setTimeout(() => this.#reportStatus(), nextMs)
+    this.#nextReportMs = this.#context.clock.monotonicMs() + nextMs
+    this.#reportTimer.unref()
   }
 
   #warn(name: string): void {

@@ -3,15 +3,15 @@ import { RESPONSE_HEAD_BYTES_MAX } from './peer-limits.js'
 
 export interface ResponseSink {
   /** The status line and the headers (names in lower case). */
-  onHead(status: number, headers: ReadonlyMap<string, string>): void
+  onHeaders(status: number, headers: ReadonlyMap<string, string>): void
   /** Bytes of the body, valid during the call. */
   onBody(bytes: Uint8Array): void
-  /** The body ended as its framing says. */
+  /** The body is complete according to its framing. */
   onEnd(): void
 }
 
 type State =
-  | 'head'
+  | 'headers'
   | 'size'
   | 'chunk'
   | 'chunk-end'
@@ -22,7 +22,7 @@ type State =
 
 const LF = 10
 const CR = 13
-/** A chunk's size line may carry extensions, but not endlessly; trailers neither. */
+/** Limits a chunk's size line, including extensions, and each trailer line. */
 const LINE_BYTES_MAX = 1024
 const NO_DIGIT = 16
 /** The value of each hex digit by its character. */
@@ -34,14 +34,14 @@ for (let value = 0; value < 16; value++) {
 }
 
 /**
- * One HTTP/1.1 response as it arrives in pieces. Ours and not Node's client: a stream lives for
- * weeks, and each layer between the socket and the decoder costs every message
+ * Incremental parser for one HTTP/1.1 response. It replaces Node's HTTP client because a stream
+ * lives for weeks, and each layer between the socket and the decoder adds a cost to every message
  * (bench/peer-stream.ts).
  */
 export class ResponseParser {
   readonly #sink: ResponseSink
-  #state: State = 'head'
-  #head = ''
+  #state: State = 'headers'
+  #headerText = ''
   /** Bytes of the current chunk or of the whole body still to come. */
   #left = 0
   #lineBytes = 0
@@ -52,13 +52,13 @@ export class ResponseParser {
     this.#sink = sink
   }
 
-  /** Takes the next bytes. Throws StreamFormatError when they are not HTTP. */
+  /** Consumes the next bytes. Throws StreamFormatError if they are not valid HTTP. */
   feed(bytes: Uint8Array): void {
     let at = 0
     while (at < bytes.length) {
       switch (this.#state) {
-        case 'head':
-          at = this.#readHead(bytes, at)
+        case 'headers':
+          at = this.#readHeaders(bytes, at)
           break
         case 'size':
           at = this.#readSize(bytes, at)
@@ -80,24 +80,24 @@ export class ResponseParser {
     }
   }
 
-  #readHead(bytes: Uint8Array, start: number): number {
+  #readHeaders(bytes: Uint8Array, start: number): number {
     let at = start
     while (at < bytes.length) {
-      this.#head += String.fromCharCode(bytes[at++] ?? 0)
-      if (this.#head.length > RESPONSE_HEAD_BYTES_MAX) {
+      this.#headerText += String.fromCharCode(bytes[at++] ?? 0)
+      if (this.#headerText.length > RESPONSE_HEAD_BYTES_MAX) {
         throw new StreamFormatError('net/http: server response headers exceeded limit')
       }
-      if (this.#head.endsWith('\r\n\r\n')) {
-        this.#takeHead()
+      if (this.#headerText.endsWith('\r\n\r\n')) {
+        this.#parseHeaders()
         break
       }
     }
     return at
   }
 
-  #takeHead(): void {
-    const [statusLine = '', ...lines] = this.#head.slice(0, -4).split('\r\n')
-    this.#head = ''
+  #parseHeaders(): void {
+    const [statusLine = '', ...lines] = this.#headerText.slice(0, -4).split('\r\n')
+    this.#headerText = ''
     const match = /^HTTP\/1\.[01] (\d{3})(?: |$)/.exec(statusLine)
     if (match === null) {
       throw new StreamFormatError(`malformed HTTP response ${JSON.stringify(statusLine)}`)
@@ -110,7 +110,7 @@ export class ResponseParser {
       if (colon > 0) headers.set(line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim())
     }
     this.#state = this.#bodyState(status, headers)
-    this.#sink.onHead(status, headers)
+    this.#sink.onHeaders(status, headers)
     if (this.#state === 'length' && this.#left === 0) this.#end()
   }
 
@@ -126,7 +126,7 @@ export class ResponseParser {
     return 'length'
   }
 
-  /** The size of a chunk, to the end of its line. */
+  /** Reads a chunk's size line. */
   #readSize(bytes: Uint8Array, start: number): number {
     for (let at = start; at < bytes.length; at++) {
       const byte = bytes[at] ?? 0
@@ -166,12 +166,12 @@ export class ResponseParser {
     this.#sink.onBody(bytes.subarray(at, end))
     if (isDone && !isChunk) this.#end()
     if (!isDone || !isChunk || bytes[end] !== CR || bytes[end + 1] !== LF) return end
-    // Most often a chunk comes with its line end.
+    // Fast path: a chunk usually arrives together with its CRLF.
     this.#state = 'size'
     return end + 2
   }
 
-  /** The line end behind a chunk, or a line of the trailer: an empty one ends the body. */
+  /** Reads the CRLF after a chunk, or a trailer line. An empty trailer line ends the body. */
   #readLine(bytes: Uint8Array, start: number): number {
     for (let at = start; at < bytes.length; at++) {
       const byte = bytes[at]

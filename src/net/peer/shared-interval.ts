@@ -1,25 +1,25 @@
 /**
- * One timer for all that is due at the same interval: each timer costs Node.js some 50 function
- * calls whenever it fires. The first time of a work may come earlier than after an interval.
+ * One timer for all tasks with the same interval, because each timer costs Node.js about 50
+ * function calls whenever it fires. A task's first run may come before a full interval has passed.
  */
 export class SharedInterval {
   readonly #intervalMs: number
-  readonly #works = new Set<() => void>()
+  readonly #tasks = new Set<() => void>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(intervalMs: number) {
     this.#intervalMs = intervalMs
   }
 
-  /** Runs `work` at each interval until the result is called. */
-  add(work: () => void): () => void {
-    this.#works.add(work)
+  /** Runs `task` at each interval. Returns a function that cancels it. */
+  add(task: () => void): () => void {
+    this.#tasks.add(task)
     this.#timer ??= setInterval(() => {
-      for (const each of this.#works) each()
+      for (const each of this.#tasks) each()
     }, this.#intervalMs)
     return () => {
-      this.#works.delete(work)
-      if (this.#works.size > 0) return
+      this.#tasks.delete(task)
+      if (this.#tasks.size > 0) return
       clearInterval(this.#timer)
       this.#timer = undefined
     }

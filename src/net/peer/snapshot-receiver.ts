@@ -16,9 +16,9 @@ import { FRAME_BYTES_MAX, SNAPSHOTS_MAX } from './peer-limits.js'
 const LENGTH_BYTES = 8
 const STOPPED = 'failed to process raft message (raft: stopped)'
 
-/** Why an upload is refused: the answer's status and text. */
-class Refusal extends Error {
-  override readonly name = 'Refusal'
+/** The status and body of the response to a rejected upload. */
+class Rejection extends Error {
+  override readonly name = 'Rejection'
   readonly status: 400 | 403 | 500
 
   constructor(status: 400 | 403 | 500, text: string) {
@@ -27,7 +27,7 @@ class Refusal extends Error {
   }
 }
 
-/** Takes snapshots that peers post. */
+/** Receives the snapshots that peers post. */
 export class SnapshotReceiver {
   readonly #context: PeerContext
   #running = 0
@@ -36,13 +36,15 @@ export class SnapshotReceiver {
     this.#context = context
   }
 
-  /** Answers one upload whose sender was checked already. Settles when it was answered. */
+  /**
+   * Handles one upload from a sender that was already checked. Settles after the response is sent.
+   */
   async receive(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { log, idText } = this.#context
-    // Reading may stop early, and the answer still needs the connection.
-    const chunks = this.#timed(request, request.iterator({ destroyOnReturn: false }))
-    const refuse = (status: number, text: string): void => {
-      log.warn('refused an incoming snapshot', { 'local-member-id': idText, error: text })
+    // Reading may stop early, and the response still needs the connection.
+    const chunks = this.#withIdleTimeout(request, request.iterator({ destroyOnReturn: false }))
+    const reject = (status: number, text: string): void => {
+      log.warn('rejected an incoming snapshot', { 'local-member-id': idText, error: text })
       if (!response.destroyed) {
         if (status === 403) sendPeerMessage(response, status, text)
         else sendPeerText(response, status, text)
@@ -50,28 +52,28 @@ export class SnapshotReceiver {
       this.#discardRest(request)
     }
     if (this.#running >= SNAPSHOTS_MAX) {
-      refuse(500, 'failed to save KV snapshot (too many snapshots at once)')
+      reject(500, 'failed to save KV snapshot (too many snapshots at once)')
       return
     }
     this.#running++
     try {
       const { message, rest } = await this.#readMessage(chunks, request)
-      await this.#take(message, rest, chunks)
+      await this.#saveAndDeliver(message, rest, chunks)
       sendEmptyResponse(response, 204)
       this.#discardRest(request)
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error
-      refuse(error.status, error.message)
+      if (!(error instanceof Rejection)) throw error
+      reject(error.status, error.message)
     } finally {
       this.#running--
     }
   }
 
   /**
-   * Gives up when nothing arrives for long: a sender whose machine is gone would keep the next one
-   * from sending for as long as the system holds its connection.
+   * Adds an idle timeout. Otherwise a sender whose machine died would block the next sender for as
+   * long as the OS keeps its connection open.
    */
-  #timed(
+  #withIdleTimeout(
     request: IncomingMessage,
     chunks: AsyncIterator<Uint8Array>,
   ): Pick<AsyncIterator<Uint8Array>, 'next'> {
@@ -116,18 +118,18 @@ export class SnapshotReceiver {
     } catch (error) {
       this.#context.observer?.receiveFailed(unmapIpv4(request.socket.remoteAddress ?? ''))
       const text = failureText(error)
-      throw new Refusal(400, `failed to decode raft message (${text})`)
+      throw new Rejection(400, `failed to decode raft message (${text})`)
     }
   }
 
-  async #take(
+  async #saveAndDeliver(
     message: Message,
     rest: Uint8Array,
     chunks: AsyncIterator<Uint8Array>,
   ): Promise<void> {
     const { log, idText, clock, observer, events } = this.#context
-    if (message.type !== 'MsgSnap') throw new Refusal(400, 'wrong raft message type')
-    // Before the body, where etcd checks after it: nothing of a refused sender needs to be stored.
+    if (message.type !== 'MsgSnap') throw new Rejection(400, 'wrong raft message type')
+    // etcd checks after the body. Checking first avoids storing the data of a rejected sender.
     this.#check(message)
     const startMs = clock.monotonicMs()
     const fields = {
@@ -159,15 +161,15 @@ export class SnapshotReceiver {
         'incoming-snapshot-size': humanSize(bytes),
         'download-took': goDuration(clock.monotonicMs() - startMs),
       })
-      // The sender may have been removed, and we may have been stopped meanwhile.
+      // Meanwhile the sender may have been removed, or the transport stopped.
       this.#check(message)
-      if (this.#context.isStopped()) throw new Refusal(500, STOPPED)
+      if (this.#context.isStopped()) throw new Rejection(500, STOPPED)
     } catch (error) {
       ended('failure')
-      if (error instanceof Refusal) throw error
+      if (error instanceof Rejection) throw error
       const text = failureText(error)
       log.warn('failed to save incoming database snapshot', { ...fields, error: text })
-      throw new Refusal(500, `failed to save KV snapshot (${text})`)
+      throw new Rejection(500, `failed to save KV snapshot (${text})`)
     }
     this.#context.deliver(message)
     ended('finish')
@@ -176,16 +178,16 @@ export class SnapshotReceiver {
   #check(message: Message): void {
     const admission = admit(this.#context, message)
     if (admission === 'removed-sender') {
-      throw new Refusal(403, 'cannot process message from removed member')
+      throw new Rejection(403, 'cannot process message from removed member')
     }
     if (admission === 'other-target') {
-      throw new Refusal(403, 'cannot process message to mismatch member')
+      throw new Rejection(403, 'cannot process message to mismatch member')
     }
   }
 
   /**
-   * Reads on for a moment, so that the sender sees our answer and not a reset, and then hangs up on
-   * it. A body that was read to its end leaves nothing to do.
+   * Discards the rest of the body for at most `lingerMs`, then closes the connection, so that the
+   * sender sees our response instead of a reset.
    */
   #discardRest(request: IncomingMessage): void {
     if (request.complete || request.destroyed) return

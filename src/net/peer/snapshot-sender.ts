@@ -16,10 +16,10 @@ import type { PeerStatus } from './peer-status.js'
 import { postFailure } from './post-answer.js'
 import type { UrlPicker } from './url-picker.js'
 
-/** How long an answer's body may take once its head is there. */
-const ANSWER_BODY_MS = 5000
-/** Room for all of a message but the data of its snapshot. */
-const MESSAGE_ROOM_BYTES = 4096
+/** Timeout for the response body after the headers have arrived. */
+const RESPONSE_BODY_TIMEOUT_MS = 5000
+/** Buffer capacity for all fields of a message except the snapshot data. */
+const MESSAGE_OVERHEAD_BYTES = 4096
 
 export interface SnapshotSenderOptions {
   readonly context: PeerContext
@@ -28,7 +28,7 @@ export interface SnapshotSenderOptions {
   readonly picker: UrlPicker
 }
 
-/** Posts one snapshot: the message, then the store's content as fast as the peer takes it. */
+/** Posts snapshots: first the Raft message, then the backend's content, with backpressure. */
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions
   readonly #running = new Set<ClientRequest>()
@@ -43,7 +43,7 @@ export class SnapshotSender {
     for (const request of this.#running) request.destroy(new Error('stopped'))
   }
 
-  /** Sends one snapshot; settles when its outcome was reported. Frees the body in any case. */
+  /** Sends one snapshot and settles after reporting the outcome. Always closes the body. */
   async send(message: Message, body: SnapshotBody): Promise<void> {
     const { context, peerId, picker } = this.#options
     const startMs = context.clock.monotonicMs()
@@ -65,9 +65,9 @@ export class SnapshotSender {
       })
       this.#running.add(request)
       try {
-        const answer = this.#answer(request, url)
-        bytes = await this.#upload(request, message, body, answer)
-        failure = await answer
+        const result = this.#readResponse(request, url)
+        bytes = await this.#upload(request, message, body, result)
+        failure = await result
       } finally {
         this.#running.delete(request)
         request.destroy()
@@ -82,51 +82,51 @@ export class SnapshotSender {
     this.#report(failure, { url, bytes, seconds, fields })
   }
 
-  /** Writes it all. Stops early, without an error, when the peer answers before the end. */
+  /** Writes the message and the body. Stops without an error if the peer responds early. */
   async #upload(
     request: ClientRequest,
     message: Message,
     body: SnapshotBody,
-    answer: Promise<unknown>,
+    result: Promise<unknown>,
   ): Promise<number> {
     const { timings } = this.#options.context
-    // A buffer that grew behind the v2 keys would take twice their size more.
-    const head = new Writer((message.snapshot?.data.length ?? 0) + MESSAGE_ROOM_BYTES)
-    new MessageFrameEncoder().message(message, head)
-    let bytes = head.position
-    let isAnswered = false
-    const answered = answer.then(
+    // Sized in advance: growing the buffer after the v2 keys would allocate twice their size again.
+    const prefix = new Writer((message.snapshot?.data.length ?? 0) + MESSAGE_OVERHEAD_BYTES)
+    new MessageFrameEncoder().message(message, prefix)
+    let bytes = prefix.position
+    let hasResponded = false
+    const responded = result.then(
       () => {
-        isAnswered = true
+        hasResponded = true
       },
       () => {
-        isAnswered = true
+        hasResponded = true
       },
     )
     request.setTimeout(timings.snapshotIdleMs, () => request.destroy(new Error('i/o timeout')))
-    let hasRoom = request.write(head.view())
-    while (!isAnswered) {
-      if (!hasRoom) await Promise.race([drained(request), answered])
-      const chunk = isAnswered ? undefined : await body.next()
+    let canWrite = request.write(prefix.view())
+    while (!hasResponded) {
+      if (!canWrite) await Promise.race([drained(request), responded])
+      const chunk = hasResponded ? undefined : await body.next()
       if (chunk === undefined) break
       bytes += chunk.length
-      if (chunk.length > 0) hasRoom = request.write(chunk)
+      if (chunk.length > 0) canWrite = request.write(chunk)
     }
-    request.setTimeout(timings.snapshotAnswerMs)
-    if (!isAnswered) request.end()
+    request.setTimeout(timings.snapshotResponseMs)
+    if (!hasResponded) request.end()
     return bytes
   }
 
-  /** The error text that the peer answered with, or undefined when it took the snapshot. */
-  #answer(request: ClientRequest, url: URL): Promise<string | undefined> {
+  /** Resolves to the peer's error message, or to undefined if it accepted the snapshot. */
+  #readResponse(request: ClientRequest, url: URL): Promise<string | undefined> {
     const { context, peerId } = this.#options
-    const answer = new Promise<string | undefined>((resolve, reject) => {
+    const result = new Promise<string | undefined>((resolve, reject) => {
       request.on('error', reject)
       request.on('close', () => reject(new Error('unexpected EOF')))
       request.on('response', (response: IncomingMessage) => {
         const timer = setTimeout(
           () => response.destroy(new Error('i/o timeout')),
-          Math.min(ANSWER_BODY_MS, context.timings.snapshotAnswerMs),
+          Math.min(RESPONSE_BODY_TIMEOUT_MS, context.timings.snapshotResponseMs),
         )
         readWhole(response, ERROR_BODY_BYTES_MAX)
           .then((body) =>
@@ -144,10 +144,9 @@ export class SnapshotSender {
           .finally(() => clearTimeout(timer))
       })
     })
-    // It is awaited only after the upload; until then a failure is not forgotten but not unhandled
-    // either.
-    answer.catch(() => undefined)
-    return answer
+    // The promise is awaited only after the upload. Avoid an unhandled rejection until then.
+    result.catch(() => undefined)
+    return result
   }
 
   #report(

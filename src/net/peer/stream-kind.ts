@@ -2,13 +2,13 @@
 export const STREAM_KINDS = ['message', 'append'] as const
 export type StreamKind = (typeof STREAM_KINDS)[number]
 
-/** The word in the request path. */
+/** The request path of each kind. */
 export const STREAM_PATHS: Readonly<Record<StreamKind, string>> = {
   message: '/raft/stream/message',
   append: '/raft/stream/msgapp',
 }
 
-/** What log lines call it. */
+/** The name of each kind in the server log. */
 export const STREAM_NAMES: Readonly<Record<StreamKind, string>> = {
   message: 'stream Message',
   append: 'stream MsgApp v2',

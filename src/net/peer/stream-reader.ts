@@ -33,8 +33,8 @@ export interface StreamReaderOptions {
 }
 
 /**
- * Keeps one stream dialled to a peer and delivers what the peer writes there. States: waiting (for
- * the next dial) → dialling → reading → waiting …; stopped is the end.
+ * Keeps one incoming stream from a peer connected and delivers its messages. States: waiting (for
+ * the next dial) → dialling → reading → waiting …; stopped is final.
  */
 export class StreamReader {
   readonly #options: StreamReaderOptions
@@ -49,7 +49,7 @@ export class StreamReader {
     this.#dial()
   }
 
-  /** Whether the stream stands. */
+  /** Whether the stream is established. */
   get isReading(): boolean {
     return this.#attempt?.isReading ?? false
   }
@@ -58,7 +58,7 @@ export class StreamReader {
   redial(): void {
     if (this.#attempt === undefined) return
     this.#attempt.abort()
-    this.#onAttemptOver()
+    this.#onAttemptEnded()
   }
 
   stop(): void {
@@ -71,10 +71,10 @@ export class StreamReader {
 
   #dial(): void {
     this.#lastDialMs = this.#options.context.clock.monotonicMs()
-    this.#attempt = new StreamAttempt(this.#options, () => this.#onAttemptOver())
+    this.#attempt = new StreamAttempt(this.#options, () => this.#onAttemptEnded())
   }
 
-  #onAttemptOver(): void {
+  #onAttemptEnded(): void {
     this.#attempt = undefined
     if (this.#isStopped) return
     const { clock, timings } = this.#options.context
@@ -91,41 +91,41 @@ export class StreamReader {
   }
 }
 
-/** One dial and its stream. Reports once when it has ended, unless `abort` ended it. */
+/** One dial and its stream. Calls `onEnded` once when it ends, unless `abort` ended it. */
 class StreamAttempt implements FrameSink, ResponseSink {
   readonly #options: StreamReaderOptions
-  readonly #onOver: () => void
+  readonly #onEnded: () => void
   readonly #url: URL
   readonly #parser: ResponseParser
   #socket: Socket | undefined
   #decoder: FrameDecoder | undefined
-  #refusal: { readonly status: number; readonly clusterId: string; body: string } | undefined
-  #isOver = false
+  #rejection: { readonly status: number; readonly clusterId: string; body: string } | undefined
+  #hasEnded = false
   #receivedBytes = 0
   #heartbeatBytes = 0
-  #endLooks: (() => void) | undefined
-  /** Looks in a row that found nothing new. */
-  #silentLooks = 0
+  #stopIdleChecks: (() => void) | undefined
+  /** Consecutive idle checks that found no new data. */
+  #idleCheckCount = 0
 
-  constructor(options: StreamReaderOptions, onOver: () => void) {
+  constructor(options: StreamReaderOptions, onEnded: () => void) {
     this.#options = options
-    this.#onOver = onOver
+    this.#onEnded = onEnded
     this.#url = options.picker.pick()
     this.#parser = new ResponseParser(this)
     // Deferred, so that the caller has this object before anything can fail.
     queueMicrotask(() => {
-      if (!this.#isOver) this.#start()
+      if (!this.#hasEnded) this.#start()
     })
   }
 
   get isReading(): boolean {
-    return this.#decoder !== undefined && !this.#isOver
+    return this.#decoder !== undefined && !this.#hasEnded
   }
 
   abort(): void {
-    this.#isOver = true
-    this.#endLooks?.()
-    // The next server at this place may be another version.
+    this.#hasEnded = true
+    this.#stopIdleChecks?.()
+    // The next server at this address may run another version.
     if (this.#decoder !== undefined) this.#options.status.version = undefined
     this.#decoder?.stop()
     this.#socket?.destroy()
@@ -146,25 +146,25 @@ class StreamAttempt implements FrameSink, ResponseSink {
       return
     }
     this.#socket = socket
-    this.#endLooks = context.silenceLooks.add(() => this.#lookForSilence(socket))
+    this.#stopIdleChecks = context.idleChecks.add(() => this.#checkIdle(socket))
     let failure = 'EOF'
     socket.on('error', (error) => {
       failure = networkErrorText(error)
     })
     socket.on('close', () => {
-      this.#fail(this.#refusal === undefined ? failure : this.#refusalText())
+      this.#fail(this.#rejection === undefined ? failure : this.#rejectionText())
     })
-    socket.write(this.#requestHead())
+    socket.write(this.#requestText())
   }
 
-  /** The socket's own timer would be set anew for each message. */
-  #lookForSilence(socket: Socket): void {
+  /** Replaces the socket's own timeout, which would be reset for every message. */
+  #checkIdle(socket: Socket): void {
     if (socket.connecting) return
-    this.#silentLooks++
-    if (this.#silentLooks > SILENCE_LOOKS) socket.destroy(new Error('i/o timeout'))
+    this.#idleCheckCount++
+    if (this.#idleCheckCount > SILENCE_LOOKS) socket.destroy(new Error('i/o timeout'))
   }
 
-  #requestHead(): string {
+  #requestText(): string {
     const { context, kind, peerId } = this.#options
     const headers = { ...peerHeaders(context), 'X-Raft-To': idToHex(peerId) }
     const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`)
@@ -173,8 +173,8 @@ class StreamAttempt implements FrameSink, ResponseSink {
   }
 
   readonly #onData = (bytes: Uint8Array): void => {
-    this.#silentLooks = 0
-    if (this.#isOver) return
+    this.#idleCheckCount = 0
+    if (this.#hasEnded) return
     try {
       this.#parser.feed(bytes)
     } catch (error) {
@@ -187,7 +187,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
     this.#heartbeatBytes = 0
   }
 
-  onHead(status: number, headers: ReadonlyMap<string, string>): void {
+  onHeaders(status: number, headers: ReadonlyMap<string, string>): void {
     if (!supportsStreams(headers.get('x-server-version'))) {
       this.#options.picker.unreachable(this.#url)
       this.#end()
@@ -195,7 +195,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
     }
     if (status !== 200) {
       const clusterId = headers.get('x-etcd-cluster-id') ?? ''
-      this.#refusal = { status, clusterId, body: '' }
+      this.#rejection = { status, clusterId, body: '' }
       return
     }
     const { context, kind, peerId, status: peerStatus } = this.#options
@@ -214,13 +214,13 @@ class StreamAttempt implements FrameSink, ResponseSink {
       this.#decoder.feed(bytes)
       return
     }
-    const refusal = this.#refusal
-    if (refusal === undefined || refusal.body.length >= ERROR_BODY_BYTES_MAX) return
-    refusal.body += Buffer.from(bytes).toString('latin1', 0, ERROR_BODY_BYTES_MAX)
+    const rejection = this.#rejection
+    if (rejection === undefined || rejection.body.length >= ERROR_BODY_BYTES_MAX) return
+    rejection.body += Buffer.from(bytes).toString('latin1', 0, ERROR_BODY_BYTES_MAX)
   }
 
   onEnd(): void {
-    this.#fail(this.#refusal === undefined ? 'EOF' : this.#refusalText())
+    this.#fail(this.#rejection === undefined ? 'EOF' : this.#rejectionText())
   }
 
   onFrame(message: Message | undefined, size: number): void {
@@ -236,15 +236,13 @@ class StreamAttempt implements FrameSink, ResponseSink {
     context.deliver(message)
   }
 
-  /**
-   * The error of a dial that was answered with anything but a stream.
-   */
-  #refusalText(): string {
+  /** The error message for a stream request that got a status other than 200. */
+  #rejectionText(): string {
     const { context, peerId } = this.#options
-    const refusal = this.#refusal ?? { status: 0, clusterId: '', body: '' }
+    const rejection = this.#rejection ?? { status: 0, clusterId: '', body: '' }
     const peer = idToHex(peerId)
     const ids = { 'local-member-id': context.idText, 'remote-peer-id': peer }
-    switch (refusal.status) {
+    switch (rejection.status) {
       case 410:
         context.reportRemoved()
         return 'the member has been permanently removed from the cluster'
@@ -253,9 +251,9 @@ class StreamAttempt implements FrameSink, ResponseSink {
       case 412:
         break
       default:
-        return `unhandled http status ${refusal.status}`
+        return `unhandled http status ${rejection.status}`
     }
-    const body = refusal.body.replace(/\n$/, '')
+    const body = rejection.body.replace(/\n$/, '')
     if (body === INCOMPATIBLE_VERSION) {
       const line = 'request sent was ignored by remote peer due to server version incompatibility'
       context.log.warn(line, { ...ids, error: body })
@@ -268,34 +266,33 @@ class StreamAttempt implements FrameSink, ResponseSink {
     if (body === CLUSTER_ID_MISMATCH) {
       context.log.warn('request sent was ignored by remote peer due to cluster ID mismatch', {
         ...ids,
-        'remote-peer-cluster-id': refusal.clusterId,
+        'remote-peer-cluster-id': rejection.clusterId,
         'local-member-cluster-id': context.clusterIdText,
         error: body,
       })
-      this.#explainForeign(ids)
+      this.#logMismatchHint(ids)
       return body
     }
-    return `unhandled error ${JSON.stringify(refusal.body)} when precondition failed`
+    return `unhandled error ${JSON.stringify(rejection.body)} when precondition failed`
   }
 
-  /** Says once for each peer what the lines about its cluster ID come from. */
-  #explainForeign(ids: LogFields): void {
+  /** Logs, once per peer, how to fix a cluster ID mismatch. */
+  #logMismatchHint(ids: LogFields): void {
     const { context, status } = this.#options
     if (status.isForeign) return
     status.isForeign = true
     context.log.warn(
-      'the other member began another cluster: give both the same --initial-cluster and ' +
-        '--initial-cluster-token, remove the data directory of the wrong one and start it again',
+      'the peer belongs to a different cluster: use the same --initial-cluster and ' +
+        '--initial-cluster-token on both, then remove the data directory of the ' +
+        'misconfigured member and restart it',
       ids,
     )
   }
 
-  /**
-   * Ends the attempt with what went wrong; a stream that just ends does not make the peer inactive.
-   */
+  /** Ends the attempt with an error. EOF on an established stream does not deactivate the peer. */
   #fail(reason: string): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#hasEnded) return
+    this.#hasEnded = true
     const { status, kind, context, picker } = this.#options
     const source = STREAM_NAMES[kind]
     if (this.#decoder === undefined) {
@@ -314,7 +311,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
 
   #end(): void {
     this.abort()
-    this.#onOver()
+    this.#onEnded()
   }
 
   #fields(): LogFields {

@@ -18,12 +18,12 @@ export interface StreamWriterOptions {
 }
 
 /**
- * The place where a peer's stream of one kind is attached. States: idle ↔ attached; a newer
- * connection replaces the one before.
+ * Holds the outgoing stream of one kind to a peer. States: idle ↔ attached; a new connection
+ * replaces the previous one.
  */
 export class StreamWriter {
   readonly #options: StreamWriterOptions
-  /** What is attached; undefined = nothing is. Written here alone. */
+  /** The attached stream, if any. Only this class assigns it. */
   stream: OutgoingStream | undefined
 
   constructor(options: StreamWriterOptions) {
@@ -34,7 +34,7 @@ export class StreamWriter {
     })
   }
 
-  /** Takes over a response whose head was sent. */
+  /** Attaches a response whose headers have been sent. */
   attach(response: ServerResponse): void {
     const { context, kind, status, shared, peerId } = this.#options
     if (this.stream !== undefined) {
@@ -70,7 +70,7 @@ export class StreamWriter {
     stream?.close(false)
   }
 
-  /** What was sent before still goes out when `isGraceful`. */
+  /** With `isGraceful`, queued data is still sent. */
   stop(isGraceful: boolean): void {
     const { log } = this.#options.context
     if (this.stream !== undefined) {

@@ -21,16 +21,13 @@ export class UrlPicker {
     return url
   }
 
-  /** Moves on, unless another failure on the same URL has done so already. */
+  /** Advances to the next URL, unless another failure of the same URL already did. */
   unreachable(url: URL): void {
     if (url === this.#urls[this.#at]) this.#at = (this.#at + 1) % this.#urls.length
   }
 }
 
-/**
- * Whether this daemon can dial it. What other members claim to be reachable at is checked with
- * this.
- */
+/** Whether this server can dial the URL. Used to validate URLs that other members advertise. */
 export function isPeerUrl(text: string): boolean {
   if (!URL.canParse(text)) return false
   const { protocol, host, pathname } = new URL(text)

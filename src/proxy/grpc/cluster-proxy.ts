@@ -15,12 +15,12 @@ export interface ClusterProxyOptions {
   readonly kv: KvProxy
   /** `--advertise-client-url`; '' = clients see the members themselves. */
   readonly advertiseUrl: string
-  /** Where proxies register; undefined = this one is alone. */
+  /** The registry of proxies; undefined = this proxy does not register. */
   readonly registration: Registration | undefined
   readonly hostname: string
 }
 
-/** The name that a proxy registered with; throws when what it wrote is not JSON. */
+/** Parses the name and address that a proxy registered. Throws if the value is not JSON. */
 function registeredMember(value: Uint8Array): { name: string; address: string } {
   const { Addr, Metadata } = JSON.parse(Buffer.from(value).toString('utf8')) as {
     readonly Addr?: unknown
@@ -30,7 +30,7 @@ function registeredMember(value: Uint8Array): { name: string; address: string } 
   return { name: typeof name === 'string' ? name : '', address: String(Addr) }
 }
 
-/** Clients that ask for the members get the proxies that are registered. */
+/** Responds to MemberList with the registered proxies instead of the members. */
 async function listMembers(options: ClusterProxyOptions): Promise<Uint8Array> {
   const { kv, registration, advertiseUrl, hostname } = options
   const found: { name: string; address: string }[] = []
@@ -45,7 +45,7 @@ async function listMembers(options: ClusterProxyOptions): Promise<Uint8Array> {
   })
 }
 
-/** The methods of the Cluster service that the proxy answers itself. */
+/** The methods of the Cluster service that the proxy implements itself. */
 export function clusterProxyMethods(options: ClusterProxyOptions): RpcMethod[] {
   const { upstream, advertiseUrl } = options
   return [
@@ -57,7 +57,7 @@ export function clusterProxyMethods(options: ClusterProxyOptions): RpcMethod[] {
           response: rawMessage,
           handle: (_request, call) => {
             listMembers(options).then(
-              (answer) => call.reply(answer),
+              (response) => call.reply(response),
               (error) => call.fail(ClientError.from(error)),
             )
           },

@@ -19,25 +19,27 @@ import { type DialOptions, dial } from '../../net/peer/dial.js'
 import type { Log } from '../../ports/log.js'
 import type { ProxyFigures } from './proxy-figures.js'
 
-/** The metrics of a member. */
-const PAGE_BYTES_MAX = 16 * 1024 * 1024
-const PAGE_TIMEOUT_MS = 10_000
+/** Limits for fetching a member's `/metrics`. */
+const METRICS_BYTES_MAX = 16 * 1024 * 1024
+const METRICS_TIMEOUT_MS = 10_000
 
 export interface PagesOptions {
-  readonly figures: ProxyFigures
-  /** Base URL of the member whose metrics are shown. */
+  readonly metrics: ProxyFigures
+  /** Base URL of the member whose metrics are served. */
   readonly memberUrl: () => string
   readonly dial: DialOptions
-  /** Why the cluster does not answer, or `undefined`. */
+  /** Why the cluster is unhealthy, or `undefined`. */
   readonly clusterProblem: () => Promise<string | undefined>
-  /** Why a client of this proxy would not be served, or `undefined`. */
+  /** Why this proxy cannot serve clients, or `undefined`. */
   readonly proxyProblem: () => Promise<string | undefined>
-  /** Whether there are profiles under /debug/pprof. */
+  /** Whether /debug/pprof is enabled. */
   readonly hasProfiles: boolean
   readonly log: Log
 }
 
-/** The HTTP pages of a gRPC proxy: a member's metrics, its own, and health of both. */
+/**
+ * The HTTP endpoints of a gRPC proxy: metrics and health, of the cluster and of the proxy itself.
+ */
 export class GrpcProxyPages {
   readonly server: Server
   readonly #options: PagesOptions
@@ -47,7 +49,7 @@ export class GrpcProxyPages {
     if (options.hasProfiles) startProfiling()
     this.server = createServer((request, response) => {
       this.#handle(request, response).catch((error: unknown) => {
-        options.log.error('failed to answer a request', { error: failureText(error) })
+        options.log.error('failed to respond to a request', { error: failureText(error) })
         response.destroy()
       })
     })
@@ -55,7 +57,7 @@ export class GrpcProxyPages {
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { figures, clusterProblem, proxyProblem } = this.#options
+    const { metrics, clusterProblem, proxyProblem } = this.#options
     const [path = ''] = (request.url ?? '').split('?')
     request.resume()
     if (this.#options.hasProfiles && isProfilePath(path)) {
@@ -64,26 +66,26 @@ export class GrpcProxyPages {
     }
     switch (path) {
       case '/metrics':
-        await this.#answerMemberMetrics(response)
+        await this.#serveMemberMetrics(response)
         return
       case '/proxy/metrics':
-        sendResponse(response, 200, ['Content-Type', figures.contentType], await figures.text())
+        sendResponse(response, 200, ['Content-Type', metrics.contentType], await metrics.text())
         return
       case '/health':
-        await answerHealth(request, response, clusterProblem)
+        await serveHealth(request, response, clusterProblem)
         return
       case '/proxy/health':
-        await answerHealth(request, response, proxyProblem)
+        await serveHealth(request, response, proxyProblem)
         return
       default:
         sendTextResponse(response, 404, [], '404 page not found')
     }
   }
 
-  async #answerMemberMetrics(response: ServerResponse): Promise<void> {
+  async #serveMemberMetrics(response: ServerResponse): Promise<void> {
     try {
-      const page = await this.#fetch(new URL('/metrics', this.#options.memberUrl()))
-      sendResponse(response, 200, ['Content-Type', 'text/plain; version=0.0.4'], page)
+      const text = await this.#fetch(new URL('/metrics', this.#options.memberUrl()))
+      sendResponse(response, 200, ['Content-Type', 'text/plain; version=0.0.4'], text)
     } catch {
       sendTextResponse(response, 500, [], 'Internal server error')
     }
@@ -96,17 +98,20 @@ export class GrpcProxyPages {
         headers: { Host: url.host },
         createConnection: () => dial(url, this.#options.dial),
       })
-      outgoing.setTimeout(PAGE_TIMEOUT_MS, () => outgoing.destroy(new Error('i/o timeout')))
+      outgoing.setTimeout(METRICS_TIMEOUT_MS, () => outgoing.destroy(new Error('i/o timeout')))
       outgoing.on('error', reject)
-      outgoing.once('response', (page) => {
-        readWhole(page, PAGE_BYTES_MAX).then((body) => resolve(body.toString('utf8')), reject)
+      outgoing.once('response', (incoming) => {
+        readWhole(incoming, METRICS_BYTES_MAX).then(
+          (body) => resolve(body.toString('utf8')),
+          reject,
+        )
       })
       outgoing.end()
     })
   }
 }
 
-async function answerHealth(
+async function serveHealth(
   request: IncomingMessage,
   response: ServerResponse,
   findProblem: () => Promise<string | undefined>,

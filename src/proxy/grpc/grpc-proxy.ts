@@ -25,39 +25,39 @@ import { Upstream } from './upstream.js'
 import { WatchBroadcasts } from './watch-broadcasts.js'
 import { watchProxyMethod } from './watch-proxy.js'
 
-/** How long the cluster may take to answer when its health is asked for, ms. */
+/** Timeout of the health check's request to the cluster, ms. */
 const HEALTH_TIMEOUT_MS = 1000
-/** Between two attempts to recover the order of answers at the start, ms. */
+/** Delay between attempts to recover response ordering at startup, ms. */
 const RECOVERY_PAUSE_MS = 1000
 
 export interface GrpcProxyOptions {
-  /** How the cluster is called. Its endpoints are as the operator named them; at least one. */
+  /** Options of the upstream client. It has at least one endpoint, as given by the operator. */
   readonly cluster: ClientOptions
-  /** How the members' HTTP pages are dialled, and whether over TLS without a scheme. */
-  readonly pageDial: DialOptions
-  readonly isPageSecure: boolean
-  /** Whether there are profiles under /debug/pprof. */
+  /** How to dial the members' HTTP endpoints, and whether an address without a scheme uses TLS. */
+  readonly httpDial: DialOptions
+  readonly isHttpSecure: boolean
+  /** Whether /debug/pprof is enabled. */
   readonly hasProfiles: boolean
-  /** Prefix of all keys of the clients; empty = none. */
+  /** Prefix added to all client keys; empty = none. */
   readonly namespace: Uint8Array
   readonly isOrdered: boolean
-  /** Prefix of the lease keys, among the clients' keys; empty = no key is held. */
+  /** Prefix of the lease keys, within the namespace; empty = leasing is disabled. */
   readonly leasingPrefix: Uint8Array
   readonly advertiseUrl: string
   /** '' = this proxy does not register. */
   readonly resolverPrefix: string
   readonly resolverTtlSeconds: number
-  /** Between two looks at the members for endpoints, ms; 0 = none. */
+  /** Interval for updating the endpoints from the member list, ms; 0 = disabled. */
   readonly syncIntervalMs: number
   readonly hostname: string
   readonly entropy: Entropy
   readonly log: Log
 }
 
-/** etcd's gRPC proxy: a server of the v3 API in front of a cluster. */
+/** etcd's gRPC proxy: serves the v3 API and forwards requests to a cluster. */
 export class GrpcProxy {
   readonly methods: readonly RpcMethod[]
-  readonly pages: GrpcProxyPages
+  readonly http: GrpcProxyPages
   readonly #options: GrpcProxyOptions
   readonly #upstream: Upstream
   readonly #kv: KvProxy
@@ -73,7 +73,7 @@ export class GrpcProxy {
     this.#options = options
     const { isOrdered, log } = options
     const namespace = new KeyNamespace(options.namespace)
-    const figures = new ProxyFigures()
+    const metrics = new ProxyFigures()
     const upstream = new Upstream(options.cluster)
     this.#upstream = upstream
     const members = new MemberKv({ upstream, namespace, isOrdered })
@@ -87,8 +87,8 @@ export class GrpcProxy {
       this.#holder === undefined
         ? members
         : new LeasedKv({ members, protocol, holder: this.#holder })
-    this.#kv = new KvProxy({ upstream, calls, figures, isOrdered })
-    this.#broadcasts = new WatchBroadcasts({ client: upstream.client, namespace, figures })
+    this.#kv = new KvProxy({ upstream, calls, metrics, isOrdered })
+    this.#broadcasts = new WatchBroadcasts({ client: upstream.client, namespace, metrics })
     this.#leader = new LeaderWatch(upstream.client)
     this.#registration = this.#createRegistration(namespace)
     const { hostname, advertiseUrl } = options
@@ -106,12 +106,12 @@ export class GrpcProxy {
       ...passThroughMethods(upstream),
       passRangeStream(upstream, namespace),
     ]
-    this.pages = new GrpcProxyPages({
-      figures,
+    this.http = new GrpcProxyPages({
+      metrics,
       memberUrl: () => this.#memberUrl(),
-      dial: options.pageDial,
-      clusterProblem: () => this.#problem(),
-      proxyProblem: () => this.#problem(),
+      dial: options.httpDial,
+      clusterProblem: () => this.#healthProblem(),
+      proxyProblem: () => this.#healthProblem(),
       hasProfiles: options.hasProfiles,
       log: options.log,
     })
@@ -131,7 +131,7 @@ export class GrpcProxy {
     })
   }
 
-  /** With an order to keep, resolves once a member has given a linearizable answer. */
+  /** With serializable ordering, resolves only after a linearizable read has succeeded. */
   async start(): Promise<void> {
     const { isOrdered, syncIntervalMs, log } = this.#options
     void this.#leader.start()
@@ -145,13 +145,13 @@ export class GrpcProxy {
       this.#timer = setInterval(() => void this.#syncEndpoints(), syncIntervalMs)
   }
 
-  /** Resolves when the keys that were held are given back, as far as members can be reached. */
+  /** Resolves after the leased keys are released, if the members are reachable. */
   async stop(): Promise<void> {
     clearInterval(this.#timer)
     await Promise.all([this.#holder?.stop(), this.#registration?.session.stop()])
     this.#leader.stop()
     this.#broadcasts.stop()
-    this.pages.server.closeAllConnections()
+    this.http.server.closeAllConnections()
     await this.#upstream.client.close()
   }
 
@@ -185,17 +185,17 @@ export class GrpcProxy {
     const { endpoints } = this.#upstream.client
     const endpoint = endpoints[this.#options.entropy.below(endpoints.length)] ?? ''
     if (endpoint.includes('://')) return endpoint
-    return `${this.#options.isPageSecure ? 'https' : 'http'}://${endpoint}`
+    return `${this.#options.isHttpSecure ? 'https' : 'http'}://${endpoint}`
   }
 
-  async #problem(): Promise<string | undefined> {
+  async #healthProblem(): Promise<string | undefined> {
     const request = rpc.RangeRequest.create({ key: Uint8Array.of(0x61) })
     let timer: NodeJS.Timeout | undefined
-    const late = new Promise<never>((_, reject) => {
+    const timeout = new Promise<never>((_, reject) => {
       timer = setTimeout(() => reject(new Error('context deadline exceeded')), HEALTH_TIMEOUT_MS)
     })
     try {
-      await Promise.race([this.#members.mayRead(request, undefined), late])
+      await Promise.race([this.#members.mayRead(request, undefined), timeout])
       return undefined
     } catch (error) {
       const { message } = ClientError.from(error)

@@ -14,8 +14,8 @@ const joined = (one: Uint8Array, other: Uint8Array): Uint8Array => {
 const isOpenEnd = (end: Uint8Array): boolean => end.length === 1 && end[0] === 0
 
 /**
- * `--namespace`: the proxy puts a prefix in front of every key, and clients never see it. Empty =
- * keys are passed on unchanged.
+ * `--namespace`: the proxy prepends a prefix to every key, and clients never see it. An "outer" key
+ * has the prefix; an "inner" key is the client's. An empty prefix leaves keys unchanged.
  */
 export class KeyNamespace {
   readonly prefix: Uint8Array
@@ -35,8 +35,7 @@ export class KeyNamespace {
   }
 
   /**
-   * The range with the prefix in front. One without an end stops behind the last key with the
-   * prefix.
+   * Prepends the prefix to a range. An open-ended range stops after the last key with the prefix.
    */
   outerRange<Request extends Keyed>(request: Request): Request {
     const { key, rangeEnd } = request

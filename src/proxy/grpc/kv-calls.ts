@@ -5,8 +5,8 @@ import { type Caller, callFailure, type Upstream } from './upstream.js'
 const service = (name: string): string => `/etcdserverpb.KV/${name}`
 
 /**
- * The KV service as clients call it: keys are without the namespace's prefix, answers are encoded.
- * An implementation copies a request's bytes if it needs them after it has returned its promise.
+ * The KV service as clients see it: keys have no namespace prefix, and responses are encoded. An
+ * implementation must copy a request's bytes if it needs them after it has returned its promise.
  * Rejects with a ClientError.
  */
 export interface KvCalls {
@@ -19,14 +19,14 @@ export interface KvCalls {
 export interface MemberKvOptions {
   readonly upstream: Upstream
   readonly namespace: KeyNamespace
-  /** `--experimental-serializable-ordering`: no answer is older than one that was given before. */
+  /** `--experimental-serializable-ordering`: response revisions never decrease. */
   readonly isOrdered: boolean
 }
 
 /** The KV service of the members. Adds and removes the namespace's prefix. */
 export class MemberKv implements KvCalls {
   readonly #options: MemberKvOptions
-  /** The newest revision of any answer, when answers must be in order. */
+  /** The highest revision of any response, tracked when ordering is enabled. */
   #revision = 0
 
   constructor(options: MemberKvOptions) {
@@ -36,37 +36,35 @@ export class MemberKv implements KvCalls {
   async range(request: rpc.RangeRequest, caller: Caller): Promise<Uint8Array> {
     const { namespace } = this.#options
     const encoded = rpc.RangeRequest.encode(namespace.outerRange(request))
-    const answer = await this.#askRange(encoded, caller)
-    if (namespace.isEmpty) return answer
-    return rpc.RangeResponse.encode(namespace.innerRange(rpc.RangeResponse.decode(answer)))
+    const response = await this.#orderedRange(encoded, caller)
+    if (namespace.isEmpty) return response
+    return rpc.RangeResponse.encode(namespace.innerRange(rpc.RangeResponse.decode(response)))
   }
 
-  /**
-   * Resolves when the members let this client read the range. The order of answers does not matter.
-   */
+  /** Resolves if the caller has permission to read the range. Not subject to ordering. */
   async mayRead(request: rpc.RangeRequest, caller: Caller): Promise<void> {
     const { upstream, namespace } = this.#options
     const outer = rpc.RangeRequest.encode(namespace.outerRange(request))
     await upstream.unary(service('Range'), outer, caller)
   }
 
-  /** Waits for a linearizable answer: from its revision on, answers are in order. */
+  /** Performs a linearizable read, whose revision becomes the minimum for later responses. */
   async recoverOrder(): Promise<void> {
     const request = rpc.RangeRequest.create({ key: Uint8Array.of(0x5f), keysOnly: true })
-    await this.#askRange(rpc.RangeRequest.encode(request), undefined)
+    await this.#orderedRange(rpc.RangeRequest.encode(request), undefined)
   }
 
-  /** Asks the next member when the answer is older than an earlier one. */
-  async #askRange(encoded: Uint8Array, caller: Caller): Promise<Uint8Array> {
+  /** With ordering, retries at the next member if the response is older than an earlier one. */
+  async #orderedRange(encoded: Uint8Array, caller: Caller): Promise<Uint8Array> {
     const { upstream, isOrdered } = this.#options
     const attemptsMax = isOrdered ? 2 * upstream.client.endpoints.length + 1 : 1
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const answer = await upstream.unary(service('Range'), encoded, caller)
-      if (!isOrdered) return answer
-      const revision = rpc.RangeResponse.decode(answer).header?.revision ?? 0
+      const response = await upstream.unary(service('Range'), encoded, caller)
+      if (!isOrdered) return response
+      const revision = rpc.RangeResponse.decode(response).header?.revision ?? 0
       if (revision >= this.#revision) {
         this.#revision = revision
-        return answer
+        return response
       }
     }
     throw callFailure(
@@ -78,28 +76,28 @@ export class MemberKv implements KvCalls {
   async put(request: rpc.PutRequest, caller: Caller): Promise<Uint8Array> {
     const { upstream, namespace } = this.#options
     const outer = rpc.PutRequest.encode({ ...request, key: namespace.outer(request.key) })
-    const answer = await upstream.unary(service('Put'), outer, caller)
-    if (namespace.isEmpty || !request.prevKv) return answer
-    return rpc.PutResponse.encode(namespace.innerPut(rpc.PutResponse.decode(answer)))
+    const response = await upstream.unary(service('Put'), outer, caller)
+    if (namespace.isEmpty || !request.prevKv) return response
+    return rpc.PutResponse.encode(namespace.innerPut(rpc.PutResponse.decode(response)))
   }
 
   async deleteRange(request: rpc.DeleteRangeRequest, caller: Caller): Promise<Uint8Array> {
     const { upstream, namespace } = this.#options
     const outer = rpc.DeleteRangeRequest.encode(namespace.outerRange(request))
-    const answer = await upstream.unary(service('DeleteRange'), outer, caller)
-    if (namespace.isEmpty || !request.prevKv) return answer
+    const response = await upstream.unary(service('DeleteRange'), outer, caller)
+    if (namespace.isEmpty || !request.prevKv) return response
     return rpc.DeleteRangeResponse.encode(
-      namespace.innerDelete(rpc.DeleteRangeResponse.decode(answer)),
+      namespace.innerDelete(rpc.DeleteRangeResponse.decode(response)),
     )
   }
 
   async txn(request: rpc.TxnRequest, caller: Caller): Promise<Uint8Array> {
     const { upstream, namespace, isOrdered } = this.#options
     const outer = rpc.TxnRequest.encode(namespace.outerTxn(request))
-    const answer = await upstream.unary(service('Txn'), outer, caller)
-    if (namespace.isEmpty && !isOrdered) return answer
-    const decoded = rpc.TxnResponse.decode(answer)
+    const response = await upstream.unary(service('Txn'), outer, caller)
+    if (namespace.isEmpty && !isOrdered) return response
+    const decoded = rpc.TxnResponse.decode(response)
     if (isOrdered) this.#revision = Math.max(this.#revision, decoded.header?.revision ?? 0)
-    return namespace.isEmpty ? answer : rpc.TxnResponse.encode(namespace.innerTxn(decoded))
+    return namespace.isEmpty ? response : rpc.TxnResponse.encode(namespace.innerTxn(decoded))
   }
 }

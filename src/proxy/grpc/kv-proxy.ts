@@ -26,16 +26,16 @@ type Call = UnaryCall<Uint8Array>
 
 export interface KvProxyOptions {
   readonly upstream: Upstream
-  /** Answers what the cache cannot: the members, or the keys that this proxy leases. */
+  /** Serves what the cache cannot: from the members, or from the keys that this proxy leases. */
   readonly calls: KvCalls
-  readonly figures: ProxyFigures
-  /** `--experimental-serializable-ordering`: no answer is older than one that was given before. */
+  readonly metrics: ProxyFigures
+  /** `--experimental-serializable-ordering`: response revisions never decrease. */
   readonly isOrdered: boolean
 }
 
 /**
- * The KV service with a cache: serializable ranges are answered from earlier answers, and
- * everything else goes to the members.
+ * The KV service with a cache: serializable ranges are served from cached responses, and everything
+ * else goes to the members.
  */
 export class KvProxy {
   readonly #options: KvProxyOptions
@@ -57,7 +57,7 @@ export class KvProxy {
         response: rawMessage,
         handle: (decoded, call) => {
           handle(decoded, call).then(
-            (answer) => call.reply(answer),
+            (response) => call.reply(response),
             (error) => call.fail(ClientError.from(error)),
           )
         },
@@ -85,62 +85,59 @@ export class KvProxy {
     ]
   }
 
-  /** The encoded answer to a range of the client's own keys. Rejects with a ClientError. */
+  /** Returns the encoded response; keys have no namespace prefix. Rejects with a ClientError. */
   async range(request: rpc.RangeRequest, caller: Caller): Promise<Uint8Array> {
-    this.#refuseEmpty(request.key)
-    const { figures, calls, isOrdered } = this.#options
+    this.#rejectEmptyKey(request.key)
+    const { metrics, calls, isOrdered } = this.#options
     const serializable = rpc.RangeRequest.encode({ ...request, serializable: true })
-    // Only the members know who may read what, so each user has cached answers of its own.
+    // Only the members know the permissions, so responses are cached per auth token.
     const user = caller?.metadata('token') ?? ''
     const name = `${user}\0${latin1FromBytes(serializable)}`
-    // A cached answer may be older than the last one, which an order does not allow.
+    // A cached response may be older than the last response, which would violate ordering.
     if (request.serializable && !(isOrdered && request.revision === 0)) {
       const cached = this.#cache.get(name, request.revision)
-      figures.cacheUsed(cached.kind === 'miss' ? 'miss' : 'hit')
-      if (cached.kind === 'hit') return cached.answer
-      if (cached.kind === 'compacted') throw refusal('COMPACTED')
+      metrics.cacheUsed(cached.kind === 'miss' ? 'miss' : 'hit')
+      if (cached.kind === 'hit') return cached.response
+      if (cached.kind === 'compacted') throw rejection('COMPACTED')
     }
     const { generation } = this.#cache
     const entry = { ...rangeOf(request), revision: request.revision }
-    const answer = await calls.range(request, caller)
-    this.#cache.add(name, { ...entry, answer }, generation)
-    figures.cacheSize(this.#cache.size)
-    return answer
+    const response = await calls.range(request, caller)
+    this.#cache.add(name, { ...entry, response }, generation)
+    metrics.cacheSize(this.#cache.size)
+    return response
   }
 
   async #put(request: rpc.PutRequest, call: Call): Promise<Uint8Array> {
-    this.#refuseEmpty(request.key)
+    this.#rejectEmptyKey(request.key)
     const range = { key: latin1FromBytes(request.key), end: '' }
     return this.#write([range], () => this.#options.calls.put(request, call))
   }
 
   async #deleteRange(request: rpc.DeleteRangeRequest, call: Call): Promise<Uint8Array> {
-    this.#refuseEmpty(request.key)
+    this.#rejectEmptyKey(request.key)
     return this.#write([rangeOf(request)], () => this.#options.calls.deleteRange(request, call))
   }
 
   async #txn(request: rpc.TxnRequest, call: Call): Promise<Uint8Array> {
-    if (request === TOO_DEEP_TXN) throw refusal('TOO_MANY_OPS')
-    // A comparison that fails may mean that the cache has an old value of its key.
+    if (request === TOO_DEEP_TXN) throw rejection('TOO_MANY_OPS')
+    // A failed comparison may mean that the cached value of its key is stale.
     const touched = [...request.compare.map(rangeOf), ...writtenRanges(request)]
     return this.#write(touched, () => this.#options.calls.txn(request, call))
   }
 
   async #compact(request: rpc.CompactionRequest, call: Call): Promise<Uint8Array> {
     const encoded = rpc.CompactionRequest.encode(request)
-    const answer = await this.#options.upstream.unary(service('Compact'), encoded, call)
+    const response = await this.#options.upstream.unary(service('Compact'), encoded, call)
     this.#cache.compact(request.revision)
-    return answer
+    return response
   }
 
-  /**
-   * Drops cached answers before and after the write: a read in between may have cached the old
-   * value.
-   */
+  /** Invalidates before and after the write: a concurrent read may have cached the old value. */
   async #write(ranges: readonly KeyRange[], write: () => Promise<Uint8Array>): Promise<Uint8Array> {
     const invalidate = (): void => {
       for (const range of ranges) this.#cache.invalidate(range)
-      this.#options.figures.cacheSize(this.#cache.size)
+      this.#options.metrics.cacheSize(this.#cache.size)
     }
     invalidate()
     try {
@@ -150,13 +147,13 @@ export class KvProxy {
     }
   }
 
-  /** With a namespace a member would accept an empty key; etcd refuses it all the same. */
-  #refuseEmpty(key: Uint8Array): void {
-    if (key.length === 0) throw refusal('EMPTY_KEY')
+  /** With a namespace prefix a member would accept an empty key, but etcd's proxy rejects it. */
+  #rejectEmptyKey(key: Uint8Array): void {
+    if (key.length === 0) throw rejection('EMPTY_KEY')
   }
 }
 
-function refusal(code: 'COMPACTED' | 'EMPTY_KEY' | 'TOO_MANY_OPS'): ClientError {
+function rejection(code: 'COMPACTED' | 'EMPTY_KEY' | 'TOO_MANY_OPS'): ClientError {
   const { grpc, message } = errors[code]
   return callFailure(grpc as GrpcStatus, message)
 }

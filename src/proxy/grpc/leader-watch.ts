@@ -5,10 +5,10 @@ import { METHODS } from '../../client/methods.js'
 import { sleep } from '../../platform/timers.js'
 import type { CallContext } from '../../ports/rpc.js'
 
-/** Between two attempts to open a stream, ms. */
+/** Delay between attempts to open the stream, ms. */
 const RETRY_PAUSE_MS = 100
 
-/** Notifies streams that asked for a leader when there is none. */
+/** Notifies client streams that require a leader when the leader is lost. */
 export class LeaderWatch {
   readonly #client: EtcdClient
   readonly #guarded = new Set<() => void>()
@@ -19,8 +19,8 @@ export class LeaderWatch {
   }
 
   /**
-   * Opens a stream that watches nothing, which needs no right to a key: a member ends it when the
-   * leader is lost.
+   * Keeps open a watch stream without watches, which needs no key permission. The member closes it
+   * when the leader is lost.
    */
   async start(): Promise<void> {
     const { signal } = this.#stopping
@@ -40,8 +40,8 @@ export class LeaderWatch {
   }
 
   /**
-   * Calls `onLost` once when the leader is lost, if the client asked for that with `hasleader`. The
-   * result cancels that.
+   * Calls `onLost` once when the leader is lost, if the client set `hasleader`. Returns a function
+   * that unsubscribes.
    */
   guard(call: CallContext, onLost: () => void): () => void {
     if (call.metadata('hasleader') !== 'true') return () => undefined

@@ -13,14 +13,14 @@ import { type LeasingProtocol, staysOurs } from './leasing-protocol.js'
 import type { KeyRange } from './range-cache.js'
 import { type Caller, optionsOf, proxyWithin, type Upstream } from './upstream.js'
 
-/** How long a proxy that is gone keeps others from its keys, s: that of etcd's sessions. */
+/** How long a dead proxy blocks others from its keys, in seconds: the TTL of etcd's sessions. */
 const TTL_SECONDS = 60
-/** Between two attempts to give a key back, ms. */
-const GIVE_BACK_PAUSE_MS = 100
-/** How long one of them may take, ms. */
-const GIVE_BACK_TIMEOUT_MS = 5000
-/** gRPC codes after which a request is made again: it may not have arrived. */
-const PASSING_CODES: readonly number[] = [1, 4, 14]
+/** Delay between attempts to delete a lease key, ms. */
+const RELEASE_RETRY_MS = 100
+/** Timeout of one such attempt, ms. */
+const RELEASE_TIMEOUT_MS = 5000
+/** gRPC codes after which the request is retried, because it may not have arrived. */
+const TRANSIENT_CODES: readonly number[] = [1, 4, 14]
 
 export interface LeaseHolderOptions {
   readonly upstream: Upstream
@@ -31,18 +31,18 @@ export interface LeaseHolderOptions {
 }
 
 /**
- * The keys that this proxy leases: it answers reads of them from memory, and is their only writer.
- * A key is given back when another proxy asks for it, when the lease is lost, or when there is no
- * room.
+ * Manages the keys that this proxy leases: it serves reads of them from memory, and is their only
+ * writer. A key is released when another proxy asks for it, when the lease is lost, or when the
+ * cache is full.
  */
 export class LeaseHolder {
   readonly #options: LeaseHolderOptions
   readonly #keys = new LeasedKeys()
   readonly #session: LeaseSession
-  /** Each waits for another proxy that asks for the key. */
+  /** Watches on the lease keys, which detect another proxy's request for a key. */
   readonly #watches = new Map<LeasedKey, Watch>()
-  /** Keys that are being given back; until that is done they must not be taken again. */
-  readonly #leaving = new Set<string>()
+  /** Keys whose release is in flight. They must not be acquired again until it completes. */
+  readonly #releasing = new Set<string>()
 
   constructor(options: LeaseHolderOptions) {
     this.#options = options
@@ -53,7 +53,7 @@ export class LeaseHolder {
       log,
       onEnd: (reason) => {
         if (reason !== undefined) log.warn('giving up the lease of cached keys', { reason })
-        this.#forgetAll()
+        this.#dropAll()
       },
     })
   }
@@ -83,11 +83,11 @@ export class LeaseHolder {
     return this.lease === undefined ? [] : this.#keys.within(range)
   }
 
-  mayTake(name: string): boolean {
-    return !this.#leaving.has(name) && this.#keys.mayTake(name)
+  mayAcquire(name: string): boolean {
+    return !this.#releasing.has(name) && this.#keys.mayAcquire(name)
   }
 
-  /** Holds a key that was made ours under this lease. `known` is its value at that revision. */
+  /** Records a key that was acquired under this lease. `known` is its value at that revision. */
   hold(name: string, lease: LeaseId, known: KnownValue): void {
     if (this.lease !== lease || this.#keys.get(name) !== undefined) return
     const key = new LeasedKey(name, known.header.revision, known)
@@ -104,7 +104,7 @@ export class LeaseHolder {
       for await (const { events } of watch)
         if (events.some((event) => !staysOurs(event, lease))) break
     } catch (error) {
-      // A member refuses the watch. Without one, another proxy would ask in vain.
+      // A member rejected the watch. Without it, we would miss other proxies' requests for the key.
       ClientError.from(error)
     }
     this.release(key)
@@ -120,13 +120,13 @@ export class LeaseHolder {
     if (this.#keys.get(key.name) === key) this.#keys.learn(key, known)
   }
 
-  /** Forgets a key and gives it back, so that those who wait for it can go on. */
+  /** Drops a key from memory and deletes its lease key, so that waiting writers can continue. */
   release(key: LeasedKey): void {
     const { lease } = this
-    if (this.lose(key) && lease !== undefined) this.giveBack(key.name, lease)
+    if (this.lose(key) && lease !== undefined) this.deleteLeaseKey(key.name, lease)
   }
 
-  /** Forgets a key that is no longer ours. Returns false if it was forgotten before. */
+  /** Drops a key that is no longer ours. Returns false if it was already dropped. */
   lose(key: LeasedKey): boolean {
     if (!this.#keys.maybeRemove(key)) return false
     this.#watches.get(key)?.cancel()
@@ -135,33 +135,34 @@ export class LeaseHolder {
   }
 
   /**
-   * Deletes the lease key if it still has this lease. Tries until it succeeds or the lease ends.
+   * Deletes the lease key if it still has this lease. Retries until it succeeds or the lease ends.
    */
-  giveBack(name: string, lease: LeaseId): void {
-    if (this.#leaving.has(name)) return
-    this.#leaving.add(name)
-    void this.#giveBack(name, lease).finally(() => this.#leaving.delete(name))
+  deleteLeaseKey(name: string, lease: LeaseId): void {
+    if (this.#releasing.has(name)) return
+    this.#releasing.add(name)
+    void this.#deleteWithRetries(name, lease).finally(() => this.#releasing.delete(name))
   }
 
-  async #giveBack(name: string, lease: LeaseId): Promise<void> {
+  async #deleteWithRetries(name: string, lease: LeaseId): Promise<void> {
     const { members, protocol } = this.#options
-    const request = protocol.giveBack(bytesFromLatin1(name), lease)
-    // The end of the lease gives the key back too.
+    const request = protocol.deleteLeaseKey(bytesFromLatin1(name), lease)
+    // The end of the lease deletes the lease key too.
     while (this.lease === lease) {
       try {
-        await members.txn(request, proxyWithin(GIVE_BACK_TIMEOUT_MS))
+        await members.txn(request, proxyWithin(RELEASE_TIMEOUT_MS))
         return
       } catch (error) {
         const { status, message } = ClientError.from(error)
-        if (!PASSING_CODES.includes(status)) this.#session.abandon(message)
-        else await sleep(GIVE_BACK_PAUSE_MS)
+        if (!TRANSIENT_CODES.includes(status)) this.#session.abandon(message)
+        else await sleep(RELEASE_RETRY_MS)
       }
     }
   }
 
   /**
-   * Resolves when another owner has given the key back, or it is time to look again. Rejects when
-   * the caller waits no longer, or may not watch.
+   * Resolves when the owner has deleted the lease key, or when the watch ends and the caller should
+   * check again. Rejects on the caller's deadline or cancellation, or if it has no permission to
+   * watch.
    */
   async deletionOf(key: Uint8Array, startRevision: number, caller: Caller): Promise<void> {
     const { metadata = {}, ...within } = optionsOf(caller)
@@ -174,7 +175,7 @@ export class LeaseHolder {
     }
   }
 
-  #forgetAll(): void {
+  #dropAll(): void {
     for (const watch of this.#watches.values()) watch.cancel()
     this.#watches.clear()
     this.#keys.clear()

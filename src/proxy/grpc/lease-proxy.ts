@@ -12,8 +12,8 @@ import { type Upstream, userOf } from './upstream.js'
 
 const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive'
 const TIME_TO_LIVE = '/etcdserverpb.Lease/LeaseTimeToLive'
-/** Keep-alives of one client stream that may wait for an answer. */
-const OWED_MAX = 65_536
+/** Maximum keep-alives in flight per client stream. */
+const IN_FLIGHT_MAX = 65_536
 
 type KeepAliveCall = StreamCall<Encodable<typeof rpc.LeaseKeepAliveResponse>>
 
@@ -36,13 +36,13 @@ function keepAliveMethod({ upstream, leader }: LeaseProxyOptions): RpcMethod {
 }
 
 /**
- * Renews leases one by one. Simultaneous requests of a user for one lease are one request to a
- * member.
+ * Renews each requested lease. Concurrent requests of one user for one lease share one upstream
+ * request.
  */
 function keepAliveSession(call: KeepAliveCall, client: EtcdClient, leader: LeaderWatch) {
   const ending = new AbortController()
   const options = { ...userOf(call), signal: ending.signal }
-  let owed = 0
+  let inFlight = 0
   let hasEnded = false
   const unguard = leader.guard(call, () => {
     const { grpc, message } = errors.NO_LEADER
@@ -58,20 +58,20 @@ function keepAliveSession(call: KeepAliveCall, client: EtcdClient, leader: Leade
     call.fail(failure)
   }
   const endWhenDone = (): void => {
-    if (!hasEnded || owed > 0 || ending.signal.aborted) return
+    if (!hasEnded || inFlight > 0 || ending.signal.aborted) return
     release()
     call.end()
   }
   call.onCancel(release)
   return {
     onRequest: ({ ID }: rpc.LeaseKeepAliveRequest): void => {
-      if (owed >= OWED_MAX) {
+      if (inFlight >= IN_FLIGHT_MAX) {
         fail({ status: 8, message: 'too many keep-alives are waiting' })
         return
       }
-      owed += 1
+      inFlight += 1
       client.keepAliveOnce(ID, options).then((response) => {
-        owed -= 1
+        inFlight -= 1
         if (!ending.signal.aborted) call.send(response)
         endWhenDone()
       }, fail)
@@ -83,7 +83,7 @@ function keepAliveSession(call: KeepAliveCall, client: EtcdClient, leader: Leade
   }
 }
 
-/** Shows the client only keys of its namespace. */
+/** Returns only the keys in the client's namespace. */
 function timeToLiveMethod({ upstream, namespace }: LeaseProxyOptions): RpcMethod {
   return unaryMethod<Uint8Array, Uint8Array>({
     path: TIME_TO_LIVE,
@@ -91,15 +91,15 @@ function timeToLiveMethod({ upstream, namespace }: LeaseProxyOptions): RpcMethod
     response: rawMessage,
     handle: (request, call) => {
       upstream.unary(TIME_TO_LIVE, Uint8Array.from(request), call).then(
-        (answer) => call.reply(namespace.isEmpty ? answer : withInnerKeys(answer, namespace)),
+        (encoded) => call.reply(namespace.isEmpty ? encoded : withInnerKeys(encoded, namespace)),
         (error) => call.fail(ClientError.from(error)),
       )
     },
   })
 }
 
-function withInnerKeys(answer: Uint8Array, namespace: KeyNamespace): Uint8Array {
-  const response = rpc.LeaseTimeToLiveResponse.decode(answer)
+function withInnerKeys(encoded: Uint8Array, namespace: KeyNamespace): Uint8Array {
+  const response = rpc.LeaseTimeToLiveResponse.decode(encoded)
   const keys = response.keys.filter((key) => namespace.isInside(key))
   return rpc.LeaseTimeToLiveResponse.encode({
     ...response,
@@ -107,7 +107,7 @@ function withInnerKeys(answer: Uint8Array, namespace: KeyNamespace): Uint8Array 
   })
 }
 
-/** The methods of the Lease service that the proxy answers itself or changes. */
+/** The methods of the Lease service that the proxy implements itself or rewrites. */
 export function leaseProxyMethods(options: LeaseProxyOptions): RpcMethod[] {
   return [keepAliveMethod(options), timeToLiveMethod(options)]
 }

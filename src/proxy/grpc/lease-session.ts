@@ -5,9 +5,9 @@ import { Lease } from '../../client/lease/lease.js'
 import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 
-/** Between two attempts to be granted a lease, ms. */
+/** Delay between attempts to obtain a lease, ms. */
 const RETRY_PAUSE_MS = 1000
-/** How long a member may take to grant a lease, and to revoke one, ms. */
+/** Timeouts for granting and revoking a lease, ms. */
 const GRANT_TIMEOUT_MS = 5000
 const REVOKE_TIMEOUT_MS = 1000
 
@@ -15,10 +15,13 @@ export interface LeaseSessionOptions {
   readonly client: EtcdClient
   readonly ttlSeconds: number
   readonly log: Log
-  /** Gets each new lease, to write what depends on it. If it rejects, another lease is tried. */
+  /**
+   * Called with each new lease, to write the keys attached to it. If it rejects, another lease is
+   * tried.
+   */
   readonly onGranted?: (lease: LeaseId) => Promise<void>
   /**
-   * The lease is lost, abandoned or given back: nothing that depends on it is valid any more.
+   * The lease was lost, abandoned or revoked: nothing that depends on it is valid any more.
    * `reason` says why a new one follows; undefined = the session was stopped.
    */
   readonly onEnd: (reason?: string) => void
@@ -34,7 +37,7 @@ export class LeaseSession {
     this.#options = options
   }
 
-  /** The lease, while it surely lives; undefined = there is none at the moment. */
+  /** The lease, while it is certain not to have expired; otherwise undefined. */
   get lease(): LeaseId | undefined {
     const held = this.#held
     return held === undefined || held.lost.aborted ? undefined : leaseId(held.id)
@@ -62,13 +65,13 @@ export class LeaseSession {
     }
   }
 
-  /** Gives the lease back, so that others need not wait for its end. */
+  /** Revokes the lease, so that others need not wait for it to expire. */
   async stop(): Promise<void> {
     this.#stopping.abort()
     await this.#end()
   }
 
-  /** Gives the lease up, with everything that depends on it, and begins with a new one. */
+  /** Revokes the lease, with everything that depends on it, and obtains a new one. */
   abandon(reason: string): void {
     if (this.#held === undefined) return
     void this.#end(reason)
@@ -83,7 +86,7 @@ export class LeaseSession {
   }
 }
 
-/** A lease that cannot be revoked ends in its time. */
+/** Ignores errors: a lease that cannot be revoked expires. */
 async function revoke(lease: Lease | undefined): Promise<void> {
   await lease?.revoke({ timeoutMs: REVOKE_TIMEOUT_MS }).catch(ClientError.from)
 }

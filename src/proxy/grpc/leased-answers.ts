@@ -6,7 +6,7 @@ import type { KnownValue } from './leased-keys.js'
 
 const NO_VALUE = new Uint8Array(0)
 
-/** Whether a request reads one key at the newest revision, which can be answered from memory. */
+/** Whether a request reads one key at the latest revision, and so can be served from memory. */
 export const isOfOneKey = (request: rpc.RangeRequest): boolean =>
   request.rangeEnd.length === 0 &&
   request.revision === 0 &&
@@ -14,7 +14,7 @@ export const isOfOneKey = (request: rpc.RangeRequest): boolean =>
   request.sortOrder !== 'UNKNOWN' &&
   request.sortTarget !== 'UNKNOWN'
 
-/** The answer to a range of one key, as a member gives it. */
+/** Builds the response that a member would give to a single-key range. */
 export function answerFrom(known: KnownValue, request: rpc.RangeRequest): rpc.RangeResponse {
   const { kv, header } = known
   const count = kv === undefined ? 0 : 1
@@ -32,29 +32,27 @@ function isWithin(kv: KeyValue, request: rpc.RangeRequest): boolean {
   )
 }
 
-/** What is known of a key, by its name in latin1. */
+/** Looks up the cached value of a key, given as a latin1 string. */
 export type Lookup = (key: string) => KnownValue | undefined
 
-/**
- * The answer to a transaction that reads only what is known; undefined = a member must be asked.
- */
+/** Evaluates a transaction that only reads cached keys; undefined = it must go to a member. */
 export function answerTxn(request: rpc.TxnRequest, find: Lookup): rpc.TxnResponse | undefined {
   const used: KnownValue[] = []
-  const look = (key: Uint8Array): KnownValue | undefined => {
+  const lookUp = (key: Uint8Array): KnownValue | undefined => {
     const known = find(Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1'))
     if (known !== undefined) used.push(known)
     return known
   }
   let isTrue = true
   for (const compare of request.compare) {
-    const known = compare.rangeEnd.length === 0 ? look(compare.key) : undefined
+    const known = compare.rangeEnd.length === 0 ? lookUp(compare.key) : undefined
     if (known === undefined) return undefined
     isTrue &&= evaluateCompare(compare, () => outcomeOf(known))
   }
   const responses: rpc.ResponseOp[] = []
   for (const { requestRange } of isTrue ? request.success : request.failure) {
     if (requestRange === undefined || !isOfOneKey(requestRange)) return undefined
-    const known = look(requestRange.key)
+    const known = lookUp(requestRange.key)
     if (known === undefined) return undefined
     const { revision } = known.header
     const header = rpc.ResponseHeader.create({ revision })
@@ -75,12 +73,12 @@ function outcomeOf({ kv, header }: KnownValue): ReturnType<Parameters<typeof eva
   return { kind: 'range', kvs, count: kvs.length, revision: header.revision }
 }
 
-/** One change that a transaction made, in the order in which it made them. */
+/** One write that a transaction performed. */
 export type Change =
   | { readonly kind: 'put'; readonly request: rpc.PutRequest }
   | { readonly kind: 'delete'; readonly request: rpc.DeleteRangeRequest }
 
-/** Every operation of both branches, those of transactions within included. */
+/** Flattens operations, including both branches of nested transactions. */
 export function leavesOf(ops: readonly rpc.RequestOp[]): readonly rpc.RequestOp[] {
   return ops.flatMap((op) => {
     const { requestTxn } = op
@@ -90,19 +88,19 @@ export function leavesOf(ops: readonly rpc.RequestOp[]): readonly rpc.RequestOp[
   })
 }
 
-/** What a transaction changed. Its answer says which branches it took. */
-export function changesOf(request: rpc.TxnRequest, answer: rpc.TxnResponse): readonly Change[] {
-  const taken = answer.succeeded ? request.success : request.failure
+/** The writes of a transaction, in order. Its response says which branches it took. */
+export function changesOf(request: rpc.TxnRequest, response: rpc.TxnResponse): readonly Change[] {
+  const taken = response.succeeded ? request.success : request.failure
   return taken.flatMap((op, at): readonly Change[] => {
     const { requestPut, requestDeleteRange, requestTxn } = op
     if (requestPut !== undefined) return [{ kind: 'put', request: requestPut }]
     if (requestDeleteRange !== undefined) return [{ kind: 'delete', request: requestDeleteRange }]
-    const within = answer.responses[at]?.responseTxn
+    const within = response.responses[at]?.responseTxn
     return requestTxn === undefined || within === undefined ? [] : changesOf(requestTxn, within)
   })
 }
 
-/** What is known of a key after a change at this header's revision. */
+/** The cached value of a key after a write at this header's revision. */
 export function changed(
   before: KnownValue,
   change: Change,

@@ -3,16 +3,16 @@ import type { KeyValue } from '../../wire/mvccpb.js'
 import type * as rpc from '../../wire/rpc.js'
 import { type KeyRange, overlaps } from './range-cache.js'
 
-/** Keys that are held at once, and the bytes of their values together. */
+/** Maximum number of leased keys, and their maximum total size. */
 const KEYS_MAX = 8192
 const BYTES_MAX = 64 * 1024 * 1024
-/** How long a key that was given back is not taken again, ms; and how many such are remembered. */
-const TAKE_AGAIN_MS = 2000
-const GIVEN_BACK_MAX = 8192
+/** How long a released key is not acquired again, ms; and how many released keys are tracked. */
+const REACQUIRE_DELAY_MS = 2000
+const RELEASED_MAX = 8192
 
-/** What is known of a key: no one else changes it while it is held. */
+/** The cached value of a leased key. No one else changes the key while it is leased. */
 export interface KnownValue {
-  /** The header of the answer that it comes from, or of the newest own write. */
+  /** The header of the response that the value came from, or of this proxy's latest write. */
   readonly header: rpc.ResponseHeader
   /** undefined = there is no such key. */
   readonly kv: KeyValue | undefined
@@ -22,7 +22,7 @@ export interface KnownValue {
 export class LeasedKey {
   /** The client's key as latin1. */
   readonly name: string
-  /** The revision at which the proxy leased it: its lease key was created then. */
+  /** The revision at which the proxy leased the key: the create revision of its lease key. */
   readonly revision: number
   #known: KnownValue
   #settled: Promise<void> | undefined
@@ -37,19 +37,21 @@ export class LeasedKey {
     return this.#known
   }
 
-  /** Resolves once the writes that are under way now have ended; undefined = none is. */
+  /** Resolves when the writes now in flight have completed; undefined = there are none. */
   get settled(): Promise<void> | undefined {
     return this.#settled
   }
 
-  /** Records an own write. */
+  /** Records a write by this proxy. */
   learn(known: KnownValue): void {
     // Deleting a key that is not there leaves the revision unchanged.
     invariant(known.header.revision >= this.revision, 'a write came before its key was ours')
     this.#known = known
   }
 
-  /** Queues a write behind those that are under way. Call the result when the write has ended. */
+  /**
+   * Queues a write after those in flight. Call the returned function when the write has completed.
+   */
   enqueue(): () => void {
     let leave = (): void => undefined
     const left = new Promise<void>((resolve) => {
@@ -65,11 +67,11 @@ export class LeasedKey {
   }
 }
 
-/** The keys that this proxy holds, in the order of their use. */
+/** The keys that this proxy leases, in LRU order. */
 export class LeasedKeys {
   readonly #keys = new Map<string, LeasedKey>()
-  /** When they were given back. */
-  readonly #givenBack = new Map<string, number>()
+  /** The release time of recently released keys. */
+  readonly #releasedAt = new Map<string, number>()
   #bytes = 0
 
   get size(): number {
@@ -80,7 +82,7 @@ export class LeasedKeys {
     return this.#keys.get(name)
   }
 
-  /** The same, and marks it as used: keys that were not used for long are given back first. */
+  /** Like `get`, and marks the key as recently used. */
   use(name: string): LeasedKey | undefined {
     const key = this.#keys.get(name)
     if (key === undefined) return undefined
@@ -97,7 +99,10 @@ export class LeasedKeys {
     return [...this.#keys.values()].filter(({ name }) => overlaps(range, { key: name, end: '' }))
   }
 
-  /** Adds a key. Returns those that must be given back to make room for it. */
+  /**
+   * Adds a key. Returns the least recently used keys that must be released to stay within the
+   * limits.
+   */
   add(key: LeasedKey): readonly LeasedKey[] {
     invariant(!this.#keys.has(key.name), 'a key became ours twice')
     this.#keys.set(key.name, key)
@@ -124,35 +129,37 @@ export class LeasedKeys {
     if (this.#keys.get(key.name) !== key) return false
     this.#keys.delete(key.name)
     this.#bytes -= bytesOf(key)
-    this.#givenBack.delete(key.name)
-    this.#givenBack.set(key.name, performance.now())
-    for (const oldest of this.#givenBack.keys()) {
-      if (this.#givenBack.size <= GIVEN_BACK_MAX) break
-      this.#givenBack.delete(oldest)
+    this.#releasedAt.delete(key.name)
+    this.#releasedAt.set(key.name, performance.now())
+    for (const oldest of this.#releasedAt.keys()) {
+      if (this.#releasedAt.size <= RELEASED_MAX) break
+      this.#releasedAt.delete(oldest)
     }
     return true
   }
 
-  /** A key that was just given back is left to the proxy that asked for it for a while. */
-  mayTake(name: string): boolean {
-    const since = this.#givenBack.get(name)
-    if (since !== undefined && performance.now() - since <= TAKE_AGAIN_MS) return false
-    this.#givenBack.delete(name)
+  /** A key that was just released is left for a while to the proxy that asked for it. */
+  mayAcquire(name: string): boolean {
+    const since = this.#releasedAt.get(name)
+    if (since !== undefined && performance.now() - since <= REACQUIRE_DELAY_MS) return false
+    this.#releasedAt.delete(name)
     return true
   }
 
   clear(): void {
     this.#keys.clear()
-    this.#givenBack.clear()
+    this.#releasedAt.clear()
     this.#bytes = 0
   }
 }
 
 const bytesOf = ({ name, known }: LeasedKey): number => name.length + (known.kv?.value.length ?? 0)
 
-/** Resolves when earlier writes of these keys have ended. Call the result when this one has. */
+/**
+ * Waits for earlier writes of these keys. Call the returned function when this write has completed.
+ */
 export async function holdKeys(keys: readonly LeasedKey[]): Promise<() => void> {
-  // All places are taken in one step, so two writes never wait for each other.
+  // Enqueue on all keys in one synchronous step, so that two writes cannot deadlock.
   const before = keys.map(({ settled }) => settled)
   const leaves = keys.map((key) => key.enqueue())
   await Promise.all(before)

@@ -18,35 +18,35 @@ import { copied, deletion, type LeasingProtocol, put } from './leasing-protocol.
 import type { KeyRange } from './range-cache.js'
 import { type Caller, callFailure } from './upstream.js'
 
-/** How often a write is tried while other proxies keep leasing its keys. */
+/** Maximum attempts of a write while other proxies keep leasing its keys. */
 const WRITE_ATTEMPTS_MAX = 100
-/** How often a read is repeated because a write of this proxy came in between. */
-const LOOKS_MAX = 2
-/** Keys of a range whose owners are asked in parallel to give them back. */
+/** Maximum attempts to read from memory while this proxy keeps writing the key. */
+const READ_ATTEMPTS_MAX = 2
+/** Maximum number of keys of a range whose owners are asked concurrently to release them. */
 const REVOKES_AT_ONCE_MAX = 16
 const NO_END = new Uint8Array(0)
 
-/** The answer to a write; undefined = a key has got another owner, so it is tried again. */
+/** The response to a write; undefined = a key changed its owner, so the write is retried. */
 type Attempt = rpc.TxnResponse | undefined
 type Keys = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }
 
 export interface LeasedKvOptions {
-  /** The members, by the keys of the clients. */
+  /** The members' KV service, addressed with the clients' keys. */
   readonly members: KvCalls
   readonly protocol: LeasingProtocol
   readonly holder: LeaseHolder
 }
 
 /**
- * Answers linearizable reads of single keys from memory, by etcd's leasing protocol: the proxy
- * makes itself the only writer of the keys that its clients read, so it knows their newest values.
- * Reads of clients that log in go to the members, which know their rights; their writes follow the
- * protocol too.
+ * Serves linearizable reads of single keys from memory, using etcd's leasing protocol: the proxy
+ * makes itself the only writer of the keys that its clients read, so it knows their latest values.
+ * Reads of authenticated clients go to the members, which check their permissions; their writes
+ * still follow the protocol.
  */
 export class LeasedKv implements KvCalls {
   readonly #options: LeasedKvOptions
-  /** Keys that are being leased; other readers of them wait for that. */
-  readonly #taking = new Map<string, Promise<unknown>>()
+  /** Keys that are being acquired. Other readers of such a key wait for the outcome. */
+  readonly #acquiring = new Map<string, Promise<unknown>>()
 
   constructor(options: LeasedKvOptions) {
     this.#options = options
@@ -55,29 +55,29 @@ export class LeasedKv implements KvCalls {
   async range(request: rpc.RangeRequest, caller: Caller): Promise<Uint8Array> {
     const { members, holder } = this.#options
     const own = copied(rpc.RangeRequest as Codec<rpc.RangeRequest, never>, request)
-    if (!isOfOneKey(own) || isLoggedIn(caller)) return members.range(own, caller)
+    if (!isOfOneKey(own) || isAuthenticated(caller)) return members.range(own, caller)
     const name = latin1FromBytes(own.key)
     const known = await this.#knownOf(name)
     if (known !== undefined) return rpc.RangeResponse.encode(answerFrom(known, own))
     const { lease } = holder
-    const mayTake = !own.serializable && !this.#taking.has(name) && holder.mayTake(name)
-    if (lease === undefined || !mayTake) return members.range(own, caller)
-    const work = this.#take(own.key, lease, caller)
-    // Those who wait look afterwards whether it worked. Only this caller gets the error.
+    const mayAcquire = !own.serializable && !this.#acquiring.has(name) && holder.mayAcquire(name)
+    if (lease === undefined || !mayAcquire) return members.range(own, caller)
+    const work = this.#acquire(own.key, lease, caller)
+    // Waiting readers check the outcome themselves. Only this caller gets the error.
     const settled = work.catch(() => undefined)
-    this.#taking.set(name, settled)
+    this.#acquiring.set(name, settled)
     try {
       return rpc.RangeResponse.encode(answerFrom(await work, own))
     } finally {
-      this.#taking.delete(name)
+      this.#acquiring.delete(name)
     }
   }
 
-  /** The value of a leased key, once the writes that are under way have ended. */
+  /** The value of a leased key, after the writes in flight have completed. */
   async #knownOf(name: string): Promise<KnownValue | undefined> {
     const { holder } = this.#options
-    await this.#taking.get(name)
-    for (let look = 0; look < LOOKS_MAX; look++) {
+    await this.#acquiring.get(name)
+    for (let attempt = 0; attempt < READ_ATTEMPTS_MAX; attempt++) {
       const key = holder.use(name)
       if (key === undefined) return undefined
       if (key.settled === undefined) return key.known
@@ -87,50 +87,50 @@ export class LeasedKv implements KvCalls {
     return undefined
   }
 
-  async #take(key: Uint8Array, lease: LeaseId, caller: Caller): Promise<KnownValue> {
+  async #acquire(key: Uint8Array, lease: LeaseId, caller: Caller): Promise<KnownValue> {
     const { members, protocol, holder } = this.#options
     const name = latin1FromBytes(key)
-    let answer: rpc.TxnResponse
+    let result: rpc.TxnResponse
     try {
-      answer = decodeTxn(await members.txn(protocol.take(key, lease), caller))
+      result = decodeTxn(await members.txn(protocol.acquire(key, lease), caller))
     } catch (error) {
-      // The request failed here, but a member may have carried it out.
-      holder.giveBack(name, lease)
+      // The request failed here, but a member may have applied it.
+      holder.deleteLeaseKey(name, lease)
       throw error
     }
-    const [read, taken] = answer.responses
-    const header = answer.header ?? rpc.ResponseHeader.create({})
+    const [read, taken] = result.responses
+    const header = result.header ?? rpc.ResponseHeader.create({})
     const known = { header, kv: read?.responseRange?.kvs[0] }
-    if (answer.succeeded) holder.hold(name, lease, known)
-    else if (taken?.responseRange?.kvs[0]?.lease === lease) holder.giveBack(name, lease)
+    if (result.succeeded) holder.hold(name, lease, known)
+    else if (taken?.responseRange?.kvs[0]?.lease === lease) holder.deleteLeaseKey(name, lease)
     return known
   }
 
   async put(request: rpc.PutRequest, caller: Caller): Promise<Uint8Array> {
     const own = copied(rpc.PutRequest as Codec<rpc.PutRequest, never>, request)
-    const answer = await this.#writeOne(own.key, put(own), { kind: 'put', request: own }, caller)
-    const response = answer.responses[0]?.responsePut ?? rpc.PutResponse.create({})
-    return rpc.PutResponse.encode({ ...response, header: answer.header })
+    const result = await this.#writeOne(own.key, put(own), { kind: 'put', request: own }, caller)
+    const response = result.responses[0]?.responsePut ?? rpc.PutResponse.create({})
+    return rpc.PutResponse.encode({ ...response, header: result.header })
   }
 
   async deleteRange(request: rpc.DeleteRangeRequest, caller: Caller): Promise<Uint8Array> {
     const own = copied(rpc.DeleteRangeRequest as Codec<rpc.DeleteRangeRequest, never>, request)
     const change: Change = { kind: 'delete', request: own }
-    const answer =
+    const result =
       own.rangeEnd.length === 0
         ? await this.#writeOne(own.key, deletion(own), change, caller)
         : await this.#writeGuarded(rpc.TxnRequest.create({ success: [deletion(own)] }), caller)
-    const response = answer.responses[0]?.responseDeleteRange ?? rpc.DeleteRangeResponse.create({})
-    return rpc.DeleteRangeResponse.encode({ ...response, header: answer.header })
+    const response = result.responses[0]?.responseDeleteRange ?? rpc.DeleteRangeResponse.create({})
+    return rpc.DeleteRangeResponse.encode({ ...response, header: result.header })
   }
 
   async txn(request: rpc.TxnRequest, caller: Caller): Promise<Uint8Array> {
     const own = copied(rpc.TxnRequest as Codec<rpc.TxnRequest, never>, request)
-    const known = isLoggedIn(caller) ? undefined : await this.#knownTxn(own)
+    const known = isAuthenticated(caller) ? undefined : await this.#knownTxn(own)
     return rpc.TxnResponse.encode(known ?? (await this.#writeGuarded(own, caller)))
   }
 
-  /** Answers a transaction that only reads leased keys, while none of them is being written. */
+  /** Serves a transaction that only reads leased keys, while none of them is being written. */
   async #knownTxn(request: rpc.TxnRequest): Promise<rpc.TxnResponse | undefined> {
     const { holder } = this.#options
     const ops = [...request.success, ...request.failure]
@@ -151,20 +151,20 @@ export class LeasedKv implements KvCalls {
   ): Promise<rpc.TxnResponse> {
     const { members, protocol, holder } = this.#options
     const name = latin1FromBytes(key)
-    return this.#attempts(caller, async () => {
+    return this.#withRetries(caller, async () => {
       const held = holder.within({ key: name, end: '' })
       const release = await holdKeys(held)
       try {
         if (held.some((one) => holder.get(one.name) !== one)) return undefined
         const request = protocol.write(key, held[0]?.revision ?? 0, op)
-        const answer = await this.#sendWrite(held, () => members.txn(request, caller))
-        if (answer.succeeded) {
-          this.#learn(held, [change], answer.header)
-          return answer
+        const result = await this.#sendWrite(held, () => members.txn(request, caller))
+        if (result.succeeded) {
+          this.#applyChanges(held, [change], result.header)
+          return result
         }
         // Another proxy has leased the key meanwhile.
         for (const one of held) holder.lose(one)
-        return await this.#givenBack(key, answer.header, caller)
+        return await this.#waitForRelease(key, result.header, caller)
       } finally {
         release()
       }
@@ -172,8 +172,8 @@ export class LeasedKv implements KvCalls {
   }
 
   /**
-   * Sends a transaction of a client together with comparisons that no other proxy leases a key that
-   * it might write.
+   * Sends a client's transaction, guarded by comparisons that no other proxy leases a key that it
+   * might write.
    */
   #writeGuarded(request: rpc.TxnRequest, caller: Caller): Promise<rpc.TxnResponse> {
     const { members, protocol, holder } = this.#options
@@ -185,8 +185,9 @@ export class LeasedKv implements KvCalls {
     const guarded = unique(ranges)
     if (guarded.length === 0) return members.txn(request, caller).then(decodeTxn)
     const userOp = rpc.RequestOp.create({ requestTxn: request })
-    return this.#attempts(caller, async (tried) => {
-      // Single keys are first assumed to be free. The comparisons show if they are not.
+    return this.#withRetries(caller, async (tried) => {
+      // The first attempt assumes that single keys are not leased. The comparisons fail if they
+      // are.
       const last = new Map<Keys, number>()
       for (const keys of guarded)
         if (tried > 0 || keys.rangeEnd.length > 0) last.set(keys, await this.#revoke(keys, caller))
@@ -200,26 +201,26 @@ export class LeasedKv implements KvCalls {
         })
         const whole = rpc.TxnRequest.create({ compare, success: [userOp] })
         const outer = await this.#sendWrite(held, () => members.txn(whole, caller))
-        const answer = outer.responses[0]?.responseTxn
-        if (!outer.succeeded || answer === undefined) return undefined
-        this.#learn(held, changesOf(request, answer), outer.header)
-        return { ...answer, header: outer.header }
+        const result = outer.responses[0]?.responseTxn
+        if (!outer.succeeded || result === undefined) return undefined
+        this.#applyChanges(held, changesOf(request, result), outer.header)
+        return { ...result, header: outer.header }
       } finally {
         release()
       }
     })
   }
 
-  async #attempts(
+  async #withRetries(
     caller: Caller,
     attempt: (tried: number) => Promise<Attempt>,
   ): Promise<rpc.TxnResponse> {
     for (let tried = 0; tried < WRITE_ATTEMPTS_MAX; tried++) {
-      const answer = await attempt(tried)
-      if (answer !== undefined) return answer
+      const result = await attempt(tried)
+      if (result !== undefined) return result
       if (caller?.isCancelled === true) throw callFailure(1, 'context canceled')
     }
-    throw callFailure(14, 'the keys are taken by others again and again')
+    throw callFailure(14, 'too many retries: other proxies keep leasing the keys')
   }
 
   /** When the outcome of a write is unknown, so are the values of its keys: they are released. */
@@ -236,8 +237,8 @@ export class LeasedKv implements KvCalls {
   }
 
   /**
-   * Asks the owners of all keys in the range to give them back. Returns the newest revision of a
-   * lease key.
+   * Asks the owners of all keys in the range to release them. Returns the highest create revision
+   * of their lease keys.
    */
   async #revoke(keys: Keys, caller: Caller): Promise<number> {
     const { members, protocol, holder } = this.#options
@@ -258,11 +259,11 @@ export class LeasedKv implements KvCalls {
 
   async #revokeOne(key: Uint8Array, caller: Caller): Promise<void> {
     const { members, protocol } = this.#options
-    const answer = decodeTxn(await members.txn(protocol.write(key, 0, undefined), caller))
-    if (!answer.succeeded) await this.#givenBack(key, answer.header, caller)
+    const result = decodeTxn(await members.txn(protocol.write(key, 0, undefined), caller))
+    if (!result.succeeded) await this.#waitForRelease(key, result.header, caller)
   }
 
-  async #givenBack(
+  async #waitForRelease(
     key: Uint8Array,
     header: rpc.ResponseHeader | undefined,
     caller: Caller,
@@ -271,8 +272,11 @@ export class LeasedKv implements KvCalls {
     return undefined
   }
 
-  /** A key with a lease of its own expires without the proxy noticing, so it is not kept. */
-  #learn(
+  /**
+   * Applies writes to the cached values. A key that is put with a lease would expire without the
+   * proxy noticing, so it is released.
+   */
+  #applyChanges(
     held: readonly LeasedKey[],
     changes: readonly Change[],
     header: rpc.ResponseHeader | undefined,
@@ -293,7 +297,7 @@ export class LeasedKv implements KvCalls {
 
 const decodeTxn = (bytes: Uint8Array): rpc.TxnResponse => rpc.TxnResponse.decode(bytes)
 
-const isLoggedIn = (caller: Caller): boolean => caller?.metadata('token') !== undefined
+const isAuthenticated = (caller: Caller): boolean => caller?.metadata('token') !== undefined
 
 function rangeOf(keys: Keys): KeyRange {
   return { key: latin1FromBytes(keys.key), end: latin1FromBytes(keys.rangeEnd) }

@@ -3,7 +3,7 @@ import type { Codec } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 import { KeyNamespace } from './key-namespace.js'
 
-/** What a writer puts into a lease key to ask its owner to give the key back. */
+/** The value that a writer puts into a lease key to ask the owner to release the key. */
 const REVOKE = Buffer.from('REVOKE')
 const EMPTY = new Uint8Array(0)
 
@@ -24,10 +24,10 @@ export const deletion = (
   rpc.RequestOp.create({ requestDeleteRange: rpc.DeleteRangeRequest.create(request) })
 
 /**
- * etcd's leasing protocol, as requests. A proxy that leases a key writes a lease key: the same key
- * behind a prefix, with the proxy's lease. Every write compares the lease key in the same
- * transaction. If it has another's lease, the writer puts `REVOKE` there and waits until it is
- * deleted. All proxies and clients of one prefix must follow this.
+ * Builds the requests of etcd's leasing protocol. A proxy that leases a key writes a lease key: the
+ * same key with a prefix, attached to the proxy's lease. Every write compares the lease key in the
+ * same transaction. If another proxy owns it, the writer puts `REVOKE` there and waits until it is
+ * deleted. All proxies and clients that share a prefix must follow this protocol.
  */
 export class LeasingProtocol {
   readonly #names: KeyNamespace
@@ -50,7 +50,10 @@ export class LeasingProtocol {
     return { key: from, rangeEnd: to }
   }
 
-  /** Compares that no key of the range was leased after the revision; 0 = that none is leased. */
+  /**
+   * A comparison that no key of the range was leased after revision `last`; 0 = that none is
+   * leased.
+   */
   unleasedSince(keys: Keyed, last: number): rpc.Compare {
     return rpc.Compare.create({
       ...this.leaseRange(keys),
@@ -61,9 +64,10 @@ export class LeasingProtocol {
   }
 
   /**
-   * Leases a key, unless another proxy has it or it has a lease of its own; reads it in any case.
+   * Leases a key, unless another proxy has it or it is attached to a lease. Reads it in either
+   * case.
    */
-  take(key: Uint8Array, lease: LeaseId): rpc.TxnRequest {
+  acquire(key: Uint8Array, lease: LeaseId): rpc.TxnRequest {
     const leaseKey = this.leaseKey(key)
     const isFree = rpc.Compare.create({
       key: leaseKey,
@@ -71,21 +75,21 @@ export class LeasingProtocol {
       target: 'CREATE',
       createRevision: revision(0),
     })
-    const isLasting = rpc.Compare.create({
+    const hasNoLease = rpc.Compare.create({
       key,
       result: 'EQUAL',
       target: 'LEASE',
       lease: 0n as LeaseId,
     })
     return rpc.TxnRequest.create({
-      compare: [isFree, isLasting],
+      compare: [isFree, hasNoLease],
       success: [range({ key }), put({ key: leaseKey, value: EMPTY, lease })],
       failure: [range({ key }), range({ key: leaseKey })],
     })
   }
 
-  /** Gives a key back, if it is under this lease. */
-  giveBack(key: Uint8Array, lease: LeaseId): rpc.TxnRequest {
+  /** Deletes the lease key if it is attached to this lease. */
+  deleteLeaseKey(key: Uint8Array, lease: LeaseId): rpc.TxnRequest {
     const leaseKey = this.leaseKey(key)
     const isOurs = rpc.Compare.create({
       key: leaseKey,
@@ -96,7 +100,7 @@ export class LeasingProtocol {
     return rpc.TxnRequest.create({ compare: [isOurs], success: [deletion({ key: leaseKey })] })
   }
 
-  /** Writes one key, or asks its owner to give it back. `last` as in `unleasedSince`. */
+  /** Writes one key, or asks its owner to release it. `last` as in `unleasedSince`. */
   write(key: Uint8Array, last: number, op: rpc.RequestOp | undefined): rpc.TxnRequest {
     const revoke = put({ key: this.leaseKey(key), value: REVOKE, ignoreLease: true })
     return rpc.TxnRequest.create({

@@ -24,7 +24,7 @@ const UNARY: readonly string[] = [
 const SERVER_STREAMS = ['/etcdserverpb.Maintenance/Snapshot', '/v3electionpb.Election/Observe']
 
 /**
- * A unary method that members answer. Their errors are passed on, also that of an unknown method.
+ * Forwards a unary method to the members and passes on their errors, including "unknown method".
  */
 export function passUnary(upstream: Upstream, path: string): RpcMethod {
   return unaryMethod<Uint8Array, Uint8Array>({
@@ -33,31 +33,31 @@ export function passUnary(upstream: Upstream, path: string): RpcMethod {
     response: rawMessage,
     handle: (request, call) => {
       upstream.unary(path, Uint8Array.from(request), call).then(
-        (answer) => call.reply(answer),
+        (response) => call.reply(response),
         (error) => call.fail(ClientError.from(error)),
       )
     },
   })
 }
 
-/** What becomes of the bytes of a request and of its answers on their way. */
+/** Transforms the encoded request and responses of a forwarded stream. */
 interface Rewriting {
   readonly request: (encoded: Uint8Array) => Uint8Array
-  readonly answer: (encoded: Uint8Array) => Uint8Array
+  readonly response: (encoded: Uint8Array) => Uint8Array
 }
 
-const UNCHANGED: Rewriting = { request: (encoded) => encoded, answer: (encoded) => encoded }
+const UNCHANGED: Rewriting = { request: (encoded) => encoded, response: (encoded) => encoded }
 
-/** A range in parts, as members answer it: nothing of it is cached. */
+/** Forwards RangeStream to the members, without caching. */
 export function passRangeStream(upstream: Upstream, namespace: KeyNamespace): RpcMethod {
   const { RangeRequest, RangeStreamResponse } = rpc
   const inNamespace: Rewriting = {
     request: (encoded) => {
       const request = RangeRequest.decode(encoded)
-      // Members refuse a range without a key; with the prefix it would have one.
+      // Members must reject an empty key, which the prefix would hide.
       return request.key.length === 0 ? encoded : RangeRequest.encode(namespace.outerRange(request))
     },
-    answer: (encoded) => {
+    response: (encoded) => {
       const { rangeResponse } = RangeStreamResponse.decode(encoded)
       const inner = rangeResponse && namespace.innerRange(rangeResponse)
       return RangeStreamResponse.encode({ rangeResponse: inner })
@@ -78,7 +78,7 @@ function passServerStream(
     response: rawMessage,
     handle: (request, call) => {
       const sent = rewriting.request(Uint8Array.from(request))
-      passAnswers(upstream, { path, request: sent, answer: rewriting.answer }, call).then(
+      forwardResponses(upstream, { path, request: sent, response: rewriting.response }, call).then(
         () => call.end(),
         (error) => call.fail(ClientError.from(error)),
       )
@@ -86,13 +86,13 @@ function passServerStream(
   })
 }
 
-async function passAnswers(
+async function forwardResponses(
   { client }: Upstream,
   {
     path,
     request,
-    answer,
-  }: Readonly<{ path: string; request: Uint8Array }> & Pick<Rewriting, 'answer'>,
+    response,
+  }: Readonly<{ path: string; request: Uint8Array }> & Pick<Rewriting, 'response'>,
   call: StreamCall<Uint8Array>,
 ): Promise<void> {
   let onDrain = (): void => undefined
@@ -101,15 +101,15 @@ async function passAnswers(
   // If the request cannot be sent, the responses end with the reason.
   void stream.send(request).then(() => stream.end(), ClientError.from)
   for await (const message of stream.responses) {
-    if (call.send(answer(message))) continue
-    // While the client does not read, the member has to wait too.
+    if (call.send(response(message))) continue
+    // Backpressure: stop reading from the member until the client has caught up.
     await new Promise<void>((resolve) => {
       onDrain = resolve
     })
   }
 }
 
-/** All methods that are passed on unchanged. */
+/** All methods that are forwarded unchanged. */
 export function passThroughMethods(upstream: Upstream): RpcMethod[] {
   return [
     ...UNARY.map((path) => passUnary(upstream, path)),

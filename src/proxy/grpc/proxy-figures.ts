@@ -2,7 +2,7 @@ import { Counter, Gauge, Registry } from 'prom-client'
 import { registryText } from '../../api/ops/metrics-text.js'
 import { collectProcessMetrics } from '../../api/ops/process-metrics.js'
 
-/** What a gRPC proxy counts. */
+/** The Prometheus metrics of a gRPC proxy. */
 export class ProxyFigures {
   readonly #registry = new Registry()
   readonly #hits: Gauge
@@ -38,12 +38,12 @@ export class ProxyFigures {
     this.#keys.set(entries)
   }
 
-  /** Watchers that share another's watch, more or fewer than before. */
+  /** Adjusts the number of watchers that share another's upstream watch. */
   watchersShared(change: number): void {
     this.#watchers.inc(change)
   }
 
-  /** Responses that went to more than one watcher. */
+  /** Counts responses delivered to additional watchers of a shared watch. */
   responsesShared(count: number): void {
     this.#events.inc(count)
   }

@@ -1,6 +1,6 @@
-/** Ranges that are kept. */
+/** Maximum number of cached ranges. */
 const ENTRIES_MAX = 2048
-/** Requests and answers that are kept, bytes together; a pair beyond a sixteenth of it is not. */
+/** Maximum total size of cached requests and responses, and of one entry. */
 const BYTES_MAX = 64 * 1024 * 1024
 const ENTRY_BYTES_MAX = BYTES_MAX / 16
 
@@ -11,7 +11,7 @@ export interface KeyRange {
 }
 
 interface Entry extends KeyRange {
-  readonly answer: Uint8Array
+  readonly response: Uint8Array
   readonly revision: number
 }
 
@@ -28,21 +28,21 @@ export function overlaps(one: KeyRange, other: KeyRange): boolean {
 }
 
 export type Cached =
-  | Readonly<{ kind: 'hit'; answer: Uint8Array }>
+  | Readonly<{ kind: 'hit'; response: Uint8Array }>
   | Readonly<{ kind: 'compacted' }>
   | Readonly<{ kind: 'miss' }>
 
 /**
- * Answers to serializable ranges; the least recently used go first. A write through the proxy drops
- * the answers that it touches. Writes of others are not seen, which "serializable" allows. Answers
- * at a revision never change until they are compacted.
+ * LRU cache of responses to serializable ranges. A write through the proxy invalidates the
+ * responses that it affects. Other writes go unnoticed, which "serializable" allows. A response at
+ * a fixed revision stays valid until that revision is compacted.
  */
 export class RangeCache {
-  /** In the order of use. */
+  /** In LRU order. */
   readonly #entries = new Map<string, Entry>()
-  /** Requests of one key at no revision, by that key: what most writes touch. */
+  /** Single-key requests without a revision, by key. Most writes affect only these. */
   readonly #byKey = new Map<string, Set<string>>()
-  /** Requests of several keys at no revision. */
+  /** Multi-key requests without a revision. */
   readonly #ranges = new Set<string>()
   #bytes = 0
   #compactedRevision = 0
@@ -53,7 +53,7 @@ export class RangeCache {
   }
 
   /**
-   * Changes with every write: an answer that was asked for before a write is not cached after it.
+   * Incremented by every write, so that a response requested before a write is not cached after it.
    */
   get generation(): number {
     return this.#generation
@@ -68,14 +68,14 @@ export class RangeCache {
     if (entry === undefined) return { kind: 'miss' }
     this.#entries.delete(request)
     this.#entries.set(request, entry)
-    return { kind: 'hit', answer: entry.answer }
+    return { kind: 'hit', response: entry.response }
   }
 
-  /** `generation`: its value when the range was asked for. */
+  /** `generation` is the cache's generation when the range was requested. */
   add(request: string, entry: Entry, generation: number): void {
     if (entry.revision === 0 && generation !== this.#generation) return
     if (entry.revision > 0 && entry.revision < this.#compactedRevision) return
-    const bytes = request.length + entry.answer.length
+    const bytes = request.length + entry.response.length
     if (bytes > ENTRY_BYTES_MAX) return
     this.#remove(request)
     this.#entries.set(request, entry)
@@ -87,7 +87,7 @@ export class RangeCache {
     }
   }
 
-  /** Keys in this range are written. */
+  /** Drops the responses that a write to this range affects. */
   invalidate(range: KeyRange): void {
     this.#generation += 1
     const isOne = range.end === ''
@@ -121,7 +121,7 @@ export class RangeCache {
     if (entry === undefined) return
     this.#entries.delete(request)
     this.#ranges.delete(request)
-    this.#bytes -= request.length + entry.answer.length
+    this.#bytes -= request.length + entry.response.length
     const requests = this.#byKey.get(entry.key)
     requests?.delete(request)
     if (requests?.size === 0) this.#byKey.delete(entry.key)

@@ -18,8 +18,8 @@ export interface RegistrationOptions {
 }
 
 /**
- * Keeps this proxy known under a prefix of the cluster's keys, by a key with a lease: it goes when
- * the proxy does. Written again when the lease is lost.
+ * Registers this proxy in the cluster under a key prefix. The key has a lease, so it expires when
+ * the proxy dies. It is written again when the lease is lost.
  */
 export class Registration {
   readonly #options: RegistrationOptions
@@ -44,7 +44,7 @@ export class Registration {
   /** All keys that proxies of this prefix write. */
   get range(): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
     const { prefix } = this.#options
-    // '0' is the character behind '/'.
+    // '0' is the character after '/'.
     return { key: Buffer.from(`${prefix}/`), rangeEnd: Buffer.from(`${prefix}0`) }
   }
 

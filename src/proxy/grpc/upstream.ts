@@ -5,7 +5,7 @@ import type { CalledMethod } from '../../net/grpc/client-channel.js'
 import type { CallContext, GrpcStatus } from '../../ports/rpc.js'
 import { rawMessage } from './raw-message.js'
 
-/** Metadata of a client that a member must see: who it is, and that it wants a leader. */
+/** Client metadata that is forwarded to members: auth token, leader requirement and API version. */
 const PASSED_METADATA = ['token', 'hasleader', 'client-api-version'] as const
 
 export const callFailure = (status: GrpcStatus, message: string): ClientError =>
@@ -20,7 +20,7 @@ export type Caller =
       Partial<Pick<CallContext, 'onCancel'>>)
   | undefined
 
-/** The client of a stream, for single requests. */
+/** The client of a stream, as the caller of unary requests. */
 export const callerOfStream = (call: CallContext): NonNullable<Caller> => ({
   metadata: (key) => call.metadata(key),
   deadlineMs: call.deadlineMs,
@@ -29,20 +29,20 @@ export const callerOfStream = (call: CallContext): NonNullable<Caller> => ({
   },
 })
 
-/** The proxy itself, with a limited time. */
+/** The proxy itself as a caller, with a timeout. */
 export const proxyWithin = (timeoutMs: number): NonNullable<Caller> => ({
   metadata: () => undefined,
   deadlineMs: performance.now() + timeoutMs,
   isCancelled: false,
 })
 
-/** The user of a call, for streams that all calls of this user share. */
+/** Only the caller's auth token, for upstream streams that all calls of this user share. */
 export function userOf(caller: Caller): Pick<CallOptions, 'metadata'> {
   const token = caller?.metadata('token')
   return token === undefined ? {} : { metadata: { token } }
 }
 
-/** The caller's metadata and deadline. The request ends when the caller cancels. */
+/** The caller's metadata and deadline. The request is cancelled when the caller cancels. */
 export function optionsOf(caller: Caller): CallOptions {
   const metadata: Record<string, string> = {}
   for (const key of PASSED_METADATA) {
@@ -63,16 +63,16 @@ export const rawMethod = (path: string): CalledMethod<Uint8Array, Uint8Array> =>
   response: rawMessage,
 })
 
-/** The cluster as the proxy calls it for its clients: methods by path, messages as bytes. */
+/** The proxy's client of the cluster: calls methods by path, with messages as bytes. */
 export class Upstream {
   readonly client: EtcdClient
 
-  /** Throws when an endpoint cannot be read. */
+  /** Throws if an endpoint is malformed. */
   constructor(options: ClientOptions) {
     this.client = new EtcdClient(options)
   }
 
-  /** The bytes of the answer. Rejects with a ClientError; ends with its caller. */
+  /** Resolves to the encoded response. Rejects with a ClientError; is cancelled with its caller. */
   unary(path: string, request: Uint8Array, caller: Caller): Promise<Uint8Array> {
     return this.client.call(rawMethod(path), request, optionsOf(caller))
   }

@@ -9,7 +9,7 @@ import { type Caller, userOf } from './upstream.js'
 
 /** One watch of a client. */
 export interface Receiver {
-  /** The least revision of the next event; 0 = events after the creation. */
+  /** The minimum revision of the next event; 0 = events after the watch is created. */
   readonly nextRevision: number
   receive(response: rpc.WatchResponse): void
 }
@@ -20,16 +20,16 @@ export interface BroadcastOptions {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
   readonly nextRevision: number
-  /** Its user must have the right to the keys. */
+  /** Its user must have permission to read the keys. */
   readonly caller: Caller
-  /** All receivers have got a response. */
+  /** Called after a response was delivered to all receivers. */
   readonly onResponse: (broadcast: WatchBroadcast) => void
   /** The watch has ended. */
   readonly onEnd: (broadcast: WatchBroadcast) => void
 }
 
 /**
- * One watch at the members whose responses go to many watches of clients. It goes on from its
+ * One upstream watch whose responses are fanned out to many client watches. It resumes from its
  * revision when a connection breaks.
  */
 export class WatchBroadcast {
@@ -38,7 +38,7 @@ export class WatchBroadcast {
   #nextRevision: number
   #created: rpc.WatchResponse | undefined
   #watch: Watch | undefined
-  #isOver = false
+  #isStopped = false
 
   constructor(options: BroadcastOptions) {
     this.#options = options
@@ -55,8 +55,8 @@ export class WatchBroadcast {
   }
 
   /**
-   * Adds a watch, unless it wants events from before this one's position. A late one gets the
-   * stored creation at once.
+   * Adds a receiver, unless it needs events that this watch has already passed. If the watch is
+   * already created, the receiver gets the stored creation response immediately.
    */
   maybeAdd(receiver: Receiver): boolean {
     const { nextRevision } = receiver
@@ -78,7 +78,7 @@ export class WatchBroadcast {
 
   /** Ends the watch; receivers get nothing more. */
   stop(): void {
-    this.#isOver = true
+    this.#isStopped = true
     this.#watch?.cancel()
   }
 
@@ -94,7 +94,7 @@ export class WatchBroadcast {
   }
 
   #receive(outer: rpc.WatchResponse): void {
-    if (this.#isOver) return
+    if (this.#isStopped) return
     const { namespace, onResponse, onEnd } = this.#options
     const events: readonly Event[] = namespace.isEmpty
       ? outer.events

@@ -5,10 +5,10 @@ import type { ProxyFigures } from './proxy-figures.js'
 import type { Caller } from './upstream.js'
 import { type Receiver, WatchBroadcast } from './watch-broadcast.js'
 
-/** A watch at a member with so many receivers is not joined with another. */
-const JOINED_RECEIVERS_MAX = 5
+/** An upstream watch with this many receivers is not merged into another. */
+const MERGED_RECEIVERS_MAX = 5
 
-interface Wanted {
+interface WatchTarget {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
   readonly caller: Caller
@@ -17,14 +17,14 @@ interface Wanted {
 export interface WatchBroadcastsOptions {
   readonly client: EtcdClient
   readonly namespace: KeyNamespace
-  readonly figures: ProxyFigures
+  readonly metrics: ProxyFigures
 }
 
-/** All watches at members. Clients that watch the same range as the same user share one. */
+/** All upstream watches. Clients that watch the same range as the same user share one. */
 export class WatchBroadcasts {
   readonly #options: WatchBroadcastsOptions
   readonly #groups = new Map<string, Set<WatchBroadcast>>()
-  readonly #places = new Map<
+  readonly #subscriptions = new Map<
     Receiver,
     { readonly broadcast: WatchBroadcast; readonly name: string }
   >()
@@ -33,88 +33,88 @@ export class WatchBroadcasts {
     this.#options = options
   }
 
-  /** Watches at members. */
+  /** The number of upstream watches. */
   get count(): number {
     let count = 0
     for (const group of this.#groups.values()) count += group.size
     return count
   }
 
-  add(receiver: Receiver, wanted: Wanted): void {
-    const { client, namespace, figures } = this.#options
-    const range = `${latin1FromBytes(wanted.key)}\0${latin1FromBytes(wanted.rangeEnd)}`
-    const name = `${wanted.caller?.metadata('token') ?? ''}\0${wanted.key.length}\0${range}`
+  add(receiver: Receiver, target: WatchTarget): void {
+    const { client, namespace, metrics } = this.#options
+    const range = `${latin1FromBytes(target.key)}\0${latin1FromBytes(target.rangeEnd)}`
+    const name = `${target.caller?.metadata('token') ?? ''}\0${target.key.length}\0${range}`
     const group = this.#groups.get(name) ?? new Set()
     this.#groups.set(name, group)
     for (const broadcast of group) {
-      // It gets the creation at once and may leave because of that, so its place is stored first.
-      this.#places.set(receiver, { broadcast, name })
+      // The receiver may remove itself on the immediate creation response, so register it first.
+      this.#subscriptions.set(receiver, { broadcast, name })
       if (broadcast.maybeAdd(receiver)) {
-        figures.watchersShared(1)
+        metrics.watchersShared(1)
         return
       }
     }
     const broadcast = new WatchBroadcast({
       client,
       namespace,
-      ...wanted,
+      ...target,
       nextRevision: receiver.nextRevision,
       onResponse: (one) => {
-        if (one.receivers.size > 1) figures.responsesShared(one.receivers.size - 1)
-        this.#join(one, name)
+        if (one.receivers.size > 1) metrics.responsesShared(one.receivers.size - 1)
+        this.#merge(one, name)
       },
-      onEnd: (one) => this.#forget(one, name),
+      onEnd: (one) => this.#drop(one, name),
     })
     group.add(broadcast)
-    this.#places.set(receiver, { broadcast, name })
+    this.#subscriptions.set(receiver, { broadcast, name })
     broadcast.maybeAdd(receiver)
     broadcast.start()
   }
 
   remove(receiver: Receiver): void {
-    const place = this.#places.get(receiver)
-    if (place === undefined) return
-    const { broadcast, name } = place
-    this.#places.delete(receiver)
+    const subscription = this.#subscriptions.get(receiver)
+    if (subscription === undefined) return
+    const { broadcast, name } = subscription
+    this.#subscriptions.delete(receiver)
     broadcast.receivers.delete(receiver)
-    if (broadcast.receivers.size > 0) this.#options.figures.watchersShared(-1)
+    if (broadcast.receivers.size > 0) this.#options.metrics.watchersShared(-1)
     else {
       broadcast.stop()
-      this.#forget(broadcast, name)
+      this.#drop(broadcast, name)
     }
   }
 
   stop(): void {
     for (const group of this.#groups.values()) for (const broadcast of group) broadcast.stop()
     this.#groups.clear()
-    this.#places.clear()
+    this.#subscriptions.clear()
   }
 
   /**
-   * Moves the receivers of a watch to another one that is not ahead of it. They skip events that
-   * they had.
+   * Moves the receivers of a watch to another one that is not ahead of it. They skip duplicate
+   * events.
    */
-  #join(broadcast: WatchBroadcast, name: string): void {
-    if (broadcast.receivers.size >= JOINED_RECEIVERS_MAX) return
+  #merge(broadcast: WatchBroadcast, name: string): void {
+    if (broadcast.receivers.size >= MERGED_RECEIVERS_MAX) return
     for (const other of this.#groups.get(name) ?? []) {
       if (other === broadcast || !other.isCreated) continue
       if (broadcast.nextRevision < other.nextRevision) continue
       for (const receiver of broadcast.receivers) {
         other.receivers.add(receiver)
-        this.#places.set(receiver, { broadcast: other, name })
+        this.#subscriptions.set(receiver, { broadcast: other, name })
       }
-      this.#options.figures.watchersShared(1)
+      this.#options.metrics.watchersShared(1)
       broadcast.receivers.clear()
       broadcast.stop()
-      this.#forget(broadcast, name)
+      this.#drop(broadcast, name)
       return
     }
   }
 
-  #forget(broadcast: WatchBroadcast, name: string): void {
+  #drop(broadcast: WatchBroadcast, name: string): void {
     const shared = broadcast.receivers.size - 1
-    if (shared > 0) this.#options.figures.watchersShared(-shared)
-    for (const receiver of broadcast.receivers) this.#places.delete(receiver)
+    if (shared > 0) this.#options.metrics.watchersShared(-shared)
+    for (const receiver of broadcast.receivers) this.#subscriptions.delete(receiver)
     const group = this.#groups.get(name)
     group?.delete(broadcast)
     if (group?.size === 0) this.#groups.delete(name)

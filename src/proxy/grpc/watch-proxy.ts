@@ -15,22 +15,22 @@ import { type Caller, callerOfStream } from './upstream.js'
 import type { Receiver } from './watch-broadcast.js'
 import type { WatchBroadcasts } from './watch-broadcasts.js'
 
-/** The most watches of one client stream. */
+/** Maximum watches per client stream. */
 const WATCHES_PER_STREAM_MAX = 16_384
-/** Bytes that may wait for a client that does not read; beyond that its stream ends. */
+/** Maximum bytes queued for a slow client; beyond that its stream is closed. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
-/** Requests of one stream that may wait while an earlier one is checked. */
+/** Maximum requests queued on one stream while an earlier one is checked. */
 const WAITING_REQUESTS_MAX = 4096
-/** gRPC's status for what has no other. */
+/** The gRPC status code UNKNOWN. */
 const UNKNOWN = 2
-/** The id in the answer to a watch that is refused. */
+/** The watch id in the response to a rejected create request. */
 const NO_WATCH_ID = -1
 
 type WatchCall = StreamCall<Encodable<typeof rpc.WatchResponse>>
 
 export interface WatchProxyOptions {
   readonly broadcasts: WatchBroadcasts
-  /** Says whether a client may read what it wants to watch. */
+  /** Used to check that a client may read the range it wants to watch. */
   readonly members: MemberKv
   readonly leader: LeaderWatch
   readonly log: Log
@@ -39,7 +39,10 @@ export interface WatchProxyOptions {
 const isFiltered = (filters: readonly string[], event: Event): boolean =>
   filters.includes(event.type === 'DELETE' ? 'NODELETE' : 'NOPUT')
 
-/** One watch of a client: picks from the shared responses what it asked for and has not got yet. */
+/**
+ * One client watch. Filters the shared responses for the events that it asked for and has not
+ * received yet.
+ */
 class ProxiedWatch implements Receiver {
   readonly id: number
   readonly #request: rpc.WatchCreateRequest
@@ -72,8 +75,8 @@ class ProxiedWatch implements Receiver {
     const isProgress = !created && !canceled && response.events.length === 0
     // A watch that begins in the future may share an earlier one: it gets no progress before its
     // start.
-    const isInStep = at >= this.#request.startRevision
-    if (isProgress && !(this.#request.progressNotify && isInStep)) return
+    const hasStarted = at >= this.#request.startRevision
+    if (isProgress && !(this.#request.progressNotify && hasStarted)) return
     if (this.#nextRevision === 0) this.#nextRevision = at + 1
     const events: Event[] = []
     let last = 0
@@ -100,7 +103,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   readonly #release: () => void
   #nextId = 0
   #waiting = 0
-  /** Requests are answered in order, though each may have to wait for a member. */
+  /** Requests are handled in order, though each may have to wait for a member. */
   #last: Promise<void> = Promise.resolve()
   #isClosed = false
 
@@ -134,7 +137,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       })
   }
 
-  /** Events go on until the client cancels, as at a member. */
+  /** Events continue until the client cancels, as on a member. */
   onRequestsEnd(): void {}
 
   async #handle(request: rpc.WatchRequest): Promise<void> {
@@ -153,17 +156,17 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     const problem = await this.#problemOf(request)
     if (this.#isClosed) return
     if (problem !== undefined) {
-      this.#send({ ...refused(problem), header: emptyHeader() })
+      this.#send({ ...rejected(problem), header: emptyHeader() })
       return
     }
     const key = latin1FromBytes(request.key)
     const end = latin1FromBytes(request.rangeEnd)
     if (end !== '' && end !== '\0' && end <= key) {
-      this.#send(refused(''))
+      this.#send(rejected(''))
       return
     }
     if (this.#watches.size >= WATCHES_PER_STREAM_MAX) {
-      this.#send(refused(`etcdserver: a stream holds at most ${WATCHES_PER_STREAM_MAX} watches`))
+      this.#send(rejected(`etcdserver: a stream holds at most ${WATCHES_PER_STREAM_MAX} watches`))
       return
     }
     const watch = new ProxiedWatch(this.#nextId, request, (response) => {
@@ -233,7 +236,7 @@ function copied(request: rpc.WatchRequest): rpc.WatchRequest {
 
 const emptyHeader = (): rpc.ResponseHeader => rpc.ResponseHeader.create({ revision: revision(0) })
 
-const refused = (cancelReason: string): rpc.WatchResponse =>
+const rejected = (cancelReason: string): rpc.WatchResponse =>
   rpc.WatchResponse.create({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason })
 
 /** The Watch service. */

@@ -24,26 +24,26 @@ export const gatewayCommand: Command<true> = {
         textFlag('discovery-srv-name', 'suffix of the service names in the SRV records'),
         switchFlag(
           'insecure-discovery',
-          'take discovered endpoints without TLS, and without trying them',
+          'accept discovered endpoints without TLS, and skip the connection check',
         ),
-        textFlag('trusted-ca-file', 'authorities of the discovered endpoints'),
+        textFlag('trusted-ca-file', 'CA bundle for verifying discovered endpoints'),
         listFlag(
           'endpoints',
-          'endpoints to pass connections on to, separated by commas',
+          'comma-separated endpoints to forward connections to',
           '127.0.0.1:2379',
         ),
-        durationFlag('retry-delay', 'time after which a failed endpoint is tried again', '1m0s'),
+        durationFlag('retry-delay', 'delay before a failed endpoint is retried', '1m0s'),
       ],
     },
   ],
 }
 
-/** Outcome of a check: what was read, or the line with which the process ends. */
+/** Outcome of a check: the parsed value, or the error message with which the process exits. */
 export type Checked<Value> =
   | Readonly<{ kind: 'value'; value: Value }>
   | Readonly<{ kind: 'refused'; line: string }>
 
-const refuse = (line: string): Checked<never> => ({ kind: 'refused', line })
+const reject = (line: string): Checked<never> => ({ kind: 'refused', line })
 
 /** `host:port` of an endpoint: a scheme is dropped, the client port is the default. */
 export function bareEndpoint(endpoint: string): string {
@@ -57,9 +57,9 @@ export function remotesOf(endpoints: readonly string[]): Checked<readonly TcpRem
   const remotes: TcpRemote[] = []
   for (const endpoint of endpoints.map(bareEndpoint)) {
     const split = splitHostPort(endpoint)
-    if (split.kind === 'refused') return refuse(`error parsing endpoint ${goQuote(endpoint)}`)
+    if (split.kind === 'refused') return reject(`error parsing endpoint ${goQuote(endpoint)}`)
     const { host, port } = split.value
-    // Go's reader of 16 bits leaves 0 where the number is too large: nothing can be reached there.
+    // Go's 16-bit parser yields port 0, which is unreachable, if the number is too large.
     const number = Number(port) <= PORT_MAX ? Number(port) : 0
     remotes.push({ host, port: number, priority: 0, weight: 0 })
   }
@@ -76,8 +76,8 @@ export const lookupAll: LookupAll = async (host) => {
 }
 
 /**
- * Where to listen. Refused when a name cannot be resolved, or when an endpoint is the proxy itself:
- * its connections would go round for ever.
+ * Validates the listen address. Fails if a name cannot be resolved, or if an endpoint is the proxy
+ * itself, which would make connections loop forever.
  */
 export async function checkListenAddress(
   address: string,
@@ -85,26 +85,26 @@ export async function checkListenAddress(
   lookupHost: LookupAll = lookupAll,
 ): Promise<Checked<{ readonly host: string; readonly port: number }>> {
   const split = splitHostPort(address)
-  if (split.kind === 'refused') return refuse(`failed to validate listen address: ${address}\n`)
+  if (split.kind === 'refused') return reject(`failed to validate listen address: ${address}\n`)
   const { host, port } = split.value
   let own: readonly string[]
   try {
     own = await lookupHost(host)
   } catch {
-    return refuse(`failed to resolve listen host: ${host}\n`)
+    return reject(`failed to resolve listen host: ${host}\n`)
   }
   for (const remote of remotes) {
     let found: readonly string[]
     try {
       found = await lookupHost(remote.host)
     } catch {
-      return refuse(`failed to resolve endpoint host: ${remote.host}\n`)
+      return reject(`failed to resolve endpoint host: ${remote.host}\n`)
     }
     const same = String(remote.port) === port ? found.find((one) => own.includes(one)) : undefined
     if (same !== undefined) {
-      const way = `${remote.host}:${remote.port}->${same}:${remote.port}`
-      return refuse(
-        `SRV or endpoint (${way}) should not resolve to the gateway listen addr (${address})\n`,
+      const route = `${remote.host}:${remote.port}->${same}:${remote.port}`
+      return reject(
+        `SRV or endpoint (${route}) should not resolve to the gateway listen addr (${address})\n`,
       )
     }
   }

@@ -13,9 +13,9 @@ import type { Log } from '../../ports/log.js'
 const DIAL_TIMEOUT_MS = 30_000
 
 export interface SrvEndpointOptions extends SrvLookup {
-  /** Whether endpoints without TLS, or that do not answer, are taken too. */
+  /** Whether to also accept endpoints that are unreachable or do not use TLS. */
   readonly isInsecure: boolean
-  /** File of the authorities that must have signed the endpoints' certificates; '' = any. */
+  /** CA file for verifying the endpoints' certificates; '' = they are not verified. */
   readonly trustedCaFile: string
   readonly log: Log
 }
@@ -70,8 +70,8 @@ export async function discoverEndpoints(
   const { trustedCaFile } = options
   const ca = trustedCaFile === '' ? undefined : readPath(trustedCaFile).toString('utf8')
   const problems = await Promise.all(found.map((one) => problemOf(one, { ca, domain })))
-  const sound = found.filter((_, at) => problems[at] === undefined)
-  const endpoints = sound.map(({ url }) => url)
+  const valid = found.filter((_, at) => problems[at] === undefined)
+  const endpoints = valid.map(({ url }) => url)
   const reasons = problems.filter((problem) => problem !== undefined)
   if (reasons.length === 0)
     log.info('using validated discovered SRV endpoints', { 'srv-server': domain, endpoints })
@@ -79,5 +79,5 @@ export async function discoverEndpoints(
     const fields = { 'srv-server': domain, endpoints, error: reasons.join(',') }
     log.warn('failed to validate discovered endpoints', fields)
   }
-  return sound
+  return valid
 }

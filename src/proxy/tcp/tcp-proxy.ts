@@ -6,13 +6,13 @@ import { setInterval } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 
-/** The most clients at once; more are turned away. */
+/** Maximum concurrent client connections; more are rejected. */
 const CONNECTIONS_MAX = 16_384
 /** How long a remote may take to accept, ms. */
 const DIAL_TIMEOUT_MS = 30_000
-/** Without a delay of its own a proxy looks at failed remotes this often, ms. */
+/** Default interval for retrying failed remotes, ms. */
 const RETRY_DELAY_MS_DEFAULT = 5 * 60 * 1000
-/** Remotes without a weight get one of so many connections, beside those that have one. */
+/** If weighted remotes exist, those without a weight get one in this many connections. */
 const UNWEIGHTED_ODDS = 100
 
 /** A destination of connections, with the fields of an SRV record. */
@@ -21,15 +21,15 @@ export interface TcpRemote {
   readonly port: number
   /** Only remotes of the lowest priority that is reachable are used. */
   readonly priority: number
-  /** Share among those of one priority; 0 = they take turns. */
+  /** Share of connections among remotes of equal priority; 0 = round-robin. */
   readonly weight: number
 }
 
 export interface TcpProxyOptions {
   readonly remotes: readonly TcpRemote[]
-  /** Between two looks at the remotes that failed, ms; 0 = five minutes. */
+  /** Interval for retrying failed remotes, ms; 0 = five minutes. */
   readonly retryDelayMs: number
-  /** As the operator wrote it; for the log. */
+  /** The delay as the operator wrote it, for log messages. */
   readonly retryDelayText: string
   readonly entropy: Entropy
   readonly log: Log
@@ -52,7 +52,7 @@ function dial({ host, port }: TcpRemote): Promise<Socket> {
   })
 }
 
-/** Carries bytes both ways until both ends have ended, or one of them breaks. */
+/** Pipes bytes both ways until both sides have closed, or one of them fails. */
 function join(one: Socket, other: Socket): void {
   for (const [from, to] of [
     [one, other],
@@ -64,13 +64,13 @@ function join(one: Socket, other: Socket): void {
   }
 }
 
-/** A proxy of TCP connections (`etcd gateway`). It does not look at what it carries. */
+/** A TCP proxy (`etcd gateway`). It does not inspect the traffic. */
 export class TcpProxy {
   readonly server: Server
   readonly #options: TcpProxyOptions
   readonly #remotes: readonly Remote[]
   readonly #open = new Set<Socket>()
-  #turn = 0
+  #roundRobin = 0
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: TcpProxyOptions) {
@@ -84,7 +84,7 @@ export class TcpProxy {
     this.server.maxConnections = CONNECTIONS_MAX
     this.server.on('connection', (socket) => {
       this.#serve(socket).catch((error: unknown) => {
-        options.log.error('failed to pass on a connection', { error: failureText(error) })
+        options.log.error('failed to forward a connection', { error: failureText(error) })
         socket.destroy()
       })
     })
@@ -104,7 +104,7 @@ export class TcpProxy {
     for (const socket of this.#open) socket.destroy()
   }
 
-  /** The next remote by priority, weight and turn; undefined = none is active. */
+  /** The next remote by priority, weight and round-robin; undefined = none is active. */
   pick(): TcpRemote | undefined {
     return this.#pick()
   }
@@ -116,10 +116,11 @@ export class TcpProxy {
     const weighted = best.filter(({ weight }) => weight > 0)
     const others = best.filter(({ weight }) => weight === 0)
     const { entropy } = this.#options
-    const isTurn = others.length > 0 && weighted.length > 0 && entropy.below(UNWEIGHTED_ODDS) === 1
-    if (weighted.length === 0 || isTurn) {
-      const picked = others[this.#turn % others.length]
-      this.#turn += 1
+    const picksUnweighted =
+      others.length > 0 && weighted.length > 0 && entropy.below(UNWEIGHTED_ODDS) === 1
+    if (weighted.length === 0 || picksUnweighted) {
+      const picked = others[this.#roundRobin % others.length]
+      this.#roundRobin += 1
       return picked
     }
     let point = entropy.below(weighted.reduce((sum, { weight }) => sum + weight, 0))
@@ -133,7 +134,7 @@ export class TcpProxy {
     this.#open.add(client)
     client.once('close', () => this.#open.delete(client))
     client.on('error', () => client.destroy())
-    // Each failure takes a remote out, so this ends.
+    // Each failure deactivates a remote, so the loop terminates.
     for (let remote = this.#pick(); remote !== undefined; remote = this.#pick()) {
       try {
         const upstream = await dial(remote)

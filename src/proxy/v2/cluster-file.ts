@@ -4,15 +4,15 @@ import type { Disk } from '../../ports/disk.js'
 const FILE = 'cluster'
 
 /**
- * What a v2 proxy keeps in `<data-dir>/proxy/cluster`: the peer URLs it found last, as JSON
- * `{"PeerURLs":[…]}`. It is replaced by a rename, so it is there whole or not at all.
+ * The file `<data-dir>/proxy/cluster`, in which a v2 proxy stores the last known peer URLs as JSON
+ * `{"PeerURLs":[…]}`. It is replaced atomically, by a rename.
  */
 export class ClusterFile {
   readonly path: string
   readonly #disk: Disk
   readonly #directory: string
 
-  /** `directory` exists. */
+  /** `directory` must exist. */
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
     this.#directory = directory

@@ -2,19 +2,19 @@ import { setTimeout } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 
-/** While no member is known, the list is looked at this often, ms. */
+/** Refresh interval while no endpoint is available, ms. */
 const REFRESH_WHILE_EMPTY_MS = 1000
-/** Only an interval as long as the default is shortened while no member is known, as in etcd. */
+/** As in etcd, only an interval at least as long as the default is shortened that way. */
 const SHORTENED_INTERVAL_MS_MIN = 30_000
-/** An interval of 0 would ask the members without a pause; etcd does. */
+/** An interval of 0 would poll the members without a pause, as etcd does. */
 const REFRESH_INTERVAL_MS_MIN = 100
 
 export interface DirectorOptions {
-  /** Base URLs of the members' client listeners, as they are now; empty when none answers. */
+  /** Fetches the members' current client URLs; empty if no member responds. */
   readonly findUrls: () => Promise<readonly string[]>
-  /** How long a failed endpoint is left alone, ms. */
+  /** How long a failed endpoint is skipped, ms. */
   readonly failureWaitMs: number
-  /** Between two looks at the list, ms; at least 100 are waited. */
+  /** Interval for refreshing the endpoints, ms; values below 100 count as 100. */
   readonly refreshIntervalMs: number
   /** Shuffles the endpoints. */
   readonly entropy: Entropy
@@ -24,7 +24,7 @@ export interface DirectorOptions {
 /** One member that requests can be sent to. */
 export class Endpoint {
   readonly url: URL
-  /** As the member gave it, without a slash at its end. */
+  /** The URL as the member advertised it, without a trailing slash. */
   readonly text: string
   readonly #failureWaitMs: number
   readonly #log: Log
@@ -42,7 +42,7 @@ export class Endpoint {
     return this.#isAvailable
   }
 
-  /** A request could not be sent: the endpoint gets no more for a while. */
+  /** A request could not be sent: the endpoint is skipped for `failureWaitMs`. */
   markFailed(): void {
     if (!this.#isAvailable) return
     this.#isAvailable = false
@@ -55,7 +55,7 @@ export class Endpoint {
   }
 
   /** Stops its timer: this endpoint is not used any more. */
-  forget(): void {
+  dispose(): void {
     clearTimeout(this.#timer)
   }
 }
@@ -72,8 +72,8 @@ function shuffled<Item>(items: readonly Item[], entropy: Entropy): Item[] {
 }
 
 /**
- * Keeps the list of the members' client URLs up to date, and leaves out those that failed a moment
- * ago. In a new list all are available.
+ * Keeps the list of the members' client URLs up to date, and skips those that failed recently. A
+ * refresh makes all endpoints available again.
  */
 export class EndpointDirector {
   readonly #options: DirectorOptions
@@ -86,13 +86,13 @@ export class EndpointDirector {
     this.#options = options
   }
 
-  /** Looks for endpoints once, and from then on by itself. */
+  /** Fetches the endpoints once, then refreshes them periodically. */
   async start(): Promise<void> {
     await this.#refresh()
     this.#schedule()
   }
 
-  /** In the order in which they are to be tried; the list of one look keeps its order. */
+  /** In the order in which to try them. The order is stable between refreshes. */
   available(): readonly Endpoint[] {
     return this.#endpoints.filter(({ isAvailable }) => isAvailable)
   }
@@ -100,7 +100,7 @@ export class EndpointDirector {
   stop(): void {
     this.#isStopped = true
     clearTimeout(this.#timer)
-    for (const endpoint of this.#endpoints) endpoint.forget()
+    for (const endpoint of this.#endpoints) endpoint.dispose()
   }
 
   async #refresh(): Promise<void> {
@@ -115,7 +115,7 @@ export class EndpointDirector {
         log.info('upstream URL invalid', { url: text, error: String(error) })
       }
     }
-    for (const endpoint of this.#endpoints) endpoint.forget()
+    for (const endpoint of this.#endpoints) endpoint.dispose()
     this.#endpoints = shuffled(found, entropy)
   }
 

@@ -19,7 +19,7 @@ import type { Log } from '../../ports/log.js'
 import type { Endpoint, EndpointDirector } from './endpoint-director.js'
 import type { V2ProxyMetrics } from './v2-proxy-metrics.js'
 
-/** Connections to one member that wait for the next request. */
+/** Maximum idle keep-alive connections per member. */
 const IDLE_CONNECTIONS_MAX = 128
 
 export interface ForwarderOptions {
@@ -27,16 +27,18 @@ export interface ForwarderOptions {
   readonly metrics: V2ProxyMetrics
   readonly log: Log
   readonly dial: DialOptions
-  /** How long the member may take to read the request, ms; 0 = for ever. */
+  /** How long the member may take to read the request, ms; 0 = no timeout. */
   readonly writeTimeoutMs: number
-  /** How long the member may be silent, ms; 0 = for ever, which long polls need. */
+  /** How long the member may be silent, ms; 0 = no timeout, which long polls need. */
   readonly readTimeoutMs: number
 }
 
-/** These describe the framing of the client's request; the body is sent anew in one piece. */
+/**
+ * Framing headers of the client's request. They are dropped because the body is forwarded buffered.
+ */
 const REQUEST_FRAMING = new Set(['content-length', 'expect'])
 const FORWARDED_FOR = 'x-forwarded-for'
-/** The proxy sets these itself. Browsers refuse an answer that has them twice. */
+/** The proxy sets these itself. Browsers reject a response that has them twice. */
 const ACCESS_CONTROL = /^access-control-/
 
 type Header = readonly [name: string, value: string]
@@ -47,7 +49,7 @@ function* headersOf(message: IncomingMessage): Generator<Header> {
     yield [rawHeaders[at] ?? '', rawHeaders[at + 1] ?? '']
 }
 
-/** The headers of a request as a member is to see them. */
+/** The request headers to forward to a member. */
 function requestHeaders(request: IncomingMessage, body: Buffer): string[] {
   const headers: string[] = []
   const forwardedFor: string[] = []
@@ -66,30 +68,30 @@ function requestHeaders(request: IncomingMessage, body: Buffer): string[] {
 }
 
 interface PeerRequestOptions extends RequestOptions {
-  /** Where the agent is to dial. */
+  /** The URL that the agent dials. */
   readonly peerUrl: URL
 }
 
-/** One request of a client on its way to a member, and back. */
-interface Passage {
+/** The state of one client request while it is forwarded. */
+interface Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** What the member is asked for, with the query. */
+  /** The upstream path, including the query. */
   readonly path: string
   readonly body: Buffer
   readonly headers: string[]
-  /** The request that a member has now. */
+  /** The current upstream request. */
   outgoing: ClientRequest | undefined
   /** False once a write may have reached a member: that member may have applied it. */
   mayResend: boolean
   /** Endpoints that the request was directed to. */
   endpointCount: number
   isClientGone: boolean
-  /** The member's answer broke off, and the client's connection was ended for it. */
-  isOver: boolean
+  /** The member's response was cut off, so the proxy closed the client's connection. */
+  isAborted: boolean
 }
 
-/** Passes requests on to the first member that takes them, and its answer back as it comes. */
+/** Forwards a request to the first member that accepts it, and streams the response back. */
 export class V2Forwarder {
   readonly #options: ForwarderOptions
   readonly #agent: PeerAgent
@@ -100,12 +102,12 @@ export class V2Forwarder {
     this.#agent.maxFreeSockets = IDLE_CONNECTIONS_MAX
   }
 
-  /** Ends the connections to the members. */
+  /** Closes the connections to the members. */
   stop(): void {
     this.#agent.destroy()
   }
 
-  /** Answers the request; `access` are headers that the answer gets in any case. */
+  /** Responds to the request. The `access` headers are added to every response. */
   async forward(
     request: IncomingMessage,
     response: ServerResponse,
@@ -123,7 +125,7 @@ export class V2Forwarder {
       return
     }
     const headers = requestHeaders(request, passed.body)
-    const passage: Passage = {
+    const exchange: Exchange = {
       request,
       response,
       headers,
@@ -131,76 +133,79 @@ export class V2Forwarder {
       body: passed.body,
       outgoing: undefined,
       isClientGone: false,
-      isOver: false,
+      isAborted: false,
       mayResend: true,
       endpointCount: 0,
     }
-    this.#watchClient(passage)
-    const answer = await this.#firstAnswer(passage, endpoints)
-    if (passage.isClientGone) {
-      answer?.destroy()
+    this.#watchClient(exchange)
+    const upstream = await this.#firstResponse(exchange, endpoints)
+    if (exchange.isClientGone) {
+      upstream?.destroy()
       return
     }
-    if (answer === undefined) {
-      const text = `unable to get response from ${passage.endpointCount} endpoint(s)`
+    if (upstream === undefined) {
+      const text = `unable to get response from ${exchange.endpointCount} endpoint(s)`
       metrics.dropped(method, 'failed_getting_response')
       log.info(text)
       sendMessageResponse(response, 502, passed.access, `httpproxy: ${text}`)
       return
     }
-    const status = answer.statusCode ?? 0
+    const status = upstream.statusCode ?? 0
     metrics.handled(method, { status, tookMs: performance.now() - startedMs })
     const onBreak = (): void => {
-      passage.isOver = true
+      exchange.isAborted = true
       response.destroy()
     }
-    passBack(answer, response, { access: passed.access, onBreak })
+    relayResponse(upstream, response, { access: passed.access, onBreak })
   }
 
-  /** A client that goes away takes its request back: a watch at the member ends too. */
-  #watchClient(passage: Passage): void {
-    const { request, response } = passage
+  /**
+   * Cancels the upstream request when the client disconnects, which also ends a watch on the
+   * member.
+   */
+  #watchClient(exchange: Exchange): void {
+    const { request, response } = exchange
     response.once('close', () => {
-      if (response.writableFinished || passage.isOver) return
-      passage.isClientGone = true
+      if (response.writableFinished || exchange.isAborted) return
+      exchange.isClientGone = true
       this.#options.log.info('client closed request prematurely', {
         'remote-addr': `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`,
       })
-      passage.outgoing?.destroy()
+      exchange.outgoing?.destroy()
     })
   }
 
-  async #firstAnswer(
-    passage: Passage,
+  async #firstResponse(
+    exchange: Exchange,
     endpoints: readonly Endpoint[],
   ): Promise<IncomingMessage | undefined> {
     const { metrics, log } = this.#options
     for (const endpoint of endpoints) {
-      passage.endpointCount += 1
+      exchange.endpointCount += 1
       try {
-        return await this.#send(passage, endpoint, 'may-retry')
+        return await this.#send(exchange, endpoint, 'may-retry')
       } catch (error) {
-        if (passage.isClientGone) return undefined
-        metrics.dropped(passage.request.method ?? 'GET', 'failed_sending_request')
+        if (exchange.isClientGone) return undefined
+        metrics.dropped(exchange.request.method ?? 'GET', 'failed_sending_request')
         const failure = error instanceof Error ? error : new Error(String(error))
         const text = networkErrorText(failure)
         log.info('failed to direct request', { url: endpoint.text, error: text })
-        const { outgoing } = passage
+        const { outgoing } = exchange
         // A member that closed an idle connection may be healthy.
         if (outgoing === undefined || !isResetOfReusedSocket(outgoing, failure))
           endpoint.markFailed()
-        if (!passage.mayResend) return undefined
+        if (!exchange.mayResend) return undefined
       }
     }
     return undefined
   }
 
   #send(
-    passage: Passage,
+    exchange: Exchange,
     endpoint: Endpoint,
     retry: 'may-retry' | 'no-retry',
   ): Promise<IncomingMessage> {
-    const { request, path, body, headers } = passage
+    const { request, path, body, headers } = exchange
     const options: PeerRequestOptions = {
       method: request.method,
       path,
@@ -211,24 +216,24 @@ export class V2Forwarder {
     }
     return new Promise((resolve, reject) => {
       const outgoing = openRequest(options)
-      passage.outgoing = outgoing
-      this.#limitTimes(outgoing)
+      exchange.outgoing = outgoing
+      this.#setTimeouts(outgoing)
       whenConnected(outgoing, () => {
-        passage.mayResend = isReadMethod(outgoing.method)
+        exchange.mayResend = isReadMethod(outgoing.method)
       })
       outgoing.once('response', resolve)
       outgoing.once('error', (error: NodeJS.ErrnoException) => {
         outgoing.on('error', () => undefined)
-        const mayRetry = retry === 'may-retry' && passage.mayResend && !passage.isClientGone
+        const mayRetry = retry === 'may-retry' && exchange.mayResend && !exchange.isClientGone
         if (mayRetry && isResetOfReusedSocket(outgoing, error))
-          this.#send(passage, endpoint, 'no-retry').then(resolve, reject)
+          this.#send(exchange, endpoint, 'no-retry').then(resolve, reject)
         else reject(error)
       })
       outgoing.end(body)
     })
   }
 
-  #limitTimes(outgoing: ClientRequest): void {
+  #setTimeouts(outgoing: ClientRequest): void {
     const { readTimeoutMs, writeTimeoutMs } = this.#options
     if (readTimeoutMs > 0)
       outgoing.setTimeout(readTimeoutMs, () => outgoing.destroy(new Error('i/o timeout')))
@@ -238,7 +243,7 @@ export class V2Forwarder {
       const begin = (): void => {
         timer = setTimeout(() => outgoing.destroy(new Error('i/o timeout')), writeTimeoutMs)
       }
-      // Dialling has a limit of its own.
+      // Dialling has its own timeout.
       if (socket.connecting) socket.once('connect', begin)
       else begin()
       const settle = (): void => {
@@ -252,25 +257,25 @@ export class V2Forwarder {
   }
 }
 
-/** Sends head and body on as they come; a body that breaks off breaks off at the client too. */
-function passBack(
-  answer: IncomingMessage,
+/** Streams the member's response to the client. If the body is cut off, so is the client's. */
+function relayResponse(
+  upstream: IncomingMessage,
   response: ServerResponse,
   { access, onBreak }: Readonly<{ access: HeaderList; onBreak: () => void }>,
 ): void {
   for (let at = 0; at + 1 < access.length; at += 2)
     response.setHeader(access[at] ?? '', access[at + 1] ?? '')
-  for (const [name, value] of headersOf(answer)) {
+  for (const [name, value] of headersOf(upstream)) {
     const known = name.toLowerCase()
     if (CONNECTION_HEADERS.has(known) || (access.length > 0 && ACCESS_CONTROL.test(known))) continue
     if (known === 'date') response.setHeader(name, value)
     else response.appendHeader(name, value)
   }
-  beginResponse(response, answer.statusCode ?? 502, [])
+  beginResponse(response, upstream.statusCode ?? 502, [])
   response.flushHeaders()
-  answer.on('error', onBreak)
-  answer.once('close', () => {
-    if (!answer.complete) onBreak()
+  upstream.on('error', onBreak)
+  upstream.once('close', () => {
+    if (!upstream.complete) onBreak()
   })
-  answer.pipe(response)
+  upstream.pipe(response)
 }

@@ -2,7 +2,7 @@ import { Counter, Histogram, Registry } from 'prom-client'
 import { registryText } from '../../api/ops/metrics-text.js'
 import { collectProcessMetrics } from '../../api/ops/process-metrics.js'
 
-/** Why a request did not reach a member, or its answer did not come back. */
+/** Why a request did not reach a member, or got no response. */
 export type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response'
 
 const BUCKET_FIRST_SECONDS = 0.0005
@@ -11,7 +11,7 @@ const BUCKET_COUNT = 13
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS', 'TRACE'])
 const labelOf = (method: string): string => (METHODS.has(method) ? method : 'OTHER')
 
-/** What a v2 proxy counts. */
+/** The Prometheus metrics of a v2 proxy. */
 export class V2ProxyMetrics {
   readonly #registry = new Registry()
   readonly #requests: Counter
@@ -55,7 +55,7 @@ export class V2ProxyMetrics {
     this.#requests.inc({ method: labelOf(method) })
   }
 
-  /** The head of a member's answer came after `tookMs`. */
+  /** The headers of a member's response arrived after `tookMs`. */
   handled(method: string, outcome: Readonly<{ status: number; tookMs: number }>): void {
     this.#handled.inc({ method: labelOf(method), code: outcome.status })
     this.#durations.observe({ method: labelOf(method) }, outcome.tookMs / 1000)

@@ -19,16 +19,16 @@ import { EndpointDirector } from './endpoint-director.js'
 import { V2Forwarder } from './v2-forwarder.js'
 import { V2ProxyMetrics } from './v2-proxy-metrics.js'
 
-/** Page of the proxy itself: the endpoints it has now. */
+/** Served by the proxy itself: lists its available endpoints. */
 const CONFIG_PATH = '/v2/config/local/proxy'
 const METRICS_PATH = '/metrics'
 /** How long a client's connection may be idle, ms: etcd's five minutes. */
 const IDLE_MS = 5 * 60 * 1000
 
 export interface V2ProxyOptions {
-  /** `readonly` refuses everything but GET. */
+  /** `readonly` rejects every method but GET. */
   readonly mode: 'on' | 'readonly'
-  /** Base URLs of the members' client listeners; empty when none answers. Must not reject. */
+  /** Fetches the members' client URLs; empty if no member responds. Must not reject. */
   readonly findUrls: () => Promise<readonly string[]>
   readonly failureWaitMs: number
   readonly refreshIntervalMs: number
@@ -43,8 +43,8 @@ export interface V2ProxyOptions {
 }
 
 /**
- * etcd's v2 proxy: an HTTP server that passes every request on to a member of the cluster. It
- * listens nowhere by itself; connections are handed to it.
+ * etcd's v2 proxy: an HTTP server that forwards requests to the members of the cluster. It does not
+ * listen itself; the caller hands it connections.
  */
 export class V2Proxy {
   readonly server: Server
@@ -62,7 +62,7 @@ export class V2Proxy {
       director: this.#director,
       metrics: this.#metrics,
     })
-    // The proxy looks at no Host header; the member that gets the request may.
+    // The proxy does not check the Host header; the member that gets the request may.
     const { corsOrigins } = options
     this.#access = createHttpAccess({ corsOrigins, hostWhitelist: [], isSecure: true })
     this.server = createServer({ keepAliveTimeout: IDLE_MS }, (request, response) =>
@@ -70,7 +70,7 @@ export class V2Proxy {
     )
   }
 
-  /** Resolves once the members were asked for endpoints, found or not. */
+  /** Resolves after the first attempt to fetch the endpoints, even if it found none. */
   start(): Promise<void> {
     return this.#director.start()
   }
@@ -105,7 +105,7 @@ export class V2Proxy {
     }
     const { path } = target
     if (path === METRICS_PATH) {
-      this.#lookAfter(this.#answerMetrics(response), response)
+      this.#closeOnError(this.#serveMetrics(response), response)
       return
     }
     if (this.#options.mode === 'readonly' && request.method !== 'GET') {
@@ -114,11 +114,11 @@ export class V2Proxy {
     }
     const access = this.#access(request.headers.host, request.headers.origin) ?? []
     if (request.method === 'OPTIONS') sendResponse(response, 200, access, '')
-    else if (path === CONFIG_PATH) this.#answerConfig(request, response, access)
+    else if (path === CONFIG_PATH) this.#serveConfig(request, response, access)
     else this.#forward(request, response, { path: formatTarget(target), access })
   }
 
-  /** `path` is what the member is asked for, with the query. */
+  /** `path` is the upstream path, including the query. */
   #forward(
     request: IncomingMessage,
     response: ServerResponse,
@@ -132,19 +132,19 @@ export class V2Proxy {
         return
       }
       const passed = { path, body: body.bytes, access }
-      this.#lookAfter(this.#forwarder.forward(request, response, passed), response)
+      this.#closeOnError(this.#forwarder.forward(request, response, passed), response)
     })
   }
 
-  /** What goes wrong with one request ends its connection, and nothing else. */
-  #lookAfter(answered: Promise<void>, response: ServerResponse): void {
-    answered.catch((error: unknown) => {
-      this.#options.log.error('failed to pass on a request', { error: failureText(error) })
+  /** An error in one request closes only its connection. */
+  #closeOnError(handled: Promise<void>, response: ServerResponse): void {
+    handled.catch((error: unknown) => {
+      this.#options.log.error('failed to forward a request', { error: failureText(error) })
       response.destroy()
     })
   }
 
-  #answerConfig(request: IncomingMessage, response: ServerResponse, access: HeaderList): void {
+  #serveConfig(request: IncomingMessage, response: ServerResponse, access: HeaderList): void {
     if (request.method !== 'GET') {
       sendMethodNotAllowed(response, access, 'GET')
       return
@@ -154,7 +154,7 @@ export class V2Proxy {
     sendResponse(response, 200, headers, `${JSON.stringify({ endpoints })}\n`)
   }
 
-  async #answerMetrics(response: ServerResponse): Promise<void> {
+  async #serveMetrics(response: ServerResponse): Promise<void> {
     const text = await this.#metrics.text()
     sendResponse(response, 200, ['Content-Type', this.#metrics.contentType], text)
   }

@@ -132,7 +132,7 @@ describe('the append stream', () => {
         expect(hex(encoded(encoder, [message])).slice(2)).toBe(hex(alone).slice(2))
       }
     }
-    shared.forget()
+    shared.clear()
     const again = append({ from: 1, to: 2, index: 20, entries: batch })
     expect(hex(encoded(new AppendFrameEncoder(shared), [again]))).toBe(
       hex(encoded(new AppendFrameEncoder(new SharedEntries()), [again])),

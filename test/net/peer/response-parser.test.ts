@@ -14,7 +14,7 @@ interface Seen {
 function parse(pieces: readonly Uint8Array[]): Seen {
   const seen: Seen = { status: 0, headers: {}, body: '', isEnded: false }
   const parser = new ResponseParser({
-    onHead: (status, headers) => {
+    onHeaders: (status, headers) => {
       seen.status = status
       seen.headers = Object.fromEntries(headers)
     },

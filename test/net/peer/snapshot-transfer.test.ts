@@ -194,7 +194,7 @@ describe('a snapshot', () => {
       for await (const _chunk of body);
     }
     one.transport.sendSnapshot(toTwo, { next: () => silence, close: () => undefined })
-    await until(() => two.log.has('refused an incoming snapshot'))
+    await until(() => two.log.has('rejected an incoming snapshot'))
     release()
     await until(() => one.events.snapshots.length === 1)
     expect(one.events.snapshots).toEqual([['failure', 2n]])

@@ -45,13 +45,13 @@ test('large values make room by their size, as they grow too', () => {
 test('a key that was given back is not taken again for two seconds', () => {
   const keys = new LeasedKeys()
   const one = key('one')
-  expect(keys.mayTake('one')).toBe(true)
+  expect(keys.mayAcquire('one')).toBe(true)
   keys.add(one)
   keys.maybeRemove(one)
   vi.advanceTimersByTime(2000)
-  expect(keys.mayTake('one')).toBe(false)
+  expect(keys.mayAcquire('one')).toBe(false)
   vi.advanceTimersByTime(1)
-  expect(keys.mayTake('one')).toBe(true)
+  expect(keys.mayAcquire('one')).toBe(true)
 })
 
 test('ranges of keys, with and without an end', () => {

@@ -6,7 +6,7 @@ import { overlaps, RangeCache } from '../../../src/proxy/grpc/range-cache.js'
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
 function add(cache: RangeCache, name: string, key: string, end = '', revision = 0): void {
-  cache.add(name, { key, end, revision, answer: bytes(name) }, cache.generation)
+  cache.add(name, { key, end, revision, response: bytes(name) }, cache.generation)
 }
 const kindOf = (cache: RangeCache, name: string, revision = 0): string =>
   cache.get(name, revision).kind
@@ -16,7 +16,7 @@ describe('what is kept', () => {
     const cache = new RangeCache()
     expect(kindOf(cache, 'a')).toBe('miss')
     add(cache, 'a', 'a')
-    expect(cache.get('a', 0)).toEqual({ kind: 'hit', answer: bytes('a') })
+    expect(cache.get('a', 0)).toEqual({ kind: 'hit', response: bytes('a') })
   })
 
   test('goes with a write of one of its keys, and only then', () => {
@@ -52,7 +52,7 @@ describe('what is kept', () => {
     const cache = new RangeCache()
     const { generation } = cache
     cache.invalidate({ key: 'a', end: '' })
-    cache.add('a', { key: 'a', end: '', revision: 0, answer: bytes('old') }, generation)
+    cache.add('a', { key: 'a', end: '', revision: 0, response: bytes('old') }, generation)
     expect(kindOf(cache, 'a')).toBe('miss')
   })
 
@@ -71,10 +71,14 @@ describe('what is kept', () => {
     const cache = new RangeCache()
     const large = new Uint8Array(4 * 1024 * 1024 - 10)
     for (let at = 0; at < 20; at++)
-      cache.add(`k${at}`, { key: `k${at}`, end: '', revision: 0, answer: large }, cache.generation)
+      cache.add(
+        `k${at}`,
+        { key: `k${at}`, end: '', revision: 0, response: large },
+        cache.generation,
+      )
     expect(cache.size).toBe(16)
-    const answer = new Uint8Array(large.length + 10)
-    cache.add('huge', { key: 'huge', end: '', revision: 0, answer }, cache.generation)
+    const response = new Uint8Array(large.length + 10)
+    cache.add('huge', { key: 'huge', end: '', revision: 0, response }, cache.generation)
     expect(kindOf(cache, 'huge')).toBe('miss')
   })
 })

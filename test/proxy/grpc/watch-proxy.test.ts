@@ -53,7 +53,7 @@ async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] =
     broadcasts: new WatchBroadcasts({
       client: { watch: () => stream } as unknown as EtcdClient,
       namespace: new KeyNamespace(new Uint8Array(0)),
-      figures: { watchersShared: () => undefined, responsesShared: () => undefined } as never,
+      metrics: { watchersShared: () => undefined, responsesShared: () => undefined } as never,
     }),
     members: { mayRead: () => Promise.resolve() },
     leader: { guard: () => () => undefined },
