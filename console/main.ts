@@ -18,7 +18,10 @@ import { createUsersView } from './views/users-view.js'
 import { createV2View } from './views/v2-view.js'
 import { createWatchView } from './views/watch-view.js'
 
-/** The views by their names in the address. Those in the menu of index.html, and import below keys. */
+/**
+ * The views by their name in the URL: those in the menu of index.html, and `import`, which is
+ * reached from `keys`.
+ */
 const VIEWS: Readonly<Record<string, (options: ViewOptions) => View>> = {
   cluster: createClusterView,
   keys: createKeysView,
@@ -33,7 +36,7 @@ const VIEWS: Readonly<Record<string, (options: ViewOptions) => View>> = {
 }
 const FIRST_VIEW = 'cluster'
 const NOTICE_MS = 6000
-const KNOCK_MS = 2000
+const PROBE_INTERVAL_MS = 2000
 
 const slot = (id: string): HTMLElement => {
   const element = document.getElementById(id)
@@ -41,15 +44,15 @@ const slot = (id: string): HTMLElement => {
   return element
 }
 
-/** Says when the member stops answering, and asks until it answers again. */
+/** Shows a banner when the member stops responding, and polls until it responds again. */
 class Reachability {
   #isReachable = true
   readonly #waiting = new Map<() => void, AbortSignal>()
-  /** Rejects while the member does not answer. */
-  readonly #knock: () => Promise<unknown>
+  /** Rejects while the member is unreachable. */
+  readonly #probe: () => Promise<unknown>
 
-  constructor(knock: () => Promise<unknown>) {
-    this.#knock = knock
+  constructor(probe: () => Promise<unknown>) {
+    this.#probe = probe
   }
 
   report(isReachable: boolean): void {
@@ -57,7 +60,7 @@ class Reachability {
     this.#isReachable = isReachable
     slot('gone').hidden = isReachable
     if (!isReachable) {
-      this.#knockLater()
+      this.#scheduleProbe()
       return
     }
     const callbacks = [...this.#waiting]
@@ -66,23 +69,23 @@ class Reachability {
   }
 
   whenBack(callback: () => void, signal: AbortSignal): void {
-    if (this.#isReachable) setTimeout(callback, KNOCK_MS)
+    if (this.#isReachable) setTimeout(callback, PROBE_INTERVAL_MS)
     else this.#waiting.set(callback, signal)
   }
 
-  #knockLater(): void {
+  #scheduleProbe(): void {
     setTimeout(() => {
       if (this.#isReachable) return
-      this.#knock().catch(() => undefined)
-      this.#knockLater()
-    }, KNOCK_MS)
+      this.#probe().catch(() => undefined)
+      this.#scheduleProbe()
+    }, PROBE_INTERVAL_MS)
   }
 }
 
 const reachability = new Reachability(() => calls.page('version'))
 const calls: MemberCalls = new MemberCalls({
-  base: placeOfApis(),
-  signIn: () => askForUser(),
+  base: apiBaseUrl(),
+  signIn: () => promptSignIn(),
   onUser: showUser,
   onReachable: (isReachable) => reachability.report(isReachable),
   onRevision: (revision) => revisionTimes.note(Date.now(), Number(revision)),
@@ -90,16 +93,16 @@ const calls: MemberCalls = new MemberCalls({
   explainDelay: async () => healthOf(await readCluster(calls)).advice,
 })
 
-/** The console is one folder below the APIs, behind a proxy too. */
-function placeOfApis(): URL {
-  const place = new URL('../', document.baseURI)
-  // Browsers refuse requests to an address with a password in it, as that of the page may have.
-  place.username = ''
-  place.password = ''
-  return place
+/** The console is served one path segment below the APIs, also behind a proxy. */
+function apiBaseUrl(): URL {
+  const url = new URL('../', document.baseURI)
+  // The page's URL may contain credentials, and browsers reject requests to such a URL.
+  url.username = ''
+  url.password = ''
+  return url
 }
 
-const askForUser = (): Promise<boolean> =>
+const promptSignIn = (): Promise<boolean> =>
   askInDialog({
     title: 'Sign in',
     text: [h('p', {}, 'Authentication is enabled on this cluster.')],
@@ -118,7 +121,7 @@ function showUser(): void {
     open()
   })
   slot('user').replaceChildren(...(calls.user === undefined ? [] : [calls.user, ' ', signOut]))
-  if (calls.user !== undefined) nameMember().catch(() => undefined)
+  if (calls.user !== undefined) showMemberName().catch(() => undefined)
 }
 
 let noticeTimer: ReturnType<typeof setTimeout> | undefined
@@ -130,7 +133,8 @@ const page: Page = {
     noticeTimer = setTimeout(() => slot('notice').replaceChildren(), NOTICE_MS)
   },
   go(address, isNew = true) {
-    // Not by `location.hash`: where the page's address has a password in it, Firefox says nothing of the first change.
+    // Avoids `location.hash`: if the page's URL contains a password, Firefox fires no event for the
+    // first change.
     if (isNew && location.hash !== address) history.pushState(null, '', address)
     else history.replaceState(null, '', address)
     show()
@@ -140,7 +144,7 @@ const page: Page = {
 
 let shown: { readonly name: string; readonly view: View; readonly end: AbortController } | undefined
 
-/** Shows what the address says. */
+/** Renders the view that the URL names. */
 function show(): void {
   const { view: name, parameters } = readAddress(location.hash)
   const create = VIEWS[name]
@@ -164,7 +168,7 @@ function show(): void {
   shown.view.show(parameters)
 }
 
-/** Begins the view anew: for another user, everything may be different. */
+/** Recreates the view, because another user may see different data. */
 function open(): void {
   shown?.end.abort()
   shown = undefined
@@ -172,7 +176,7 @@ function open(): void {
 }
 
 /** Shows the name of the member that serves this page, if the user may read it. */
-async function nameMember(): Promise<void> {
+async function showMemberName(): Promise<void> {
   const { header, members = [] } = await calls.call<MemberListAnswer>('cluster/member/list', {
     linearizable: false,
   })
@@ -186,21 +190,21 @@ async function offerV2(): Promise<void> {
 }
 
 slot('menu').addEventListener('click', ({ target }) => {
-  // Browsers do nothing for the address that is shown already: then it is loaded anew.
+  // Browsers ignore a link to the current URL, so reload the view explicitly.
   if (target instanceof HTMLAnchorElement && target.hash === location.hash) show()
 })
-nameMember().catch(() => undefined)
+showMemberName().catch(() => undefined)
 offerV2().catch(() => undefined)
 for (const skip of document.querySelectorAll('.skip')) {
   skip.addEventListener('click', (event) => {
-    // The address says which view is shown, not where on the page one is.
+    // The URL fragment selects the view, so it cannot be used as an anchor.
     event.preventDefault()
     slot('main').focus()
   })
 }
 slot('shortcuts').addEventListener('click', () => void showShortcuts())
 listenForShortcuts()
-// What a button did and no one waited for.
+// Reports the errors of event handlers that nothing awaits.
 window.addEventListener('unhandledrejection', (event) => {
   if (!isAborted(event.reason)) page.notify(messageOf(event.reason))
 })

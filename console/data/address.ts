@@ -1,9 +1,9 @@
 import type { ByteString } from './byte-string.js'
 
-/** What the part of the address behind `#` says: a view, and what it shows. */
+/** The parsed URL fragment: a view and its parameters. */
 export interface Address {
   readonly view: string
-  /** Bytes, since keys are. */
+  /** The values are byte strings, because keys are. */
   readonly parameters: Readonly<Record<string, ByteString>>
 }
 
@@ -15,7 +15,7 @@ const percent = (bytes: ByteString): string =>
     (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
   )
 
-/** Browsers write what is not ASCII as percent escapes, so there is one character a byte. */
+/** Browsers percent-encode non-ASCII characters, so the result has one character per byte. */
 const unpercent = (text: string): ByteString =>
   text.replace(/%([0-9a-f]{2})/gi, (_, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 16)),

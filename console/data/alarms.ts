@@ -1,5 +1,5 @@
 export interface Alarm {
-  /** Left out for an alarm of the whole cluster. */
+  /** Omitted for a cluster-wide alarm. */
   readonly memberID?: string | undefined
   readonly alarm: string
 }
@@ -7,8 +7,8 @@ export interface Alarm {
 const ALARM = /^(?:memberID:(\d+) )?alarm:(\w+)/
 
 /**
- * The alarms among the errors in a member's status. A request for alarms goes through the log: it
- * would be written on every disk, and has no answer without a quorum.
+ * Extracts the alarms from the errors in a member's status. An Alarm request would go through the
+ * Raft log: it is written to every member's disk and gets no response without a quorum.
  */
 export const alarmsOf = (errors: readonly string[]): Alarm[] =>
   errors.flatMap((text) => {

@@ -1,6 +1,6 @@
 /**
- * Keys and values are bytes. The console holds them as strings of one character a byte: these can
- * be compared, joined and used as names in a map, and `btoa` takes them as they are.
+ * Keys and values are bytes. The console holds them as strings with one character per byte, which
+ * can be compared, concatenated, used as map keys and passed to `btoa`.
  */
 export type ByteString = string
 
@@ -25,7 +25,7 @@ export function toBytes(text: ByteString): Uint8Array<ArrayBuffer> {
 
 export const fromText = (text: string): ByteString => fromBytes(encoder.encode(text))
 
-/** The text that the bytes are in UTF-8; undefined = they are none. */
+/** Decodes the bytes as UTF-8; undefined = invalid UTF-8. */
 export function toText(bytes: ByteString): string | undefined {
   try {
     return strictDecoder.decode(toBytes(bytes))
@@ -34,18 +34,18 @@ export function toText(bytes: ByteString): string | undefined {
   }
 }
 
-/** The first bytes, without a part of a character of UTF-8 at their end. */
+/** Truncates to `lengthMax` bytes without splitting a UTF-8 character. */
 export function startOf(bytes: ByteString, lengthMax: number): ByteString {
   let end = lengthMax
   while (end > lengthMax - 3 && (bytes.charCodeAt(end) & 0xc0) === 0x80) end--
   return bytes.slice(0, end)
 }
 
-/** As the gateway has them. A field that is empty is left out of its answers. */
+/** The JSON gateway encodes bytes as base64 and omits empty fields from its responses. */
 export const fromBase64 = (text: string | undefined): ByteString => atob(text ?? '')
 export const toBase64 = (bytes: ByteString): string => btoa(bytes)
 
-/** The end of the range of all keys with this prefix; `\0` = it has none. */
+/** The range end for all keys with this prefix; `\0` = unbounded. */
 export function prefixEnd(prefix: ByteString): ByteString {
   let length = prefix.length
   while (length > 0 && prefix.charCodeAt(length - 1) === 0xff) length--
@@ -53,5 +53,5 @@ export function prefixEnd(prefix: ByteString): ByteString {
   return prefix.slice(0, length - 1) + String.fromCharCode(prefix.charCodeAt(length - 1) + 1)
 }
 
-/** The first key behind this one. */
+/** The smallest key after this one. */
 export const keyAfter = (key: ByteString): ByteString => `${key}\0`

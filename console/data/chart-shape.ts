@@ -1,7 +1,7 @@
-/** How figures over time become lines, words and rows. */
+/** Converts time series to SVG paths, text summaries and table rows. */
 import { HOUR_MS, type Point, type Series } from './history.js'
 
-/** Where a chart is drawn: an hour wide, from 0 to `top` high. */
+/** The drawing area: the x axis covers one hour, the y axis 0 to `top`. */
 export interface Frame {
   readonly endMs: number
   readonly top: number
@@ -11,7 +11,7 @@ export interface Frame {
   readonly gapMs: number
 }
 
-/** The lowest of 1, 2 and 5 times a power of ten that is not below any value. */
+/** The top of the y axis: the lowest of 1, 2 or 5 times a power of ten that covers all values. */
 export function topOf(values: readonly (number | undefined)[], base: Series['base']): number {
   const highest = values.reduce<number>((most, value) => Math.max(most, value ?? 0), 0)
   if (highest === 0) return 1
@@ -21,7 +21,7 @@ export function topOf(values: readonly (number | undefined)[], base: Series['bas
   return step * power * unit
 }
 
-/** The known points of the hour in runs without a hole. */
+/** Splits the known points of the last hour into runs without gaps. */
 function runsOf(points: readonly Point[], { endMs, gapMs }: Frame): Required<Point>[][] {
   const runs: Required<Point>[][] = []
   let last = Number.NEGATIVE_INFINITY
@@ -34,21 +34,21 @@ function runsOf(points: readonly Point[], { endMs, gapMs }: Frame): Required<Poi
   return runs
 }
 
-/** What is drawn, as SVG paths: lines, and points that have no neighbour. */
+/** The SVG paths for the lines and for isolated points. */
 export function pathsOf(
   points: readonly Point[],
   frame: Frame,
 ): { readonly line: string; readonly dots: string } {
   const { endMs, top, width, height } = frame
-  const place = ({ timeMs, value = 0 }: Point): string => {
+  const coordinates = ({ timeMs, value = 0 }: Point): string => {
     const x = width * (1 - (endMs - timeMs) / HOUR_MS)
     return `${x.toFixed(1)} ${(height - (value / top) * height).toFixed(1)}`
   }
   let [line, dots] = ['', '']
   for (const run of runsOf(points, frame)) {
-    const path = `M${run.map(place).join('L')}`
+    const path = `M${run.map(coordinates).join('L')}`
     if (run.length > 1) line += path
-    // A line without length, which has round ends.
+    // A zero-length line, which its round caps turn into a dot.
     else dots += `${path}h0`
   }
   return { line, dots }
@@ -57,7 +57,7 @@ export function pathsOf(
 /** `14:05`. */
 export const clockText = (timeMs: number): string => new Date(timeMs).toTimeString().slice(0, 5)
 
-/** What a chart shows, for those who do not see it. */
+/** Describes a chart for screen readers. */
 export function summaryText({ text }: Series, points: readonly Point[]): string {
   const known = points.flatMap(({ timeMs, value }) =>
     value === undefined ? [] : [{ timeMs, value }],
@@ -79,7 +79,7 @@ export function summaryText({ text }: Series, points: readonly Point[]): string 
 
 const ROW_MS = 300_000
 
-/** The highest value of each five minutes, the newest first; undefined = none is known. */
+/** The maximum of each five-minute interval, newest first; undefined = no data. */
 export function rowsOf(
   members: readonly (readonly Point[])[],
   endMs: number,

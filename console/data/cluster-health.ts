@@ -1,21 +1,21 @@
 import { quorumOf, type Voters, votesText } from './quorum.js'
 
-/** What one member knows of its cluster. */
+/** The cluster as one member sees it. */
 export interface ClusterView {
   readonly voters: Voters
-  /** The names of the members that it is not connected to, learners too. */
+  /** Names of the members that this member is not connected to, including learners. */
   readonly missing: readonly string[]
   readonly memberCount: number
   readonly hasLeader: boolean
-  /** `ok`, or why the member says that it is not healthy. */
+  /** `ok`, or the reason that the member gives for being unhealthy. */
   readonly health: string
 }
 
 export interface ClusterHealth {
-  /** `weak`: it works, and a member is down. */
+  /** `weak`: the cluster works, but a member is down. */
   readonly kind: 'good' | 'weak' | 'bad'
   readonly text: string
-  /** What is missing and what to do; undefined = nothing. */
+  /** The problem and its remedy; undefined = no problem. */
   readonly advice?: string
 }
 
@@ -25,7 +25,7 @@ function listText(names: readonly string[], conjunction: 'and' | 'or'): string {
   return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} ${conjunction} ${last}`
 }
 
-/** The health of the cluster, which is more than that of the member that serves the page. */
+/** The health of the whole cluster, not just of the member that serves the page. */
 export function clusterHealth(view: ClusterView): ClusterHealth {
   const { voters, missing, memberCount, hasLeader, health } = view
   const needed = quorumOf(voters.count)

@@ -3,26 +3,26 @@ import Papa from 'papaparse'
 
 const SEPARATORS = [',', ';', '\t'] as const
 type Separator = (typeof SEPARATORS)[number]
-/** What Excel reads the separator from, if it is the first line. */
+/** Excel's optional first line that declares the separator. */
 const SEPARATOR_LINE = /^sep=([,;\t])\r?\n/i
 /** The first line ends with a lone CR, as in files from Excel for Mac. */
 const ENDS_LINES_WITH_CR = /^[^\r\n]*\r(?!\n)/
 
 export interface CsvRow {
-  /** Where it begins in the file, from 1. */
+  /** The 1-based line on which the row starts. */
   readonly line: number
   readonly cells: readonly string[]
 }
 
-/** A file's rows by the names of its columns. */
+/** A file's column names and rows. */
 export interface CsvTable {
   readonly columns: readonly string[]
   readonly rows: readonly CsvRow[]
 }
 
 /**
- * The table of a CSV file. Its first line names the columns, of which one is `needed`; that also
- * shows what separates them. Throws with the line that cannot be read.
+ * Parses a CSV file. The header line must contain the column `needed`, which is also how the
+ * separator is detected. Errors name the offending line.
  */
 export function readCsv(text: string, needed: string): CsvTable {
   const [given = '', named] = SEPARATOR_LINE.exec(text) ?? []

@@ -1,8 +1,9 @@
 import { type ByteString, fromBase64, fromText, toBase64, toText } from './byte-string.js'
 
 /**
- * How a value goes into a field for text and comes back without other changes than the user's. Such
- * a field makes every line break `\n`, so a value with both kinds is edited as base64.
+ * How a value is encoded in a textarea so that only the user's edits change it. A textarea
+ * normalizes line breaks to `
+ * `, so a value with mixed line breaks is edited as base64.
  */
 export type EditForm = 'text' | 'text with \\r\\n' | 'base64'
 
@@ -16,7 +17,7 @@ export function editFormOf(value: ByteString): EditForm {
 export const editedText = (form: EditForm, value: ByteString): string =>
   form === 'base64' ? toBase64(value) : (toText(value) ?? '').replaceAll('\r\n', '\n')
 
-/** Throws when the text is no base64. */
+/** Throws on invalid base64. */
 export function valueOfEdited(form: EditForm, text: string): ByteString {
   if (form === 'text') return fromText(text)
   if (form === 'text with \\r\\n') return fromText(text.replaceAll('\n', '\r\n'))

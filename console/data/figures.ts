@@ -1,8 +1,8 @@
-/** Numbers as people read them. */
+/** Formats numbers for display. */
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
-/** Units of 1,024: quotas are given in them. */
+/** Uses binary units, as quotas do. */
 export function sizeText(bytes: number): string {
   let size = bytes
   let unit = 0
@@ -35,7 +35,7 @@ export function durationText(seconds: number): string {
   return shown.map(([amount, unit]) => `${amount} ${unit}`).join(' ')
 }
 
-/** Seconds of a latency, from a histogram whose buckets double. */
+/** Formats a latency in seconds. The precision is low because histogram buckets double in width. */
 export function latencyText(seconds: number | undefined): string {
   if (seconds === undefined) return '–'
   if (seconds >= 1) return `${seconds.toFixed(1)} s`

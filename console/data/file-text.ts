@@ -1,15 +1,15 @@
-/** The text of a file, however it was saved. */
+/** Detects the encoding of a text file and decodes it. */
 
-/** What spreadsheets save as CSV unless they are asked for UTF-8. */
+/** The encoding in which spreadsheets save CSV by default. */
 const LEGACY = 'windows-1252'
 
 /**
- * Reads UTF-8 and UTF-16, with a byte order mark or without. Throws for any other encoding, and says
- * where: what a byte beyond ASCII stands for is not to be guessed.
+ * Decodes UTF-8 and UTF-16, with or without a byte order mark. For any other encoding, throws an
+ * error that names the line, instead of guessing what non-ASCII bytes mean.
  */
 export function textOfFile(bytes: Uint8Array<ArrayBuffer>): string {
   const [first = 1, second = 1] = bytes
-  // No file of keys begins with a zero byte, or has one behind its first character.
+  // An import file starts with an ASCII character, so a zero in its first two bytes means UTF-16.
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) {
     return new TextDecoder('utf-16le').decode(bytes)
   }
@@ -19,12 +19,12 @@ export function textOfFile(bytes: Uint8Array<ArrayBuffer>): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   } catch {
-    throw new Error(reasonOf(bytes))
+    throw new Error(encodingErrorMessage(bytes))
   }
 }
 
-function reasonOf(bytes: Uint8Array<ArrayBuffer>): string {
-  const at = firstBroken(bytes)
+function encodingErrorMessage(bytes: Uint8Array<ArrayBuffer>): string {
+  const at = firstInvalidOffset(bytes)
   const line = bytes.subarray(0, at).reduce((count, byte) => count + (byte === 10 ? 1 : 0), 1)
   const character = new TextDecoder(LEGACY).decode(bytes.subarray(at, at + 1))
   return (
@@ -33,29 +33,31 @@ function reasonOf(bytes: Uint8Array<ArrayBuffer>): string {
   )
 }
 
-/** Where the first character is that UTF-8 does not have: what is before it is good. */
-function firstBroken(bytes: Uint8Array<ArrayBuffer>): number {
-  // Between a length that is good, but for a character that may not have ended, and one that is not.
+/** The offset of the first invalid UTF-8 sequence. */
+function firstInvalidOffset(bytes: Uint8Array<ArrayBuffer>): number {
+  // Binary search. `good` is a length that is valid apart from a truncated last character.
   let [good, bad] = [0, bytes.length + CHARACTER_BYTES_MAX]
   while (good + 1 < bad) {
     const middle = (good + bad) >> 1
-    if (wholeStart(bytes, middle) !== undefined) good = middle
+    if (validPrefixLength(bytes, middle) !== undefined) good = middle
     else bad = middle
   }
-  return wholeStart(bytes, good) ?? 0
+  return validPrefixLength(bytes, good) ?? 0
 }
 
 const CHARACTER_BYTES_MAX = 4
 
-/** The length without the last bytes, if they are all that is no UTF-8. */
-function wholeStart(bytes: Uint8Array<ArrayBuffer>, length: number): number | undefined {
+/**
+ * Shortens `length` by up to three bytes until the prefix is valid UTF-8; undefined = it never is.
+ */
+function validPrefixLength(bytes: Uint8Array<ArrayBuffer>, length: number): number | undefined {
   for (let end = length; end > length - CHARACTER_BYTES_MAX && end >= 0; end--) {
-    if (end <= bytes.length && isText(bytes.subarray(0, end))) return end
+    if (end <= bytes.length && isUtf8(bytes.subarray(0, end))) return end
   }
   return undefined
 }
 
-function isText(bytes: Uint8Array<ArrayBuffer>): boolean {
+function isUtf8(bytes: Uint8Array<ArrayBuffer>): boolean {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes)
     return true

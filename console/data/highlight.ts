@@ -1,6 +1,6 @@
 import { isJson } from './value-forms.js'
 
-/** The languages whose parts are shown in colours. */
+/** The languages that have syntax highlighting. */
 export type Language = 'json' | 'yaml' | 'toml' | 'xml'
 
 export interface Piece {
@@ -8,13 +8,13 @@ export interface Piece {
   readonly text: string
 }
 
-/** Lines that are looked at to guess a language, and how many of them must fit. */
-const LINES_LOOKED_AT = 40
-const FITTING = 0.8
+/** The number of lines sampled to guess a language, and the fraction of them that must match. */
+const SAMPLED_LINES = 40
+const MATCH_RATIO_MIN = 0.8
 const TOML_LINE = /^\s*(?:\[[^\]]+\]+|[\w."'-]+(?: [\w."'-]+)*\s*=\s*\S.*)$/
 const YAML_LINE = /^\s*(?:---.*|-(?: .*)?|[^\s:#][^:]*:(?: .*)?)$/
 
-/** A guess: a wrong one only gives colours where there should be none. */
+/** A heuristic: a wrong guess only causes spurious highlighting. */
 export function languageOf(text: string): Language | undefined {
   const start = text.slice(0, 8192)
   if (/^\s*(?:[{["]|-?\d+\s*$)/.test(start) && isJson(text)) return 'json'
@@ -22,18 +22,19 @@ export function languageOf(text: string): Language | undefined {
   const lines = start
     .split('\n')
     .filter((line) => /^\s*[^\s#]/.test(line))
-    .slice(0, LINES_LOOKED_AT)
+    .slice(0, SAMPLED_LINES)
   const fits = (rule: RegExp): boolean =>
-    lines.length > 0 && lines.filter((line) => rule.test(line)).length >= lines.length * FITTING
+    lines.length > 0 &&
+    lines.filter((line) => rule.test(line)).length >= lines.length * MATCH_RATIO_MIN
   if (fits(TOML_LINE) && lines.some((line) => line.includes('='))) return 'toml'
   const isYaml = lines.some((line) => /^[^:]+:(?: |$)/.test(line)) && text.trim().includes('\n')
   return isYaml && fits(YAML_LINE) ? 'yaml' : undefined
 }
 
 /**
- * What a line begins with, and its key. Here and below no rule looks at the same characters again and
- * again: a string or a comment without an end goes to the end of the line or text. A hostile value
- * must not hold up the page.
+ * Matches a line's indentation and key. These patterns and those below avoid rescanning input, so
+ * that a hostile value cannot freeze the page: an unterminated string or comment extends to the end
+ * of the line or text.
  */
 const KEYS: Readonly<Record<'yaml' | 'toml', RegExp>> = {
   yaml: /^([ \t]*(?:- +)*)("[^"]*"|'[^']*'|[\w./$@*<~][^:#]*)(?=:(?:\s|$))/,
@@ -45,32 +46,32 @@ const TOKENS: Readonly<Record<'json' | 'line' | 'xml', RegExp>> = {
   xml: /(?<comment><!--[\s\S]*?(?:-->|$))|(?<key><[/?!]?[\w:.-]{1,99}|[/?]?>)|(?<=\s)(?<word>[\w:.-]{1,99})(?==["'])|(?<string>(?<==)(?:"[^"<]*"?|'[^'<]*'?))/g,
 }
 
-/** The same text in pieces. */
+/** Splits the text into tokens. */
 export function highlight(language: Language, text: string): Piece[] {
   if (language === 'json' || language === 'xml') return tokensOf(TOKENS[language], text)
   return text.split('\n').flatMap((line, at) => {
     const [start = '', indent = '', key = ''] = KEYS[language].exec(line) ?? []
-    const pieces: Piece[] = [{ kind: 'plain', text: (at === 0 ? '' : '\n') + indent }]
-    if (key !== '') pieces.push({ kind: 'key', text: key })
-    return [...pieces, ...tokensOf(TOKENS.line, line.slice(start.length))]
+    const result: Piece[] = [{ kind: 'plain', text: (at === 0 ? '' : '\n') + indent }]
+    if (key !== '') result.push({ kind: 'key', text: key })
+    return [...result, ...tokensOf(TOKENS.line, line.slice(start.length))]
   })
 }
 
 const KINDS = ['key', 'string', 'number', 'word', 'comment'] as const
 
 function tokensOf(tokens: RegExp, text: string): Piece[] {
-  const pieces: Piece[] = []
+  const result: Piece[] = []
   let from = 0
   const plainTo = (end: number): void => {
-    if (end > from) pieces.push({ kind: 'plain', text: text.slice(from, end) })
+    if (end > from) result.push({ kind: 'plain', text: text.slice(from, end) })
   }
   for (const match of text.matchAll(tokens)) {
     const kind = KINDS.find((name) => match.groups?.[name] !== undefined)
     if (kind === undefined) continue
     plainTo(match.index)
-    pieces.push({ kind, text: match[0] })
+    result.push({ kind, text: match[0] })
     from = match.index + match[0].length
   }
   plainTo(text.length)
-  return pieces
+  return result
 }

@@ -1,11 +1,11 @@
-/** The last hour of a member as charts need it: figures by time, with holes where there are none. */
+/** A member's metrics of the last hour, as time series that may have gaps. */
 import { countText, latencyText, rateText, sizeText } from './figures.js'
 
 export const HOUR_MS = 3_600_000
 
-/** What the method History answers. Lists are of the same length, the newest last; -1 = unknown. */
+/** The response of the History method. The arrays have equal length, newest last; -1 = unknown. */
 export interface HistoryAnswer {
-  /** Left out where there are samples. */
+  /** Omitted if the response has samples. */
   readonly outcome?: 'UNREACHABLE' | 'NOT_OFFERED'
   readonly interval_ms?: number
   readonly age_ms?: number
@@ -21,14 +21,14 @@ export interface HistoryAnswer {
 }
 type Field = Exclude<keyof HistoryAnswer, 'outcome' | 'interval_ms' | 'age_ms'>
 
-/** One figure over time. */
+/** Describes one charted metric. */
 export interface Series {
   readonly field: Field
   readonly title: string
-  /** What a sample of 1 is in the unit that `text` takes; `per-second`: it is a count. */
+  /** Converts a sample to the unit that `text` takes; `per-second` turns a count into a rate. */
   readonly scale: number | 'per-second'
   readonly text: (value: number) => string
-  /** Sizes have scales of 1,024. */
+  /** 1,024 for byte sizes. */
   readonly base: 10 | 1024
 }
 
@@ -54,36 +54,36 @@ export const SERIES: readonly Series[] = [
   { field: 'memory_kibibytes', title: 'Memory', ...SIZE },
 ]
 
-/** A figure at a moment; undefined = it is not known. */
+/** A metric's value at one time; undefined = unknown. */
 export interface Point {
   readonly timeMs: number
   readonly value: number | undefined
 }
 
-/** Time by the clock of the browser, and the answer's raw samples at that time. */
+/** A time by the browser's clock, and the response's raw samples for that time. */
 interface Moment {
   readonly timeMs: number
   readonly samples: Readonly<Partial<Record<Field, number>>>
 }
 
 /**
- * What is known of one member. It forgets its last hour when it is started again, and the console
- * does not: what was seen before stays, with a hole behind it.
+ * The samples of one member. A member loses its history when it restarts, but the console keeps the
+ * samples it has already received, followed by a gap.
  */
 export class MemberHistory {
   #moments: readonly Moment[] = []
   #intervalMs = 10_000
-  /** `waiting`: there was no answer yet. */
+  /** `waiting`: no response yet. */
   state: 'waiting' | 'known' | 'down' | 'not-offered' = 'waiting'
 
-  /** From one sample to the next. Points further apart have a hole between them. */
+  /** The sampling interval. Points further apart have a gap between them. */
   get intervalMs(): number {
     return this.#intervalMs
   }
 
-  take(answer: HistoryAnswer, nowMs: number): void {
-    if (answer.outcome === undefined) this.#add(answer, nowMs)
-    else this.state = answer.outcome === 'NOT_OFFERED' ? 'not-offered' : 'down'
+  take(response: HistoryAnswer, nowMs: number): void {
+    if (response.outcome === undefined) this.#add(response, nowMs)
+    else this.state = response.outcome === 'NOT_OFFERED' ? 'not-offered' : 'down'
   }
 
   points({ field, scale }: Series): readonly Point[] {
@@ -94,13 +94,13 @@ export class MemberHistory {
     })
   }
 
-  #add(answer: HistoryAnswer, nowMs: number): void {
+  #add(response: HistoryAnswer, nowMs: number): void {
     this.state = 'known'
-    this.#intervalMs = answer.interval_ms ?? this.#intervalMs
-    const { length } = answer.watchers ?? []
-    const newestMs = nowMs - (answer.age_ms ?? 0)
+    this.#intervalMs = response.interval_ms ?? this.#intervalMs
+    const { length } = response.watchers ?? []
+    const newestMs = nowMs - (response.age_ms ?? 0)
     const fresh = Array.from({ length }, (_, at): Moment => {
-      const samples = SERIES.map(({ field }) => [field, answer[field]?.[at]] as const)
+      const samples = SERIES.map(({ field }) => [field, response[field]?.[at]] as const)
       return {
         timeMs: newestMs - (length - 1 - at) * this.#intervalMs,
         samples: Object.fromEntries(samples),

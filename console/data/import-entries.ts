@@ -1,4 +1,4 @@
-/** The keys in a file that is to be imported. */
+/** Parses the keys of an import file. */
 import { type ByteString, fromBase64, fromText } from './byte-string.js'
 import { unescapeFormula } from './csv.js'
 import { readCsv } from './csv-table.js'
@@ -10,22 +10,22 @@ export interface ImportEntry {
   readonly value: ByteString
 }
 
-/** How keys and values of a JSON file are written; `file` = as its form says. */
+/** The encoding of keys and values in a JSON file; `file` = inferred from the file's format. */
 export const JSON_ENCODINGS = ['file', 'text', 'base64'] as const
 export type JsonEncoding = (typeof JSON_ENCODINGS)[number]
 
 interface Found extends ImportEntry {
-  /** For messages: a line, or the number of a key. */
+  /** For error messages: a line number or the ordinal of a key. */
   readonly place: string
 }
 
 export interface ImportFile {
   readonly entries: readonly ImportEntry[]
-  /** What was read in another way than it stands in the file. */
+  /** Warnings about data that is not imported exactly as it is in the file. */
   readonly notes: readonly string[]
 }
 
-/** Reads a file of keys. Throws with the place that cannot be read. */
+/** Parses a CSV or JSON file of keys. Errors name the offending line or key. */
 export function readImport(text: string, encoding: JsonEncoding): ImportFile {
   if (text.trim() === '') throw new Error('The file is empty.')
   const isJson = /^\s*[{[]/.test(text)
@@ -52,8 +52,8 @@ function csvEntries(text: string, notes: string[]): Found[] {
     columns.indexOf(name),
   )
   if (valueAt === undefined || valueAt < 0) throw new Error('Line 1 has no column “value”.')
-  // Editors of Windows make all line breaks alike, also those in values.
-  const wereMadeAlike = !/(^|[^\r])\n/.test(text)
+  // Windows editors convert all line breaks to CRLF, including those inside values.
+  const isAllCrlf = !/(^|[^\r])\n/.test(text)
   let hasBreaks = false
   const entries = rows.map(({ line, cells }) => {
     const place = `Line ${line}`
@@ -66,9 +66,9 @@ function csvEntries(text: string, notes: string[]): Found[] {
       throw new Error(`${place} has the encoding “${encoding}”. It is text or base64.`)
     }
     hasBreaks ||= cell.includes('\r\n')
-    return { key, value: fromText(wereMadeAlike ? cell.replaceAll('\r\n', '\n') : cell), place }
+    return { key, value: fromText(isAllCrlf ? cell.replaceAll('\r\n', '\n') : cell), place }
   })
-  if (hasBreaks && wereMadeAlike) {
+  if (hasBreaks && isAllCrlf) {
     notes.push('Line breaks in values are written as \\n: the file has \\r\\n everywhere.')
   }
   return entries
@@ -86,17 +86,18 @@ type Pair = Readonly<{ key?: unknown; value?: unknown }>
 
 function jsonEntries(text: string, given: JsonEncoding): Found[] {
   const document = parse(text)
-  const isOfEtcd = !Array.isArray(document) && Array.isArray((document as { kvs?: unknown }).kvs)
-  const encoding = given === 'file' ? (isOfEtcd ? 'base64' : 'text') : given
-  const list = isOfEtcd ? (document as { kvs: unknown[] }).kvs : document
+  const isEtcdFormat =
+    !Array.isArray(document) && Array.isArray((document as { kvs?: unknown }).kvs)
+  const encoding = given === 'file' ? (isEtcdFormat ? 'base64' : 'text') : given
+  const list = isEtcdFormat ? (document as { kvs: unknown[] }).kvs : document
   const pairs: Pair[] = Array.isArray(list)
     ? list.map((one) => (typeof one === 'object' && one !== null ? (one as Pair) : {}))
     : Object.entries(list as object).map(([key, value]) => ({ key, value }))
-  // etcd leaves out what is empty, but hardly all values are.
-  if (isOfEtcd && pairs.length > 0 && pairs.every(({ value }) => value === undefined)) {
+  // etcd omits empty values, but it is unlikely that all values are empty.
+  if (isEtcdFormat && pairs.length > 0 && pairs.every(({ value }) => value === undefined)) {
     throw new Error('No key in this file has a value. Was it made with --keys-only?')
   }
-  return pairs.map(({ key = '', value = isOfEtcd ? '' : undefined }, at) => {
+  return pairs.map(({ key = '', value = isEtcdFormat ? '' : undefined }, at) => {
     const place = `Key ${at + 1} of the file`
     if (typeof key !== 'string') throw new Error(`${place} is no text.`)
     if (typeof value !== 'string') {
@@ -118,7 +119,7 @@ function parse(text: string): object {
   }
 }
 
-/** The keys that begin with `prefix`, with `target` in its place. */
+/** Selects the keys that start with `prefix` and replaces that prefix with `target`. */
 export function movedEntries(
   entries: readonly ImportEntry[],
   { prefix, target }: Readonly<{ prefix: ByteString; target: ByteString }>,

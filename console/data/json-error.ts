@@ -5,8 +5,8 @@ const TOKEN =
   /[ \t\r\n]*(?:("[^"\\\n]*(?:\\[^\n][^"\\\n]*)*")|(-?\d[\d.eE+-]*|true|false|null)|([{}[\],:]))/y
 
 /**
- * The line where a text stops being JSON, from 1. Browsers name the place in different words, and
- * Chromium names none in short texts.
+ * The 1-based line of the first JSON syntax error. Browsers word the position differently, and
+ * Chromium omits it for short input.
  */
 export function jsonErrorLine(text: string): number {
   const open: string[] = []
@@ -17,12 +17,13 @@ export function jsonErrorLine(text: string): number {
     const [all, string, literal, sign = ''] = TOKEN.exec(text) ?? []
     const token: Token = { string, literal, sign }
     const next: Expected | undefined =
-      all === undefined ? undefined : following(expected, open, token)
+      all === undefined ? undefined : nextExpected(expected, open, token)
     if (all === undefined || next === undefined) break
     expected = next
     good += all.length
   }
-  // What is wrong may stand some lines below the last good token; the end of the text is no line.
+  // The error may be several lines after the last valid token. At the end of the input, report the
+  // last non-blank line.
   const wrong = good + text.slice(good).search(/\S|$/)
   const at = wrong < text.length ? wrong : text.trimEnd().length
   return text.slice(0, at).split('\n').length
@@ -34,8 +35,8 @@ interface Token {
   readonly sign: string
 }
 
-/** Undefined = the token may not stand there. */
-function following(expected: Expected, open: string[], token: Token): Expected | undefined {
+/** The parser state after `token`; undefined = the token is not allowed here. */
+function nextExpected(expected: Expected, open: string[], token: Token): Expected | undefined {
   const { string, literal, sign } = token
   const takesValue = expected === 'value' || expected === 'value or ]'
   const takesName = expected === 'name' || expected === 'name or }'

@@ -1,43 +1,45 @@
 import type { ByteString } from './byte-string.js'
 
 const RECENT_MAX = 10
-/** The oldest pins go when there are more. */
+/** The oldest pins are dropped beyond this limit. */
 const PINNED_MAX = 50
 
-/** As `localStorage` has it. Both may throw. */
+/** A subset of `localStorage`. Both methods may throw. */
 export interface KeyStorage {
   getItem(name: string): string | null
   setItem(name: string, value: string): void
 }
 
-interface Kept {
+interface BookmarkLists {
   readonly recent: readonly ByteString[]
   readonly pinned: readonly ByteString[]
 }
-const NONE: Kept = { recent: [], pinned: [] }
+const NONE: BookmarkLists = { recent: [], pinned: [] }
 
 const keysIn = (value: unknown): ByteString[] =>
   Array.isArray(value) ? value.filter((key) => typeof key === 'string') : []
 
-/** The keys that were looked at last and those that are pinned, in this browser only. */
+/** The recently viewed and the pinned keys, stored in this browser only. */
 export class KeptKeys {
   readonly #storage: KeyStorage
   readonly #name: string
-  /** For a browser that stores nothing. */
-  #kept: Kept | undefined
+  /** In-memory fallback for when storage is unavailable. */
+  #fallback: BookmarkLists | undefined
 
-  /** `name` is that of the cluster: a proxy may show several at one host. */
+  /** `name` identifies the cluster: a proxy may serve several clusters on one host. */
   constructor(storage: KeyStorage, name: string) {
     this.#storage = storage
     this.#name = `etcd-console.keys ${name}`
   }
 
-  read(): Kept {
+  read(): BookmarkLists {
     try {
-      const stored = JSON.parse(this.#storage.getItem(this.#name) ?? '{}') as Partial<Kept> | null
-      return this.#kept ?? { recent: keysIn(stored?.recent), pinned: keysIn(stored?.pinned) }
+      const stored = JSON.parse(
+        this.#storage.getItem(this.#name) ?? '{}',
+      ) as Partial<BookmarkLists> | null
+      return this.#fallback ?? { recent: keysIn(stored?.recent), pinned: keysIn(stored?.pinned) }
     } catch {
-      return this.#kept ?? NONE
+      return this.#fallback ?? NONE
     }
   }
 
@@ -62,12 +64,12 @@ export class KeptKeys {
     this.#write({ recent: [], pinned: this.read().pinned })
   }
 
-  #write(kept: Kept): void {
+  #write(lists: BookmarkLists): void {
     try {
-      this.#storage.setItem(this.#name, JSON.stringify(kept))
-      this.#kept = undefined
+      this.#storage.setItem(this.#name, JSON.stringify(lists))
+      this.#fallback = undefined
     } catch {
-      this.#kept = kept
+      this.#fallback = lists
     }
   }
 }

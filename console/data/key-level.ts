@@ -1,43 +1,45 @@
 import { type ByteString, keyAfter, prefixEnd } from './byte-string.js'
 
-/** What stands at one level of the tree: a key, or all keys that share a beginning. */
+/** An entry at one level of the key tree: a key, or a folder of keys that share a prefix. */
 export type Entry =
   | Readonly<{ kind: 'key'; key: ByteString; name: ByteString }>
   | Readonly<{ kind: 'folder'; prefix: ByteString; name: ByteString }>
 
 export interface Level {
-  /** What all of it begins with; empty = all keys. */
+  /** The prefix of all keys at this level; empty = all keys. */
   readonly prefix: ByteString
-  /** Ends the name of a folder; empty = there are no folders. */
+  /** Ends a folder name; empty = a flat list without folders. */
   readonly separator: ByteString
 }
 
 export interface LevelPage {
   readonly entries: readonly Entry[]
-  /** The first key that was not looked at; undefined = there are no more. */
+  /** The key at which the next page starts; undefined = this is the last page. */
   readonly next: ByteString | undefined
 }
 
 /**
- * Where the names of a level begin: behind the last separator of the prefix, so that a prefix that
- * ends within a name still shows whole names.
+ * The offset at which a level's names start: after the last separator of the prefix, so that a
+ * prefix that ends in the middle of a name still shows whole names.
  */
 export const nameStart = ({ prefix, separator }: Level): number =>
   separator === ''
     ? 0
     : prefix.lastIndexOf(separator) + (prefix.includes(separator) ? separator.length : 1)
 
-/** Where the name of the folder of `key` ends; undefined = the key is at this level itself. */
+/**
+ * The offset at which the folder name in `key` ends; undefined = the key is directly at this level.
+ */
 function folderEnd({ prefix, separator }: Level, key: ByteString): number | undefined {
   if (separator === '') return undefined
   const at = key.indexOf(separator, prefix.length)
-  // A key that ends with the separator is the folder's own: it is shown inside.
+  // A key that ends with the separator is shown inside the folder of the same name.
   return at < 0 ? undefined : at + separator.length
 }
 
 /**
- * The entries of sorted keys. A folder is passed over as a whole: the next key to ask for is the
- * first behind it, so that a level of few folders takes few requests however many keys they hold.
+ * Groups sorted keys into entries. The next page starts after the whole of the last folder, so a
+ * level with few folders takes few requests however many keys they hold.
  */
 export function entriesOf(level: Level, keys: readonly ByteString[], hasMore: boolean): LevelPage {
   const entries: Entry[] = []

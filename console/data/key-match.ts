@@ -1,11 +1,11 @@
 import { type ByteString, fromText } from './byte-string.js'
 import { nameOfKey } from './key-name.js'
 
-/** What a search looks at. */
+/** The scopes of a search. */
 export const SEARCHED = ['names', 'values'] as const
 export type Searched = (typeof SEARCHED)[number]
 
-/** How the keys that were found are sorted. */
+/** The sort orders of search results. */
 export const ORDERS = ['name', 'changed', 'created', 'versions'] as const
 export type Order = (typeof ORDERS)[number]
 
@@ -14,16 +14,16 @@ export interface FoundKey {
   readonly createRevision: number
   readonly modRevision: number
   readonly version: number
-  /** The part of the value around what was searched for. */
+  /** The part of the value around the match. */
   readonly excerpt?: string
 }
 
 const BYTES_BEFORE = 30
-const BYTES_BEHIND = 60
+const BYTES_AFTER = 60
 
 /**
- * Looks for a text in bytes, in capitals or not. Both are compared byte by byte, so that it is found
- * in values that are no text too. Beyond ASCII, a few characters are taken for others.
+ * Case-insensitive substring search. It compares bytes, so it also works on binary values. A few
+ * non-ASCII characters can produce false matches.
  */
 export function matcher(searched: string): (bytes: ByteString) => number {
   const wanted = fromText(searched).toLowerCase()
@@ -32,7 +32,7 @@ export function matcher(searched: string): (bytes: ByteString) => number {
 
 export function excerptAt(value: ByteString, at: number, length: number): string {
   const start = Math.max(0, at - BYTES_BEFORE)
-  const end = at + length + BYTES_BEHIND
+  const end = at + length + BYTES_AFTER
   const text = nameOfKey(value.slice(start, end))
   return `${start > 0 ? '…' : ''}${text}${end < value.length ? '…' : ''}`
 }

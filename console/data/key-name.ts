@@ -1,11 +1,11 @@
 import { type ByteString, fromText, toText } from './byte-string.js'
 
-/** Characters without a shape of their own, and those that change the order of others. */
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u
+/** Invisible characters, including bidirectional controls. */
+const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u
 const ESCAPE = /\\(?:x([0-9a-f]{2})|\\)/gi
-/** Followed by what is shown as it is, and reads as no escape. */
+/** A backslash that needs no escaping: what follows it is printable and does not form an escape. */
 const LONE_BACKSLASH = /^\\(?!x[0-9a-f]{2})(?:[\x20-\x5b\x5d-\x7e]|$)/i
-/** One character of UTF-8, or a byte that begins none. */
+/** One UTF-8 character, or a byte that does not start one. */
 const CHARACTER =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: any byte can be in a key.
   /[\x00-\x7f]|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\s\S]/g
@@ -14,20 +14,20 @@ const escaped = (bytes: ByteString): string =>
   Array.from(bytes, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`).join('')
 
 /**
- * A key as one line of text that shows every byte: `\xff` stands for a byte that cannot be seen,
- * `\\` for a backslash where a single one would be read as an escape. `keyOfName` reads it back.
+ * Formats a key as one line in which every byte is visible: `\xff` for an unprintable byte, `\\`
+ * for a backslash that would otherwise start an escape. `keyOfName` is the inverse.
  */
 export function nameOfKey(key: ByteString): string {
   const text = toText(key)
-  if (text !== undefined && !UNSEEN.test(text) && !text.includes('\\')) return text
+  if (text !== undefined && !INVISIBLE.test(text) && !text.includes('\\')) return text
   return key.replace(CHARACTER, (bytes, at: number) => {
     if (bytes === '\\') return LONE_BACKSLASH.test(key.slice(at, at + 4)) ? bytes : '\\\\'
     const character = toText(bytes)
-    return character === undefined || UNSEEN.test(character) ? escaped(bytes) : character
+    return character === undefined || INVISIBLE.test(character) ? escaped(bytes) : character
   })
 }
 
-/** The key that a user has typed. */
+/** Parses a key that a user typed, resolving escapes. */
 export function keyOfName(name: string): ByteString {
   let key = ''
   let from = 0

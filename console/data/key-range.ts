@@ -1,7 +1,7 @@
 import { type ByteString, prefixEnd } from './byte-string.js'
 import { nameOfKey } from './key-name.js'
 
-/** What a pair of key and end means, as `etcdctl` would be asked for it. */
+/** The kind of range that a key and a range end describe, in `etcdctl` terms. */
 export type RangeKind = 'key' | 'prefix' | 'from' | 'range' | 'all'
 
 export function rangeKind(key: ByteString, end: ByteString): RangeKind {

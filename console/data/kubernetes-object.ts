@@ -3,22 +3,24 @@ import { KINDS, MESSAGES } from './kubernetes-types.js'
 import { numberedFields, readFields, type WireField } from './protobuf.js'
 import { type YamlNode, yamlText } from './yaml-text.js'
 
-/** In front of each object that Kubernetes stores as protobuf. */
+/** The prefix of every object that Kubernetes stores as protobuf. */
 const MAGIC = 'k8s\0'
 
 export interface KubernetesObject {
   readonly kind: string
-  /** With its namespace in front, if it has one. */
+  /** `namespace/name`, or just the name if the object has no namespace. */
   readonly name: string
-  /** As `kubectl -o yaml` prints it. Fields that are not described are there by their numbers. */
+  /** The object as `kubectl -o yaml` prints it. Unknown fields are listed by number. */
   readonly yaml: () => string
 }
 
 /**
- * A field, written as in `10:!*name.Type`: its number, if it does not follow the last one; `!` for a
- * field that is shown without a value too; `*` for a list, `@` for a map from texts; its name, if its
- * fields are not those of the message around it; and its type: `?` a truth value, `#` a number,
- * `~` bytes, `.Type` a message, nothing a text.
+ * A field descriptor, encoded as in `10:!*name.Type`:
+ * - the field number, omitted if it is the previous number plus one
+ * - `!` if the field is shown even when empty
+ * - `*` for a list, `@` for a map with string keys
+ * - the name, omitted if the fields are inlined into the enclosing message
+ * - the type: `?` boolean, `#` integer, `~` bytes, `.Type` message, nothing for a string
  */
 interface Field {
   readonly name: string
@@ -30,7 +32,7 @@ const FIELD = /^(?:(\d+):)?(!?)([*@]?)(\w*)([?#~]|\.\w+|)$/
 
 type Fields = ReadonlyMap<number, Field>
 
-/** Lines that begin with a space go on with the one before. */
+/** A line that starts with a space continues the previous line. */
 const entriesIn = (table: string): [string, string[]][] =>
   table
     .trim()
@@ -57,7 +59,7 @@ function fieldsOf(message: string): Fields {
   return fields
 }
 
-/** The message that holds a kind; undefined = it is not described. */
+/** The message type of a kind; undefined = the kind is unknown. */
 function messageOf(apiVersion: string, kind: string): string | undefined {
   const [, kinds = []] = entriesIn(KINDS).find(([name]) => name === apiVersion) ?? []
   for (const word of kinds) {
@@ -76,7 +78,7 @@ const textIn = (fields: readonly WireField[] | undefined, number: number): strin
 
 export const isKubernetes = (value: ByteString): boolean => value.startsWith(MAGIC)
 
-/** Undefined = it is none, or is damaged. */
+/** Undefined = the value is not a Kubernetes object, or is corrupt. */
 export function readKubernetes(value: ByteString): KubernetesObject | undefined {
   const wrapper = isKubernetes(value) ? readFields(value.slice(MAGIC.length)) : undefined
   const type = readFields(bytesIn(wrapper, 1))
@@ -87,7 +89,7 @@ export function readKubernetes(value: ByteString): KubernetesObject | undefined 
   const metadata = readFields(bytesIn(fields, 1))
   const [name, namespace] = [textIn(metadata, 1), textIn(metadata, 3)]
   const yaml = (): string => {
-    // All kinds that are stored have their metadata first.
+    // Every stored kind has its metadata in field 1.
     const message = messageOf(apiVersion, kind) ?? 'Unknown'
     const type: [string, YamlNode][] = [
       ['apiVersion', apiVersion],
@@ -99,7 +101,7 @@ export function readKubernetes(value: ByteString): KubernetesObject | undefined 
 }
 
 const LETTER = /^\p{L}/u
-/** As kubectl sorts names: letters come behind all other characters. */
+/** kubectl's sort order: letters come after all other characters. */
 function compareNames(a: string, b: string): number {
   let at = 0
   while (at < a.length && a[at] === b[at]) at++
@@ -118,7 +120,7 @@ function messageNode(message: string, bytes: ByteString): Map<string, YamlNode> 
   for (const { number, value } of readFields(bytes) ?? []) {
     const field = fields.get(number)
     if (field === undefined) {
-      if (!isLeftOut(message, number)) node.set(`unknown field ${number}`, unknownNode(value))
+      if (!isOmitted(message, number)) node.set(`unknown field ${number}`, unknownNode(value))
     } else if (field.name === '') {
       for (const [name, inner] of messageNode(field.type.slice(1), String(value))) {
         node.set(name, inner)
@@ -131,8 +133,8 @@ function messageNode(message: string, bytes: ByteString): Map<string, YamlNode> 
   return sorted(node)
 }
 
-/** Who manages which field is longer than most objects: kubectl does not show it either. */
-const isLeftOut = (message: string, number: number): boolean =>
+/** `managedFields` is longer than most objects, and kubectl hides it too. */
+const isOmitted = (message: string, number: number): boolean =>
   message === 'ObjectMeta' && number === 17
 
 const unknownNode = (value: WireField['value']): YamlNode =>
@@ -171,7 +173,7 @@ const numberIn = (fields: readonly WireField[] | undefined, number: number): big
   return typeof value === 'bigint' ? BigInt.asIntN(64, value) : 0n
 }
 
-/** `null` = the moment that Go has for none. */
+/** `null` = Go's zero time. */
 function timeNode(bytes: ByteString, digits: number): YamlNode {
   const fields = readFields(bytes)
   const seconds = Number(numberIn(fields, 1))
@@ -181,7 +183,7 @@ function timeNode(bytes: ByteString, digits: number): YamlNode {
   return time.toISOString().replace(/\.\d+Z$/, digits === 0 ? 'Z' : `.${fraction}Z`)
 }
 
-/** Messages with a form of their own in JSON. */
+/** Messages that have a custom JSON representation. */
 const SPECIAL: Readonly<Record<string, (bytes: ByteString) => YamlNode>> = {
   Time: (bytes) => timeNode(bytes, 0),
   MicroTime: (bytes) => timeNode(bytes, 6),
@@ -190,7 +192,7 @@ const SPECIAL: Readonly<Record<string, (bytes: ByteString) => YamlNode>> = {
     const fields = readFields(bytes)
     return numberIn(fields, 1) === 0n ? numberIn(fields, 2) : textIn(fields, 3)
   },
-  /** JSON inside: its text, since it may be anything. */
+  /** Embedded JSON. It can hold anything, so it is shown as text if it does not parse. */
   RawExtension: (bytes) => jsonNode(textIn(readFields(bytes), 1)),
   Duration: (bytes) => `${Number(numberIn(readFields(bytes), 1)) / 1e9}s`,
   Items: (bytes) => (readFields(bytes) ?? []).map(({ value }) => toText(String(value)) ?? ''),

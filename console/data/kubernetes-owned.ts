@@ -2,19 +2,19 @@ import type { ByteString } from './byte-string.js'
 import { isKubernetes, readKubernetes } from './kubernetes-object.js'
 import { shellWord } from './shell-word.js'
 
-/** In front of what Kubernetes has encrypted, whatever the method. */
+/** The prefix of values that Kubernetes has encrypted, with any provider. */
 const ENCRYPTED = 'k8s:enc:'
 
 export interface Ownership {
-  /** Why the value is not edited here. */
+  /** Why the console does not edit the value. */
   readonly reason: string
-  /** What changes it instead; undefined = that cannot be read from the value. */
+  /** The command that edits it instead; undefined = the value does not identify the object. */
   readonly command: string | undefined
 }
 
 /**
- * Says why a value is not for editing: Kubernetes stores its objects in a binary form, where one
- * wrong byte makes an object that its API server cannot read. Undefined = it is for editing.
+ * Explains why a value is read-only; undefined = it is editable. Kubernetes stores its objects in a
+ * binary format, where one wrong byte makes an object unreadable for its API server.
  */
 export function kubernetesOwns(value: ByteString): Ownership | undefined {
   if (value.startsWith(ENCRYPTED)) {

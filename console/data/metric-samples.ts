@@ -1,4 +1,4 @@
-/** The figures of `/metrics` that the console shows: sums over labels, and quantiles over time. */
+/** Parses `/metrics` and computes sums over labels, rates and quantiles. */
 
 export interface Sample {
   readonly name: string
@@ -9,7 +9,7 @@ export interface Sample {
 const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
 
-/** Prometheus' text format 0.0.4; lines that are none are passed over. */
+/** Parses the Prometheus text format 0.0.4. Malformed lines are skipped. */
 export function readSamples(text: string, wanted: (name: string) => boolean): Sample[] {
   const samples: Sample[] = []
   for (const line of text.split('\n')) {
@@ -36,7 +36,7 @@ export class Scrape {
     return this.#samples.filter((sample) => sample.name === name)
   }
 
-  /** Over all labels; undefined = the member does not have the figure. */
+  /** The sum over all labels; undefined = the member does not have the metric. */
   sum(name: string): number | undefined {
     const samples = this.all(name)
     if (samples.length === 0) return undefined
@@ -44,7 +44,7 @@ export class Scrape {
   }
 }
 
-/** How much a counter grew a second; undefined = it is not known, or the member began anew. */
+/** A counter's rate per second; undefined = unknown, or the member restarted. */
 export function rateBetween(before: Scrape, now: Scrape, name: string): number | undefined {
   const seconds = (now.takenMs - before.takenMs) / 1000
   const grown = (now.sum(name) ?? Number.NaN) - (before.sum(name) ?? Number.NaN)
@@ -52,8 +52,9 @@ export function rateBetween(before: Scrape, now: Scrape, name: string): number |
 }
 
 /**
- * The quantile of a histogram over what came between two scrapes, or over all of `now` without the
- * first. As Prometheus reckons it: even within a bucket. Undefined = nothing was measured.
+ * A histogram quantile over the observations between two scrapes, or over all of `now` if there is
+ * no earlier scrape. Interpolates linearly within a bucket, as Prometheus does. Undefined = no
+ * observations.
  */
 export function quantileBetween(
   before: Scrape | undefined,

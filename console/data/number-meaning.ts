@@ -1,10 +1,10 @@
 import { durationText, latencyText } from './figures.js'
 
-/** Digits of a moment since 1970 in seconds, milliseconds, microseconds and nanoseconds. */
+/** The unit of a Unix timestamp by its number of digits: s, ms, µs or ns. */
 const SECONDS_PER_UNIT: Readonly<Record<number, number>> = { 10: 1, 13: 1e-3, 16: 1e-6, 19: 1e-9 }
-/** The year 2100: larger numbers are something else. */
+/** The year 2100: larger numbers are not treated as timestamps. */
 const LAST_SECOND = 4_102_444_800
-/** Names of fields that say a unit, or a length of time in Go's nanoseconds. */
+/** Field names that state a unit, or that suggest a Go duration in nanoseconds. */
 const DURATIONS: readonly (readonly [name: RegExp, secondsPerUnit: number, unitsMin: number])[] = [
   [/(?:[sS]econds|(?:^|[_-])secs?|Secs?|(?:^|[_-])ttl|T(?:TL|tl))$/, 1, 60],
   [/(?:[mM]illis(?:econds)?|(?:^|[_-])ms|[a-z]Ms)$/, 1e-3, 1000],
@@ -12,7 +12,7 @@ const DURATIONS: readonly (readonly [name: RegExp, secondsPerUnit: number, units
   [/(?:timeout|interval|duration|period|delay)$/i, 1e-9, 1e9],
 ]
 
-/** What a number in a value is as a date or a duration, if it looks like one. */
+/** Formats a number in a value as a date or a duration, if it looks like one. */
 export function numberMeaning(name: string, digits: string): string | undefined {
   if (!/^\d{2,19}$/.test(digits)) return undefined
   const amount = Number(digits)

@@ -1,33 +1,33 @@
-/** From a time of day to a revision, and how exact that is. */
+/** Maps a time of day to a revision, and reports how precise the mapping is. */
 import { countOf, countText, durationText } from './figures.js'
 
-/** A revision that was seen between two times, in ms since 1970 by the browser's clock. */
+/** A revision observed between two times, in Unix milliseconds by the browser's clock. */
 export interface Sighting {
   readonly earliestMs: number
   readonly latestMs: number
   readonly revision: number
 }
 
-/** What is known around a time. */
+/** The observations on either side of a time. */
 export interface PastRevision {
-  /** The last sighting that was surely not after the time. */
+  /** The last observation that was certainly not after the time. */
   readonly before: Sighting
-  /** The first one that was surely after it; undefined = there is none yet. */
+  /** The first observation that was certainly after the time; undefined = none yet. */
   readonly after: Sighting | undefined
 }
 
 /**
- * The highest revision that is known not to be later than a time; undefined = none is.
- * Each source has its sightings in the order of time. A member that lags has seen less than the
- * others, so both ends are from the source that has seen most.
+ * The highest revision known not to be later than a time; undefined = there is none. Each source
+ * lists its observations in chronological order. A lagging member has seen less than the others, so
+ * both bounds come from the most up-to-date source.
  */
 export function revisionAt(
   timeMs: number,
   sources: readonly (readonly Sighting[])[],
 ): PastRevision | undefined {
-  const found = sources.flatMap((sightings) => {
-    const before = sightings.findLast(({ latestMs }) => latestMs <= timeMs)
-    const after = sightings.find(({ earliestMs }) => earliestMs > timeMs)
+  const found = sources.flatMap((observations) => {
+    const before = observations.findLast(({ latestMs }) => latestMs <= timeMs)
+    const after = observations.find(({ earliestMs }) => earliestMs > timeMs)
     return before === undefined ? [] : [{ before, after }]
   })
   const order = (left: PastRevision, right: PastRevision): number =>
@@ -37,7 +37,7 @@ export function revisionAt(
   return found.sort(order)[0]
 }
 
-/** `14:05:00`, with the date if that is not today's. */
+/** `14:05:00`, with the date if it is not today. */
 export function momentText(timeMs: number, nowMs: number): string {
   const time = new Date(timeMs)
   const clock = time.toTimeString().slice(0, 8)
@@ -45,7 +45,7 @@ export function momentText(timeMs: number, nowMs: number): string {
   return isToday ? clock : `${clock} on ${time.toDateString().slice(0, 10)}`
 }
 
-/** Says which revision stands for a time, and what it may lack. */
+/** Explains which revision was chosen for a time, and which changes it may miss. */
 export function exactnessText(
   { before, after }: PastRevision,
   { timeMs, nowMs }: Readonly<{ timeMs: number; nowMs: number }>,

@@ -1,8 +1,8 @@
-/** Ids of members and leases: numbers of 64 bits, shown in hex as `etcdctl` shows them. */
+/** Formats a 64-bit member or lease id in hex, as `etcdctl` does. */
 
 export const idName = (id: string): string => BigInt.asUintN(64, BigInt(id)).toString(16)
 
-/** The lease that is meant, as the gateway takes it. */
+/** Converts a hex lease id to the signed decimal that the gateway takes. */
 export function leaseOfName(name: string): string {
   const digits = name.trim()
   if (!/^[0-9a-f]{1,16}$/i.test(digits)) {

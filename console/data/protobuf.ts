@@ -1,28 +1,28 @@
 import { type ByteString, toBase64, toText } from './byte-string.js'
 import type { YamlNode } from './yaml-text.js'
 
-/** One field of a message, as it is on the wire: a number, or the bytes of all the rest. */
+/** A field in wire format: a number, or the bytes of a length-delimited field. */
 export interface WireField {
   readonly number: number
   readonly value: bigint | ByteString
 }
 
-/** Varints of so many bytes fit into a number. */
+/** Varints of up to this many bytes fit in a `number`. */
 const EXACT_BYTES = 7
 const VARINT_BYTES_MAX = 10
 const FIELD_NUMBER_MAX = 2 ** 29 - 1
-/** Deeper messages are shown as bytes: each level is looked at anew. */
+/** Deeper messages are shown as bytes, because every level parses its bytes again. */
 const DEPTH_MAX = 24
-// biome-ignore lint/suspicious/noControlCharactersInRegex: texts have none.
+// biome-ignore lint/suspicious/noControlCharactersInRegex: text does not contain these.
 const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f]/
-/** Texts that need no decoding. */
+/** Printable ASCII, which needs no decoding. */
 const PLAIN = /^[\x20-\x7e]*$/
 
-/** The fields of a message in their order; undefined = the bytes are none. */
+/** The fields of a message in wire order; undefined = not a valid message. */
 export function readFields(bytes: ByteString): WireField[] | undefined {
   const fields: WireField[] = []
   let at = 0
-  /** A number where it is exact: that is much faster. NaN = it is cut or too long. */
+  /** Returns a `number` if that is exact, which is much faster. NaN = truncated or too long. */
   const varint = (): number | bigint => {
     let low = 0
     let scale = 1
@@ -59,8 +59,8 @@ const littleEndian = (bytes: ByteString): bigint =>
   Array.from(bytes).reduceRight((sum, byte) => (sum << 8n) | BigInt(byte.charCodeAt(0)), 0n)
 
 /**
- * A message whose type is not known: its fields by number, those that repeat as lists. Whether bytes
- * are a text or a message is a guess.
+ * Decodes a message of unknown type: fields by number, repeated fields as lists. Whether a
+ * length-delimited field is a string or a message is a guess.
  */
 export function numberedFields(bytes: ByteString, depth = 0): YamlNode | undefined {
   const fields = depth > DEPTH_MAX ? undefined : readFields(bytes)
@@ -79,10 +79,10 @@ export function numberedFields(bytes: ByteString, depth = 0): YamlNode | undefin
 
 function guessed(value: ByteString, depth: number): YamlNode {
   if (PLAIN.test(value)) return value
-  // The first test is quick, and ends most messages.
+  // The control character check is cheap and rules out most messages.
   const text = CONTROL.test(value) ? undefined : toText(value)
   const isText = text !== undefined
-  // The first field of a message, if it is a text, begins with the byte of a line break.
+  // A message whose field 1 is length-delimited starts with 0x0a, a newline.
   if (isText && !value.startsWith('\n')) return text
   return numberedFields(value, depth + 1) ?? (isText ? text : `base64:${toBase64(value)}`)
 }

@@ -1,13 +1,13 @@
-/** The members that vote, and how many of them are known to run. */
+/** The number of voting members, and how many of them are connected. */
 export interface Voters {
   readonly count: number
   readonly connected: number
 }
 
-/** How many of them must agree. */
+/** The majority of `count` voters. */
 export const quorumOf = (count: number): number => Math.floor(count / 2) + 1
 
-/** What these votes mean, as the rest of a sentence. */
+/** Describes the fault tolerance of these voters, as the end of a sentence. */
 export function votesText({ count, connected }: Voters): string {
   if (count <= 1) return 'one member votes alone: while it is down, so is the cluster.'
   const needed = quorumOf(count)

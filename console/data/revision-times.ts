@@ -1,24 +1,24 @@
 import type { KeyStorage } from './kept-keys.js'
 import type { Sighting } from './past-revision.js'
 
-/** A moment, in milliseconds since 1970, and the revision that the cluster had then. */
+/** A time in Unix milliseconds, and the cluster's revision at that time. */
 type Sample = readonly [timeMs: number, revision: number]
 
 const isSample = (value: unknown): value is Sample =>
   Array.isArray(value) && value.length === 2 && value.every(Number.isFinite)
 
 const SAMPLE_EVERY_MS = 60_000
-/** Two days with a sample each minute. */
+/** Two days at one sample per minute. */
 const SAMPLES_MAX = 2880
 
 /**
- * Which revision the cluster had when, as the page saw it while it was open in this browser.
- * Members know it better, but forget it when they stop.
+ * The cluster's revision over time, recorded while the page was open in this browser. The members'
+ * own records are better, but are lost when they stop.
  */
 export class RevisionTimes {
   readonly #storage: KeyStorage
   readonly #name: string
-  /** When this page noted or found the last sample: each answer of the member comes here. */
+  /** The time of the latest sample. Cached, because `note` is called for every response. */
   #lastMs = Number.NEGATIVE_INFINITY
 
   constructor(storage: KeyStorage, name: string) {
@@ -42,17 +42,17 @@ export class RevisionTimes {
     const isDue = timeMs - lastMs >= SAMPLE_EVERY_MS
     this.#lastMs = isDue ? timeMs : lastMs
     if (!isDue) return
-    // Another cluster is at this address now, or this one was restored.
+    // If the revision went backwards, the cluster was restored or another one has this address.
     const kept = revision < lastRevision ? [] : samples
     try {
       const stored = [...kept, [timeMs, revision]].slice(-SAMPLES_MAX)
       this.#storage.setItem(this.#name, JSON.stringify(stored))
     } catch {
-      // The browser keeps nothing for this page.
+      // Storage is unavailable.
     }
   }
 
-  /** What was noted, the oldest first. */
+  /** The recorded samples, oldest first. */
   sightings(): Sighting[] {
     return this.#read().map(([timeMs, revision]) => ({
       earliestMs: timeMs,
@@ -64,7 +64,9 @@ export class RevisionTimes {
 
 const TIME_OF_DAY = /^\s*([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?\s*$/
 
-/** The last moment at which a clock showed `14:05` or `14:05:30`; undefined = no such text. */
+/**
+ * The most recent occurrence of a time such as `14:05` or `14:05:30`; undefined = invalid input.
+ */
 export function lastTimeOfDay(text: string, nowMs: number): number | undefined {
   const [, hours, minutes, seconds = '0'] = TIME_OF_DAY.exec(text) ?? []
   if (hours === undefined) return undefined

@@ -1,5 +1,5 @@
 const PLAIN = /^[\w@%+=:,./-]+$/
 
-/** A word as a shell takes it: whatever is in it, it is one word and no command. */
+/** Quotes a string so that a shell reads it as one literal word. */
 export const shellWord = (text: string): string =>
   PLAIN.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`

@@ -1,19 +1,19 @@
 import type { ByteString } from './byte-string.js'
 
-/** Keys that are counted together, and what they take. */
+/** The key count and size of one folder. */
 export interface SpacePart {
   readonly prefix: ByteString
   readonly keys: number
   readonly bytes: number
 }
 
-/** Folders that are told apart; when there are more, the smallest are added up. */
+/** Maximum number of folders tracked individually. Beyond it, the smallest are merged. */
 const PARTS_MAX = 2000
 const KEPT_AFTER_MAX = PARTS_MAX / 2
 
-/** Adds up what comes in pieces: a folder may begin in one and end in the next. */
+/** Sums up space usage that arrives in chunks. A folder may span several chunks. */
 export class SpaceSum {
-  /** Keys without a folder stand anywhere between the others. */
+  /** The keys outside any folder are counted under this prefix, and can occur in every chunk. */
   readonly #prefix: ByteString
   #parts = new Map<ByteString, SpacePart>()
   #rest = { folders: 0, keys: 0, bytes: 0 }
@@ -23,7 +23,6 @@ export class SpaceSum {
     this.#prefix = prefix
   }
 
-  /** All that was counted. */
   get total(): Readonly<{ keys: number; bytes: number }> {
     return this.#total
   }
@@ -36,16 +35,16 @@ export class SpaceSum {
       this.#total = { keys: this.#total.keys + keys, bytes: this.#total.bytes + bytes }
     }
     if (this.#parts.size <= PARTS_MAX) return
-    const goesOn = new Set([this.#prefix, parts.at(-1)?.prefix])
+    const unfinished = new Set([this.#prefix, parts.at(-1)?.prefix])
     const isKept = ({ prefix }: SpacePart, at: number): boolean =>
-      at < KEPT_AFTER_MAX || goesOn.has(prefix)
+      at < KEPT_AFTER_MAX || unfinished.has(prefix)
     const sorted = this.#sorted()
     const dropped = sorted.filter((part, at) => !isKept(part, at))
     this.#parts = new Map(sorted.filter(isKept).map((part) => [part.prefix, part]))
     this.#rest = addAll(this.#rest, dropped)
   }
 
-  /** The `count` largest, the largest first, and what the others are together. */
+  /** The `count` largest folders in descending order, and the total of the others. */
   largest(count: number): {
     readonly parts: readonly SpacePart[]
     readonly rest: Readonly<{ folders: number; keys: number; bytes: number }>

@@ -2,12 +2,12 @@ import { countText, sizeText } from './figures.js'
 import type { Scrape } from './metric-samples.js'
 
 const NAME = 'etcd_server_tenant'
-/** The samples of `/metrics` that are read here. */
+/** The metrics that this module reads. */
 export const TENANT_METRICS = ['bytes', 'keys', 'watches', 'limit', 'refusals_total'].map(
   (part) => `${NAME}_${part}`,
 )
 
-/** What a tenant uses, and what it may. */
+/** A tenant's usage and limits. */
 export interface TenantUse {
   readonly name: string
   /** `12 MiB of 200 MiB`, or without a limit `12 MiB`. */
@@ -15,24 +15,24 @@ export interface TenantUse {
   readonly keys: string
   readonly watches: string
   readonly refusals: string
-  /** It is close to a limit, or at it: requests are refused, or soon will be. */
+  /** At or near a limit: requests are being rejected, or soon will be. */
   readonly isNearLimit: boolean
 }
 
-/** From this part of a limit on someone should know. */
+/** The fraction of a limit at which the console warns. */
 const NEAR = 0.9
 
-/** The tenants as this member counts them, by their names. */
+/** The usage of each tenant as this member reports it, sorted by name. */
 export function tenantsOf(scrape: Scrape): readonly TenantUse[] {
-  const figure = (part: string, tenant: string, of?: string): number | undefined =>
+  const metric = (part: string, tenant: string, of?: string): number | undefined =>
     scrape.all(`${NAME}_${part}`).find(({ labels }) => labels.tenant === tenant && labels.of === of)
       ?.value
   const names = scrape.all(`${NAME}_keys`).map(({ labels }) => labels.tenant ?? '')
   return names.sort().map((name) => {
     let isNearLimit = false
     const use = (part: string, textOf: (value: number) => string): string => {
-      const used = figure(part, name) ?? 0
-      const limit = figure('limit', name, part)
+      const used = metric(part, name) ?? 0
+      const limit = metric('limit', name, part)
       if (limit === undefined) return textOf(used)
       isNearLimit ||= used >= limit * NEAR
       return `${textOf(used)} of ${textOf(limit)}`
@@ -42,7 +42,7 @@ export function tenantsOf(scrape: Scrape): readonly TenantUse[] {
       bytes: use('bytes', sizeText),
       keys: use('keys', countText),
       watches: use('watches', countText),
-      refusals: countText(figure('refusals_total', name) ?? 0),
+      refusals: countText(metric('refusals_total', name) ?? 0),
       isNearLimit,
     }
   })

@@ -3,12 +3,12 @@ import { isKubernetes, readKubernetes } from './kubernetes-object.js'
 import { numberedFields, readFields } from './protobuf.js'
 import { yamlText } from './yaml-text.js'
 
-/** The ways to look at a value. */
+/** The formats in which a value can be displayed. */
 export const VALUE_FORMS = ['kubernetes', 'text', 'json', 'protobuf', 'hex', 'base64'] as const
 export type ValueForm = (typeof VALUE_FORMS)[number]
 
 const HEX_ROW_BYTES = 16
-/** Each byte with a space in front. */
+/** The hex digits of each byte, with a leading space. */
 const HEX_DIGITS = Array.from(
   { length: 256 },
   (_, byte) => ` ${byte.toString(16).padStart(2, '0')}`,
@@ -25,11 +25,11 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** JSON with line breaks; undefined = the value is none. Numbers keep all their digits. */
+/** Pretty-prints JSON without rounding numbers; undefined = invalid JSON. */
 export const prettyJson = (text: string): string | undefined =>
   isJson(text) ? indented(text) : undefined
 
-/** Lays the tokens out anew instead of writing parsed values: 64-bit numbers would be rounded. */
+/** Works on tokens, because parsing and serializing would round 64-bit numbers. */
 function indented(text: string): string {
   let depth = 0
   const line = (): string => `\n${'  '.repeat(depth)}`
@@ -50,7 +50,7 @@ function indented(text: string): string {
   return parts.join('')
 }
 
-/** Rows of offset, bytes and their ASCII. A telephone has room for rows of 8 bytes. */
+/** Rows of offset, bytes and ASCII. A phone screen fits 8 bytes per row. */
 export function hexDump(bytes: ByteString, rowBytes = HEX_ROW_BYTES): string {
   const rows: string[] = []
   const offsetDigits = bytes.length > 0x10000 ? 8 : 4
@@ -68,10 +68,10 @@ export function hexDump(bytes: ByteString, rowBytes = HEX_ROW_BYTES): string {
   return rows.join('\n')
 }
 
-/** Shorter bytes are a message of protobuf by chance too often. */
+/** Shorter values too often parse as protobuf by chance. */
 const MESSAGE_BYTES_MIN = 8
 
-/** The form that shows most of a value. */
+/** The most readable format for a value. */
 export function bestForm(value: ByteString): ValueForm {
   const text = toText(value)
   if (text === undefined || CONTROL.test(text)) {
@@ -91,7 +91,7 @@ export function hasForm(form: ValueForm, value: ByteString): boolean {
   return text !== undefined && (form === 'text' || isJson(text))
 }
 
-/** The value in a form; undefined = it has none. */
+/** Renders the value in a format; undefined = the value does not support that format. */
 export function valueIn(form: ValueForm, value: ByteString): string | undefined {
   if (form === 'hex') return hexDump(value)
   if (form === 'base64') return toBase64(value)

@@ -1,4 +1,4 @@
-/** Writes data as YAML, in the form that `kubectl -o yaml` has. */
+/** Serializes data as YAML in the style of `kubectl -o yaml`. */
 
 export type YamlNode =
   | string
@@ -8,8 +8,8 @@ export type YamlNode =
   | readonly YamlNode[]
   | ReadonlyMap<string, YamlNode>
 
-/** What YAML 1.1 reads as something else than a text. */
-const NO_TEXT = new RegExp(
+/** Plain scalars that YAML 1.1 does not read as strings. */
+const NON_STRING = new RegExp(
   [
     '~|null|true|false|yes|no|on|off|y|n|=|<<',
     '[-+]?\\.(?:inf|nan)|[-+]?0[xob][\\da-f_]+',
@@ -21,19 +21,19 @@ const NO_TEXT = new RegExp(
   'i',
 )
 const NEEDS_QUOTES = /^[\s,[\]{}#&*!|>'"%@`]|^[-?:](?:\s|$)|: |:$| #|\s$|^(?:---|\.\.\.)/
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}]/u
-const UNSEEN_IN_BLOCK = /(?![\t\n])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}]/u
+const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}]/u
+const INVISIBLE_IN_BLOCK = /(?![\t\n])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}]/u
 
 export const yamlText = (node: YamlNode): string => `${linesOf(node).join('\n')}\n`
 
 function scalar(text: string): string {
-  if (NO_TEXT.test(text) || UNSEEN.test(text)) return JSON.stringify(text)
+  if (NON_STRING.test(text) || INVISIBLE.test(text)) return JSON.stringify(text)
   return NEEDS_QUOTES.test(text) ? `'${text.replaceAll("'", "''")}'` : text
 }
 
-/** A text of several lines as it is, below a sign that says how it ends; undefined = it cannot be. */
+/** A multi-line string as a literal block scalar; undefined = it cannot be written as one. */
 function blockLines(text: string): string[] | undefined {
-  const isPlain = /[^\n]\n|\n[^\n]/.test(text) && !UNSEEN_IN_BLOCK.test(text)
+  const isPlain = /[^\n]\n|\n[^\n]/.test(text) && !INVISIBLE_IN_BLOCK.test(text)
   if (!isPlain || / (?:\n|$)/.test(text)) return undefined
   const end = text.endsWith('\n\n') ? '+' : text.endsWith('\n') ? '' : '-'
   const lines = text.replace(/\n$/, '').split('\n')
@@ -41,7 +41,7 @@ function blockLines(text: string): string[] | undefined {
   return [`|${indent}${end}`, ...lines.map((line) => (line === '' ? '' : `  ${line}`))]
 }
 
-/** The first line can stand behind the name of a field; the others are indented for that. */
+/** The first line can follow a field name; the other lines are indented accordingly. */
 function linesOf(node: YamlNode): string[] {
   if (typeof node === 'string') return blockLines(node) ?? [scalar(node)]
   if (node === null || typeof node !== 'object') return [String(node)]

@@ -1,17 +1,17 @@
-/** What the member answers, and why it refuses. */
+/** Parses the member's responses and classifies its errors. */
 
 /**
- * The header of the console's credentials. `Authorization` is for a proxy on the way, which may ask
- * for a password of its own; this one is always sent, so that the member knows whose that is.
+ * The header for the console's credentials. `Authorization` is left to a reverse proxy, which may
+ * require its own password. This header is always sent, so that the member knows that
+ * `Authorization` is not meant for it.
  */
 export const CREDENTIALS = 'Etcd-Authorization'
 
-/** Why a call failed. */
 export class CallFailure extends Error {
   override readonly name = 'CallFailure'
   /**
-   * `unreachable`: no answer; `sign-in`: a user is needed; `denied`: the user has no right; `late`:
-   * the cluster did not agree in time.
+   * `unreachable`: no response; `sign-in`: authentication is required; `denied`: permission denied;
+   * `late`: the request timed out or there is no leader.
    */
   readonly kind: 'unreachable' | 'sign-in' | 'denied' | 'late' | 'refused'
 
@@ -23,59 +23,59 @@ export class CallFailure extends Error {
 
 const PERMISSION_DENIED = 7
 const UNAUTHENTICATED = 16
-/** etcd has other codes for calls without a token or with one that is too old. */
+/** etcd uses other status codes for a missing or outdated token. */
 const NEEDS_SIGN_IN = /user name is empty|revision of auth store is old|invalid auth token/
-/** What a member says last to those who watch. */
+/** The last message that a stopping member sends to its watchers. */
 const IS_STOPPING = /^etcdserver: server stopped/
-const IS_LATE = /^etcdserver: (?:request timed out|no leader)/
+const IS_TIMEOUT = /^etcdserver: (?:request timed out|no leader)/
 
-interface Refusal {
+interface ErrorBody {
   readonly code?: number
   readonly message?: string
   readonly error?: string | Readonly<{ grpc_code?: number; message?: string }>
 }
 
 export function failureOf(status: number, body: string): CallFailure {
-  let refusal: Refusal = {}
+  let parsed: ErrorBody = {}
   try {
-    refusal = JSON.parse(body) as Refusal
+    parsed = JSON.parse(body) as ErrorBody
   } catch {
-    // A proxy on the way, or a member that is stopping, answers with text.
+    // A proxy or a stopping member responds with plain text.
     if (status === 502 || status === 503 || status === 504) {
       return new CallFailure('unreachable', `The member does not answer (HTTP ${status}).`)
     }
   }
-  const inner = typeof refusal.error === 'object' ? refusal.error : undefined
-  const code = refusal.code ?? inner?.grpc_code
+  const inner = typeof parsed.error === 'object' ? parsed.error : undefined
+  const code = parsed.code ?? inner?.grpc_code
   const message =
-    refusal.message ?? inner?.message ?? (body.trim().slice(0, 300) || `HTTP ${status}`)
+    parsed.message ?? inner?.message ?? (body.trim().slice(0, 300) || `HTTP ${status}`)
   return failureOfText(message, code)
 }
 
-/** What a message of etcd means for the caller. */
+/** Classifies an etcd error message. */
 export function failureOfText(text: string, code?: number): CallFailure {
   const message = text.replace(/^rpc error: code = \w+ desc = /, '')
   if (code === UNAUTHENTICATED || NEEDS_SIGN_IN.test(message)) {
     return new CallFailure('sign-in', message)
   }
   if (IS_STOPPING.test(message)) return new CallFailure('unreachable', message)
-  if (IS_LATE.test(message)) return new CallFailure('late', message)
+  if (IS_TIMEOUT.test(message)) return new CallFailure('late', message)
   const isDenied = code === PERMISSION_DENIED || message.endsWith('permission denied')
   return new CallFailure(isDenied ? 'denied' : 'refused', message)
 }
 
-/** An answer that was good. A proxy on the way may have put a page of its own in its place. */
-export function answerOf<Answer>(text: string): Answer {
+/** Parses a successful response. A proxy may have substituted a page of its own. */
+export function answerOf<Result>(text: string): Result {
   try {
-    return JSON.parse(text) as Answer
+    return JSON.parse(text) as Result
   } catch {
     throw new CallFailure('refused', `This is no answer of etcd: ${text.trim().slice(0, 300)}`)
   }
 }
 
-/** One line of a stream: `{"result":…}`, or why it ended. */
-export function resultOf<Answer>(line: string): Answer {
-  const { result } = answerOf<{ result?: Answer }>(line)
+/** Parses one line of a stream: `{"result":…}`, or the error that ended the stream. */
+export function resultOf<Result>(line: string): Result {
+  const { result } = answerOf<{ result?: Result }>(line)
   if (result === undefined) throw failureOf(200, line)
   return result
 }

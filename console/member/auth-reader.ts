@@ -2,7 +2,7 @@ import { type ByteString, fromBase64 } from '../data/byte-string.js'
 import type { MemberCalls } from './member-calls.js'
 import type { Permission } from './messages.js'
 
-/** Each takes a request of its own. */
+/** Limited because each user and role takes a separate request. */
 export const SHOWN_NAMES = 200
 
 export interface Right {
@@ -42,7 +42,7 @@ export interface AuthState {
   readonly isOn: boolean
   readonly users: readonly UserEntry[]
   readonly roles: readonly RoleEntry[]
-  /** How many there are beside those that were read. */
+  /** The number of users and roles that were not loaded. */
   readonly unread: number
 }
 
@@ -63,7 +63,7 @@ export async function readAuth(calls: MemberCalls): Promise<AuthState> {
   }
 }
 
-/** What a user may see, by the roles it has. */
+/** The permissions of all of a user's roles. */
 export async function readOwnRights(calls: MemberCalls, name: string): Promise<readonly Right[]> {
   const { roles } = await readUser(calls, name)
   const entries = await Promise.all(roles.map((role) => readRole(calls, role)))

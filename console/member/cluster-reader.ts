@@ -7,7 +7,7 @@ import { TENANT_METRICS } from '../data/tenant-use.js'
 import type { MemberCalls } from './member-calls.js'
 import type { MemberEntry, MemberListAnswer, StatusAnswer } from './messages.js'
 
-/** What the member knows of its cluster at one moment. */
+/** The cluster's state as the member sees it at one moment. */
 export interface ClusterState {
   readonly status: StatusAnswer
   readonly members: readonly MemberEntry[]
@@ -18,7 +18,7 @@ export interface ClusterState {
   readonly scrape: Scrape | undefined
 }
 
-/** Of some thousand lines these are looked at. */
+/** The metrics that the console uses, out of thousands of lines. */
 const WANTED: ReadonlySet<string> = new Set([
   ...['etcd_debugging_mvcc_keys_total', 'etcd_debugging_mvcc_watcher_total'],
   ...['etcd_mvcc_put_total', 'etcd_mvcc_range_total', 'etcd_server_quota_backend_bytes'],
@@ -30,13 +30,13 @@ const WANTED: ReadonlySet<string> = new Set([
   ...['etcd_server_dead_members', ...TENANT_METRICS],
 ])
 
-/** Its name, or its id while it has not started yet. */
+/** A member's name, or its id if it has not started yet. */
 export const nameOfMember = ({ members }: ClusterState, id = '0'): string =>
   members.find(({ ID }) => ID === id)?.name || idName(id)
 
 /**
- * Whether this member is connected to another; undefined = its figures are not served. A peer that
- * was never reached has no figure.
+ * Whether this member is connected to another; undefined = metrics are not served. A peer that was
+ * never reached has no sample.
  */
 export function isConnected({ scrape, status }: ClusterState, id: string): boolean | undefined {
   if (id === status.header.member_id) return true
@@ -47,7 +47,7 @@ export function isConnected({ scrape, status }: ClusterState, id: string): boole
     .some(({ labels, value }) => labels.Remote === peer && value > 0)
 }
 
-/** The members that vote, without one that may leave. */
+/** Counts the voting members, optionally excluding one that is about to be removed. */
 export function votersOf(state: ClusterState, without?: string): Voters {
   const voters = state.members.filter(({ ID, isLearner }) => isLearner !== true && ID !== without)
   const connected = voters.filter(({ ID }) => isConnected(state, ID) !== false)
@@ -67,19 +67,19 @@ export function healthOf(state: ClusterState): ClusterHealth {
   })
 }
 
-/** Those that have not started yet come last. */
-const nameIn = ({ name = '', ID }: MemberEntry): string => (name === '' ? `\uffff${ID}` : name)
+/** The sort key: members that have not started yet come last. */
+const sortKey = ({ name = '', ID }: MemberEntry): string => (name === '' ? `\uffff${ID}` : name)
 
 export async function readCluster(calls: MemberCalls, signal?: AbortSignal): Promise<ClusterState> {
   const [status, list, health, scrape] = await Promise.all([
     calls.call<StatusAnswer>('maintenance/status', {}, signal),
-    // Without a quorum there is no other answer than the member's own.
+    // Serializable, so that it works without a quorum.
     calls.call<MemberListAnswer>('cluster/member/list', { linearizable: false }, signal),
     readHealth(calls, signal),
-    readFigures(calls, signal),
+    readMetrics(calls, signal),
   ])
   const alarms = alarmsOf(status.errors ?? [])
-  const members = [...(list.members ?? [])].sort((a, b) => (nameIn(a) < nameIn(b) ? -1 : 1))
+  const members = [...(list.members ?? [])].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
   return { status, members, alarms, health, scrape }
 }
 
@@ -93,7 +93,7 @@ async function readHealth(calls: MemberCalls, signal?: AbortSignal): Promise<str
   }
 }
 
-async function readFigures(calls: MemberCalls, signal?: AbortSignal): Promise<Scrape | undefined> {
+async function readMetrics(calls: MemberCalls, signal?: AbortSignal): Promise<Scrape | undefined> {
   const { status, text } = await calls.page('metrics', signal)
   if (status !== 200) return undefined
   return new Scrape(

@@ -2,16 +2,18 @@ import { type ByteString, toBase64 } from '../data/byte-string.js'
 import type { MemberCalls } from './member-calls.js'
 import type { KeyValue, WatchAnswer } from './messages.js'
 
-/** A watch of the past does not say when it has reached the present: it is silent for so long. */
+/**
+ * A watch from a past revision does not report that it has caught up. This much silence implies it.
+ */
 const SILENCE_MS = 2000
 
 export interface Deletion {
   readonly revision: string
-  /** What the key was until then; undefined = that has been compacted away. */
+  /** The key before the deletion; undefined = compacted. */
   readonly last: KeyValue | undefined
 }
 
-/** The last deletion of a key in what is left of the history. */
+/** Finds the last deletion of a key in the uncompacted history. */
 export async function findDeletion(
   calls: MemberCalls,
   key: ByteString,
@@ -31,11 +33,11 @@ export async function findDeletion(
     }
     from = undefined
     try {
-      for await (const answer of calls.stream<WatchAnswer>('watch', { create_request }, both)) {
+      for await (const response of calls.stream<WatchAnswer>('watch', { create_request }, both)) {
         clearTimeout(silence)
-        from = answer.compact_revision
+        from = response.compact_revision
         if (from !== undefined) break
-        const event = answer.events?.at(-1)
+        const event = response.events?.at(-1)
         if (event !== undefined) found = { revision: event.kv.mod_revision, last: event.prev_kv }
         silence = setTimeout(() => end.abort(), SILENCE_MS)
       }

@@ -2,52 +2,54 @@ import { type ByteString, toBase64 } from '../data/byte-string.js'
 import type { MemberCalls } from './member-calls.js'
 import type { TxnAnswer } from './messages.js'
 
-/** etcd's default for the operations of a transaction is 128, for the bytes of a request 1.5 MiB. */
+/** etcd's default limits are 128 operations per transaction and 1.5 MiB per request. */
 const OPERATIONS_MAX = 100
 const BYTES_MAX = 512 * 1024
 
 /** A put if there is a value, else a deletion. */
 export interface GuardedChange {
   readonly key: ByteString
-  /** The mod_revision that the key must still have; 0 = it must not be there. */
+  /** The mod_revision that the key must still have; 0 = the key must not exist. */
   readonly seenRevision: string
   readonly value?: ByteString
-  /** Undefined = an existing key keeps its own. */
+  /** Undefined = an existing key keeps its lease. */
   readonly lease?: string | undefined
 }
 
-/** Changes that belong to many keys, in transactions of a size that etcd takes. */
+/** Batches conditional writes to many keys into transactions within etcd's size limits. */
 export class GuardedChanges {
   readonly #calls: MemberCalls
-  #waiting: GuardedChange[] = []
-  #waitingBytes = 0
+  #pending: GuardedChange[] = []
+  #pendingBytes = 0
   #done = 0
 
   constructor(calls: MemberCalls) {
     this.#calls = calls
   }
 
-  /** How many changes were made. */
+  /** The number of changes committed so far. */
   get done(): number {
     return this.#done
   }
 
-  /** Changes that are given together are made together. */
+  /** Changes passed in one call are committed in the same transaction. */
   async add(...changes: readonly GuardedChange[]): Promise<void> {
     const bytes = changes.reduce((sum, { key, value = '' }) => sum + key.length + value.length, 0)
     const isFull =
-      this.#waiting.length + changes.length > OPERATIONS_MAX ||
-      this.#waitingBytes + bytes > BYTES_MAX
+      this.#pending.length + changes.length > OPERATIONS_MAX ||
+      this.#pendingBytes + bytes > BYTES_MAX
     if (isFull) await this.flush()
-    this.#waiting.push(...changes)
-    this.#waitingBytes += bytes
+    this.#pending.push(...changes)
+    this.#pendingBytes += bytes
   }
 
-  /** Rejects when a key has changed since it was read: then none of those that waited is changed. */
+  /**
+   * Rejects if a key has changed since it was read. None of the pending changes is then applied.
+   */
   async flush(): Promise<void> {
-    const changes = this.#waiting
-    this.#waiting = []
-    this.#waitingBytes = 0
+    const changes = this.#pending
+    this.#pending = []
+    this.#pendingBytes = 0
     if (changes.length === 0) return
     const compare = changes.map(({ key, seenRevision }) => ({
       target: 'MOD',
@@ -65,8 +67,8 @@ export class GuardedChanges {
 
 function operationOf({ key, seenRevision, value, lease }: GuardedChange): unknown {
   if (value === undefined) return { request_delete_range: { key: toBase64(key) } }
-  // A put without a lease would take the key's lease away.
-  const kept = seenRevision === '0' ? {} : { ignore_lease: true }
-  const held = lease === undefined ? kept : { lease }
-  return { request_put: { key: toBase64(key), value: toBase64(value), ...held } }
+  // A put without a lease would detach the key from its lease.
+  const keepLease = seenRevision === '0' ? {} : { ignore_lease: true }
+  const leaseFields = lease === undefined ? keepLease : { lease }
+  return { request_put: { key: toBase64(key), value: toBase64(value), ...leaseFields } }
 }

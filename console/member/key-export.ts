@@ -5,10 +5,10 @@ import { idName } from '../data/plain-ids.js'
 import { type KeyScanOptions, scanKeys } from './key-scan.js'
 import type { KeyValue } from './messages.js'
 
-/** Parts of the file that are joined: browsers keep what is large on disk. */
+/** This many chunks are merged into one Blob, because browsers keep large Blobs on disk. */
 const PARTS_JOINED = 64
 
-/** `JSON` is what `etcdctl get -w json` prints, and has every byte. `CSV` is for spreadsheets. */
+/** `JSON` is the lossless format of `etcdctl get -w json`. `CSV` is for spreadsheets. */
 export type ExportForm = 'CSV' | 'JSON'
 
 export interface KeyExportOptions extends KeyScanOptions {
@@ -16,7 +16,7 @@ export interface KeyExportOptions extends KeyScanOptions {
   readonly onProgress: (keys: number) => void
 }
 
-/** All keys with a prefix as they were at one revision, as a file. */
+/** Exports all keys with a prefix, at one revision, as a file. */
 export async function exportKeys(options: KeyExportOptions): Promise<Blob> {
   const isCsv = options.form === 'CSV'
   const columns = ['encoding', 'create_revision', 'mod_revision', 'version', 'lease']
@@ -33,7 +33,7 @@ export async function exportKeys(options: KeyExportOptions): Promise<Blob> {
   return new Blob(parts)
 }
 
-/** etcdctl writes numbers of 64 bits as numbers, which JSON.stringify cannot. */
+/** etcdctl writes 64-bit integers as JSON numbers, which JSON.stringify cannot do. */
 function jsonOf({ key, value, ...numbers }: KeyValue): string {
   const fields = Object.entries(numbers).map(([name, number]) => `,"${name}":${number}`)
   return `\n{"key":"${key}"${fields.join('')},"value":"${value ?? ''}"}`

@@ -10,7 +10,7 @@ export interface HistoryPage {
   readonly end: 'created' | 'compacted' | undefined
 }
 
-/** The versions of a key before `newest`, each found through the revision before the next. */
+/** Reads the versions of a key before `newest`, each at the revision just before its successor. */
 export async function versionsBefore(
   reader: KeyReader,
   key: ByteString,

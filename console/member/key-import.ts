@@ -4,12 +4,14 @@ import { type GuardedChange, GuardedChanges } from './guarded-changes.js'
 import type { MemberCalls } from './member-calls.js'
 import type { TxnAnswer } from './messages.js'
 
-/** etcd's default for the operations of a transaction is 128; the answer has all their values. */
-const KEYS_A_REQUEST = 50
-/** What is shown before anything is written. */
+/**
+ * etcd's default limit is 128 operations per transaction, and the response holds all the values.
+ */
+const KEYS_PER_REQUEST = 50
+/** Maximum number of changes in the preview. */
 const SHOWN_MAX = 100
 
-/** A key that is to be written, and what it has now. */
+/** A key to be written, with its current and its new value. */
 export interface ShownChange {
   readonly key: ByteString
   /** Undefined = the key is new. */
@@ -40,8 +42,8 @@ export async function planImport(
   const shown: ShownChange[] = []
   const changes: GuardedChange[] = []
   let [created, same] = [0, 0]
-  for (let at = 0; at < entries.length; at += KEYS_A_REQUEST) {
-    const part = entries.slice(at, at + KEYS_A_REQUEST)
+  for (let at = 0; at < entries.length; at += KEYS_PER_REQUEST) {
+    const part = entries.slice(at, at + KEYS_PER_REQUEST)
     const success = part.map(({ key }) => ({ request_range: { key: toBase64(key) } }))
     const { responses = [] } = await calls.call<TxnAnswer>('kv/txn', { success }, signal)
     for (const [index, { key, value }] of part.entries()) {
@@ -61,8 +63,8 @@ export async function planImport(
 }
 
 /**
- * Writes what was planned, in transactions of bounded size. One that finds a key changed since the
- * plan writes nothing, and none follows it: the message says how many keys were written before.
+ * Applies the plan in transactions of bounded size. If a key has changed since the plan was made,
+ * its transaction writes nothing and the import stops. The error says how many keys were written.
  */
 export async function runImport(
   { changes }: Pick<ImportPlan, 'changes'>,

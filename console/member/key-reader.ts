@@ -3,21 +3,20 @@ import { type Entry, entriesOf, type Level, type LevelPage } from '../data/key-l
 import type { MemberCalls } from './member-calls.js'
 import type { KeyValue, RangeAnswer, TxnAnswer } from './messages.js'
 
-/** Keys that one request of a level may bring. */
-const KEYS_A_REQUEST = 200
-/** Entries that a level shows before it asks whether to go on. */
-const ENTRIES_A_PAGE = 100
-/** Requests for one page at most: folders of millions of keys take one each. */
-const REQUESTS_A_PAGE = 100
-/** etcd's default for the operations of a transaction is 128. */
-const COUNTS_A_REQUEST = 100
+const KEYS_PER_REQUEST = 200
+/** Entries that a level shows before it offers to load more. */
+const ENTRIES_PER_PAGE = 100
+/** Maximum number of requests per page. A large folder takes one, even with millions of keys. */
+const REQUESTS_PER_PAGE = 100
+/** etcd's default limit is 128 operations per transaction. */
+const COUNTS_PER_REQUEST = 100
 
 export interface KeyReaderOptions {
   readonly calls: MemberCalls
   readonly signal: AbortSignal
-  /** What was there then; undefined = what is there now. */
+  /** The revision to read at; undefined = the current one. */
   readonly revision?: string | undefined
-  /** What the member itself has, which may be old: it needs no quorum. */
+  /** Reads the member's local data, which may be stale but needs no quorum. */
   readonly isSerializable?: boolean
 }
 
@@ -29,23 +28,23 @@ export class KeyReader {
     this.#options = options
   }
 
-  /** The next entries of a level, from the key `from` on. */
+  /** The next entries of a level, starting at the key `from`. */
   async page(level: Level, from = level.prefix): Promise<LevelPage> {
     const entries: Entry[] = []
     let next: ByteString | undefined = from
-    for (let request = 0; next !== undefined && request < REQUESTS_A_PAGE; request++) {
+    for (let request = 0; next !== undefined && request < REQUESTS_PER_PAGE; request++) {
       const { kvs = [], more = false } = await this.#range({
-        // etcd takes no empty key.
+        // etcd rejects an empty key.
         key: toBase64(next === '' ? '\0' : next),
         range_end: toBase64(prefixEnd(level.prefix)),
-        limit: KEYS_A_REQUEST,
+        limit: KEYS_PER_REQUEST,
         keys_only: true,
       })
       const keys = kvs.map(({ key }) => fromBase64(key))
       const page = entriesOf(level, keys, more)
       entries.push(...page.entries)
       next = page.next
-      if (entries.length >= ENTRIES_A_PAGE) break
+      if (entries.length >= ENTRIES_PER_PAGE) break
     }
     return { entries, next }
   }
@@ -54,8 +53,8 @@ export class KeyReader {
   async counts(prefixes: readonly ByteString[]): Promise<Map<ByteString, number>> {
     const counts = new Map<ByteString, number>()
     const { calls, signal } = this.#options
-    for (let at = 0; at < prefixes.length; at += COUNTS_A_REQUEST) {
-      const part = prefixes.slice(at, at + COUNTS_A_REQUEST)
+    for (let at = 0; at < prefixes.length; at += COUNTS_PER_REQUEST) {
+      const part = prefixes.slice(at, at + COUNTS_PER_REQUEST)
       const success = part.map((prefix) => ({
         request_range: { ...this.#rangeOf(prefix), count_only: true },
       }))
@@ -69,11 +68,11 @@ export class KeyReader {
 
   /** How many keys begin with the prefix, and the revision at which they were counted. */
   async count(prefix: ByteString): Promise<{ count: number; revision: string }> {
-    const answer = await this.#range({ ...this.#rangeOf(prefix), count_only: true })
-    return { count: Number(answer.count ?? 0), revision: answer.header.revision ?? '0' }
+    const response = await this.#range({ ...this.#rangeOf(prefix), count_only: true })
+    return { count: Number(response.count ?? 0), revision: response.header.revision ?? '0' }
   }
 
-  /** One key with its value; undefined = it is not there. */
+  /** One key with its value; undefined = it does not exist. */
   async get(key: ByteString, revision?: string): Promise<KeyValue | undefined> {
     const at = revision === undefined ? {} : { revision }
     return (await this.#range({ key: toBase64(key), ...at })).kvs?.[0]

@@ -2,19 +2,19 @@ import { type ByteString, fromBase64, keyAfter, prefixEnd, toBase64 } from '../d
 import type { MemberCalls } from './member-calls.js'
 import type { KeyValue, RangeAnswer } from './messages.js'
 
-/** Keys that the first request brings; the others bring as many as make an answer of this size. */
+/** The limit of the first request. Later limits aim at responses of `RESPONSE_CHARACTERS`. */
 const FIRST_KEYS = 50
-const ANSWER_CHARACTERS = 1024 * 1024
-/** An answer has at most so many times the keys of the one before: their values may be larger. */
+const RESPONSE_CHARACTERS = 1024 * 1024
+/** The limit grows by at most this factor per request, because later values may be larger. */
 const GROWTH = 4
-/** What an answer has around each key. */
+/** The JSON overhead per key in a response. */
 const FRAME_CHARACTERS = 100
 
 export interface KeyScanOptions {
   readonly calls: MemberCalls
   readonly signal: AbortSignal
   readonly prefix: ByteString
-  /** Undefined = as the keys are when it begins. */
+  /** Undefined = the revision that is current when the scan starts. */
   readonly revision?: string | undefined
   /** The first key; undefined = the first with the prefix. */
   readonly from?: ByteString | undefined
@@ -23,28 +23,28 @@ export interface KeyScanOptions {
 
 export interface KeyScanPart {
   readonly keys: readonly KeyValue[]
-  /** The revision that all parts are of. */
+  /** The revision of the whole scan. */
   readonly revision: string
-  /** The keys of this part and behind it. */
+  /** The number of keys in this page and all later ones. */
   readonly remaining: number
 }
 
-/** All keys with a prefix as they were at one revision, part by part. */
+/** Reads all keys with a prefix at one revision, page by page. */
 export async function* scanKeys(options: KeyScanOptions): AsyncGenerator<KeyScanPart, void, void> {
   const { calls, signal, prefix, isKeysOnly = false } = options
   let { revision, from = prefix } = options
   let limit = FIRST_KEYS
   for (;;) {
     const request = {
-      // etcd takes no empty key.
+      // etcd rejects an empty key.
       key: toBase64(from === '' ? '\0' : from),
       range_end: toBase64(prefixEnd(prefix)),
       limit,
       keys_only: isKeysOnly,
       ...(revision !== undefined && { revision }),
     }
-    const answer = await calls.call<RangeAnswer>('kv/range', request, signal)
-    const { header, kvs = [], more = false, count = '0' } = answer
+    const response = await calls.call<RangeAnswer>('kv/range', request, signal)
+    const { header, kvs = [], more = false, count = '0' } = response
     revision ??= header.revision ?? '0'
     yield { keys: kvs, revision, remaining: Number(count) }
     const last = kvs.at(-1)
@@ -54,6 +54,6 @@ export async function* scanKeys(options: KeyScanOptions): AsyncGenerator<KeyScan
       (sum, { key, value = '' }) => sum + key.length + value.length + FRAME_CHARACTERS,
       0,
     )
-    limit = Math.min(limit * GROWTH, Math.ceil((limit * ANSWER_CHARACTERS) / characters))
+    limit = Math.min(limit * GROWTH, Math.ceil((limit * RESPONSE_CHARACTERS) / characters))
   }
 }

@@ -7,18 +7,18 @@ export interface KeyWatchOptions {
   readonly calls: MemberCalls
   readonly signal: AbortSignal
   readonly prefix: ByteString
-  /** The first revision to give; undefined = what changes from now on. */
+  /** The start revision; undefined = watch from now on. */
   readonly from: string | undefined
 }
 
-/** What a watch gives beside changes. `next` is the first revision that it has not given. */
+/** An update from a watch. `next` is the first revision that has not been delivered. */
 export type WatchNews =
   | Readonly<{ kind: 'events'; events: readonly WatchEvent[]; next: string | undefined }>
   | Readonly<{ kind: 'began'; revision: string; next: string | undefined }>
-  /** What was between is compacted; the watch has to begin at this revision. */
+  /** The start revision is compacted. The watch must restart at `revision`. */
   | Readonly<{ kind: 'compacted'; revision: string }>
 
-/** The changes of all keys with a prefix, until the signal ends. Throws why it ended before. */
+/** Watches all keys with a prefix until the signal aborts. Throws if the watch fails. */
 export async function* watchKeys(options: KeyWatchOptions): AsyncGenerator<WatchNews, void, void> {
   const { calls, signal, prefix, from } = options
   const request = {
@@ -27,16 +27,16 @@ export async function* watchKeys(options: KeyWatchOptions): AsyncGenerator<Watch
     ...(from !== undefined && { start_revision: from }),
   }
   let next = from
-  for await (const answer of calls.watch(request, signal)) {
-    next = revisionAfter(answer, next)
-    if (answer.compact_revision !== undefined) {
-      yield { kind: 'compacted', revision: answer.compact_revision }
+  for await (const response of calls.watch(request, signal)) {
+    next = revisionAfter(response, next)
+    if (response.compact_revision !== undefined) {
+      yield { kind: 'compacted', revision: response.compact_revision }
       return
     }
-    if (answer.canceled === true) {
-      throw failureOfText(answer.cancel_reason ?? 'The member cancelled the watch.')
+    if (response.canceled === true) {
+      throw failureOfText(response.cancel_reason ?? 'The member cancelled the watch.')
     }
-    const { created, header, events = [] } = answer
+    const { created, header, events = [] } = response
     if (created === true) yield { kind: 'began', revision: header.revision ?? '0', next }
     if (events.length > 0) yield { kind: 'events', events, next }
   }

@@ -2,15 +2,15 @@ import { type ByteString, prefixEnd, toBase64 } from '../data/byte-string.js'
 import type { MemberCalls } from './member-calls.js'
 import type { KeyValue, TxnAnswer } from './messages.js'
 
-/** The outcome of a change that is made only if the key is still as it was read. */
+/** The outcome of a write that applies only if the key is unchanged since it was read. */
 export type WriteOutcome =
   | Readonly<{ kind: 'written'; revision: string; deleted: number }>
-  /** `now` is what is there instead; undefined = nothing is. */
+  /** `now` is the key's current state; undefined = it does not exist. */
   | Readonly<{ kind: 'changed'; now: KeyValue | undefined }>
 
 type Operation = Readonly<Record<string, unknown>>
 
-/** Changes keys, each in a transaction that compares their revision first. */
+/** Writes keys with compare-and-swap on their revision. */
 export class KeyWriter {
   readonly #calls: MemberCalls
 
@@ -18,18 +18,18 @@ export class KeyWriter {
     this.#calls = calls
   }
 
-  /** `seenRevision` is the key's mod_revision when it was read; 0 = it was not there. */
+  /** `seenRevision` is the key's mod_revision when it was read; 0 = it did not exist. */
   put(
     key: ByteString,
     change: Readonly<{ value: ByteString; seenRevision: string; lease?: string }>,
   ): Promise<WriteOutcome> {
     const { value, seenRevision, lease } = change
-    // A put without a lease would take the key's lease away.
-    const kept = seenRevision === '0' ? {} : { ignore_lease: true }
+    // A put without a lease would detach the key from its lease.
+    const keepLease = seenRevision === '0' ? {} : { ignore_lease: true }
     const request_put = {
       key: toBase64(key),
       value: toBase64(value),
-      ...(lease === undefined ? kept : { lease }),
+      ...(lease === undefined ? keepLease : { lease }),
     }
     return this.#guarded(key, seenRevision, { request_put })
   }

@@ -1,4 +1,6 @@
-/** Every request of the console: the JSON gateway and the pages of the member that served it. */
+/**
+ * The console's client for the JSON gateway and the HTTP endpoints of the member that served it.
+ */
 
 import { answerOf, CallFailure, CREDENTIALS, failureOf, resultOf } from './answers.js'
 import type { Header, WatchAnswer } from './messages.js'
@@ -7,28 +9,28 @@ import { type Visibility, Watches } from './watches.js'
 
 export { CallFailure, failureOfText } from './answers.js'
 
-/** Calls that a member answers alone. */
+/** Calls that a member serves locally. */
 const NEED_NO_QUORUM: ReadonlySet<string> = new Set(['maintenance/status', 'cluster/member/list'])
-/** No answer at all is worth more than a page that waits for ever. */
-const CALL_LIMIT_MS = 60_000
+/** A timeout error is better than a page that waits forever. */
+const CALL_TIMEOUT_MS = 60_000
 
-/** Credentials: behind a proxy that asks for a password, the browser has it. */
-const FRESH = { cache: 'no-store', credentials: 'same-origin' } as const
+/** Includes the browser's credentials, which a password-protected proxy needs. */
+const FETCH_OPTIONS = { cache: 'no-store', credentials: 'same-origin' } as const
 
-/** A body or an answer. */
+/** A request or response body. */
 type Json = Readonly<Record<string, unknown>>
 
 export interface MemberCallsOptions {
   /** Ends with `/`; the APIs are below it. */
   readonly base: URL
-  /** Asks for name and password; false = cancelled. Called once for all calls that wait. */
+  /** Prompts for a user name and password; false = cancelled. Called once for all waiting calls. */
   readonly signIn: () => Promise<boolean>
   /** A user signed in or out. */
   readonly onUser: () => void
   readonly onReachable: (isReachable: boolean) => void
-  /** The revision of the cluster at this moment. */
+  /** Receives the revision in each response header. */
   readonly onRevision?: (revision: string) => void
-  /** Says why the cluster does not agree; undefined = the member does not know. */
+  /** Explains why a request timed out; undefined = the member does not know. */
   readonly explainDelay?: () => Promise<string | undefined>
   readonly visibility?: Visibility
 }
@@ -36,11 +38,11 @@ export interface MemberCallsOptions {
 export class MemberCalls {
   readonly #options: MemberCallsOptions
   readonly #watches: Watches
-  /** Only here, so that it ends with the page. */
+  /** Kept in memory only, so that it does not outlive the page. */
   #token: string | undefined
   #user: string | undefined
   #signingIn: Promise<boolean> | undefined
-  /** The question was cancelled: calls that repeat by themselves must not ask it again. */
+  /** The user cancelled the sign-in dialog, so polling calls must not open it again. */
   #isDeclined = false
 
   constructor(options: MemberCallsOptions) {
@@ -75,7 +77,7 @@ export class MemberCalls {
     this.#options.onUser()
   }
 
-  /** Asks for another user; all calls that need one wait for the same answer. */
+  /** Signs out and prompts for a sign-in. Concurrent callers share one dialog. */
   signIn(): Promise<boolean> {
     if (this.#signingIn !== undefined) return this.#signingIn
     this.signOut()
@@ -88,41 +90,43 @@ export class MemberCalls {
   }
 
   /** Calls a method of the gateway; `path` is what follows `/v3/`. */
-  async call<Answer>(path: string, body: Json = {}, signal?: AbortSignal): Promise<Answer> {
+  async call<Result>(path: string, body: Json = {}, signal?: AbortSignal): Promise<Result> {
     const response = await this.#authorised(path, body, signal)
-    const answer = answerOf<Answer & { readonly header?: Header }>(await response.text())
-    if (answer.header?.revision !== undefined) this.#options.onRevision?.(answer.header.revision)
-    return answer
+    const result = answerOf<Result & { readonly header?: Header }>(await response.text())
+    if (result.header?.revision !== undefined) this.#options.onRevision?.(result.header.revision)
+    return result
   }
 
-  /** Calls a method that answers with a stream, until it ends or `signal` does. */
-  async *stream<Answer>(
+  /** Calls a server-streaming method, until the stream ends or `signal` aborts. */
+  async *stream<Result>(
     path: string,
     body: Json,
     signal: AbortSignal,
-  ): AsyncGenerator<Answer, void, void> {
+  ): AsyncGenerator<Result, void, void> {
     const response = await this.#authorised(path, body, signal, true)
     let rest = ''
     for await (const text of textsOf(response, signal)) {
       const lines = (rest + text).split('\n')
       rest = lines.pop() ?? ''
-      for (const line of lines) if (line !== '') yield resultOf<Answer>(line)
+      for (const line of lines) if (line !== '') yield resultOf<Result>(line)
     }
-    if (rest !== '') yield resultOf<Answer>(rest)
+    if (rest !== '') yield resultOf<Result>(rest)
   }
 
-  /** The answers to a watch, until it ends or `signal` does. Any number of tabs may watch. */
+  /**
+   * Yields watch responses until the watch ends or `signal` aborts. Any number of tabs may watch.
+   */
   watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchAnswer, void, void> {
     return this.#watches.watch(request, signal)
   }
 
-  /** A page of the member as text: `metrics`, `health`, `v2/keys/…`. */
+  /** Fetches an HTTP endpoint of the member as text: `metrics`, `health`, `v2/keys/…`. */
   async page(
     path: string,
     signal?: AbortSignal,
     request: Readonly<{ method?: string; headers?: Record<string, string>; body?: string }> = {},
   ): Promise<{ status: number; text: string }> {
-    const response = await this.#send(path, { ...request, signal: limited(signal) })
+    const response = await this.#send(path, { ...request, signal: withTimeout(signal) })
     return { status: response.status, text: await response.text() }
   }
 
@@ -137,7 +141,7 @@ export class MemberCalls {
       const response = await this.#send(`v3/${path}`, {
         method: 'POST',
         body: JSON.stringify(body),
-        signal: isStream ? (signal ?? null) : limited(signal),
+        signal: isStream ? (signal ?? null) : withTimeout(signal),
         headers: { [CREDENTIALS]: token ?? '' },
       })
       if (response.ok) return response
@@ -151,7 +155,7 @@ export class MemberCalls {
     }
   }
 
-  /** A request that timed out says neither what is missing nor what to do. */
+  /** Adds the cause and the remedy, which a bare timeout error lacks. */
   async #explained(failure: CallFailure): Promise<CallFailure> {
     const reason = await this.#options.explainDelay?.().catch(() => undefined)
     if (reason === undefined) return failure
@@ -161,8 +165,8 @@ export class MemberCalls {
   async #send(path: string, init: RequestInit): Promise<Response> {
     try {
       const headers = { [CREDENTIALS]: '', ...init.headers }
-      const place = new URL(path, this.#options.base)
-      const response = await fetch(place, { ...init, headers, ...FRESH })
+      const url = new URL(path, this.#options.base)
+      const response = await fetch(url, { ...init, headers, ...FETCH_OPTIONS })
       this.#options.onReachable(![502, 504].includes(response.status))
       return response
     } catch (error) {
@@ -176,8 +180,8 @@ export class MemberCalls {
 const isTimeout = (reason: unknown): boolean =>
   reason instanceof DOMException && reason.name === 'TimeoutError'
 
-function limited(signal: AbortSignal | undefined): AbortSignal {
-  const limit = AbortSignal.timeout(CALL_LIMIT_MS)
+function withTimeout(signal: AbortSignal | undefined): AbortSignal {
+  const limit = AbortSignal.timeout(CALL_TIMEOUT_MS)
   return signal === undefined ? limit : AbortSignal.any([signal, limit])
 }
 

@@ -1,4 +1,4 @@
-/** The gateway's messages as far as the console reads them. What is zero is left out of answers. */
+/** The gateway's messages, limited to the fields the console reads. Responses omit zero values. */
 
 export interface Header {
   readonly cluster_id?: string
@@ -33,7 +33,7 @@ export interface TxnAnswer {
 }
 
 export interface WatchEvent {
-  /** Left out for a put. */
+  /** Omitted for a put. */
   readonly type?: 'DELETE'
   readonly kv: KeyValue
   readonly prev_kv?: KeyValue
@@ -41,7 +41,7 @@ export interface WatchEvent {
 
 export interface WatchAnswer {
   readonly header: Header
-  /** Left out for 0. */
+  /** Omitted for 0. */
   readonly watch_id?: string
   readonly created?: boolean
   readonly canceled?: boolean
@@ -89,7 +89,7 @@ export interface TimeToLiveAnswer {
 }
 
 export interface Permission {
-  /** Left out for READ. */
+  /** Omitted for READ. */
   readonly permType?: 'READ' | 'WRITE' | 'READWRITE'
   readonly key?: string
   readonly range_end?: string

@@ -1,4 +1,4 @@
-/** What members answer for themselves. The one that serves the console asks the others. */
+/** Reads one member's metric history. The member that serves the console forwards the request. */
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import type { HistoryAnswer } from '../data/history.js'
 import type { Sighting } from '../data/past-revision.js'
@@ -16,12 +16,12 @@ interface RevisionsAnswer {
   readonly marks?: readonly Readonly<{ age_ms?: string; revision?: string }>[]
 }
 
-/** By so much the age of a mark may be too small. */
+/** A mark's reported age may be too small by up to this much. */
 const AGE_ROUNDING_MS = 1000
 
 /**
- * Which revisions each member had when. One that is down, or runs etcd, has none.
- * Members give ages, so their clocks need not agree with that of the browser.
+ * Reads each member's record of revisions over time. A member that is down or runs etcd has none.
+ * Members report ages, so their clocks need not agree with the browser's.
  */
 export async function readSightings(
   calls: MemberCalls,
@@ -30,16 +30,16 @@ export async function readSightings(
   const list = { linearizable: false }
   const { members = [] } = await calls.call<MemberListAnswer>('cluster/member/list', list, signal)
   const read = async (id: string): Promise<Sighting[]> => {
-    const askedMs = Date.now()
-    const answer = await calls.call<RevisionsAnswer>(
+    const sentMs = Date.now()
+    const response = await calls.call<RevisionsAnswer>(
       'overview/revisions',
       { member_id: id },
       signal,
     )
-    const answeredMs = Date.now()
-    return (answer.marks ?? []).map(({ age_ms = '0', revision }) => ({
-      earliestMs: askedMs - Number(age_ms) - AGE_ROUNDING_MS,
-      latestMs: answeredMs - Number(age_ms),
+    const receivedMs = Date.now()
+    return (response.marks ?? []).map(({ age_ms = '0', revision }) => ({
+      earliestMs: sentMs - Number(age_ms) - AGE_ROUNDING_MS,
+      latestMs: receivedMs - Number(age_ms),
       revision: Number(revision),
     }))
   }
@@ -50,9 +50,9 @@ export interface SlowRequest {
   readonly type: string
   readonly key: ByteString
   readonly end: ByteString
-  /** The key is longer than what there is of it. */
+  /** `key` is truncated. */
   readonly isCut: boolean
-  /** Of a transaction; 0 for others. */
+  /** The number of operations in a transaction; 0 for other requests. */
   readonly operations: number
   readonly tookSeconds: number
   readonly endedMs: number
@@ -75,17 +75,17 @@ interface SlowRequestsAnswer {
   }>[]
 }
 
-/** Why there are none, or the slowest requests of a member's last hour. */
+/** A member's slowest requests of the last hour, or the reason why they are unavailable. */
 export async function readSlowRequests(
   calls: MemberCalls,
   id: string,
   signal: AbortSignal,
 ): Promise<SlowRequestsOutcome | readonly SlowRequest[]> {
   const path = 'overview/slow-requests'
-  const answer = await calls.call<SlowRequestsAnswer>(path, { member_id: id }, signal)
-  if (answer.outcome !== undefined) return answer.outcome
+  const response = await calls.call<SlowRequestsAnswer>(path, { member_id: id }, signal)
+  if (response.outcome !== undefined) return response.outcome
   const nowMs = Date.now()
-  return (answer.requests ?? []).map((request) => ({
+  return (response.requests ?? []).map((request) => ({
     type: request.type,
     key: fromBase64(request.key),
     end: fromBase64(request.range_end),
@@ -102,7 +102,7 @@ interface SpaceAnswer {
   readonly next?: string
 }
 
-/** What keys take, as they are counted; each piece covers 200,000 of them at most. */
+/** Yields the space usage of keys as it is counted, in chunks of at most 200,000 keys. */
 export async function* readSpace(
   calls: MemberCalls,
   prefix: ByteString,
@@ -111,12 +111,12 @@ export async function* readSpace(
   let from: string | undefined
   do {
     const body = { prefix: toBase64(prefix), from }
-    const answer: SpaceAnswer = await calls.call('overview/space', body, signal)
-    yield (answer.parts ?? []).map((part) => ({
+    const response: SpaceAnswer = await calls.call('overview/space', body, signal)
+    yield (response.parts ?? []).map((part) => ({
       prefix: fromBase64(part.prefix),
       keys: Number(part.keys ?? 0),
       bytes: Number(part.bytes ?? 0),
     }))
-    from = answer.next
+    from = response.next
   } while (from !== undefined && !signal.aborted)
 }

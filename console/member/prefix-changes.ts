@@ -1,27 +1,27 @@
-/** Changes of all keys with a prefix: a copy elsewhere, or the state of an older revision. */
+/** Bulk operations on all keys with a prefix: copy, move, and restore to an earlier revision. */
 import { type ByteString, fromBase64 } from '../data/byte-string.js'
 import { GuardedChanges } from './guarded-changes.js'
 import { type KeyScanOptions, scanKeys } from './key-scan.js'
 
-/** More keys are not held in a page: a snapshot is the way then. */
+/** The most keys that the page holds in memory. Larger restores need a snapshot. */
 const KEYS_MAX = 50_000
 
-type Place = Pick<KeyScanOptions, 'calls' | 'signal' | 'prefix'>
+type PrefixScope = Pick<KeyScanOptions, 'calls' | 'signal' | 'prefix'>
 
-export interface CopyOptions extends Place {
+export interface CopyOptions extends PrefixScope {
   readonly target: ByteString
-  /** The keys are deleted where they were, and keep their leases. */
+  /** Deletes the source keys. The moved keys keep their leases. */
   readonly isMove: boolean
 }
 
-/** Copies keys to names with another prefix, where none of them may exist yet. Gives their number. */
-export async function copyPrefix({ target, isMove, ...place }: CopyOptions): Promise<number> {
-  if (target === place.prefix) throw new Error('This is where the keys are already.')
-  const changes = new GuardedChanges(place.calls)
-  for await (const { keys } of scanKeys(place)) {
+/** Copies keys to another prefix and returns their number. No target key may exist yet. */
+export async function copyPrefix({ target, isMove, ...scope }: CopyOptions): Promise<number> {
+  if (target === scope.prefix) throw new Error('This is where the keys are already.')
+  const changes = new GuardedChanges(scope.calls)
+  for await (const { keys } of scanKeys(scope)) {
     for (const entry of keys) {
       const key = fromBase64(entry.key)
-      const copy = { key: target + key.slice(place.prefix.length), value: fromBase64(entry.value) }
+      const copy = { key: target + key.slice(scope.prefix.length), value: fromBase64(entry.value) }
       if (!isMove) await changes.add({ ...copy, seenRevision: '0' })
       else {
         await changes.add(
@@ -35,7 +35,7 @@ export async function copyPrefix({ target, isMove, ...place }: CopyOptions): Pro
   return isMove ? changes.done / 2 : changes.done
 }
 
-/** What has happened to the keys with a prefix since a revision: each with its mod_revision now. */
+/** The keys with a prefix that differ from a past revision, each with its current mod_revision. */
 export interface PrefixDifference {
   readonly revision: string
   readonly deleted: ReadonlyMap<ByteString, string>
@@ -43,8 +43,11 @@ export interface PrefixDifference {
   readonly created: ReadonlyMap<ByteString, string>
 }
 
-export async function differenceSince(place: Place, revision: string): Promise<PrefixDifference> {
-  const [then, now] = [await revisionsOf(place, revision), await revisionsOf(place, undefined)]
+export async function differenceSince(
+  scope: PrefixScope,
+  revision: string,
+): Promise<PrefixDifference> {
+  const [then, now] = [await revisionsOf(scope, revision), await revisionsOf(scope, undefined)]
   const deleted = new Map<ByteString, string>()
   const changed = new Map<ByteString, string>()
   for (const [key, before] of then) {
@@ -57,11 +60,11 @@ export async function differenceSince(place: Place, revision: string): Promise<P
 }
 
 async function revisionsOf(
-  place: Place,
+  scope: PrefixScope,
   revision: string | undefined,
 ): Promise<Map<ByteString, string>> {
   const revisions = new Map<ByteString, string>()
-  for await (const { keys } of scanKeys({ ...place, revision, isKeysOnly: true })) {
+  for await (const { keys } of scanKeys({ ...scope, revision, isKeysOnly: true })) {
     for (const { key, mod_revision } of keys) revisions.set(fromBase64(key), mod_revision)
     if (revisions.size > KEYS_MAX) {
       throw new Error('These are too many keys for the console. Restore them from a snapshot.')
@@ -71,17 +74,17 @@ async function revisionsOf(
 }
 
 /**
- * Gives deleted and changed keys the values that they had, and deletes those that are newer if
- * `isExact`. Keys that are there again have no lease. Gives the number of changes.
+ * Restores deleted and changed keys to their old values and, if `isExact`, deletes newer keys.
+ * Recreated keys have no lease. Returns the number of changes.
  */
 export async function restorePrefix(
-  place: Place,
-  difference: PrefixDifference,
+  scope: PrefixScope,
+  diff: PrefixDifference,
   isExact: boolean,
 ): Promise<number> {
-  const { revision, deleted, changed, created } = difference
-  const changes = new GuardedChanges(place.calls)
-  for await (const { keys } of scanKeys({ ...place, revision })) {
+  const { revision, deleted, changed, created } = diff
+  const changes = new GuardedChanges(scope.calls)
+  for await (const { keys } of scanKeys({ ...scope, revision })) {
     for (const entry of keys) {
       const key = fromBase64(entry.key)
       const seenRevision = deleted.get(key) ?? changed.get(key)

@@ -2,13 +2,13 @@ import { type ByteString, fromText, toBase64 } from '../data/byte-string.js'
 import { CREDENTIALS } from './answers.js'
 import { CallFailure, type MemberCalls } from './member-calls.js'
 
-/** A key or a folder of the v2 API. */
+/** A key or a directory of the v2 API. */
 export interface V2Node {
-  /** Left out for the root. */
+  /** Omitted for the root. */
   readonly key?: string
   readonly dir?: boolean
   readonly value?: string
-  /** Seconds that are left. */
+  /** Remaining seconds. */
   readonly ttl?: number
   readonly modifiedIndex?: number
   readonly createdIndex?: number
@@ -17,15 +17,14 @@ export interface V2Node {
 
 export interface V2Request {
   readonly method: 'GET' | 'PUT' | 'DELETE'
-  /** Without a slash at its ends; '' = the root. */
+  /** Without a leading or trailing slash; '' = the root. */
   readonly path: string
   /** Conditions and options. */
   readonly query: Readonly<Record<string, string>>
-  /** `value` are bytes. */
   readonly body?: Readonly<{ value?: ByteString; ttl?: string }>
 }
 
-interface V2Answer {
+interface V2Response {
   readonly node?: V2Node
   readonly message?: string
   readonly cause?: string
@@ -35,9 +34,9 @@ interface V2Answer {
 const COMPARE_FAILED = 101
 const ALREADY_EXISTS = 105
 const NEEDS_USER = 110
-/** What the other pages of the v2 API say. */
+/** The error message of the v2 endpoints other than `/v2/keys`. */
 const NO_USER = 'Insufficient credentials'
-/** What is clearer than the API's own words. */
+/** Clearer replacements for the API's error messages. */
 const MESSAGES: Readonly<Record<number, string>> = {
   [COMPARE_FAILED]: 'The key was changed meanwhile. Nothing was done: look at it again.',
   [ALREADY_EXISTS]: 'This key already exists.',
@@ -46,7 +45,7 @@ const MESSAGES: Readonly<Record<number, string>> = {
 export interface V2KeysOptions {
   readonly calls: MemberCalls
   /**
-   * Asks for a user of the v2 API, which has its own, and calls `submit` until it does not reject.
+   * Prompts for a v2 user (the v2 API has its own users) and calls `submit` until it succeeds.
    * False = cancelled.
    */
   readonly signIn: (submit: (name: string, password: string) => Promise<void>) => Promise<boolean>
@@ -55,7 +54,7 @@ export interface V2KeysOptions {
 /** The keys of the v2 API. */
 export class V2Keys {
   readonly #options: V2KeysOptions
-  /** Only here, so that it ends with the page. */
+  /** Kept in memory only, so that it does not outlive the page. */
   #authorization: string | undefined
 
   constructor(options: V2KeysOptions) {
@@ -66,7 +65,7 @@ export class V2Keys {
     return this.#request({ method: 'GET', path, query: { sorted: 'true' } }, signal)
   }
 
-  /** Changes something. Rejects with the reason when nothing was changed. */
+  /** Sends a write. Rejects with the reason if nothing was changed. */
   change(request: V2Request): Promise<V2Node> {
     return this.#request(request)
   }
@@ -83,23 +82,24 @@ export class V2Keys {
         try {
           node = await this.#send(request, signal)
         } catch (failure) {
-          // A user that may not do this one thing may do others, but a wrong password is of no use.
+          // Discard credentials that failed authentication. After other errors they are still
+          // useful.
           if (failure instanceof CallFailure && failure.kind === 'sign-in') {
             this.#authorization = before
           }
           throw failure
         }
       })
-      // Not of kind `sign-in`: that would ask for a user of the v3 API.
+      // Not of kind `sign-in`, which would prompt for a v3 user.
       if (!isDone || node === undefined) throw new CallFailure('denied', error.message)
       return node
     }
   }
 
   async #send({ method, path, query, body }: V2Request, signal?: AbortSignal): Promise<V2Node> {
-    const place = path.split('/').map(encodeURIComponent).join('/')
+    const encodedPath = path.split('/').map(encodeURIComponent).join('/')
     const { status, text } = await this.#options.calls.page(
-      `v2/keys/${place}?${new URLSearchParams(query)}`,
+      `v2/keys/${encodedPath}?${new URLSearchParams(query)}`,
       signal,
       {
         method,
@@ -124,13 +124,13 @@ function formOf({ value, ttl }: NonNullable<V2Request['body']>): string {
 }
 
 function nodeOf(status: number, text: string): V2Node {
-  let answer: V2Answer = {}
+  let response: V2Response = {}
   try {
-    answer = JSON.parse(text) as V2Answer
+    response = JSON.parse(text) as V2Response
   } catch {
-    // Something on the way has answered.
+    // Not JSON: the response came from a proxy.
   }
-  const { node, message, cause = '', errorCode = 0 } = answer
+  const { node, message, cause = '', errorCode = 0 } = response
   if (node !== undefined) return node
   const plain = message ?? (text.trim().slice(0, 300) || `HTTP ${status}`)
   const reason = MESSAGES[errorCode] ?? (cause === '' ? plain : `${plain}: ${cause}`)

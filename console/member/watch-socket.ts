@@ -1,27 +1,27 @@
 import { CallFailure, resultOf } from './answers.js'
 import type { WatchAnswer } from './messages.js'
 
-/** What a watch begins with, as the API has it. */
+/** The API's watch create request. */
 export type WatchRequest = Readonly<{
   key: string
   range_end: string
   start_revision?: string
 }>
 
-/** Answers that one watch has not taken yet. More end it; it goes on from the last one it took. */
-const WAITING_MAX = 10_000
-/** A proxy may swallow the request for a web socket without an answer. */
-const OPEN_LIMIT_MS = 5000
-/** Of answers that belong to no watch. */
+/** Maximum unread responses per watch. On overflow the watch fails, and its reader resumes it. */
+const BUFFERED_MAX = 10_000
+/** A proxy may drop the WebSocket handshake without responding. */
+const OPEN_TIMEOUT_MS = 5000
+/** The watch id of responses that belong to no watch. */
 const NO_WATCH = '-1'
 
 type Watcher = ReadableStreamDefaultController<WatchAnswer>
 
-/** Rejects when the browser refuses it; undefined when none gets through. */
+/** Rejects if the browser rejects the arguments. Resolves to undefined if the connection fails. */
 function openSocket(url: URL, protocols: string[]): Promise<WebSocket | undefined> {
   return new Promise((resolve) => {
     const socket = new WebSocket(url, protocols)
-    const timer = setTimeout(() => socket.close(), OPEN_LIMIT_MS)
+    const timer = setTimeout(() => socket.close(), OPEN_TIMEOUT_MS)
     socket.addEventListener('open', () => {
       clearTimeout(timer)
       resolve(socket)
@@ -34,26 +34,26 @@ function openSocket(url: URL, protocols: string[]): Promise<WebSocket | undefine
 }
 
 /**
- * One connection for any number of watches. Browsers allow six HTTP/1.1 connections to a host, for
- * all tabs together, but hundreds of web sockets.
+ * Multiplexes watches over one WebSocket. Browsers allow six HTTP/1.1 connections per host across
+ * all tabs, but hundreds of WebSockets.
  */
 export class WatchSocket {
   readonly #socket: WebSocket
-  /** Those whose watch was not created yet. The answers come in this order. */
-  readonly #asked: Watcher[] = []
+  /** Watchers that await their create response. The responses arrive in this order. */
+  readonly #pending: Watcher[] = []
   readonly #watchers = new Map<string, Watcher>()
-  /** Watchers that ended before their watch was created. */
-  readonly #left = new WeakSet<Watcher>()
+  /** Cancelled watchers, whose create response may still arrive. */
+  readonly #cancelled = new WeakSet<Watcher>()
 
   private constructor(socket: WebSocket) {
     this.#socket = socket
-    socket.addEventListener('message', ({ data }) => this.#take(String(data)))
+    socket.addEventListener('message', ({ data }) => this.#onMessage(String(data)))
     socket.addEventListener('close', () => this.#end())
   }
 
-  /** Undefined when no web socket gets through: the member may be away, or a proxy forbids it. */
+  /** Undefined if the connection fails: the member may be down, or a proxy blocks WebSockets. */
   static async open(url: URL, protocols: string[]): Promise<WatchSocket | undefined> {
-    // A token may have characters that no protocol has.
+    // A token may contain characters that are invalid in a subprotocol name.
     const socket = await openSocket(url, protocols).catch(() => undefined)
     return socket === undefined ? undefined : new WatchSocket(socket)
   }
@@ -62,50 +62,52 @@ export class WatchSocket {
     return this.#socket.readyState === WebSocket.OPEN
   }
 
-  /** The answers to a watch. Cancelling the stream ends it; the last one closes the connection. */
+  /**
+   * Starts a watch. Cancelling the stream ends it, and the connection closes with its last watch.
+   */
   watch(create_request: WatchRequest): ReadableStream<WatchAnswer> {
     let watcher: Watcher
     const source = {
       start: (controller: Watcher): void => {
         watcher = controller
-        this.#asked.push(controller)
+        this.#pending.push(controller)
         this.#socket.send(JSON.stringify({ create_request }))
       },
-      cancel: () => this.#leave(watcher),
+      cancel: () => this.#removeWatcher(watcher),
     }
-    return new ReadableStream(source, { highWaterMark: WAITING_MAX })
+    return new ReadableStream(source, { highWaterMark: BUFFERED_MAX })
   }
 
-  #take(text: string): void {
-    let answer: WatchAnswer
+  #onMessage(text: string): void {
+    let response: WatchAnswer
     try {
-      answer = resultOf<WatchAnswer>(text)
+      response = resultOf<WatchAnswer>(text)
     } catch (error) {
       this.#end(error)
       return
     }
-    const id = answer.watch_id ?? '0'
-    const watcher = answer.created === true ? this.#asked.shift() : this.#watchers.get(id)
+    const id = response.watch_id ?? '0'
+    const watcher = response.created === true ? this.#pending.shift() : this.#watchers.get(id)
     if (watcher === undefined) return
-    if (this.#left.has(watcher)) {
-      if (answer.canceled !== true) this.#cancel(id)
+    if (this.#cancelled.has(watcher)) {
+      if (response.canceled !== true) this.#cancel(id)
       return
     }
     if (id !== NO_WATCH) this.#watchers.set(id, watcher)
     if ((watcher.desiredSize ?? 0) <= 0) {
       watcher.error(new CallFailure('unreachable', 'The changes came faster than they were shown.'))
-      this.#leave(watcher)
+      this.#removeWatcher(watcher)
       return
     }
-    watcher.enqueue(answer)
-    if (answer.canceled !== true) return
+    watcher.enqueue(response)
+    if (response.canceled !== true) return
     watcher.close()
     this.#watchers.delete(id)
     this.closeIfIdle()
   }
 
-  #leave(watcher: Watcher): void {
-    this.#left.add(watcher)
+  #removeWatcher(watcher: Watcher): void {
+    this.#cancelled.add(watcher)
     for (const [id, other] of this.#watchers) {
       if (other !== watcher) continue
       this.#watchers.delete(id)
@@ -118,17 +120,17 @@ export class WatchSocket {
     if (this.isOpen) this.#socket.send(JSON.stringify({ cancel_request: { watch_id } }))
   }
 
-  /** Ends the connection if it has no watch. */
+  /** Closes the connection if it has no watches. */
   closeIfIdle(): void {
-    const isAsked = this.#asked.some((watcher) => !this.#left.has(watcher))
-    if (this.#watchers.size === 0 && !isAsked) this.#socket.close()
+    const hasPending = this.#pending.some((watcher) => !this.#cancelled.has(watcher))
+    if (this.#watchers.size === 0 && !hasPending) this.#socket.close()
   }
 
   #end(reason: unknown = new CallFailure('unreachable', 'The connection was lost.')): void {
-    const watchers = [...this.#asked, ...this.#watchers.values()]
-    this.#asked.length = 0
+    const watchers = [...this.#pending, ...this.#watchers.values()]
+    this.#pending.length = 0
     this.#watchers.clear()
-    for (const watcher of watchers) if (!this.#left.has(watcher)) watcher.error(reason)
+    for (const watcher of watchers) if (!this.#cancelled.has(watcher)) watcher.error(reason)
     this.#socket.close()
   }
 }

@@ -2,40 +2,43 @@ import { CREDENTIALS } from './answers.js'
 import type { WatchAnswer } from './messages.js'
 import { type WatchRequest, WatchSocket } from './watch-socket.js'
 
-/** What is asked of `document`. */
+/** The part of `document` that this module uses. */
 export interface Visibility {
   readonly hidden: boolean
   addEventListener(type: 'visibilitychange', listener: () => void): void
   removeEventListener(type: 'visibilitychange', listener: () => void): void
 }
-const ALWAYS_SEEN: Visibility = {
+const ALWAYS_VISIBLE: Visibility = {
   hidden: false,
   addEventListener: () => undefined,
   removeEventListener: () => undefined,
 }
 
 export interface WatchesOptions {
-  /** Of the console's member; ends with `/`. */
+  /** The member's base URL; ends with `/`. */
   readonly base: URL
-  /** Of the user that has signed in. */
+  /** The token of the signed-in user. */
   readonly token: () => string | undefined
-  /** The same watch as the answer to a request, which takes one of the browser's connections. */
+  /** The fallback: watches over a streaming HTTP response, which occupies a browser connection. */
   readonly stream: (request: WatchRequest, signal: AbortSignal) => AsyncIterable<WatchAnswer>
-  /** Whether the page that watches is seen. Default always. */
+  /** The page's visibility. Default: always visible. */
   readonly visibility?: Visibility | undefined
 }
 
-/** The first revision that a watch has not given, after an answer that it gave. */
-export function revisionAfter(answer: WatchAnswer, before: string | undefined): string | undefined {
-  const { events = [], created, header } = answer
+/** The revision at which to resume a watch after this response. */
+export function revisionAfter(
+  response: WatchAnswer,
+  before: string | undefined,
+): string | undefined {
+  const { events = [], created, header } = response
   const last = events.at(-1)?.kv.mod_revision
   if (last !== undefined) return String(BigInt(last) + 1n)
-  // A watch that begins in the past has not given yet what lies between.
+  // A watch that starts at a past revision has not yet delivered the events up to the header's.
   const isNow = created === true && before === undefined && header.revision !== undefined
   return isNow ? String(BigInt(header.revision ?? 0) + 1n) : before
 }
 
-/** All watches of this page: over one web socket, or as streams where a proxy lets none through. */
+/** The page's watches: over one WebSocket, or as HTTP streams if a proxy blocks WebSockets. */
 export class Watches {
   readonly #options: WatchesOptions
   #socket:
@@ -46,7 +49,7 @@ export class Watches {
     this.#options = options
   }
 
-  /** The answers to a watch, until `signal` ends. Throws why it ended before. */
+  /** Yields watch responses until `signal` aborts. Throws if the watch fails. */
   async *watch(
     request: WatchRequest,
     signal: AbortSignal,
@@ -55,55 +58,56 @@ export class Watches {
     if (signal.aborted) socket?.closeIfIdle()
     signal.throwIfAborted()
     if (socket === undefined) yield* this.#streamed(request, signal)
-    else yield* answersOf(socket.watch(request), signal)
+    else yield* readStream(socket.watch(request), signal)
   }
 
-  /** The socket of this user: a new one when the last is gone. */
+  /** Returns the current user's socket, and reconnects if it has closed. */
   async #open(): Promise<WatchSocket | undefined> {
     const token = this.#options.token()
     const before = this.#socket
     if (before !== undefined && before.token === token) {
       const socket = await before.opened
       if (socket?.isOpen === true) return socket
-      // Another watch has begun to open one meanwhile.
+      // Another watch has started to reconnect in the meantime.
       if (this.#socket !== before) return this.#open()
     }
     const url = new URL('v3/watch', this.#options.base)
     url.protocol = url.protocol.replace('http', 'ws')
-    // A web socket has no headers, but protocols: the first names the header, the next is its value.
+    // Browsers cannot set WebSocket headers, so the header's name and value are sent as
+    // subprotocols.
     const protocols = [CREDENTIALS, ...(token === undefined ? [] : [token])]
     this.#socket = { token, opened: WatchSocket.open(url, protocols) }
     return this.#socket.opened
   }
 
-  /** Gives the connection back while the page is hidden: other tabs may need it. */
+  /** Releases the connection while the page is hidden, because other tabs may need it. */
   async *#streamed(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchAnswer> {
-    const { stream, visibility = ALWAYS_SEEN } = this.#options
+    const { stream, visibility = ALWAYS_VISIBLE } = this.#options
     let from = request.start_revision
     for (;;) {
-      await untilSeen(visibility, signal)
+      await untilVisible(visibility, signal)
       const hidden = new AbortController()
-      const look = (): void => {
+      const abortIfHidden = (): void => {
         if (visibility.hidden) hidden.abort()
       }
-      visibility.addEventListener('visibilitychange', look)
+      visibility.addEventListener('visibilitychange', abortIfHidden)
       try {
         const again = { ...request, ...(from !== undefined && { start_revision: from }) }
-        for await (const answer of stream(again, AbortSignal.any([signal, hidden.signal]))) {
-          from = revisionAfter(answer, from)
-          yield answer
+        for await (const response of stream(again, AbortSignal.any([signal, hidden.signal]))) {
+          from = revisionAfter(response, from)
+          yield response
         }
         return
       } catch (error) {
         if (signal.aborted || !hidden.signal.aborted) throw error
       } finally {
-        visibility.removeEventListener('visibilitychange', look)
+        visibility.removeEventListener('visibilitychange', abortIfHidden)
       }
     }
   }
 }
 
-function untilSeen(visibility: Visibility, signal: AbortSignal): Promise<void> {
+function untilVisible(visibility: Visibility, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const end = (): void => {
       if (visibility.hidden && !signal.aborted) return
@@ -118,10 +122,10 @@ function untilSeen(visibility: Visibility, signal: AbortSignal): Promise<void> {
   })
 }
 
-async function* answersOf<Answer>(
-  stream: ReadableStream<Answer>,
+async function* readStream<Item>(
+  stream: ReadableStream<Item>,
   signal: AbortSignal,
-): AsyncGenerator<Answer, void, void> {
+): AsyncGenerator<Item, void, void> {
   const reader = stream.getReader()
   const cancel = (): void => void reader.cancel().catch(() => undefined)
   signal.addEventListener('abort', cancel)

@@ -1,10 +1,10 @@
-/** Elements from code. Text from users only ever becomes text nodes and attributes. */
+/** DOM construction helpers. User data only ever becomes text nodes and attribute values. */
 
 export type Child = Node | string | undefined | false
 type Listener = (event: Event) => unknown
 export type Attributes = Readonly<Record<string, string | number | boolean | undefined | Listener>>
 
-/** Attributes that are false or undefined are left out; functions listen to events. */
+/** Attributes that are false or undefined are omitted. Functions become event listeners. */
 export function h<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
   attributes: Attributes = {},
@@ -31,7 +31,7 @@ export function svg(tag: string, attributes: Attributes, ...children: readonly N
   return element
 }
 
-/** A name and what it is, for a list of such pairs. */
+/** A term and its value, for a description list. */
 export const fact = (name: string, ...value: readonly Child[]): HTMLElement =>
   h('div', { class: 'fact' }, h('dt', {}, name), h('dd', {}, ...value))
 
@@ -44,18 +44,18 @@ export const button = (
 export const link = (text: string, href: string, attributes: Attributes = {}): HTMLAnchorElement =>
   h('a', { href, ...attributes }, text)
 
-/** A field with its name in front; both stay on one line. */
+/** An input preceded by its label. Both stay on one line. */
 export const labelled = (name: string, field: HTMLElement): HTMLElement =>
   h('label', {}, name, field)
 
-/** Names the cells of a row, for narrow screens, where there is no room for columns. */
+/** Labels each cell with its column name, for screens too narrow for columns. */
 export function withColumnNames(tr: HTMLElement, columns: readonly string[]): HTMLElement {
   for (const [at, cell] of [...tr.children].entries())
     cell.setAttribute('data-column', columns[at] ?? '')
   return tr
 }
 
-/** A table with a caption for those who do not see it; `rows` are `tr` elements. */
+/** A table with a caption for screen readers. `rows` are `tr` elements. */
 export function table(
   caption: string,
   columns: readonly string[],
@@ -78,11 +78,11 @@ export function table(
 export const row = (...cells: readonly (Child | readonly Child[])[]): HTMLElement =>
   h('tr', {}, ...cells.map((cell) => h('td', {}, ...(Array.isArray(cell) ? cell : [cell]))))
 
-/** Saves bytes as a file of the user's. */
+/** Saves bytes as a file download. */
 export function download(name: string, parts: BlobPart[]): void {
   const url = URL.createObjectURL(new Blob(parts, { type: 'application/octet-stream' }))
   const anchor = h('a', { href: url, download: name })
   anchor.click()
-  // The browser reads it after this turn.
+  // The browser reads the URL asynchronously.
   setTimeout(() => URL.revokeObjectURL(url), 60_000)
 }

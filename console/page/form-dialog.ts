@@ -7,7 +7,7 @@ export interface FormField {
   readonly value?: string
   readonly hint?: string
   readonly isOptional?: boolean
-  /** Makes it a choice. */
+  /** Turns the field into a `select`. */
   readonly options?: readonly (readonly [value: string, text: string])[]
 }
 
@@ -15,13 +15,13 @@ export interface FormQuestion {
   readonly title: string
   readonly text?: readonly Child[]
   readonly fields?: readonly FormField[]
-  /** What the button does, in its words. */
+  /** The label of the submit button. */
   readonly action: string
-  /** It only informs: there is nothing to cancel. */
+  /** An informational dialog, without a Cancel button. */
   readonly isNotice?: boolean
-  /** It cannot be undone. */
+  /** The action cannot be undone. */
   readonly isDangerous?: boolean
-  /** What it rejects with is shown, and the dialog stays. */
+  /** If it rejects, the dialog shows the error and stays open. */
   readonly submit?: (values: Readonly<Record<string, string>>) => Promise<unknown>
 }
 
@@ -45,10 +45,10 @@ function control(field: FormField, id: string): HTMLElement {
 
 let dialogCount = 0
 
-/** Asks in a dialog. Resolves to whether it was done; Escape and Cancel do nothing. */
-export function askInDialog(question: FormQuestion): Promise<boolean> {
-  const { title, text = [], fields = [], action, submit } = question
-  const { isDangerous = false, isNotice = false } = question
+/** Shows a modal form. Resolves to true after a successful submit, to false on Escape or Cancel. */
+export function askInDialog(dialogOptions: FormQuestion): Promise<boolean> {
+  const { title, text = [], fields = [], action, submit } = dialogOptions
+  const { isDangerous = false, isNotice = false } = dialogOptions
   const prefix = `dialog-${++dialogCount}`
   const failure = h('p', { class: 'failure', role: 'alert', hidden: true })
   const confirm = h('button', { class: isDangerous ? 'danger' : 'primary' }, action)
@@ -97,7 +97,7 @@ export function askInDialog(question: FormQuestion): Promise<boolean> {
       )
     })
     dialog.showModal()
-    // What cannot be undone is not one Enter away.
+    // Focus Cancel, so that a stray Enter does not trigger an irreversible action.
     if (isDangerous && fields.length === 0) form.querySelector('button')?.focus()
   })
 }

@@ -1,9 +1,9 @@
-/** What listens to events is put in anew, since its listener may be of another thing. */
-const LISTENS = 'button, input, select, textarea'
+/** Interactive elements are replaced, not patched, because their listeners may be stale. */
+const INTERACTIVE = 'button, input, select, textarea'
 
 /**
- * Makes an element have these children. What has not changed stays, with the focus and the selection
- * that are in it. Elements with different `data-key` are never made into each other.
+ * Updates an element's children in place. Unchanged nodes keep their focus and selection. An
+ * element is never patched into one with a different `data-key`.
  */
 export function patch(region: Element, children: readonly (Node | string)[]): void {
   const wanted = document.createElement('div')
@@ -29,7 +29,7 @@ function patchNode(old: ChildNode, wanted: ChildNode): void {
     wanted instanceof HTMLElement &&
     old.tagName === wanted.tagName &&
     old.dataset.key === wanted.dataset.key &&
-    !old.matches(LISTENS)
+    !old.matches(INTERACTIVE)
   if (!areAlike) {
     old.replaceWith(wanted)
     return

@@ -1,7 +1,7 @@
 import { h, row } from './elements.js'
 import { askInDialog } from './form-dialog.js'
 
-/** Elements name their key in `aria-keyshortcuts`, which screen readers say too. */
+/** Elements declare their shortcut in `aria-keyshortcuts`, which screen readers announce. */
 const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['/', 'Go to a key, or search'],
   ['n', 'New key'],
@@ -23,12 +23,14 @@ const OTHER_KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['Ctrl+Enter', 'Save the value that is edited'],
   ['Esc', 'Close a dialog'],
 ]
-/** Speech input and some aids type letters that are not meant as shortcuts. */
-const STORED = 'etcd-console.single-keys'
+/**
+ * Shortcuts can be disabled: speech input and some assistive tools type letters unintentionally.
+ */
+const STORAGE_KEY = 'etcd-console.single-keys'
 
-function areOn(): boolean {
+function shortcutsEnabled(): boolean {
   try {
-    return localStorage.getItem(STORED) !== 'off'
+    return localStorage.getItem(STORAGE_KEY) !== 'off'
   } catch {
     return true
   }
@@ -41,7 +43,7 @@ export const showShortcuts = (): Promise<boolean> =>
   askInDialog({
     title: 'Keyboard',
     text: [
-      // Has the focus first: the dialog is read from its beginning.
+      // Takes the initial focus, so that screen readers read the dialog from the top.
       h(
         'p',
         { class: 'read-first', tabindex: -1, autofocus: true },
@@ -58,26 +60,26 @@ export const showShortcuts = (): Promise<boolean> =>
         name: 'single',
         label: 'Single letters, digits and signs are shortcuts',
         type: 'checkbox',
-        value: areOn() ? 'on' : '',
+        value: shortcutsEnabled() ? 'on' : '',
       },
     ],
     action: 'Close',
     isNotice: true,
     submit: async ({ single }) => {
       try {
-        localStorage.setItem(STORED, single === undefined ? 'off' : 'on')
+        localStorage.setItem(STORAGE_KEY, single === undefined ? 'off' : 'on')
       } catch {
-        // The browser keeps nothing for this page.
+        // Storage is unavailable.
       }
     },
   })
 
-/** Presses the element whose key is pressed, unless someone types. */
+/** Activates the element whose shortcut was pressed, unless the user is typing. */
 export function listenForShortcuts(): void {
   document.addEventListener('keydown', (event) => {
     const isTyping = (event.target as Element).closest('input, select, textarea, dialog') !== null
     if (isTyping || event.ctrlKey || event.altKey || event.metaKey || event.isComposing) return
-    if (event.key.length !== 1 || !areOn()) return
+    if (event.key.length !== 1 || !shortcutsEnabled()) return
     const found = [...document.querySelectorAll<HTMLElement>('[aria-keyshortcuts]')].find(
       (element) =>
         element.getAttribute('aria-keyshortcuts') === event.key && element.offsetParent !== null,

@@ -1,9 +1,10 @@
-/** Letters typed within this time are one beginning. */
+/** Letters typed within this interval form one type-ahead prefix. */
 const TYPING_MS = 700
 
 /**
- * Makes a tree one stop of the Tab key: arrows go through its rows (`[data-row]`), right and left open
- * and close folders, and letters go to the next row that begins with them.
+ * Keyboard navigation for a tree, which is a single tab stop. Up and Down move between rows
+ * (`[data-row]`), Right and Left expand and collapse folders, and typing jumps to the next matching
+ * row.
  */
 export class TreeKeys {
   readonly #tree: HTMLElement
@@ -20,14 +21,14 @@ export class TreeKeys {
     tree.addEventListener('keydown', (event) => this.#press(event))
   }
 
-  /** The row that Tab focuses. */
+  /** Makes `row` the tab stop. */
   stopAt(row: HTMLElement): void {
     if (this.#stop !== undefined) this.#stop.tabIndex = -1
     this.#stop = row
     row.tabIndex = 0
   }
 
-  /** Has one row as the stop, whatever was added, hidden or removed. */
+  /** Ensures that a visible row is the tab stop after rows were added, hidden or removed. */
   ensureStop(): void {
     const rows = this.#rows()
     const [first] = rows
@@ -52,7 +53,7 @@ export class TreeKeys {
     next?.focus()
   }
 
-  /** Undefined = the key is not one of the tree's; null = there is no row to go to. */
+  /** The row to focus. Undefined = the tree does not handle this key; null = the focus stays. */
   #target(event: KeyboardEvent, current: HTMLElement): HTMLElement | null | undefined {
     const rows = this.#rows()
     const at = rows.indexOf(current)
@@ -81,11 +82,11 @@ export class TreeKeys {
 
   #typedRow(event: KeyboardEvent, rows: HTMLElement[], at: number): HTMLElement | null | undefined {
     const isNew = event.timeStamp - this.#typedMs > TYPING_MS
-    // A space presses the row, and these two are shortcuts of the page.
+    // Space activates the row, and `/` and `?` are page shortcuts.
     if (event.key.length !== 1 || (isNew && /[\s/?]/.test(event.key))) return undefined
     this.#typed = (isNew ? '' : this.#typed) + event.key.toLowerCase()
     this.#typedMs = event.timeStamp
-    // The first letter goes on to another row, more letters may stay.
+    // The first letter moves on to another row; further letters may match the current row.
     const from = isNew ? at + 1 : at
     const all = [...rows.slice(from), ...rows.slice(0, from)]
     const begins = (row: HTMLElement): boolean =>

@@ -4,18 +4,20 @@ import { button, type Child, h, present } from './elements.js'
 
 export type Parameters = Readonly<Record<string, ByteString>>
 
-/** What the views share. */
+/** The services shared by all views. */
 export interface Page {
   readonly calls: MemberCalls
-  /** Says for a moment that something was done. */
+  /** Briefly shows a notification. */
   notify(text: string): void
-  /** Shows other parameters; without `isNew` Back does not come here again. */
+  /**
+   * Navigates to an address. If `isNew` is false, it replaces the current browser history entry.
+   */
   go(address: string, isNew?: boolean): void
-  /** Runs once when the member answers again, unless `signal` ends before. */
+  /** Calls back once when the member is reachable again, unless `signal` aborts first. */
   whenBack(callback: () => void, signal: AbortSignal): void
 }
 
-/** One of the pages in the menu. Each stays for as long as its name is in the address. */
+/** A page in the menu. An instance lives as long as the URL names it. */
 export interface View {
   readonly element: HTMLElement
   show(parameters: Parameters): void
@@ -23,7 +25,7 @@ export interface View {
 
 export interface ViewOptions {
   readonly page: Page
-  /** Ends when another view is shown. */
+  /** Aborts when another view is shown. */
   readonly signal: AbortSignal
 }
 
@@ -41,7 +43,7 @@ const HINTS: Readonly<Record<CallFailure['kind'], string>> = {
   refused: '',
 }
 
-/** Why a part of the page is not there. */
+/** Shows an error in place of content that failed to load. */
 export function failureBox(error: unknown, retry?: () => unknown): HTMLElement {
   const kind = error instanceof CallFailure ? error.kind : 'refused'
   return h(
@@ -56,27 +58,27 @@ export function failureBox(error: unknown, retry?: () => unknown): HTMLElement {
 export const emptyBox = (...children: readonly Child[]): HTMLElement =>
   h('div', { class: 'state' }, ...children)
 
-/** Does it again, for another user where one is needed. */
+/** Retries, after a sign-in if the error requires one. */
 async function retry(page: Page, error: unknown, again: () => void): Promise<void> {
   const needsUser = error instanceof CallFailure && error.kind === 'sign-in'
   if (!needsUser || (await page.calls.signIn())) again()
 }
 
-/** How long a part of the page may take before it says that it is loading. */
-const PATIENCE_MS = 250
+/** The delay before the loading indicator appears. */
+const LOADING_DELAY_MS = 250
 
 export interface FillOptions extends ViewOptions {
   readonly region: HTMLElement
   readonly load: () => Promise<readonly Child[]>
 }
 
-/** Fills a part of the page with what `load` gives, or with why it cannot. */
+/** Fills a region with the result of `load`, or with its error. */
 export async function fill(options: FillOptions): Promise<void> {
   const { region, load, page, signal } = options
   region.setAttribute('aria-busy', 'true')
   const loading = setTimeout(() => {
     region.replaceChildren(h('p', { class: 'state', role: 'status' }, 'Loading…'))
-  }, PATIENCE_MS)
+  }, LOADING_DELAY_MS)
   try {
     const children = await load()
     if (!signal.aborted) region.replaceChildren(...present(children))
@@ -91,7 +93,7 @@ export async function fill(options: FillOptions): Promise<void> {
   }
 }
 
-/** Runs now and every `intervalMs` after it has ended, while the page is seen. */
+/** Runs now and again `intervalMs` after each run finishes. Skips runs while the page is hidden. */
 export async function repeat(
   intervalMs: number,
   signal: AbortSignal,

@@ -1,12 +1,12 @@
 import type { ReadAt } from '../../src/store/bolt/bolt-file.js'
 import { BoltFileError } from '../../src/store/bolt/bolt-page.js'
 
-/** One read. It holds both meta pages of a database, whatever the size of its pages. */
+/** The size of one read. It covers both meta pages of a database at any page size. */
 export const SLICE_BYTES = 1024 * 1024
-/** A longer page is taken for damage: values of etcd are far below it. */
+/** A larger page is treated as corruption: etcd values are far smaller. */
 const PAGE_BYTES_MAX = 256 * 1024 * 1024
 
-/** Bytes that are not in memory were asked for. */
+/** Thrown by a read outside the loaded chunk. */
 class MissingBytes extends Error {
   readonly offset: number
   readonly bytes: number
@@ -19,14 +19,14 @@ class MissingBytes extends Error {
 }
 
 /**
- * A file of any size, of which one slice is in memory.
- * The reader of databases takes its bytes at once, but a browser gives them later. So a read
- * outside the slice throws, and `withBytes` fetches that part and runs the work again.
+ * Reads a file of any size with one chunk in memory. The bbolt reader is synchronous, but browsers
+ * read files asynchronously. So a read outside the chunk throws, and `withBytes` loads the missing
+ * chunk and retries.
  */
 export class FileSlices {
   readonly #file: Blob
   readonly #signal: AbortSignal
-  #slice: Uint8Array = new Uint8Array(0)
+  #chunk: Uint8Array = new Uint8Array(0)
   #offset = 0
 
   constructor(file: Blob, signal: AbortSignal) {
@@ -34,14 +34,16 @@ export class FileSlices {
     this.#signal = signal
   }
 
-  /** For work inside `withBytes` only. */
+  /** Must be called inside `withBytes`. */
   readonly readAt: ReadAt = (offset, bytes) => {
     const start = offset - this.#offset
-    if (start < 0 || start + bytes > this.#slice.length) throw new MissingBytes({ offset, bytes })
-    return this.#slice.subarray(start, start + bytes)
+    if (start < 0 || start + bytes > this.#chunk.length) throw new MissingBytes({ offset, bytes })
+    return this.#chunk.subarray(start, start + bytes)
   }
 
-  /** Runs `work` until it has its bytes. They must begin in one slice, as those of a page do. */
+  /**
+   * Retries `work` until its bytes are loaded. Its reads must start in one chunk, as a page's do.
+   */
   async withBytes<Result>(work: () => Result): Promise<Result> {
     for (;;) {
       try {
@@ -53,7 +55,9 @@ export class FileSlices {
     }
   }
 
-  /** The bytes from `start` to `end` (exclusive), apart from the slice. Rejects after an abort. */
+  /**
+   * Reads from `start` to `end` (exclusive), bypassing the loaded chunk. Rejects after an abort.
+   */
   async read({ start, end }: Readonly<{ start: number; end: number }>): Promise<Uint8Array> {
     const bytes = await this.#file
       .slice(start, end)
@@ -70,7 +74,7 @@ export class FileSlices {
     if (bytes > PAGE_BYTES_MAX) throw new BoltFileError(`a page has ${bytes} bytes`)
     const start = offset - (offset % SLICE_BYTES)
     const end = Math.max(offset + bytes, Math.min(start + SLICE_BYTES, this.#file.size))
-    this.#slice = await this.read({ start, end })
+    this.#chunk = await this.read({ start, end })
     this.#offset = start
   }
 }

@@ -11,7 +11,7 @@ import type { ImportEntry } from '../data/import-entries.js'
 
 /** Tags of the fields of mvccpb.KeyValue. */
 const TAG = { key: 10, value: 42, lease: 48 } as const
-/** What a browser needs for a key beside its bytes, roughly. */
+/** The approximate memory overhead per key in a browser. */
 const ENTRY_BYTES = 100
 
 interface Row {
@@ -34,7 +34,7 @@ export class NewestRows {
     this.#bytesMax = bytesMax
   }
 
-  /** Throws WireError for what is no row, and Error once the keys take more than `bytesMax`. */
+  /** Throws WireError for a malformed row, and Error once the keys exceed `bytesMax`. */
   add(row: Readonly<{ revision: Uint8Array; keyValue: Uint8Array }>): void {
     const { revision, keyValue } = row
     const isDeleted = revision.length === TOMBSTONE_KEY_BYTES
@@ -70,7 +70,7 @@ export class NewestRows {
   }
 }
 
-/** Views of the row: most rows have another prefix, and their values are not copied. */
+/** Returns views into the row, to avoid copying: most rows do not match the prefix. */
 function fieldsOf(
   keyValue: Uint8Array,
 ): Readonly<{ key: Uint8Array; value: Uint8Array; hasLease: boolean }> {

@@ -1,4 +1,4 @@
-/** The keys in the file of `etcdctl snapshot save`: a bbolt database with its SHA-256 behind it. */
+/** Reads the keys of an `etcdctl snapshot save` file: a bbolt database followed by its SHA-256. */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { BoltFile } from '../../src/store/bolt/bolt-file.js'
@@ -12,48 +12,52 @@ import { FileSlices, SLICE_BYTES } from './file-slices.js'
 import { NewestRows } from './newest-rows.js'
 
 const CHECKSUM_BYTES = 32
-/** Names of snapshots, and of the archives that they often come in. */
+/** File extensions of snapshots and of the archives that they often come in. */
 const SNAPSHOT_NAME = /\.(db|snap|snapshot|gz|tgz|zip|xz|zst|bz2)$/i
-/** No CSV or JSON begins with so many zero bytes in a row, in UTF-16 neither. */
-const NO_TEXT = /^.{0,7}\0\0\0/s
-const FOREIGN =
+/** No CSV or JSON file starts with this many consecutive zero bytes, even in UTF-16. */
+const BINARY_START = /^.{0,7}\0\0\0/s
+const NOT_A_SNAPSHOT =
   'This file is no snapshot of etcd. Choose a file of “etcdctl snapshot save”, and unpack it if it is packed.'
 
 export interface SnapshotKeysOptions {
-  /** Only keys that begin with it are kept; empty = all. */
+  /** Only keys with this prefix are read; empty = all. */
   readonly prefix: ByteString
-  /** What the kept keys and values may take in memory. */
+  /** The memory limit for the keys and values that are read. */
   readonly bytesMax: number
   readonly signal: AbortSignal
-  /** `share` is from 0 to 1, for each step by itself. */
+  /** `share` goes from 0 to 1 in each step. */
   readonly onProgress: (step: 'checking' | 'reading', share: number) => void
 }
 
-const headOf = async (file: Blob): Promise<Uint8Array> =>
+const headerOf = async (file: Blob): Promise<Uint8Array> =>
   new Uint8Array(await file.slice(0, DATABASE_MAGIC_END).arrayBuffer())
 
-/** Whether a file is for `readSnapshotKeys`, which says what is wrong with one that is no text. */
+/**
+ * Whether to pass a file to `readSnapshotKeys`, which also has the error for other binary files.
+ */
 export async function isMeantAsSnapshot(file: File): Promise<boolean> {
-  const head = await headOf(file)
-  return beginsDatabase(head) || SNAPSHOT_NAME.test(file.name) || NO_TEXT.test(fromBytes(head))
+  const header = await headerOf(file)
+  return (
+    beginsDatabase(header) || SNAPSHOT_NAME.test(file.name) || BINARY_START.test(fromBytes(header))
+  )
 }
 
 /**
- * The keys with a prefix that lived when the snapshot was saved, with their values then.
- * Rejects with a sentence for the user if the file is cut, damaged or foreign. Memory: one slice of
- * the file, the numbers of its pages, and these keys.
+ * Reads the keys with a prefix that existed when the snapshot was saved. Rejects with a message for
+ * the user if the file is truncated, corrupt or not a snapshot. Holds one chunk of the file, the
+ * page ids and the matching keys in memory.
  */
 export async function readSnapshotKeys(
   file: Blob,
   options: SnapshotKeysOptions,
 ): Promise<ImportFile> {
   if (file.size === 0) throw new Error('The file is empty.')
-  if (!beginsDatabase(await headOf(file))) throw new Error(FOREIGN)
+  if (!beginsDatabase(await headerOf(file))) throw new Error(NOT_A_SNAPSHOT)
   const slices = new FileSlices(file, options.signal)
   try {
     const database = await slices.withBytes(() => new BoltFile(slices.readAt, file.size))
     const hasChecksum = checkLength(database, file.size)
-    if (hasChecksum) await checkSum(slices, file.size - CHECKSUM_BYTES, options)
+    if (hasChecksum) await verifyChecksum(slices, file.size - CHECKSUM_BYTES, options)
     const { entries, leased } = (await readRows({ slices, database }, options)).living()
     const notes: string[] = []
     if (!hasChecksum) {
@@ -71,7 +75,7 @@ export async function readSnapshotKeys(
   }
 }
 
-/** Throws if the file is cut. Returns whether a checksum follows its pages. */
+/** Throws if the file is truncated. Returns whether a checksum follows its pages. */
 function checkLength({ meta }: BoltFile, fileBytes: number): boolean {
   const pagesBytes = meta.highWater * meta.pageBytes
   if (fileBytes < pagesBytes) {
@@ -83,13 +87,13 @@ function checkLength({ meta }: BoltFile, fileBytes: number): boolean {
   throw new Error('The snapshot is cut off or damaged: it does not end with a whole checksum.')
 }
 
-/** Pages have no checksums: only that of the file shows a changed byte in a value. */
-async function checkSum(
+/** Data pages have no checksums, so only the file's checksum detects a corrupt value. */
+async function verifyChecksum(
   slices: FileSlices,
   pagesBytes: number,
   { onProgress }: SnapshotKeysOptions,
 ): Promise<void> {
-  // The browser's own SHA-256 takes no pieces, and pages without TLS have none.
+  // Web Crypto cannot hash incrementally, and is unavailable on pages served without TLS.
   const sum = sha256.create()
   for (let start = 0; start < pagesBytes; start += SLICE_BYTES) {
     onProgress('checking', start / pagesBytes)
@@ -110,7 +114,7 @@ async function readRows(file: OpenFile, options: SnapshotKeysOptions): Promise<N
   const rows = new NewestRows(options.prefix, options.bytesMax)
   for await (const { page, share } of leavesOf(file, await rootOfKeys(file))) {
     options.onProgress('reading', share)
-    // The newest first: older values of a key are then not copied at all.
+    // Newest first, so that older values of a key are never copied.
     for (let at = page.count - 1; at >= 0; at--) {
       try {
         rows.add({ revision: page.key(at), keyValue: page.value(at) })
@@ -135,9 +139,9 @@ async function rootOfKeys(file: OpenFile): Promise<number | BoltPage> {
 }
 
 /**
- * The leaves of a tree, each with the share of them that came before.
- * etcd scatters them over the file, so the order of their keys would take a read for each. Level by
- * level and from the end of the file, a slice is read about once for each level.
+ * Yields the leaf pages of a tree, each with the progress so far. etcd scatters leaves over the
+ * file, so key order would take one read per leaf. Going level by level, from the end of the file,
+ * reads each chunk about once per level.
  */
 async function* leavesOf(
   { slices, database }: OpenFile,

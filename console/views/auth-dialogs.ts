@@ -16,11 +16,11 @@ export interface AuthDialogsOptions {
   readonly onDone: () => void
 }
 
-/** What can be done with users and roles; each asks first. */
+/** The dialogs that manage users and roles. */
 export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
   const { calls } = page
-  const ask = async (question: FormQuestion): Promise<void> => {
-    if (await askInDialog(question)) onDone()
+  const ask = async (dialogOptions: FormQuestion): Promise<void> => {
+    if (await askInDialog(dialogOptions)) onDone()
   }
   const confirm = (title: string, action: string, submit: () => Promise<unknown>): Promise<void> =>
     ask({ title, action, submit, isDangerous: true })
@@ -30,7 +30,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
     options: names.map((one) => [one, one]),
   })
 
-  /** etcd wants a user root with the role root before it turns authentication on. */
+  /** etcd requires a user root with the role root before authentication can be enabled. */
   const turnOn = async (password: string): Promise<void> => {
     const root = state.users.find(({ name }) => name === ROOT)
     if (root === undefined) await calls.call('auth/user/add', { name: ROOT, password })
@@ -119,7 +119,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
       }),
     deleteRole: (role: string) =>
       confirm(`Delete the role ${role}?`, 'Delete', () => calls.call('auth/role/delete', { role })),
-    grantRight: (name: string) =>
+    grantPermission: (name: string) =>
       ask({
         title: `Grant a permission to ${name}`,
         fields: [
@@ -154,7 +154,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             perm: { permType, ...rangeOf(range, keyOfName(key)) },
           }),
       }),
-    revokeRight: (role: string, { key, end }: Right) =>
+    revokePermission: (role: string, { key, end }: Right) =>
       confirm(`Revoke the permission of ${role} for ${rangeText(key, end)}?`, 'Revoke', () =>
         calls.call('auth/role/revoke', { role, key: toBase64(key), range_end: toBase64(end) }),
       ),

@@ -4,9 +4,9 @@ import { h, row, svg, table } from '../page/elements.js'
 import { patch } from '../page/patch.js'
 
 const [WIDTH, HEIGHT] = [360, 64]
-/** Lines for each quarter of an hour. */
+/** Grid lines every 15 minutes. */
 const QUARTERS = [0.25, 0.5, 0.75]
-/** A sample that is late is no hole. */
+/** A sample that is merely late does not count as a gap. */
 const GAP_INTERVALS = 2.5
 
 /** A member of the cluster and its last hour. */
@@ -21,7 +21,7 @@ export interface ChartCard {
   show(members: readonly ChartedMember[], nowMs: number): void
 }
 
-/** One figure of all members side by side, at one scale. */
+/** Charts one metric for all members side by side, on a shared scale. */
 export function chartCard(series: Series): ChartCard {
   const scale = h('span', { class: 'note' })
   const region = h('div', { class: 'panels' })
@@ -39,7 +39,7 @@ export function chartCard(series: Series): ChartCard {
     values,
   )
   const panels = new Map<string, Panel>()
-  /** The place of the pointer, from 0 to 1. All panels show what was then. */
+  /** The pointer's horizontal position, from 0 to 1. All panels show their value at that time. */
   let pointed: number | undefined
   const point = (event: Event): void => {
     const target = event.target instanceof Element ? event.target.closest('svg') : null
@@ -78,7 +78,7 @@ export function chartCard(series: Series): ChartCard {
         panel.point(pointed)
       })
       const wanted = members.map(({ id }) => panels.get(id)?.element ?? '')
-      // Putting in what is there already would end a selection.
+      // Reinserting unchanged elements would clear the text selection.
       if (
         wanted.some((element, at) => region.children[at] !== element) ||
         region.childElementCount !== wanted.length
@@ -96,11 +96,11 @@ const STATES: Readonly<Record<MemberHistory['state'], string>> = {
   'not-offered': 'no history',
 }
 
-/** One member's line, and its newest figure or the one below the pointer. */
+/** One member's chart, with its latest value or the value under the pointer. */
 class Panel {
   readonly #series: Series
   readonly #name = h('span', { class: 'name' })
-  readonly #figure = h('span')
+  readonly #value = h('span')
   readonly #line = svg('path', { class: 'line' })
   readonly #dots = svg('path', { class: 'dots' })
   readonly #cursor = svg('path', { class: 'cursor' })
@@ -119,7 +119,7 @@ class Panel {
   readonly element = h(
     'div',
     {},
-    h('div', { class: 'panel-title' }, this.#name, this.#figure),
+    h('div', { class: 'panel-title' }, this.#name, this.#value),
     this.#picture,
     this.#times,
   )
@@ -140,7 +140,7 @@ class Panel {
     this.#line.setAttribute('d', line)
     this.#dots.setAttribute('d', dots)
     const state = STATES[history.state]
-    // A member of which nothing is known has no chart, only its state.
+    // A member without data shows only its state, not a chart.
     const isEmpty = history.state !== 'known' && points.length === 0
     this.#picture.toggleAttribute('hidden', isEmpty)
     this.#times.hidden = isEmpty
@@ -151,7 +151,7 @@ class Panel {
     to?.replaceChildren(clockText(frame.endMs))
   }
 
-  /** Shows the figure at this part of the hour; undefined = the newest. */
+  /** Shows the value at this fraction of the hour; undefined = the latest value. */
   point(part: number | undefined): void {
     if (this.#frame === undefined) return
     const { endMs, gapMs } = this.#frame
@@ -161,18 +161,21 @@ class Panel {
       const timeMs = endMs - HOUR_MS * (1 - part)
       const near = this.#points.filter((one) => Math.abs(one.timeMs - timeMs) < gapMs / 2)
       const { value } = near.find((one) => one.value !== undefined) ?? {}
-      this.#say(`${clockText(timeMs)}  ${value === undefined ? '–' : text(value)}`, 'figure-now')
+      this.#showValue(
+        `${clockText(timeMs)}  ${value === undefined ? '–' : text(value)}`,
+        'figure-now',
+      )
     } else if (this.#state === 'known') {
       const { value } = this.#points.at(-1) ?? {}
-      this.#say(value === undefined ? '–' : text(value), 'figure-now')
+      this.#showValue(value === undefined ? '–' : text(value), 'figure-now')
     } else {
-      this.#say(STATES[this.#state], this.#state === 'down' ? 'mark bad' : 'note')
+      this.#showValue(STATES[this.#state], this.#state === 'down' ? 'mark bad' : 'note')
     }
   }
 
-  #say(words: string, look: string): void {
-    this.#figure.textContent = words
-    this.#figure.className = look
+  #showValue(text: string, className: string): void {
+    this.#value.textContent = text
+    this.#value.className = className
   }
 }
 

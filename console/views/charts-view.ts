@@ -48,12 +48,12 @@ export function createChartsView({ page, signal }: ViewOptions): View {
       })
       .sort((one, other) => (one.name < other.name ? -1 : 1))
     slowest.offer(members)
-    // One that does not answer must not hold up the others.
-    const asked = members.map(async ({ id, history }) => {
+    // An unresponsive member must not delay the charts of the others.
+    const requests = members.map(async ({ id, history }) => {
       history.take(await readHistory(calls, id, signal), Date.now())
       draw()
     })
-    await Promise.all(asked)
+    await Promise.all(requests)
   }
   void repeat(INTERVAL_MS, signal, async () => {
     try {
@@ -61,7 +61,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
       failure.replaceChildren()
     } catch (error) {
       if (signal.aborted || isAborted(error)) return
-      // The banner says that the member is gone, and what is known stays: time goes on.
+      // The banner reports the outage. Keep the known data and advance the time axis.
       if (error instanceof CallFailure && error.kind === 'unreachable' && !body.hidden) draw()
       else failure.replaceChildren(failureBox(error, signInFor(error)))
     }
@@ -72,7 +72,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
   return { element: h('div', {}, title, failure, missing, body), show: () => undefined }
 }
 
-/** Which members have no line up to now, and why. */
+/** Explains which members have no current data. */
 function missingText(members: readonly ChartedMember[]): string {
   const named = (state: MemberHistory['state']): string =>
     members.flatMap(({ name, history }) => (history.state === state ? [name] : [])).join(', ')

@@ -16,10 +16,10 @@ const INTERVAL_MS = 2000
 const P99 = 0.99
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds'
 const COMMIT = 'etcd_disk_backend_commit_duration_seconds'
-/** From here on the store is nearly full. */
+/** The fraction of the quota at which the backend counts as nearly full. */
 const HIGH_USE = 0.8
 
-/** The cluster as this member sees it, and what it does at the moment. */
+/** The cluster's status and current load, as this member sees them. */
 export function createClusterView({ page, signal }: ViewOptions): View {
   const summary = h('div', {}, h('p', { class: 'state', role: 'status' }, 'Loading…'))
   const members = h('section', { class: 'card' })
@@ -49,7 +49,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
     ])
     patch(tenants, present([tenantsCard(state.scrape)]))
   }
-  /** What else fails is tried again by itself. */
+  /** Only a sign-in needs a button: the next poll retries other failures. */
   const signInBox = (error: unknown): HTMLElement => {
     const needsUser = error instanceof CallFailure && error.kind === 'sign-in'
     return failureBox(error, needsUser ? () => page.calls.signIn() : undefined)
@@ -59,7 +59,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
       draw(await readCluster(page.calls, signal))
     } catch (error) {
       if (signal.aborted || isAborted(error)) return
-      // The banner says that the member is gone; what was known of it stays.
+      // The banner reports the outage. Keep showing the last known state.
       if (error instanceof CallFailure && error.kind === 'unreachable' && !body.hidden) return
       patch(summary, [signInBox(error)])
     }
@@ -108,7 +108,7 @@ function summaryCard(state: ClusterState): HTMLElement {
   )
 }
 
-/** Members that `--replace-dead-members-after` has given up. */
+/** Reports the members that `--replace-dead-members-after` has declared dead. */
 function deadText({ scrape }: ClusterState): string {
   const count = scrape?.sum('etcd_server_dead_members') ?? 0
   if (count === 0) return ''
@@ -116,13 +116,16 @@ function deadText({ scrape }: ClusterState): string {
   return ` ${what}: the cluster removes one when another has taken its place.`
 }
 
-/** What is missing, and what to do. */
+/** Shows the cluster's problem and its remedy, if there is one. */
 function healthBoxes(state: ClusterState): HTMLElement[] {
   const { kind, advice } = healthOf(state)
   if (advice === undefined) return []
   const isBad = kind === 'bad'
-  const look = { class: isBad ? 'state failure' : 'state weak', role: isBad ? 'alert' : 'status' }
-  return [h('div', look, h('p', {}, advice, deadText(state)))]
+  const attributes = {
+    class: isBad ? 'state failure' : 'state weak',
+    role: isBad ? 'alert' : 'status',
+  }
+  return [h('div', attributes, h('p', {}, advice, deadText(state)))]
 }
 
 const ALARMS: Readonly<Record<string, string>> = {
@@ -144,7 +147,7 @@ function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
       link('What to do', writeAddress('maintenance')),
     ),
   )
-  // The others are said in the boxes above.
+  // Other boxes already report these errors.
   const errors = (status.errors ?? []).filter((text) => !/NOSPACE|CORRUPT|no leader$/.test(text))
   return [...boxes, ...errors.map((text) => h('div', { class: 'state failure' }, text))]
 }
@@ -182,7 +185,7 @@ function createRates(): { readonly element: HTMLElement; show(scrape: Scrape | u
         [commit, COMMIT],
       ] as const) {
         const latency = quantileBetween(before, now, { name, quantile: P99 })
-        // Nothing was written meanwhile: the last figure stands.
+        // Without writes since the last scrape, keep showing the previous value.
         if (latency !== undefined || before === undefined) card.show(latency, latencyText)
       }
       before = now

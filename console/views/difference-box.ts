@@ -3,12 +3,12 @@ import type { DifferentLine } from '../data/line-difference.js'
 import { valueDifference } from '../data/value-difference.js'
 import { h } from '../page/elements.js'
 
-/** Lines that are the same are shown so far around what is not. */
+/** Unchanged lines shown around each change. */
 const CONTEXT_LINES = 3
 const LINES_MAX = 2000
 const MARKS = { same: '  ', removed: '- ', added: '+ ' } as const
 
-/** What makes `after` of `before`, line by line. */
+/** Shows a line diff from `before` to `after`. */
 export function differenceBox(before: ByteString, after: ByteString): HTMLElement {
   if (before === after) return h('p', { class: 'state' }, 'There is no difference.')
   const lines = valueDifference(before, after)

@@ -1,18 +1,18 @@
 import { h, svg } from '../page/elements.js'
 
-/** How many values the line has at most: two minutes. */
+/** The length of the sparkline: two minutes of samples. */
 const VALUES = 60
-/** Fewer say nothing yet. */
+/** The sparkline is drawn once it has this many points. */
 const VALUES_MIN = 5
 const [WIDTH, HEIGHT] = [120, 30]
 
 export interface FigureCard {
   readonly element: HTMLElement
-  /** Moves the line. Undefined leaves a gap: there is no such figure yet. */
+  /** Appends a value. Undefined = no data yet, which adds no point to the line. */
   show(value: number | undefined, textOf: (value: number) => string): void
 }
 
-/** A figure that moves, and a line of its last values. */
+/** A live metric with a sparkline of its recent values. */
 export function figureCard(title: string, note = ''): FigureCard {
   const values: (number | undefined)[] = []
   const text = h('div', { class: 'figure none' }, 'no data yet')
@@ -50,7 +50,7 @@ export function figureCard(title: string, note = ''): FigureCard {
       const highest = Math.max(...values.map((one) => one ?? 0), 1e-9)
       const points = values.flatMap((one, at) => {
         if (one === undefined) return []
-        // The line is as wide as the card from its beginning: a short one looks like dirt.
+        // Always span the card's full width: a short line looks like a rendering glitch.
         const x = (at * WIDTH) / (values.length - 1)
         return [`${x.toFixed(1)},${(HEIGHT - 1 - (one / highest) * (HEIGHT - 2)).toFixed(1)}`]
       })

@@ -16,7 +16,7 @@ import { button, h, labelled, link, row, table } from '../page/elements.js'
 import { emptyBox, failureBox, isAborted, type View, type ViewOptions } from '../page/view.js'
 import { isMeantAsSnapshot, readSnapshotKeys } from '../snapshot/snapshot-keys.js'
 
-/** What the page holds at a time: a file of text, or the chosen keys of a snapshot of any size. */
+/** The memory limit: for a whole text file, or for the selected keys of a snapshot of any size. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024
 const PREVIEW_BYTES = 200
 const STEP_NAMES = { checking: 'Checking the snapshot', reading: 'Reading its keys' } as const
@@ -26,7 +26,7 @@ const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
   base64: 'base64',
 }
 
-/** Writes the keys of a file, after a look at what that changes. */
+/** Imports the keys of a file after a preview of the changes. */
 export function createImportView(options: ViewOptions): View {
   const { page, signal } = options
   const { calls } = page
@@ -41,40 +41,40 @@ export function createImportView(options: ViewOptions): View {
   )
   const state = h('p', { class: 'note', role: 'status' })
   const result = h('div')
-  const look = h('button', { class: 'primary' }, 'Look at the changes')
-  const say = (text: string): void => {
+  const previewButton = h('button', { class: 'primary' }, 'Look at the changes')
+  const setStatus = (text: string): void => {
     if (state.textContent !== text) state.replaceChildren(text)
   }
-  /** Ends the look that is under way: a large snapshot takes minutes. */
-  let looking = new AbortController()
+  /** Aborts the preview in progress: a large snapshot takes minutes. */
+  let previewing = new AbortController()
 
-  /** Shows what goes wrong in place of the result. */
+  /** Shows an error in place of the result. */
   const showFailure = (error: unknown): void => {
     if (signal.aborted || isAborted(error)) return
-    say('')
+    setStatus('')
     result.replaceChildren(failureBox(error))
   }
   const showPlan = async (): Promise<void> => {
     result.replaceChildren()
     const [chosen] = file.files ?? []
     if (chosen === undefined) return
-    looking.abort()
-    looking = new AbortController()
-    const until = AbortSignal.any([signal, looking.signal])
+    previewing.abort()
+    previewing = new AbortController()
+    const until = AbortSignal.any([signal, previewing.signal])
     const from = keyOfName(prefix.value)
     const { entries, notes } = await readChosen(chosen, {
       prefix: from,
       encoding: encoding.value as JsonEncoding,
       signal: until,
-      say,
+      setStatus,
     })
     const to = target.value === '' ? from : keyOfName(target.value)
     const wanted = movedEntries(entries, { prefix: from, target: to })
     const onProgress = (done: number): void =>
-      say(`${countText(done)} of ${countOf(wanted.length, 'key')} compared…`)
+      setStatus(`${countText(done)} of ${countOf(wanted.length, 'key')} compared…`)
     const plan = await planImport(wanted, { calls, signal: until, onProgress })
     until.throwIfAborted()
-    say(summaryOf(plan, entries.length - wanted.length))
+    setStatus(summaryOf(plan, entries.length - wanted.length))
     result.replaceChildren(...notes.map((note) => h('p', { class: 'state weak' }, note)))
     if (plan.changes.length === 0) {
       const isAbsent = wanted.length === 0 && from !== ''
@@ -93,34 +93,35 @@ export function createImportView(options: ViewOptions): View {
   const writePlan = async (plan: ImportPlan, to: ByteString): Promise<void> => {
     result.replaceChildren()
     const total = countText(plan.changes.length)
-    const onProgress = (done: number): void => say(`${countText(done)} of ${total} keys written…`)
-    look.disabled = true
+    const onProgress = (done: number): void =>
+      setStatus(`${countText(done)} of ${total} keys written…`)
+    previewButton.disabled = true
     await runImport(plan, { calls, signal, onProgress }).finally(() => {
-      look.disabled = false
+      previewButton.disabled = false
     })
-    say(`${countOf(plan.changes.length, 'key')} written.`)
+    setStatus(`${countOf(plan.changes.length, 'key')} written.`)
     result.replaceChildren(link('Show the keys', writeAddress('keys', { prefix: to })))
   }
   const submit = (event: Event): void => {
     event.preventDefault()
     showPlan().catch(showFailure)
   }
-  // What was planned is not what the fields say any more.
-  const forget = (): void => {
-    looking.abort()
-    say('')
+  // The plan is stale once a field changes.
+  const discardPlan = (): void => {
+    previewing.abort()
+    setStatus('')
     result.replaceChildren()
   }
   const form = h(
     'form',
-    { submit, change: forget },
+    { submit, change: discardPlan },
     h('div', { class: 'bar' }, labelled('File', file), labelled('Keys in JSON', encoding)),
     h(
       'div',
       { class: 'bar' },
       labelled('Only keys that begin with', prefix),
       labelled('New beginning', target),
-      look,
+      previewButton,
     ),
   )
   const about =
@@ -138,19 +139,19 @@ interface ReadOptions {
   readonly prefix: ByteString
   readonly encoding: JsonEncoding
   readonly signal: AbortSignal
-  readonly say: (text: string) => void
+  readonly setStatus: (text: string) => void
 }
 
-/** The keys in a file of any kind. Of a snapshot, only those with the prefix. */
+/** Reads a file of any supported format. From a snapshot, reads only the keys with the prefix. */
 async function readChosen(file: File, options: ReadOptions): Promise<ImportFile> {
-  const { prefix, encoding, signal, say } = options
-  say('Reading the file…')
+  const { prefix, encoding, signal, setStatus } = options
+  setStatus('Reading the file…')
   if (await isMeantAsSnapshot(file)) {
     return readSnapshotKeys(file, {
       prefix,
       signal,
       bytesMax: FILE_BYTES_MAX,
-      onProgress: (step, share) => say(`${STEP_NAMES[step]}: ${Math.floor(share * 100)} %…`),
+      onProgress: (step, share) => setStatus(`${STEP_NAMES[step]}: ${Math.floor(share * 100)} %…`),
     })
   }
   if (file.size > FILE_BYTES_MAX) {

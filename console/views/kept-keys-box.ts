@@ -4,14 +4,14 @@ import { KeptKeys } from '../data/kept-keys.js'
 import { nameOfKey } from '../data/key-name.js'
 import { button, h, link } from '../page/elements.js'
 
-/** A browser may refuse each access. */
+/** Wraps `localStorage`, because even accessing that global can throw. */
 export const storage = {
   getItem: (name: string): string | null => localStorage.getItem(name),
   setItem: (name: string, value: string): void => localStorage.setItem(name, value),
 }
 export const keptKeys = new KeptKeys(storage, location.pathname)
 
-/** The way back to keys that are pinned or were looked at. */
+/** Links to the pinned and the recently viewed keys. */
 export function keptKeysBox(): { readonly element: HTMLElement; refresh(): void } {
   const lists = h('div')
   const element = h(
@@ -34,14 +34,14 @@ export function keptKeysBox(): { readonly element: HTMLElement; refresh(): void 
   const refresh = (): void => {
     const { pinned, recent } = keptKeys.read()
     element.hidden = pinned.length + recent.length === 0
-    const forget = button('Forget the recent keys', () => {
+    const clearButton = button('Forget the recent keys', () => {
       keptKeys.forgetRecent()
       refresh()
     })
     lists.replaceChildren(
       ...listOf('Pinned', pinned),
       ...listOf('Recent', recent),
-      ...(recent.length === 0 ? [] : [forget]),
+      ...(recent.length === 0 ? [] : [clearButton]),
     )
   }
   refresh()

@@ -20,16 +20,16 @@ import { valueBox } from './value-box.js'
 export interface KeyDetailOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly key: ByteString
-  /** The key is shown as it was then, and cannot be changed. */
+  /** Shows the key at this revision, read-only. */
   readonly revision: string | undefined
-  /** Keys came or went. */
+  /** Called when keys were created or deleted. */
   readonly onTreeChanged: () => void
   readonly onCopy: (value: ByteString) => void
-  /** The key was pinned, or is no more. */
+  /** Called when the key was pinned or unpinned. */
   readonly onPin: () => void
 }
 
-/** One key: its value, its figures, and what can be done with it. */
+/** Shows one key: its value, metadata and actions. */
 export function keyDetail(options: KeyDetailOptions): HTMLElement {
   const { key, reader } = options
   const region = h('div')
@@ -55,7 +55,7 @@ function missing(options: KeyDetailOptions, reload: () => void): HTMLElement {
   }
   const { page, key } = options
   if (draftOf(key) === undefined) return missingKey({ ...options, onRestored })
-  // It was deleted while it was edited: what was typed is still there.
+  // The key was deleted during an edit. Keep showing the draft.
   const current: KeyValue = { key: '', create_revision: '0', mod_revision: '0' }
   return keyEditor({ page, key, current, onDone: onRestored })
 }

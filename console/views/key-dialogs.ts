@@ -8,7 +8,9 @@ import { h } from '../page/elements.js'
 import { askInDialog } from '../page/form-dialog.js'
 import type { ViewOptions } from '../page/view.js'
 
-/** Asks for a new key. With a value, only for the key that is to have it. Gives the key. */
+/**
+ * Prompts for a new key, creates it and returns it. If `from` has a value, that value is copied.
+ */
 export async function createKey(
   { page }: ViewOptions,
   from: Readonly<{ key: ByteString; value?: ByteString }>,
@@ -32,7 +34,7 @@ export async function createKey(
     action: 'Create',
     submit: async ({ key = '', value = '', lease = '' }) => {
       created = keyOfName(key)
-      // Forms send every line break as two characters.
+      // Forms submit line breaks as CRLF.
       const given = from.value ?? fromText(value.replaceAll('\r\n', '\n'))
       const change = { value: given, seenRevision: '0' }
       const outcome = await new KeyWriter(page.calls).put(
@@ -48,8 +50,8 @@ export async function createKey(
 }
 
 /**
- * Counts the keys with a prefix, asks, and deletes them if none has changed since. Gives the revision
- * of the deletion; undefined = nothing was deleted.
+ * Counts the keys with a prefix, asks for confirmation, and deletes them if none has changed since.
+ * Returns the revision of the deletion; undefined = nothing was deleted.
  */
 export async function deleteKeys(
   options: ViewOptions,

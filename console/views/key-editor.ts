@@ -7,11 +7,11 @@ import { button, h } from '../page/elements.js'
 import { messageOf, type Page } from '../page/view.js'
 import { differenceBox } from './difference-box.js'
 
-/** A change that was not saved yet. It outlives a look at another key. */
+/** An unsaved edit. It survives navigation to another key. */
 export interface Draft {
   readonly form: EditForm
   readonly text: string
-  /** The mod_revision of what was edited. */
+  /** The mod_revision on which the edit is based. */
   readonly seenRevision: string
 }
 
@@ -31,11 +31,11 @@ export interface KeyEditorOptions {
   readonly page: Page
   readonly key: ByteString
   readonly current: KeyValue
-  /** It was saved or given up. */
+  /** Called when the edit was saved or discarded. */
   readonly onDone: (wasSaved: boolean) => void
 }
 
-/** Edits a value. It is saved only over what was seen; a newer one is shown first. */
+/** Edits a value. If the key has changed in the meantime, saving shows the conflict first. */
 export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTMLElement {
   const value = fromBase64(current.value)
   if (!drafts.has(key)) startDraft(key, value, current.mod_revision)
@@ -45,7 +45,7 @@ export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTM
   area.value = draft.text
   const note = h('p', { class: 'note', role: 'status' })
   const problem = h('div', { role: 'alert' })
-  const keep = (change: Partial<Draft>): void => {
+  const updateDraft = (change: Partial<Draft>): void => {
     draft = { ...draft, ...change }
     drafts.set(key, draft)
     const isBroken = wasJson && draft.form !== 'base64' && !isJson(draft.text)
@@ -73,7 +73,7 @@ export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTM
         button('Discard mine', () => end(false)),
         ' ',
         button(now === undefined ? 'Create it with mine' : 'Overwrite with mine', () => {
-          keep({ seenRevision })
+          updateDraft({ seenRevision })
           void save()
         }),
       ),
@@ -105,19 +105,19 @@ export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTM
     const given = fromBytes(new Uint8Array(await chosen.arrayBuffer()))
     const form = editFormOf(given)
     area.value = editedText(form, given)
-    keep({ form, text: area.value })
+    updateDraft({ form, text: area.value })
     showForm()
   })
-  const layOut = button('Format JSON', () => {
+  const formatButton = button('Format JSON', () => {
     area.value = prettyJson(area.value) ?? area.value
-    keep({ text: area.value })
+    updateDraft({ text: area.value })
   })
   const form = h('span', { class: 'note' })
   const showForm = (): void => {
     form.textContent = draft.form === 'base64' ? 'As base64, since it is no plain text.' : ''
   }
   showForm()
-  area.addEventListener('input', () => keep({ text: area.value }))
+  area.addEventListener('input', () => updateDraft({ text: area.value }))
   area.addEventListener('keydown', (event) => {
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) void save()
   })
@@ -125,7 +125,7 @@ export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTM
     saveButton,
     button('Cancel', () => end(false)),
     button('From a file…', () => file.click()),
-    wasJson && layOut,
+    wasJson && formatButton,
     file,
     form,
   ]

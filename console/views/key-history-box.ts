@@ -7,7 +7,7 @@ import { button, h } from '../page/elements.js'
 import { failureBox, isAborted } from '../page/view.js'
 import { differenceBox } from './difference-box.js'
 
-const VERSIONS_A_PAGE = 20
+const VERSIONS_PER_PAGE = 20
 const ENDS = {
   created: 'The key was created with the oldest of these.',
   compacted: 'What was before has been compacted away.',
@@ -28,19 +28,19 @@ const versionName = ({ version = '0', mod_revision, value }: KeyValue): string =
     sizeText(fromBase64(value).length),
   ].join(', ')
 
-/** The versions of a key, and what differs between two of them. */
+/** Lists the versions of a key and shows the diff between two of them. */
 export function keyHistoryBox(options: KeyHistoryOptions): HTMLElement {
   const { reader, key, current, onRestore } = options
   const versions = [current]
   const older = h('select', { 'aria-label': 'Older version' })
   const newer = h('select', { 'aria-label': 'Newer version' })
-  const difference = h('div')
+  const diff = h('div')
   const end = h('div', { class: 'note' })
   const chosen = (select: HTMLSelectElement): KeyValue =>
     versions.find(({ mod_revision }) => mod_revision === select.value) ?? current
   const compare = (): void => {
     restore.disabled = chosen(older) === current
-    difference.replaceChildren(
+    diff.replaceChildren(
       differenceBox(fromBase64(chosen(older).value), fromBase64(chosen(newer).value)),
     )
   }
@@ -60,7 +60,7 @@ export function keyHistoryBox(options: KeyHistoryOptions): HTMLElement {
     end.replaceChildren('Loading…')
     try {
       const newest = versions.at(-1) ?? current
-      const page = await versionsBefore(reader, key, { newest, countMax: VERSIONS_A_PAGE })
+      const page = await versionsBefore(reader, key, { newest, countMax: VERSIONS_PER_PAGE })
       const isFirst = versions.length === 1
       versions.push(...page.versions)
       offer(page.versions)
@@ -82,7 +82,7 @@ export function keyHistoryBox(options: KeyHistoryOptions): HTMLElement {
     { class: 'history', 'aria-label': 'History' },
     h('h3', {}, 'History'),
     h('div', { class: 'bar' }, 'From', older, 'to', newer, restore),
-    difference,
+    diff,
     end,
   )
 }

@@ -10,7 +10,7 @@ import { TreeKeys } from '../page/tree-keys.js'
 import { failureBox, isAborted, type ViewOptions } from '../page/view.js'
 import type { KeySearch } from './key-search.js'
 
-/** Keys that one search reads before it asks whether to go on. */
+/** Keys that a search scans before it offers to continue. */
 const SCANNED_MAX = 100_000
 const SHOWN_MAX = 500
 const DRAWN_EVERY_MS = 400
@@ -19,17 +19,17 @@ export interface KeyResultsOptions extends ViewOptions {
   readonly search: KeySearch
   readonly prefix: ByteString
   readonly revision: string | undefined
-  /** The address that shows a key beside the results. */
+  /** The address that opens a key next to the results. */
   readonly addressOf: (key: ByteString) => string
 }
 
-/** The keys that a search finds, as a list. */
+/** The list of search results. */
 export class KeyResults {
   readonly element: HTMLElement
   readonly #options: KeyResultsOptions
   readonly #state = h('p', { class: 'note', role: 'status' })
   readonly #list = h('ul', { role: 'tree', 'aria-label': 'Keys found' })
-  readonly #keys = new TreeKeys(this.#list)
+  readonly #navigation = new TreeKeys(this.#list)
   readonly #found: FoundKey[] = []
   #selected: ByteString | undefined
   #scanned = 0
@@ -59,11 +59,11 @@ export class KeyResults {
     const options = { calls: page.calls, signal, prefix, revision, from, isKeysOnly }
     try {
       for await (const { keys, remaining } of scanKeys(options)) {
-        for (const entry of keys) this.#look(entry, find)
+        for (const entry of keys) this.#addIfMatching(entry, find)
         this.#scanned += keys.length
         const last = keys.at(-1)
-        const isCut = remaining > keys.length && this.#scanned >= end
-        if (isCut && last !== undefined) {
+        const isAtLimit = remaining > keys.length && this.#scanned >= end
+        if (isAtLimit && last !== undefined) {
           this.#draw()
           const next = keyAfter(fromBase64(last.key))
           this.#state.append(
@@ -84,7 +84,7 @@ export class KeyResults {
     }
   }
 
-  #look(entry: KeyValue, find: (bytes: ByteString) => number): void {
+  #addIfMatching(entry: KeyValue, find: (bytes: ByteString) => number): void {
     const key = fromBase64(entry.key)
     const isNamed = find(key) >= 0
     const value = isNamed ? '' : fromBase64(entry.value)
@@ -101,7 +101,9 @@ export class KeyResults {
     })
   }
 
-  /** Around a text in an object of Kubernetes there are bytes: its name says more. */
+  /**
+   * A match in a Kubernetes object is surrounded by binary data, so show the object's name instead.
+   */
   #excerpt(value: ByteString, at: number): string {
     const object = readKubernetes(value)
     if (object !== undefined) return `${object.kind} ${object.name}`
@@ -124,12 +126,12 @@ export class KeyResults {
       return h('li', { role: 'none' }, row)
     })
     const hadFocus = this.#list.contains(document.activeElement)
-    const place = document.activeElement?.getAttribute('title')
+    const focusedTitle = document.activeElement?.getAttribute('title')
     this.#list.replaceChildren(...rows)
-    this.#keys.ensureStop()
+    this.#navigation.ensureStop()
     if (hadFocus)
       rows
-        .find((row) => row.querySelector('a')?.title === place)
+        .find((row) => row.querySelector('a')?.title === focusedTitle)
         ?.querySelector('a')
         ?.focus()
     const isPart = shown.length < this.#found.length
@@ -139,7 +141,7 @@ export class KeyResults {
     ].join(' ')
   }
 
-  /** What the keys are sorted by, or where in the value the text is. */
+  /** The excerpt around the match, or else the value that the results are sorted by. */
   #noteOf({ excerpt, modRevision, createRevision, version }: FoundKey): string {
     if (excerpt !== undefined) return excerpt
     switch (this.#options.search.order) {

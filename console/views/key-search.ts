@@ -7,13 +7,13 @@ import { h, labelled } from '../page/elements.js'
 export interface KeyPlace {
   readonly prefix: ByteString
   readonly separator: ByteString
-  /** A number or a time of day, as it was typed; empty = now. */
+  /** A revision or a time of day, as typed; empty = now. */
   readonly rev: string
 }
 
-/** What is searched for in them. */
+/** A search within the keys that are shown. */
 export interface KeySearch {
-  /** Empty = all keys are found. */
+  /** Empty = matches all keys. */
   readonly text: string
   readonly searched: Searched
   readonly order: Order
@@ -44,15 +44,15 @@ const choice = <Name extends string>(
   )
 
 export interface PlaceFormOptions {
-  readonly onShow: (place: KeyPlace) => void
+  readonly onShow: (keyLocation: KeyPlace) => void
   /** Keys and folders that begin with what is typed. */
   readonly suggest: (typed: ByteString) => Promise<readonly ByteString[]>
 }
 
-/** The fields that say which keys are shown, or which key to go to. */
+/** The form that selects a prefix or jumps to a key. */
 export function placeForm({ onShow, suggest }: PlaceFormOptions): {
   readonly form: HTMLElement
-  fill(place: KeyPlace): void
+  fill(keyLocation: KeyPlace): void
 } {
   const suggestions = h('datalist', { id: 'suggestions' })
   const prefix = h('input', {
@@ -76,7 +76,7 @@ export function placeForm({ onShow, suggest }: PlaceFormOptions): {
     clearTimeout(timer)
     timer = setTimeout(async () => {
       const typed = prefix.value
-      // Suggestions are a help: without them the field is still one.
+      // Suggestions are optional: the field works without them.
       const keys = await suggest(keyOfName(typed)).catch(() => [])
       if (prefix.value !== typed) return
       suggestions.replaceChildren(...keys.map((key) => h('option', { value: nameOfKey(key) })))
@@ -100,15 +100,15 @@ export function placeForm({ onShow, suggest }: PlaceFormOptions): {
       labelled('At revision', rev),
       h('button', {}, 'Show'),
     ),
-    fill(place) {
-      prefix.value = nameOfKey(place.prefix)
-      separator.value = nameOfKey(place.separator)
-      rev.value = place.rev
+    fill(keyLocation) {
+      prefix.value = nameOfKey(keyLocation.prefix)
+      separator.value = nameOfKey(keyLocation.separator)
+      rev.value = keyLocation.rev
     },
   }
 }
 
-/** The fields that search in the keys that are shown. */
+/** The form that searches the keys that are shown. */
 export function searchForm(onSearch: (search: KeySearch) => void): {
   readonly form: HTMLElement
   fill(search: KeySearch): void

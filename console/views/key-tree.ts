@@ -13,14 +13,14 @@ import { ownRightsBox } from './own-rights-box.js'
 export interface KeyTreeOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly level: Level
-  /** Parameters of the address that links keep. */
+  /** The URL parameters that links preserve. */
   readonly kept: Readonly<Record<string, ByteString | undefined>>
   /** Folders that are open from the beginning, and those that the user opens. */
   readonly openFolders: Set<ByteString>
 }
 
-/** Folders that hold nothing but one folder open by themselves, so many in a row. */
-const OPENED_ALONE_MAX = 12
+/** A folder that is the only entry of its level expands automatically, down to this depth. */
+const AUTO_EXPAND_DEPTH_MAX = 12
 
 const rowAttributes = (depth: number): Attributes => ({
   'data-row': true,
@@ -34,7 +34,7 @@ export class KeyTree {
   readonly element = h('div', { class: 'tree' })
   readonly #options: KeyTreeOptions
   readonly #links = new Map<ByteString, HTMLAnchorElement>()
-  readonly #keys = new TreeKeys(this.element)
+  readonly #navigation = new TreeKeys(this.element)
   #selected: ByteString | undefined
 
   constructor(options: KeyTreeOptions) {
@@ -42,13 +42,13 @@ export class KeyTree {
     this.#fillLevel(this.element, options.level, 0)
   }
 
-  /** Marks the key that is shown beside the tree. */
+  /** Highlights the key whose details are shown. */
   select(key: ByteString | undefined): void {
     this.#links.get(this.#selected ?? '')?.setAttribute('aria-selected', 'false')
     this.#selected = key
     const anchor = key === undefined ? undefined : this.#links.get(key)
     anchor?.setAttribute('aria-selected', 'true')
-    if (anchor !== undefined) this.#keys.stopAt(anchor)
+    if (anchor !== undefined) this.#navigation.stopAt(anchor)
   }
 
   #fillLevel(region: HTMLElement, level: Level, depth: number): void {
@@ -61,7 +61,10 @@ export class KeyTree {
       })
       if (page instanceof CallFailure) {
         if (page.kind === 'denied') return [await ownRightsBox(this.#options.page.calls)]
-        return [failureBox(page, () => this.#fillLevel(region, level, depth)), this.#ownKeysLink()]
+        return [
+          failureBox(page, () => this.#fillLevel(region, level, depth)),
+          this.#localKeysLink(),
+        ]
       }
       if (page.entries.length === 0) {
         const isAll = level.prefix === ''
@@ -71,16 +74,16 @@ export class KeyTree {
       }
       const list = h('ul', depth === 0 ? { role: 'tree', 'aria-label': 'Keys' } : { role: 'group' })
       const [first] = page.entries
-      if (page.entries.length === 1 && first?.kind === 'folder' && depth < OPENED_ALONE_MAX) {
+      if (page.entries.length === 1 && first?.kind === 'folder' && depth < AUTO_EXPAND_DEPTH_MAX) {
         this.#options.openFolders.add(first.prefix)
       }
       this.#append(list, { level, depth, ...page })
       return [list]
     }
-    void fill({ ...this.#options, region, load }).then(() => this.#keys.ensureStop())
+    void fill({ ...this.#options, region, load }).then(() => this.#navigation.ensureStop())
   }
 
-  #ownKeysLink(): HTMLElement {
+  #localKeysLink(): HTMLElement {
     const { level, kept } = this.#options
     const address = writeAddress('keys', { ...kept, prefix: level.prefix, own: '1' })
     return link('Show the keys that this member has', address, { class: 'button' })
@@ -134,7 +137,7 @@ export class KeyTree {
       ...rowAttributes(depth),
     })
     this.#links.set(key, anchor)
-    if (isSelected) this.#keys.stopAt(anchor)
+    if (isSelected) this.#navigation.stopAt(anchor)
     return h('li', { role: 'none' }, anchor)
   }
 
@@ -154,7 +157,7 @@ export class KeyTree {
       inside.hidden = !isOpen
       if (isOpen) openFolders.add(prefix)
       else openFolders.delete(prefix)
-      this.#keys.ensureStop()
+      this.#navigation.ensureStop()
       if (isOpen && inside.childElementCount === 0) {
         this.#fillLevel(inside, { ...level, prefix }, depth + 1)
       }
@@ -167,7 +170,7 @@ export class KeyTree {
     const only = link('', writeAddress('keys', { ...kept, prefix }), {
       class: 'count',
       title: `Show only what begins with ${nameOfKey(prefix)}`,
-      // For the mouse. Shift+Enter does the same, and the folder itself says the number.
+      // For mouse users only: Shift+Enter does the same, and the folder's row announces the count.
       tabindex: -1,
       'aria-hidden': 'true',
     })
@@ -176,7 +179,7 @@ export class KeyTree {
     return h('li', { role: 'none' }, h('div', { class: 'folder' }, toggle, only), inside)
   }
 
-  /** Counts come behind the names: a tree without them is still one. */
+  /** Counts load after the names. The tree works without them. */
   async #showCounts(counts: ReadonlyMap<ByteString, HTMLElement>): Promise<void> {
     try {
       for (const [prefix, count] of await this.#options.reader.counts([...counts.keys()])) {

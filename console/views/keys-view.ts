@@ -22,27 +22,27 @@ import {
 
 const SUGGESTIONS = 20
 
-/** What the address says of a search; undefined = the keys are shown as a tree. */
-function searchIn({ find, in: place, sort }: Parameters): KeySearch | undefined {
+/** The search in the URL parameters; undefined = show the keys as a tree. */
+function searchIn({ find, in: scope, sort }: Parameters): KeySearch | undefined {
   if (find === undefined && sort === undefined) return undefined
   return {
     text: toText(find ?? '') ?? '',
-    searched: SEARCHED.find((one) => one === place) ?? 'names',
+    searched: SEARCHED.find((one) => one === scope) ?? 'names',
     order: ORDERS.find((one) => one === sort) ?? 'name',
   }
 }
 
-/** The keys as a tree, and one of them beside it. */
+/** The key tree, next to the details of the selected key. */
 export function createKeysView(options: ViewOptions): View {
   const { page, signal } = options
   let shown: Parameters = {}
   let tree: KeyTree | KeyResults | undefined
   let searching = new AbortController()
   signal.addEventListener('abort', () => searching.abort())
-  /** What the tree was made for. */
+  /** The parameters for which the tree was built. */
   let treeOf = ''
   let openFolders = new Set<ByteString>()
-  /** What the time that was typed last led to. */
+  /** The revision to which the last typed time resolved. */
   let timed: TimedRevision | undefined
   const timeNote = h('div', { role: 'status' })
   const left = h('div')
@@ -77,30 +77,33 @@ export function createKeysView(options: ViewOptions): View {
             addressOf: (found) => writeAddress('keys', { ...shown, key: found }),
           })
     tree.select(key)
-    left.replaceChildren(...ownNotice(), ...crumbs(), tree.element)
+    left.replaceChildren(...staleNotice(), ...crumbs(), tree.element)
   }
-  /** Without a quorum a member still has its keys, and an operator may need them most then. */
-  const ownNotice = (): HTMLElement[] => {
+  /**
+   * Without a quorum, a member can still serve its local keys, and an operator may need them most
+   * then.
+   */
+  const staleNotice = (): HTMLElement[] => {
     if (shown.own === undefined) return []
     const address = writeAddress('keys', { ...shown, own: undefined })
     const text = 'These are the keys that this member has. They may be old. '
     return [h('p', { class: 'state weak' }, text, link('Ask the cluster', address))]
   }
-  /** The way up, where only a part of the keys is shown. */
+  /** Breadcrumbs, shown when a prefix is selected. */
   const crumbs = (): HTMLElement[] => {
     const { prefix = '', by, rev } = shown
     if (prefix === '') return []
-    const places = foldersAbove(prefix, separator())
-    const links = places.map((place, at) =>
+    const folders = foldersAbove(prefix, separator())
+    const links = folders.map((folder, at) =>
       link(
-        nameOfKey(place.slice(places[at - 1]?.length ?? 0)),
-        writeAddress('keys', { prefix: place, by, rev }),
+        nameOfKey(folder.slice(folders[at - 1]?.length ?? 0)),
+        writeAddress('keys', { prefix: folder, by, rev }),
       ),
     )
     const all = link('All keys', writeAddress('keys', { by, rev }))
     return [h('nav', { class: 'crumbs', 'aria-label': 'Folders above' }, all, ...links)]
   }
-  /** Opens the folders that a key is in, so that it is seen in the tree. */
+  /** Expands the folders that contain a key, so that it is visible in the tree. */
   const reveal = (key: ByteString): boolean => {
     const { prefix = '' } = shown
     const closed = foldersAbove(key, separator()).filter(
@@ -118,7 +121,7 @@ export function createKeysView(options: ViewOptions): View {
       return
     }
     keptKeys.visit(key)
-    kept.refresh()
+    bookmarks.refresh()
     const onCopy = (value: ByteString): void => void create({ key, value })
     detail.replaceChildren(
       link('← Back to the keys', writeAddress('keys', { ...shown, key: undefined }), {
@@ -130,7 +133,7 @@ export function createKeysView(options: ViewOptions): View {
         key,
         revision: rev,
         onTreeChanged: showTree,
-        onPin: kept.refresh,
+        onPin: bookmarks.refresh,
         onCopy,
       }),
     )
@@ -148,7 +151,7 @@ export function createKeysView(options: ViewOptions): View {
     timed = await revisionOfTime(options, wanted.rev)
     page.go(await addressOfPlace(options, { ...wanted, rev: timed?.revision ?? wanted.rev }))
   }
-  const place = placeForm({
+  const locationBar = placeForm({
     onShow: (wanted) => void goTo(wanted),
     suggest: async (typed) => {
       const { entries } = await reader().page({ prefix: typed, separator: separator() })
@@ -163,7 +166,7 @@ export function createKeysView(options: ViewOptions): View {
     const within = searched === 'names' ? undefined : searched
     page.go(writeAddress('keys', { prefix, by, rev, find: fromText(text), in: within, sort }))
   })
-  const kept = keptKeysBox()
+  const bookmarks = keptKeysBox()
   const newKey = button('New key…', () => create({ key: shown.prefix ?? '' }), {
     class: 'primary',
     'aria-keyshortcuts': 'n',
@@ -181,7 +184,7 @@ export function createKeysView(options: ViewOptions): View {
     'div',
     { class: 'keys' },
     h('h1', { class: 'unseen' }, 'Keys'),
-    place.form,
+    locationBar.form,
     search.form,
     h('div', { class: 'bar' }, newKey, ...actions.buttons),
     timeNote,
@@ -189,19 +192,19 @@ export function createKeysView(options: ViewOptions): View {
     h(
       'div',
       { class: 'panes' },
-      h('section', { class: 'list', 'aria-label': 'Keys' }, kept.element, left),
+      h('section', { class: 'list', 'aria-label': 'Keys' }, bookmarks.element, left),
       detail,
     ),
   )
   return {
     element,
     show(parameters) {
-      // The same once more: a wish to see it as it is now.
+      // Navigating to the same parameters again means refresh.
       const isAgain = JSON.stringify(parameters) === JSON.stringify(shown)
       shown = parameters
       const { prefix = '', rev = '', key, own } = shown
       const wantedSearch = searchIn(parameters)
-      place.fill({ prefix, separator: separator(), rev })
+      locationBar.fill({ prefix, separator: separator(), rev })
       search.fill(wantedSearch ?? { text: '', searched: 'names', order: 'name' })
       const note = exactness()
       timeNote.replaceChildren(note === undefined ? '' : h('p', { class: 'state weak' }, note))
@@ -220,7 +223,7 @@ export function createKeysView(options: ViewOptions): View {
   }
 }
 
-/** Every beginning of the key that ends with the separator, the shortest first. */
+/** All prefixes of the key that end with the separator, shortest first. */
 function foldersAbove(key: ByteString, separator: ByteString): ByteString[] {
   if (separator === '') return []
   const parts = key.split(separator).slice(0, -1)

@@ -7,7 +7,7 @@ import { h } from '../page/elements.js'
 import { askInDialog } from '../page/form-dialog.js'
 import type { Page } from '../page/view.js'
 
-/** Stands where a value has no "Edit". */
+/** Explains why a value has no Edit button. */
 export const ownershipNote = ({ reason, command }: Ownership): HTMLElement =>
   h(
     'p',
@@ -17,7 +17,9 @@ export const ownershipNote = ({ reason, command }: Ownership): HTMLElement =>
     command !== undefined && h('code', {}, command),
   )
 
-/** Writes an older value as it was, without a field for its text. Resolves to whether it did. */
+/**
+ * Restores an older value byte for byte, without the editor. Resolves to whether it was restored.
+ */
 export async function restoreWhole(
   given: Readonly<{ page: Page; key: ByteString; current: KeyValue; value: ByteString }>,
 ): Promise<boolean> {

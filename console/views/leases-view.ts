@@ -9,14 +9,14 @@ import { button, h, labelled, link, row, table } from '../page/elements.js'
 import { askInDialog } from '../page/form-dialog.js'
 import { emptyBox, fill, isAborted, messageOf, type View, type ViewOptions } from '../page/view.js'
 
-/** Each takes a request of its own for what is left of it. */
+/** Limited because each lease takes a separate TimeToLive request. */
 const SHOWN_LEASES = 100
 const SHOWN_KEYS = 200
 
 const timeToLive = (calls: MemberCalls, ID: string, keys: boolean): Promise<TimeToLiveAnswer> =>
   calls.call('lease/timetolive', { ID, keys })
 
-/** Leases with what is left of them, and the keys of one. */
+/** The leases with their remaining TTL, and the keys of the selected lease. */
 export function createLeasesView(options: ViewOptions): View {
   const { page, signal } = options
   const { calls } = page
@@ -24,7 +24,7 @@ export function createLeasesView(options: ViewOptions): View {
   const one = h('section', { class: 'card', hidden: true })
   const clocks = new Map<HTMLElement, number>()
 
-  /** A text that counts down. */
+  /** A live countdown. */
   const clock = ({ TTL = '0' }: TimeToLiveAnswer): HTMLElement => {
     const element = h('span', {}, durationText(Number(TTL)))
     clocks.set(element, performance.now() + Number(TTL) * 1000)

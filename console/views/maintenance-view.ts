@@ -11,7 +11,7 @@ import { fill, isAborted, messageOf, type View, type ViewOptions } from '../page
 const card = (title: string, ...children: readonly Child[]): HTMLElement =>
   h('section', { class: 'card' }, h('h2', {}, title), ...children)
 
-/** What an operator does now and then. Each asks before what cannot be undone. */
+/** Maintenance operations. Irreversible ones ask for confirmation. */
 export function createMaintenanceView(options: ViewOptions): View {
   const { signal, page } = options
   const region = h('div')
@@ -181,14 +181,14 @@ function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
   const { leader, header } = state.status
   const others = state.members.filter(({ ID, isLearner }) => ID !== leader && isLearner !== true)
   if (leader !== header.member_id) {
-    const place = link('the members', writeAddress('cluster'))
+    const membersLink = link('the members', writeAddress('cluster'))
     return card(
       'Move the leader',
       h(
         'p',
         {},
         `Only the leader itself can be asked: open the console of ${nameOfMember(state, leader)} from `,
-        place,
+        membersLink,
         '.',
       ),
     )

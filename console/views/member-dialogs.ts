@@ -9,7 +9,7 @@ import type { Page } from '../page/view.js'
 
 export interface MemberDialogsOptions {
   readonly page: Page
-  /** What is known when a dialog opens. */
+  /** Returns the latest cluster state. Called when a dialog opens. */
   readonly state: () => ClusterState
   readonly onDone: () => void
 }
@@ -19,7 +19,9 @@ interface AddAnswer {
   readonly members: readonly MemberEntry[]
 }
 
-/** Changes of the members. Each names the member and says what it means for the votes. */
+/**
+ * The dialogs for membership changes. Each names the member and explains the effect on the quorum.
+ */
 export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
   const { calls } = page
   return {
@@ -102,7 +104,7 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
 const identity = ({ ID, peerURLs = [] }: MemberEntry): HTMLElement =>
   h('p', { class: 'code' }, `${idName(ID)} ${peerURLs.join(' ')}`)
 
-/** What its removal does, the most important first. */
+/** The consequences of removing a member, most important first. */
 function removalTexts(state: ClusterState, member: MemberEntry): readonly string[] {
   const { ID, isLearner = false } = member
   const { status } = state
@@ -119,7 +121,9 @@ function removalTexts(state: ClusterState, member: MemberEntry): readonly string
   ]
 }
 
-/** What starts a member that was added. Others that have not run yet have no name: their id will do. */
+/**
+ * The command that starts a new member. Other unstarted members have no name, so their id is used.
+ */
 function startCommand(name: string, { member, members }: AddAnswer): string {
   const urls = (member.peerURLs ?? []).join(',')
   const cluster = members.flatMap((one) => {

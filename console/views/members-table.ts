@@ -5,16 +5,16 @@ import { type ClusterState, isConnected, nameOfMember } from '../member/cluster-
 import type { MemberEntry } from '../member/messages.js'
 import { button, type Child, h, link, row, table } from '../page/elements.js'
 
-/** Only pages: a member may call itself anything. */
+/** Link only to HTTP(S) URLs: a member can advertise any URL. */
 const PAGE_URL = /^https?:\/\//i
 
-/** The console of a member, below the first URL that it gives to clients. */
+/** The URL of a member's console, under its first HTTP(S) client URL. */
 function consoleOf({ clientURLs = [] }: MemberEntry): string | undefined {
   const url = clientURLs.find((one) => PAGE_URL.test(one))
   return url === undefined ? undefined : `${url.replace(/\/+$/, '')}/console/`
 }
 
-/** What can be done with a member; each asks first. */
+/** The actions on a member. Each asks for confirmation. */
 export interface MemberActions {
   promote(member: MemberEntry): Promise<void>
   remove(member: MemberEntry): Promise<void>
@@ -28,7 +28,7 @@ export function membersTable(state: ClusterState, actions: MemberActions): HTMLE
     const role = roleOf(state, member)
     const href = consoleOf(member)
     const isOwn = ID === own
-    /** The buttons of all rows sound alike in a screen reader. */
+    /** Without the member's name, the buttons of all rows sound alike in a screen reader. */
     const of = (action: string) => ({ 'aria-label': `${action} ${nameOfMember(state, ID)}` })
     const cells = row(
       [
@@ -62,14 +62,14 @@ const ROLE_MARKS: Readonly<Record<Role, string>> = {
   down: 'mark bad',
 }
 
-/** A member that is not connected has no part in the cluster, whatever it was before. */
+/** A disconnected member is shown as down, whatever its role was. */
 function roleOf(state: ClusterState, { ID, isLearner = false }: MemberEntry): Role {
   if (isConnected(state, ID) === false) return 'down'
   if (isLearner) return 'learner'
   return ID === state.status.leader ? 'leader' : 'follower'
 }
 
-/** Each URL with who uses it. */
+/** One line per URL, labelled with who connects to it. */
 const lines = (users: string, urls: readonly string[]): Child[] =>
   urls.map((url) =>
     h(
@@ -80,7 +80,7 @@ const lines = (users: string, urls: readonly string[]): Child[] =>
     ),
   )
 
-/** What this member's own figures say of its connection to another. */
+/** The state of the connection to another member, according to this member's metrics. */
 function connection(state: ClusterState, id: string): Child {
   const connected = isConnected(state, id)
   if (connected === undefined) return '–'
@@ -93,9 +93,9 @@ function connection(state: ClusterState, id: string): Child {
 }
 
 function roundTrip(scrape: Scrape | undefined, peer: string): string {
-  const figure = (part: string): number =>
+  const metric = (part: string): number =>
     scrape
       ?.all(`etcd_network_peer_round_trip_time_seconds_${part}`)
       .find(({ labels }) => labels.To === peer)?.value ?? 0
-  return figure('count') > 0 ? `, ${latencyText(figure('sum') / figure('count'))}` : ''
+  return metric('count') > 0 ? `, ${latencyText(metric('sum') / metric('count'))}` : ''
 }

@@ -11,7 +11,7 @@ export interface MissingKeyOptions extends ViewOptions {
   readonly onRestored: () => void
 }
 
-/** Says that a key is not there, and finds what it was before it was deleted. */
+/** Reports that a key does not exist, and offers to find its value before the deletion. */
 export function missingKey(options: MissingKeyOptions): HTMLElement {
   const { page, key, signal } = options
   const region = h('div')
@@ -20,11 +20,11 @@ export function missingKey(options: MissingKeyOptions): HTMLElement {
     if (deletion === undefined) return [emptyBox('No deletion of this key is left in the history.')]
     return lastValue(options, deletion)
   }
-  const look = button('Find its last value', () => {
-    look.remove()
+  const findButton = button('Find its last value', () => {
+    findButton.remove()
     void fill({ ...options, region, load })
   })
-  return h('div', {}, emptyBox(h('p', {}, 'This key does not exist.'), look), region)
+  return h('div', {}, emptyBox(h('p', {}, 'This key does not exist.'), findButton), region)
 }
 
 function lastValue(options: MissingKeyOptions, { revision, last }: Deletion): HTMLElement[] {

@@ -5,13 +5,13 @@ import type { MemberCalls } from '../member/member-calls.js'
 import { h, link } from '../page/elements.js'
 import { emptyBox } from '../page/view.js'
 
-/** For a user who may not see all of what was asked for: what there is to see instead. */
+/** Shown when a read is denied: lists the ranges that the user may read. */
 export async function ownRightsBox(calls: MemberCalls): Promise<HTMLElement> {
-  const rights = calls.user === undefined ? [] : await readOwnRights(calls, calls.user)
-  const seen = rights.filter(({ type }) => type !== 'write')
-  if (seen.length === 0)
+  const permissions = calls.user === undefined ? [] : await readOwnRights(calls, calls.user)
+  const readable = permissions.filter(({ type }) => type !== 'write')
+  if (readable.length === 0)
     return emptyBox(h('p', {}, 'Your user has no permission to read these keys.'))
-  const items = seen.map(({ key, end }) => {
+  const items = readable.map(({ key, end }) => {
     const isKey = rangeKind(key, end) === 'key'
     const href = writeAddress('keys', isKey ? { prefix: key, key } : { prefix: key })
     return h('li', {}, link(rangeText(key, end), href, { class: 'code' }))

@@ -7,22 +7,22 @@ import { keyExportButton } from './key-export-button.js'
 import { copyKeys, restoreKeys } from './prefix-dialogs.js'
 
 export interface PrefixActionsOptions extends ViewOptions {
-  /** The address that the actions are for. */
+  /** The current URL parameters, which select the keys to act on. */
   readonly shown: () => Parameters
-  /** How exact the revision is that is shown; undefined = it does not stand for a time. */
+  /** How precise the revision shown is; undefined = it was not derived from a time. */
   readonly exactness: () => string | undefined
   readonly onChanged: () => void
 }
 
 export interface PrefixActions {
   readonly buttons: readonly HTMLElement[]
-  /** Offers to take a deletion back. */
+  /** Offers to undo a deletion. */
   readonly undo: HTMLElement
-  /** Other keys are shown. */
+  /** Must be called when the selection of keys changes. */
   refresh(): void
 }
 
-/** What can be done with all keys that are shown. */
+/** The bulk actions on all keys that are shown. */
 export function prefixActions(options: PrefixActionsOptions): PrefixActions {
   const { page, shown, onChanged } = options
   const undo = h('div', { role: 'status' })
@@ -44,8 +44,8 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
       if (revision === undefined) return
       done()
       const before = String(BigInt(revision) - 1n)
-      const takeBack = button('Undo…', () => restore(prefix, before))
-      undo.append(h('p', { class: 'state weak' }, 'These keys were deleted. ', takeBack))
+      const undoButton = button('Undo…', () => restore(prefix, before))
+      undo.append(h('p', { class: 'state weak' }, 'These keys were deleted. ', undoButton))
     },
     { class: 'danger' },
   )

@@ -6,7 +6,7 @@ import { h } from '../page/elements.js'
 import { askInDialog } from '../page/form-dialog.js'
 import type { ViewOptions } from '../page/view.js'
 
-/** Copies or moves all keys with a prefix. Gives the new prefix; undefined = nothing was done. */
+/** Copies or moves all keys with a prefix. Returns the new prefix; undefined = cancelled. */
 export async function copyKeys(
   { page, signal }: ViewOptions,
   prefix: ByteString,
@@ -45,18 +45,18 @@ export async function copyKeys(
 interface PastKeys {
   readonly prefix: ByteString
   readonly revision: string
-  /** Of a revision that stands for a time: how exact it is. */
+  /** How precise the revision is, if it was derived from a time. */
   readonly exactness: string | undefined
 }
 
-/** Makes the keys with a prefix what they were at a revision. Gives whether it was done. */
+/** Restores the keys with a prefix to a past revision. Returns whether they were restored. */
 export async function restoreKeys(
   { page, signal }: ViewOptions,
   { prefix, revision, exactness }: PastKeys,
 ): Promise<boolean> {
-  const place = { calls: page.calls, signal, prefix }
-  const difference = await differenceSince(place, revision)
-  const { deleted, changed, created } = difference
+  const scope = { calls: page.calls, signal, prefix }
+  const diff = await differenceSince(scope, revision)
+  const { deleted, changed, created } = diff
   const title = `Restore the keys as they were at revision ${countText(revision)}?`
   if (deleted.size + changed.size + created.size === 0) {
     page.notify('These keys are still as they were at that revision.')
@@ -86,7 +86,7 @@ export async function restoreKeys(
         : [{ name: 'exact', label: 'Delete those that were created since', type: 'checkbox' }],
     action: 'Restore',
     submit: async ({ exact }) => {
-      count = await restorePrefix(place, difference, exact !== undefined)
+      count = await restorePrefix(scope, diff, exact !== undefined)
     },
   })
   if (isDone) page.notify(`${countOf(count, 'key')} restored.`)

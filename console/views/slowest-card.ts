@@ -12,7 +12,7 @@ import { emptyBox, fill, type ViewOptions } from '../page/view.js'
 
 const SHOWN_MAX = 50
 
-interface AskedMember {
+interface NamedMember {
   readonly id: string
   readonly name: string
 }
@@ -24,29 +24,29 @@ const REASONS: Readonly<Record<SlowRequestsOutcome, string>> = {
     'shows them only in its own console, since the members have no certificates for each other',
 }
 
-/** The slowest requests of all members, loaded when someone wants to see them. */
+/** The slowest requests of all members, loaded on demand. */
 export function createSlowestCard(options: ViewOptions): {
   readonly element: HTMLElement
-  /** Whom to ask. */
-  offer(members: readonly AskedMember[]): void
+  /** Sets the members to query. */
+  offer(members: readonly NamedMember[]): void
 } {
   const { page, signal } = options
   const region = h('div')
-  let members: readonly AskedMember[] = []
+  let members: readonly NamedMember[] = []
   const load = async (): Promise<readonly Child[]> => {
-    const asked = members.map(async (member) => ({
+    const pending = members.map(async (member) => ({
       member,
-      answer: await readSlowRequests(page.calls, member.id, signal),
+      response: await readSlowRequests(page.calls, member.id, signal),
     }))
-    const answers = await Promise.all(asked)
-    const notes = answers.flatMap(({ member, answer }) =>
-      typeof answer === 'string'
-        ? [h('p', { class: 'note' }, `${member.name} ${REASONS[answer]}.`)]
+    const responses = await Promise.all(pending)
+    const notes = responses.flatMap(({ member, response }) =>
+      typeof response === 'string'
+        ? [h('p', { class: 'note' }, `${member.name} ${REASONS[response]}.`)]
         : [],
     )
-    const requests = answers
-      .flatMap(({ member, answer }) =>
-        typeof answer === 'string' ? [] : answer.map((request) => ({ ...request, member })),
+    const requests = responses
+      .flatMap(({ member, response }) =>
+        typeof response === 'string' ? [] : response.map((request) => ({ ...request, member })),
       )
       .sort((one, other) => other.tookSeconds - one.tookSeconds)
     if (requests.length === 0) return [...notes, emptyBox('There were none in the last hour.')]
@@ -64,14 +64,14 @@ export function createSlowestCard(options: ViewOptions): {
   )
   return {
     element,
-    offer(asked) {
-      members = asked
+    offer(current) {
+      members = current
     },
   }
 }
 
 const slowestTable = (
-  requests: readonly (SlowRequest & { readonly member: AskedMember })[],
+  requests: readonly (SlowRequest & { readonly member: NamedMember })[],
 ): HTMLElement =>
   table(
     'Slowest requests',
@@ -93,14 +93,15 @@ function typeText({ type, operations }: SlowRequest): string {
   return `${name} of ${operations === 1 ? 'one part' : `${operations} parts`} `
 }
 
-/** What was asked for, and the way to it. */
+/** The request's key range, as a link where possible. */
 function keysOf({ key, end, isCut, operations }: SlowRequest): Child[] {
-  const look = { class: 'code' }
+  const attributes = { class: 'code' }
   const more = operations > 1 ? ' and others' : ''
-  if (isCut) return [h('span', look, `${nameOfKey(key)}…`), ' (cut)', more]
+  if (isCut) return [h('span', attributes, `${nameOfKey(key)}…`), ' (cut)', more]
   const kind = rangeKind(key, end)
   const text = rangeText(key, end)
-  if (kind === 'key') return [link(text, writeAddress('keys', { key }), look), more]
-  if (kind === 'prefix') return [link(text, writeAddress('keys', { prefix: key }), look), more]
-  return [h('span', look, text), more]
+  if (kind === 'key') return [link(text, writeAddress('keys', { key }), attributes), more]
+  if (kind === 'prefix')
+    return [link(text, writeAddress('keys', { prefix: key }), attributes), more]
+  return [h('span', attributes, text), more]
 }

@@ -10,7 +10,7 @@ import { failureBox, isAborted, type Page, type View, type ViewOptions } from '.
 
 const ROWS_MAX = 100
 
-/** What takes the space. Counted when someone asks for it, and never by itself. */
+/** Space usage by folder. It is counted only on request. */
 export function createSpaceView({ page, signal }: ViewOptions): View {
   const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
   const field = h('input', { ...plain, id: 'prefix', type: 'search', placeholder: 'all keys' })
@@ -102,7 +102,7 @@ function resultOf(sum: SpaceSum, prefix: ByteString): HTMLElement[] {
   return [table('Space by folder', ['Keys with', 'Count', 'Size', 'Share'], rows)]
 }
 
-/** Opens a folder. Those that are in none are here already. */
+/** A link that drills down into a folder. Keys outside any folder get no link. */
 function nameOfPart(part: ByteString, prefix: ByteString): HTMLElement {
   if (part === prefix) return h('span', {}, 'in no folder')
   return link(nameOfKey(part), countingAddress(part), { class: 'code' })

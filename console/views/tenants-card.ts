@@ -2,7 +2,7 @@ import type { Scrape } from '../data/metric-samples.js'
 import { type TenantUse, tenantsOf } from '../data/tenant-use.js'
 import { type Child, h, row, table } from '../page/elements.js'
 
-/** What tenants use of their limits; undefined = there are none. */
+/** Each tenant's usage and limits; undefined = there are no tenants. */
 export function tenantsCard(scrape: Scrape | undefined): HTMLElement | undefined {
   const tenants = scrape === undefined ? [] : tenantsOf(scrape)
   if (tenants.length === 0) return undefined

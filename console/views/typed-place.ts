@@ -8,19 +8,22 @@ import { storage } from './kept-keys-box.js'
 import type { KeyPlace } from './key-search.js'
 
 export const SEPARATOR = '/'
-/** `by=none` in the address: a list without folders. */
+/** `by=none` in the URL: a flat list without folders. */
 export const NO_SEPARATOR = 'none'
 
 export const revisionTimes = new RevisionTimes(storage, location.pathname)
 
-/** A revision that stands for a time of day. */
+/** A revision derived from a time of day. */
 export interface TimedRevision {
   readonly revision: string
-  /** Sentences that say how exact it is. */
+  /** Explains to the user how precise the revision is. */
   readonly exactness: string
 }
 
-/** The revision of a time of day; undefined = no time is typed. Rejects if none is known. */
+/**
+ * Resolves a time of day to a revision; undefined = the input is a revision or empty. Rejects if no
+ * revision is known for that time.
+ */
 export async function revisionOfTime(
   { page, signal }: ViewOptions,
   typed: string,
@@ -50,7 +53,7 @@ export async function addressOfPlace(
   const by = separator === SEPARATOR ? undefined : separator === '' ? NO_SEPARATOR : separator
   const rev = typed.replace(/[\s,]/g, '')
   const reader = new KeyReader({ calls: page.calls, signal, revision: rev || undefined })
-  // The tree says why it cannot be read.
+  // Errors are ignored here, because the tree reports them.
   const found = prefix === '' ? undefined : await reader.get(prefix).catch(() => undefined)
   if (found === undefined) return writeAddress('keys', { prefix, by, rev })
   const isAlone = (await reader.count(prefix)).count === 1

@@ -7,7 +7,7 @@ import { authDialogs } from './auth-dialogs.js'
 
 type Dialogs = ReturnType<typeof authDialogs>
 
-/** Users, roles, and whether they count. */
+/** Users, roles, and whether authentication is enabled. */
 export function createUsersView(options: ViewOptions): View {
   const region = h('div')
   const load = (): void =>
@@ -83,9 +83,9 @@ function usersCard({ users }: AuthState, dialogs: Dialogs): HTMLElement {
 
 function rolesCard({ roles }: AuthState, dialogs: Dialogs): HTMLElement {
   const roleRow = ({ name, rights }: RoleEntry): HTMLElement => {
-    const tags = rights.map((right) =>
-      tag(`${right.type}: ${rangeText(right.key, right.end)}`, () =>
-        dialogs.revokeRight(name, right),
+    const tags = rights.map((permission) =>
+      tag(`${permission.type}: ${rangeText(permission.key, permission.end)}`, () =>
+        dialogs.revokePermission(name, permission),
       ),
     )
     return row(
@@ -94,7 +94,7 @@ function rolesCard({ roles }: AuthState, dialogs: Dialogs): HTMLElement {
       h(
         'div',
         { class: 'bar' },
-        button('Grant permission…', () => dialogs.grantRight(name)),
+        button('Grant permission…', () => dialogs.grantPermission(name)),
         button('Delete…', () => dialogs.deleteRole(name), { class: 'danger' }),
       ),
     )

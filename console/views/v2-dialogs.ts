@@ -5,8 +5,8 @@ import { h } from '../page/elements.js'
 import { askInDialog, type FormField } from '../page/form-dialog.js'
 import type { Page } from '../page/view.js'
 
-/** What a member puts in the place of bytes that are no text. */
-const NO_TEXT = '\ufffd'
+/** The character that a member substitutes for invalid UTF-8. */
+const REPLACEMENT_CHARACTER = '\ufffd'
 
 const TTL: FormField = {
   name: 'ttl',
@@ -19,17 +19,18 @@ const TTL: FormField = {
 export interface V2DialogsOptions {
   readonly page: Page
   readonly keys: V2Keys
-  /** Shows this key or folder. */
+  /** Navigates to this key or directory. */
   readonly onDone: (path: string) => void
 }
 
 export const partsOf = (path: string): string[] => path.split('/').filter((part) => part !== '')
 const parentOf = (path: string): string => partsOf(path).slice(0, -1).join('/')
 
-/** Whether a value can be changed here without a change to what cannot be shown. */
-export const isEditable = ({ value = '' }: V2Node): boolean => !value.includes(NO_TEXT)
+/** A value with replaced bytes is not editable, because saving it would lose the original bytes. */
+export const isEditable = ({ value = '' }: V2Node): boolean =>
+  !value.includes(REPLACEMENT_CHARACTER)
 
-/** What can be done with keys and folders of the v2 API. */
+/** The dialogs that change keys and directories of the v2 API. */
 export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
   const pathField = (path: string): FormField => ({
     name: 'key',

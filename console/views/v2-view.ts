@@ -8,7 +8,7 @@ import { emptyBox, fill, type View, type ViewOptions } from '../page/view.js'
 import { isEditable, partsOf, v2Dialogs } from './v2-dialogs.js'
 import { valueBox } from './value-box.js'
 
-/** Rows that are added at once. */
+/** Rows rendered per batch. */
 const SHOWN_NODES = 1000
 const PREVIEW_CHARACTERS = 200
 
@@ -16,7 +16,7 @@ type Dialogs = ReturnType<typeof v2Dialogs>
 
 const address = (path: string): string => writeAddress('v2', { path: fromText(path) })
 
-/** Stays for the next look at the view, with the user that has signed in. */
+/** Outlives the view, so that the v2 user stays signed in. */
 let shared: V2Keys | undefined
 
 function keysOf({ page }: ViewOptions): V2Keys {
@@ -37,7 +37,7 @@ function keysOf({ page }: ViewOptions): V2Keys {
   return shared
 }
 
-/** The keys of the v2 API, folder by folder. */
+/** Browses the keys of the v2 API, directory by directory. */
 export function createV2View(options: ViewOptions): View {
   const { page, signal } = options
   const keys = keysOf(options)
@@ -81,7 +81,7 @@ function folder(node: V2Node, dialogs: Dialogs): (HTMLElement | false)[] {
   ]
 }
 
-/** The first nodes, and a button for the next ones: the API gives all at once, a page is slower. */
+/** Renders the nodes in batches: the API returns all at once, but rendering them all is slow. */
 function nodeTable(nodes: readonly V2Node[]): HTMLElement {
   const columns = ['Key', 'Value', 'TTL', 'Modified index']
   const rowsFrom = (from: number): HTMLElement[] =>
@@ -101,7 +101,7 @@ function nodeTable(nodes: readonly V2Node[]): HTMLElement {
   return h('div', {}, keys, more)
 }
 
-/** The beginning of a long value, with a sign that there is more. */
+/** Truncates a long value and states its full length. */
 const previewOf = (value: string): string =>
   value.length > PREVIEW_CHARACTERS
     ? `${value.slice(0, PREVIEW_CHARACTERS)}… (${countText(value.length)} characters in all)`

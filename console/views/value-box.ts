@@ -14,10 +14,10 @@ import {
 } from '../data/value-forms.js'
 import { button, download, h } from '../page/elements.js'
 
-/** What a browser lays out at once without a pause. */
+/** The amount of text that a browser renders without a noticeable pause. */
 const SHOWN_CHARACTERS = 64 * 1024
 const SHOWN_HEX_BYTES = 16 * 1024
-const FORM_NAMES: Readonly<Record<ValueForm, string>> = {
+const FORMAT_NAMES: Readonly<Record<ValueForm, string>> = {
   kubernetes: 'Kubernetes',
   text: 'Text',
   json: 'JSON',
@@ -25,8 +25,8 @@ const FORM_NAMES: Readonly<Record<ValueForm, string>> = {
   hex: 'Hex',
   base64: 'Base64',
 }
-/** Forms that few values have: there is no button for them elsewhere. */
-const RARE_FORMS: ReadonlySet<ValueForm> = new Set(['kubernetes', 'protobuf'])
+/** Formats whose button is hidden, not just disabled, for values that do not support them. */
+const RARE_FORMATS: ReadonlySet<ValueForm> = new Set(['kubernetes', 'protobuf'])
 const LANGUAGE_NAMES: Readonly<Record<Language, string>> = {
   json: 'JSON',
   yaml: 'YAML',
@@ -36,14 +36,14 @@ const LANGUAGE_NAMES: Readonly<Record<Language, string>> = {
 
 const hexRowBytes = (): number => (matchMedia('(max-width: 40rem)').matches ? 8 : 16)
 
-/** The language of a value in a form; undefined = its parts are not told apart. */
-function languageIn(form: ValueForm, text: string): Language | undefined {
-  if (form === 'kubernetes' || form === 'protobuf') return 'yaml'
-  if (form === 'json') return 'json'
-  return form === 'text' ? languageOf(text) : undefined
+/** The language for syntax highlighting; undefined = no highlighting. */
+function languageIn(format: ValueForm, text: string): Language | undefined {
+  if (format === 'kubernetes' || format === 'protobuf') return 'yaml'
+  if (format === 'json') return 'json'
+  return format === 'text' ? languageOf(text) : undefined
 }
 
-/** A text with its parts in colours, and with what its numbers mean as dates and durations. */
+/** Highlights a text and annotates numbers that look like dates or durations. */
 function coloured(language: Language, text: string): (Node | string)[] {
   let name = ''
   return highlight(language, text).map(({ kind, text: part }) => {
@@ -54,18 +54,18 @@ function coloured(language: Language, text: string): (Node | string)[] {
   })
 }
 
-/** A value in the form that shows most of it, with buttons for the others. */
+/** Shows a value in its most readable format, with buttons for the other formats. */
 export function valueBox(key: ByteString, value: ByteString): HTMLElement {
   const text = h('pre', { class: 'value', tabindex: 0, role: 'region', 'aria-label': 'Value' })
   const rest = h('p', { class: 'rest', hidden: true })
   const note = h('span', { class: 'note' })
   const size = value === '' ? 'empty' : sizeText(value.length)
-  const forms = VALUE_FORMS.flatMap((form) => {
-    const disabled = !hasForm(form, value)
-    if (disabled && RARE_FORMS.has(form)) return []
-    return [{ form, pick: button(FORM_NAMES[form], () => show(form), { disabled }) }]
+  const formats = VALUE_FORMS.flatMap((format) => {
+    const disabled = !hasForm(format, value)
+    if (disabled && RARE_FORMATS.has(format)) return []
+    return [{ format, pick: button(FORMAT_NAMES[format], () => show(format), { disabled }) }]
   })
-  const showAll = (form: ValueForm): HTMLElement => button('Show all', () => show(form, true))
+  const showAll = (format: ValueForm): HTMLElement => button('Show all', () => show(format, true))
   const showHex = (isAll: boolean): void => {
     const shown = isAll ? value : value.slice(0, SHOWN_HEX_BYTES)
     text.replaceChildren(hexDump(shown, hexRowBytes()))
@@ -76,27 +76,27 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
       showAll('hex'),
     )
   }
-  const show = (form: ValueForm, isAll = false): void => {
-    for (const { form: other, pick } of forms) {
-      pick.setAttribute('aria-pressed', String(other === form))
+  const show = (format: ValueForm, isAll = false): void => {
+    for (const { format: other, pick } of formats) {
+      pick.setAttribute('aria-pressed', String(other === format))
     }
-    text.classList.toggle('hex', form === 'hex')
-    if (form === 'hex') {
+    text.classList.toggle('hex', format === 'hex')
+    if (format === 'hex') {
       showHex(isAll)
       return
     }
-    const whole = valueIn(form, value) ?? ''
+    const whole = valueIn(format, value) ?? ''
     const shown = isAll ? whole : whole.slice(0, SHOWN_CHARACTERS)
-    const language = languageIn(form, whole)
-    // Colours take an element for each part: too many for a text of megabytes.
+    const language = languageIn(format, whole)
+    // Highlighting takes one element per token, which is too many for megabytes of text.
     const isColoured = language !== undefined && shown.length <= SHOWN_CHARACTERS
     text.replaceChildren(...(isColoured ? coloured(language, shown) : [shown]))
-    const isNamed = form === 'text' && language !== undefined
+    const isNamed = format === 'text' && language !== undefined
     note.textContent = isNamed ? `${LANGUAGE_NAMES[language]}, ${size}` : size
     rest.hidden = shown.length === whole.length
     rest.replaceChildren(
       `These are the first ${countText(shown.length)} of ${countText(whole.length)} characters. `,
-      showAll(form),
+      showAll(format),
     )
   }
   show(bestForm(value))
@@ -112,7 +112,7 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
       h(
         'div',
         { class: 'choice', role: 'group', 'aria-label': 'Show the value as' },
-        ...forms.map(({ pick }) => pick),
+        ...formats.map(({ pick }) => pick),
       ),
       object !== undefined && h('strong', {}, `${object.kind} ${object.name}`),
       note,

@@ -9,7 +9,7 @@ import type { WatchEvent } from '../member/messages.js'
 import { button, h, labelled, link, row, table, withColumnNames } from '../page/elements.js'
 import { failureBox, isAborted, type Page, type View, type ViewOptions } from '../page/view.js'
 
-/** The newest are kept. */
+/** Older events are dropped beyond this limit. */
 const EVENTS_MAX = 500
 const PREVIEW_BYTES = 200
 const COLUMNS = ['Time', 'Change', 'Key', 'Revision', 'Value']
@@ -58,8 +58,8 @@ export function createWatchView({ page, signal }: ViewOptions): View {
       list.clear()
       live.hidden = on === undefined
       if (on === undefined) return
-      const say = (text: string): void => state.replaceChildren(text)
-      const watch = { page, list, say, prefix: given, signal: running.signal }
+      const setStatus = (text: string): void => state.replaceChildren(text)
+      const watch = { page, list, setStatus, prefix: given, signal: running.signal }
       void follow(watch, rev === '' ? undefined : rev)
     },
   }
@@ -68,50 +68,52 @@ export function createWatchView({ page, signal }: ViewOptions): View {
 interface Watch {
   readonly page: Page
   readonly list: EventList
-  readonly say: (text: string) => void
+  readonly setStatus: (text: string) => void
   readonly prefix: ByteString
   readonly signal: AbortSignal
 }
 
-/** Watches on behind the last revision when the connection is lost. */
+/** Runs a watch, and resumes it after the last revision if the connection is lost. */
 async function follow(watch: Watch, first: string | undefined): Promise<void> {
-  const { page, list, say, prefix, signal } = watch
+  const { page, list, setStatus, prefix, signal } = watch
   const { calls } = page
   let from = first
-  say('Connecting…')
+  setStatus('Connecting…')
   try {
-    for await (const news of watchKeys({ calls, signal, prefix, from })) {
-      if (news.kind === 'compacted') {
-        say(`What was before revision ${news.revision} has been compacted away.`)
-        void follow(watch, news.revision)
+    for await (const update of watchKeys({ calls, signal, prefix, from })) {
+      if (update.kind === 'compacted') {
+        setStatus(`What was before revision ${update.revision} has been compacted away.`)
+        void follow(watch, update.revision)
         return
       }
-      if (news.kind === 'events') list.add(news.events)
-      else say(`Watching since revision ${countText(news.revision)}.`)
-      from = news.next
+      if (update.kind === 'events') list.add(update.events)
+      else setStatus(`Watching since revision ${countText(update.revision)}.`)
+      from = update.next
     }
     throw new CallFailure('unreachable', 'The member ended the watch.')
   } catch (error) {
     if (signal.aborted || isAborted(error)) return
     if (error instanceof CallFailure && error.kind === 'unreachable') {
-      say('The connection was lost. The watch goes on where it was as soon as the member is back.')
+      setStatus(
+        'The connection was lost. The watch goes on where it was as soon as the member is back.',
+      )
       page.whenBack(() => void follow(watch, from), signal)
     } else if (error instanceof CallFailure && error.kind === 'sign-in' && (await calls.signIn())) {
       void follow(watch, from)
     } else {
-      say('')
+      setStatus('')
       list.fail(error)
     }
   }
 }
 
-/** The newest events on top. What comes during a pause is shown after it. */
+/** Lists events, newest first. Events that arrive during a pause are shown when it ends. */
 class EventList {
   readonly #region: HTMLElement
   readonly #body: HTMLElement
-  #waiting: HTMLElement[] = []
+  #pending: HTMLElement[] = []
   #isPaused = false
-  #isDue = false
+  #isScheduled = false
 
   constructor(region: HTMLElement) {
     const frame = table('Changes', COLUMNS, [])
@@ -133,14 +135,14 @@ class EventList {
   add(events: readonly WatchEvent[]): void {
     const time = new Date().toTimeString().slice(0, 8)
     for (const event of events.slice(-EVENTS_MAX)) {
-      this.#waiting.unshift(withColumnNames(eventRow(event, time), COLUMNS))
+      this.#pending.unshift(withColumnNames(eventRow(event, time), COLUMNS))
     }
-    this.#waiting.length = Math.min(this.#waiting.length, EVENTS_MAX)
+    this.#pending.length = Math.min(this.#pending.length, EVENTS_MAX)
     this.#drawSoon()
   }
 
   clear(): void {
-    this.#waiting = []
+    this.#pending = []
     this.#body.replaceChildren()
   }
 
@@ -148,15 +150,15 @@ class EventList {
     this.#region.prepend(failureBox(error))
   }
 
-  /** Once a frame at most, however fast changes come. */
+  /** Renders at most once per frame, however fast events arrive. */
   #drawSoon(): void {
-    if (this.#isDue) return
-    this.#isDue = true
+    if (this.#isScheduled) return
+    this.#isScheduled = true
     requestAnimationFrame(() => {
-      this.#isDue = false
+      this.#isScheduled = false
       if (this.#isPaused) return
-      this.#body.prepend(...this.#waiting)
-      this.#waiting = []
+      this.#body.prepend(...this.#pending)
+      this.#pending = []
       while (this.#body.childElementCount > EVENTS_MAX) this.#body.lastElementChild?.remove()
     })
   }
