@@ -1,6 +1,7 @@
 /**
- * Writes console/data/kubernetes-types.ts: names, numbers and types of the fields of the objects that Kubernetes keeps in
- * etcd, from the struct tags of its own Go modules. Then checks the console's YAML of each against the YAML there.
+ * Generates console/data/kubernetes-types.ts from the struct tags in the Kubernetes Go
+ * modules: the field names, numbers and types of the objects that Kubernetes stores in etcd. Then
+ * compares the console's YAML for each kind with the test data of those modules.
  * Needs Go, and the module proxy if the modules are not cached.
  */
 import { deepStrictEqual } from 'node:assert'
@@ -18,7 +19,7 @@ const { release: version } = parseCommandLine({
     release: { type: 'string', default: 'v0.34.2', describe: 'version of k8s.io/api' },
   },
 })
-/** Groups with kinds that are stored, by their folders, and the package of all metadata. */
+/** The `apiVersion` of each API group that has stored kinds, by its directory in k8s.io/api. */
 const GROUPS = {
   core: 'v1',
   apps: 'apps/v1',
@@ -37,7 +38,7 @@ const GROUPS = {
   admissionregistration: 'admissionregistration.k8s.io/v1',
   flowcontrol: 'flowcontrol.apiserver.k8s.io/v1',
 }
-/** Types with a form of their own in JSON; the console knows them by these names. */
+/** Types with a custom JSON representation. The console decodes them by these names. */
 const SPECIAL = new Set([
   'Time',
   'MicroTime',
@@ -47,17 +48,17 @@ const SPECIAL = new Set([
   'Duration',
 ])
 const SCALARS = new Set(['string', 'bool', 'int32', 'int64', 'int', '[]byte'])
-/** Never stored. */
+/** Kinds that are skipped because they are never stored. */
 const UNSTORED = new Set(['Binding', 'Eviction', 'PodStatusResult', 'RangeAllocation'])
 const COLUMNS = 98
 
-const folderOf = (module) =>
+const moduleDirectory = (module) =>
   JSON.parse(execFileSync('go', ['mod', 'download', '-json', `${module}@${version}`], { cwd: '/' }))
     .Dir
-const api = folderOf('k8s.io/api')
-const machinery = folderOf('k8s.io/apimachinery')
+const api = moduleDirectory('k8s.io/api')
+const machinery = moduleDirectory('k8s.io/apimachinery')
 
-/** Each type of a package: `{ fields }` of a struct, or `{ is }` of another one. */
+/** A package's types: `{ fields }` for a struct, `{ is }` for a named map, slice or string. */
 function typesOf(file) {
   const source = readFileSync(file, 'utf8')
   const types = new Map()
@@ -88,7 +89,7 @@ const packages = new Map([
 ])
 const ALIASES = { v1: 'core', corev1: 'core', metav1: 'metav1' }
 
-/** The type of a field, with the package that it is from. */
+/** Resolves a field's Go type as written in the package `from`. */
 function resolveType(from, written) {
   const type = written.replace(/^\*/, '')
   if (SCALARS.has(type)) return { kind: 'scalar', type }
@@ -101,7 +102,7 @@ function resolveType(from, written) {
   const home = prefix === undefined ? from : (ALIASES[prefix] ?? prefix)
   const found = packages.get(home)?.get(name)
   if (found?.fields !== undefined) return { kind: 'message', name: shortName(home, name) }
-  // A list with a name of its own is a message with its items.
+  // A named slice type is encoded as a message that wraps its items.
   if (found?.is?.startsWith('map')) return resolveType(home, found.is)
   if (found?.is?.startsWith('[]')) return { kind: 'message', name: 'Items' }
   return { kind: 'scalar', type: 'string' }
@@ -109,7 +110,7 @@ function resolveType(from, written) {
 
 const wanted = new Map()
 const owners = new Map()
-/** A name that two packages use has its package in front in the second. */
+/** If two packages use a name, the second one's is prefixed with its package. */
 function shortName(home, name) {
   const owner = owners.get(name) ?? home
   owners.set(name, owner)
@@ -127,7 +128,7 @@ const markOf = (type) => (type.kind === 'message' ? `.${type.name}` : MARKS[type
 function textOf(home, { fields }) {
   let last = 0
   const words = fields.flatMap(({ number, name, options, type }) => {
-    // kubectl leaves them out too.
+    // kubectl hides this field too.
     if (name === 'managedFields') return []
     const resolved = resolveType(home, type)
     const isInline = options.includes('inline') || name === ''
@@ -136,11 +137,13 @@ function textOf(home, { fields }) {
       !options.includes('omitempty') ||
       (type.endsWith('Time') && !type.startsWith('*') && !options.includes('omitzero'))
     const isPlain = isInline || (resolved.kind === 'message' && !/Time$/.test(resolved.name))
-    const place = number === last + 1 ? '' : `${number}:`
+    const numberPrefix = number === last + 1 ? '' : `${number}:`
     last = number
     const shape = { list: '*', map: '@' }[resolved.kind] ?? ''
     const mark = markOf(shape === '' ? resolved : resolved.of)
-    return [`${place}${isShownEmpty && !isPlain ? '!' : ''}${shape}${isInline ? '' : name}${mark}`]
+    return [
+      `${numberPrefix}${isShownEmpty && !isPlain ? '!' : ''}${shape}${isInline ? '' : name}${mark}`,
+    ]
   })
   return words.join(' ')
 }
@@ -156,7 +159,7 @@ for (const [group, types] of packages) {
   }
 }
 
-// All that is known of the other kinds.
+// For all other kinds, only the metadata can be decoded.
 wanted.set('Unknown', 'metadata.ObjectMeta')
 
 const wrapped = (line) => {
