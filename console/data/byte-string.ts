@@ -35,7 +35,7 @@ export function toText(bytes: ByteString): string | undefined {
 }
 
 /** Truncates to `lengthMax` bytes without splitting a UTF-8 character. */
-export function startOf(bytes: ByteString, lengthMax: number): ByteString {
+export function truncateUtf8(bytes: ByteString, lengthMax: number): ByteString {
   let end = lengthMax
   while (end > lengthMax - 3 && (bytes.charCodeAt(end) & 0xc0) === 0x80) end--
   return bytes.slice(0, end)

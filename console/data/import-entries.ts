@@ -16,7 +16,7 @@ export type JsonEncoding = (typeof JSON_ENCODINGS)[number]
 
 interface Found extends ImportEntry {
   /** For error messages: a line number or the ordinal of a key. */
-  readonly place: string
+  readonly location: string
 }
 
 export interface ImportFile {
@@ -33,12 +33,12 @@ export function readImport(text: string, encoding: JsonEncoding): ImportFile {
   const found = isJson ? jsonEntries(text, encoding) : csvEntries(text, notes)
   const entries = new Map<ByteString, Found>()
   for (const entry of found) {
-    const { key, value, place } = entry
-    if (key === '') throw new Error(`${place} has no key.`)
+    const { key, value, location } = entry
+    if (key === '') throw new Error(`${location} has no key.`)
     const before = entries.get(key)
     if (before !== undefined && before.value !== value) {
       throw new Error(
-        `${place} has the key ${nameOfKey(key)} again, with another value than ${before.place}.`,
+        `${location} has the key ${nameOfKey(key)} again, with another value than ${before.location}.`,
       )
     }
     entries.set(key, entry)
@@ -56,17 +56,17 @@ function csvEntries(text: string, notes: string[]): Found[] {
   const isAllCrlf = !/(^|[^\r])\n/.test(text)
   let hasBreaks = false
   const entries = rows.map(({ line, cells }) => {
-    const place = `Line ${line}`
-    if (cells.length <= valueAt) throw new Error(`${place} has no value.`)
+    const location = `Line ${line}`
+    if (cells.length <= valueAt) throw new Error(`${location} has no value.`)
     const cell = unescapeFormula(cells[valueAt] ?? '')
     const encoding = (cells[encodingAt ?? -1] ?? '').trim().toLowerCase()
     const key = keyOfName(unescapeFormula(cells[keyAt ?? -1] ?? ''))
-    if (encoding === 'base64') return { key, value: bytesOf(cell, place), place }
+    if (encoding === 'base64') return { key, value: bytesOf(cell, location), location }
     if (encoding !== '' && encoding !== 'text') {
-      throw new Error(`${place} has the encoding “${encoding}”. It is text or base64.`)
+      throw new Error(`${location} has the encoding “${encoding}”. It is text or base64.`)
     }
     hasBreaks ||= cell.includes('\r\n')
-    return { key, value: fromText(isAllCrlf ? cell.replaceAll('\r\n', '\n') : cell), place }
+    return { key, value: fromText(isAllCrlf ? cell.replaceAll('\r\n', '\n') : cell), location }
   })
   if (hasBreaks && isAllCrlf) {
     notes.push('Line breaks in values are written as \\n: the file has \\r\\n everywhere.')
@@ -74,11 +74,11 @@ function csvEntries(text: string, notes: string[]): Found[] {
   return entries
 }
 
-function bytesOf(text: string, place: string): ByteString {
+function bytesOf(text: string, location: string): ByteString {
   try {
     return fromBase64(text.trim())
   } catch {
-    throw new Error(`${place} is not base64.`)
+    throw new Error(`${location} is not base64.`)
   }
 }
 
@@ -98,14 +98,14 @@ function jsonEntries(text: string, given: JsonEncoding): Found[] {
     throw new Error('No key in this file has a value. Was it made with --keys-only?')
   }
   return pairs.map(({ key = '', value = isEtcdFormat ? '' : undefined }, at) => {
-    const place = `Key ${at + 1} of the file`
-    if (typeof key !== 'string') throw new Error(`${place} is no text.`)
+    const location = `Key ${at + 1} of the file`
+    if (typeof key !== 'string') throw new Error(`${location} is no text.`)
     if (typeof value !== 'string') {
-      throw new Error(`${place}, ${key}, has a value that is no text. Put it in quotes.`)
+      throw new Error(`${location}, ${key}, has a value that is no text. Put it in quotes.`)
     }
     const read = (part: string): ByteString =>
-      encoding === 'base64' ? bytesOf(part, place) : fromText(part)
-    return { key: read(key), value: read(value), place }
+      encoding === 'base64' ? bytesOf(part, location) : fromText(part)
+    return { key: read(key), value: read(value), location }
   })
 }
 

@@ -51,7 +51,7 @@ export interface SlowRequest {
   readonly key: ByteString
   readonly end: ByteString
   /** `key` is truncated. */
-  readonly isCut: boolean
+  readonly isTruncated: boolean
   /** The number of operations in a transaction; 0 for other requests. */
   readonly operations: number
   readonly tookSeconds: number
@@ -89,7 +89,7 @@ export async function readSlowRequests(
     type: request.type,
     key: fromBase64(request.key),
     end: fromBase64(request.range_end),
-    isCut: request.cut === true,
+    isTruncated: request.cut === true,
     operations: request.operations ?? 0,
     tookSeconds: Number(request.took_micros ?? 0) / 1e6,
     endedMs: nowMs - Number(request.age_ms ?? 0),

@@ -1,5 +1,5 @@
 import { writeAddress } from '../data/address.js'
-import { type ByteString, startOf, toText } from '../data/byte-string.js'
+import { type ByteString, toText, truncateUtf8 } from '../data/byte-string.js'
 import { countOf, countText, sizeText } from '../data/figures.js'
 import { textOfFile } from '../data/file-text.js'
 import {
@@ -188,7 +188,7 @@ function changesTable({ shown, changes }: ImportPlan): HTMLElement[] {
 
 function preview(value: ByteString): HTMLElement {
   const object = readKubernetes(value)
-  const start = toText(startOf(value, PREVIEW_BYTES))
+  const start = toText(truncateUtf8(value, PREVIEW_BYTES))
   const size =
     value.length > PREVIEW_BYTES || start === undefined ? ` (${sizeText(value.length)})` : ''
   const text = object === undefined ? (start ?? 'no text') : `${object.kind} ${object.name}`

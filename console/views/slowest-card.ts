@@ -94,10 +94,10 @@ function typeText({ type, operations }: SlowRequest): string {
 }
 
 /** The request's key range, as a link where possible. */
-function keysOf({ key, end, isCut, operations }: SlowRequest): Child[] {
+function keysOf({ key, end, isTruncated, operations }: SlowRequest): Child[] {
   const attributes = { class: 'code' }
   const more = operations > 1 ? ' and others' : ''
-  if (isCut) return [h('span', attributes, `${nameOfKey(key)}…`), ' (cut)', more]
+  if (isTruncated) return [h('span', attributes, `${nameOfKey(key)}…`), ' (cut)', more]
   const kind = rangeKind(key, end)
   const text = rangeText(key, end)
   if (kind === 'key') return [link(text, writeAddress('keys', { key }), attributes), more]

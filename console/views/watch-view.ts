@@ -1,5 +1,5 @@
 import { writeAddress } from '../data/address.js'
-import { type ByteString, fromBase64, startOf, toText } from '../data/byte-string.js'
+import { type ByteString, fromBase64, toText, truncateUtf8 } from '../data/byte-string.js'
 import { countText, sizeText } from '../data/figures.js'
 import { keyOfName, nameOfKey } from '../data/key-name.js'
 import { readKubernetes } from '../data/kubernetes-object.js'
@@ -168,7 +168,7 @@ function eventRow({ type, kv }: WatchEvent, time: string): HTMLElement {
   const key = fromBase64(kv.key)
   const value = fromBase64(kv.value)
   const isDeleted = type === 'DELETE'
-  const start = toText(startOf(value, PREVIEW_BYTES))
+  const start = toText(truncateUtf8(value, PREVIEW_BYTES))
   const isWhole = start !== undefined && value.length <= PREVIEW_BYTES
   const object = readKubernetes(value)
   const title = object === undefined ? undefined : `${object.kind} ${object.name} `

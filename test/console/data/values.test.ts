@@ -1,7 +1,7 @@
 // Goal: values are shown and edited without a change that the user did not make. Method: fixed cases and random values.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { fromText, startOf, toText } from '../../../console/data/byte-string.js'
+import { fromText, toText, truncateUtf8 } from '../../../console/data/byte-string.js'
 import { editedText, editFormOf, valueOfEdited } from '../../../console/data/edited-text.js'
 import { differenceOf } from '../../../console/data/line-difference.js'
 import { valueDifference } from '../../../console/data/value-difference.js'
@@ -22,7 +22,7 @@ describe('a value', () => {
 
   test('is text from its start on, wherever that is cut', () => {
     const value = fromText('aé€😀b')
-    const starts = Array.from({ length: 12 }, (_, length) => toText(startOf(value, length)))
+    const starts = Array.from({ length: 12 }, (_, length) => toText(truncateUtf8(value, length)))
     const [none, a, e, euro, smile, all] = ['', 'a', 'aé', 'aé€', 'aé€😀', 'aé€😀b']
     const expected = [none, a, a, e, e, e, euro, euro, euro, euro, smile, all]
     expect(starts).toEqual(expected)
