@@ -1,9 +1,9 @@
 import { readAddress, writeAddress } from './data/address.js'
 import { healthOf, readCluster } from './member/cluster-reader.js'
-import { MemberCalls } from './member/member-calls.js'
-import type { MemberListAnswer } from './member/messages.js'
+import { MemberClient } from './member/member-calls.js'
+import type { MemberListResponse } from './member/messages.js'
 import { h } from './page/elements.js'
-import { askInDialog } from './page/form-dialog.js'
+import { showFormDialog } from './page/form-dialog.js'
 import { listenForShortcuts, showShortcuts } from './page/shortcuts.js'
 import { isAborted, messageOf, type Page, type View, type ViewOptions } from './page/view.js'
 import { createChartsView } from './views/charts-view.js'
@@ -83,7 +83,7 @@ class Reachability {
 }
 
 const reachability = new Reachability(() => calls.page('version'))
-const calls: MemberCalls = new MemberCalls({
+const calls: MemberClient = new MemberClient({
   base: apiBaseUrl(),
   signIn: () => promptSignIn(),
   onUser: showUser,
@@ -103,7 +103,7 @@ function apiBaseUrl(): URL {
 }
 
 const promptSignIn = (): Promise<boolean> =>
-  askInDialog({
+  showFormDialog({
     title: 'Sign in',
     text: [h('p', {}, 'Authentication is enabled on this cluster.')],
     fields: [
@@ -139,7 +139,7 @@ const page: Page = {
     else history.replaceState(null, '', address)
     show()
   },
-  whenBack: (callback, signal) => reachability.whenBack(callback, signal),
+  whenReachable: (callback, signal) => reachability.whenBack(callback, signal),
 }
 
 let shown: { readonly name: string; readonly view: View; readonly end: AbortController } | undefined
@@ -177,7 +177,7 @@ function open(): void {
 
 /** Shows the name of the member that serves this page, if the user may read it. */
 async function showMemberName(): Promise<void> {
-  const { header, members = [] } = await calls.call<MemberListAnswer>('cluster/member/list', {
+  const { header, members = [] } = await calls.call<MemberListResponse>('cluster/member/list', {
     linearizable: false,
   })
   slot('member').textContent = members.find(({ ID }) => ID === header.member_id)?.name ?? ''

@@ -12,7 +12,7 @@ export interface Frame {
 }
 
 /** The top of the y axis: the lowest of 1, 2 or 5 times a power of ten that covers all values. */
-export function topOf(values: readonly (number | undefined)[], base: Series['base']): number {
+export function axisMax(values: readonly (number | undefined)[], base: Series['base']): number {
   const highest = values.reduce<number>((most, value) => Math.max(most, value ?? 0), 0)
   if (highest === 0) return 1
   const unit = base === 10 ? 1 : base ** Math.floor(Math.log(highest) / Math.log(base))

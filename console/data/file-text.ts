@@ -7,7 +7,7 @@ const LEGACY = 'windows-1252'
  * Decodes UTF-8 and UTF-16, with or without a byte order mark. For any other encoding, throws an
  * error that names the line, instead of guessing what non-ASCII bytes mean.
  */
-export function textOfFile(bytes: Uint8Array<ArrayBuffer>): string {
+export function decodeTextFile(bytes: Uint8Array<ArrayBuffer>): string {
   const [first = 1, second = 1] = bytes
   // An import file starts with an ASCII character, so a zero in its first two bytes means UTF-16.
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) {

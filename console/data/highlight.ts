@@ -3,7 +3,7 @@ import { isJson } from './value-forms.js'
 /** The languages that have syntax highlighting. */
 export type Language = 'json' | 'yaml' | 'toml' | 'xml'
 
-export interface Piece {
+export interface HighlightToken {
   readonly kind: 'plain' | 'key' | 'string' | 'number' | 'word' | 'comment'
   readonly text: string
 }
@@ -47,11 +47,11 @@ const TOKENS: Readonly<Record<'json' | 'line' | 'xml', RegExp>> = {
 }
 
 /** Splits the text into tokens. */
-export function highlight(language: Language, text: string): Piece[] {
+export function highlight(language: Language, text: string): HighlightToken[] {
   if (language === 'json' || language === 'xml') return tokensOf(TOKENS[language], text)
   return text.split('\n').flatMap((line, at) => {
     const [start = '', indent = '', key = ''] = KEYS[language].exec(line) ?? []
-    const result: Piece[] = [{ kind: 'plain', text: (at === 0 ? '' : '\n') + indent }]
+    const result: HighlightToken[] = [{ kind: 'plain', text: (at === 0 ? '' : '\n') + indent }]
     if (key !== '') result.push({ kind: 'key', text: key })
     return [...result, ...tokensOf(TOKENS.line, line.slice(start.length))]
   })
@@ -59,8 +59,8 @@ export function highlight(language: Language, text: string): Piece[] {
 
 const KINDS = ['key', 'string', 'number', 'word', 'comment'] as const
 
-function tokensOf(tokens: RegExp, text: string): Piece[] {
-  const result: Piece[] = []
+function tokensOf(tokens: RegExp, text: string): HighlightToken[] {
+  const result: HighlightToken[] = []
   let from = 0
   const plainTo = (end: number): void => {
     if (end > from) result.push({ kind: 'plain', text: text.slice(from, end) })

@@ -4,7 +4,7 @@ import { countText, latencyText, rateText, sizeText } from './figures.js'
 export const HOUR_MS = 3_600_000
 
 /** The response of the History method. The arrays have equal length, newest last; -1 = unknown. */
-export interface HistoryAnswer {
+export interface HistoryResponse {
   /** Omitted if the response has samples. */
   readonly outcome?: 'UNREACHABLE' | 'NOT_OFFERED'
   readonly interval_ms?: number
@@ -19,7 +19,7 @@ export interface HistoryAnswer {
   readonly leases?: readonly number[]
   readonly memory_kibibytes?: readonly number[]
 }
-type Field = Exclude<keyof HistoryAnswer, 'outcome' | 'interval_ms' | 'age_ms'>
+type Field = Exclude<keyof HistoryResponse, 'outcome' | 'interval_ms' | 'age_ms'>
 
 /** Describes one charted metric. */
 export interface Series {
@@ -81,7 +81,7 @@ export class MemberHistory {
     return this.#intervalMs
   }
 
-  take(response: HistoryAnswer, nowMs: number): void {
+  update(response: HistoryResponse, nowMs: number): void {
     if (response.outcome === undefined) this.#add(response, nowMs)
     else this.state = response.outcome === 'NOT_OFFERED' ? 'not-offered' : 'down'
   }
@@ -94,7 +94,7 @@ export class MemberHistory {
     })
   }
 
-  #add(response: HistoryAnswer, nowMs: number): void {
+  #add(response: HistoryResponse, nowMs: number): void {
     this.state = 'known'
     this.#intervalMs = response.interval_ms ?? this.#intervalMs
     const { length } = response.watchers ?? []

@@ -14,7 +14,7 @@ export interface ImportEntry {
 export const JSON_ENCODINGS = ['file', 'text', 'base64'] as const
 export type JsonEncoding = (typeof JSON_ENCODINGS)[number]
 
-interface Found extends ImportEntry {
+interface ParsedEntry extends ImportEntry {
   /** For error messages: a line number or the ordinal of a key. */
   readonly location: string
 }
@@ -31,7 +31,7 @@ export function readImport(text: string, encoding: JsonEncoding): ImportFile {
   const isJson = /^\s*[{[]/.test(text)
   const notes: string[] = []
   const found = isJson ? jsonEntries(text, encoding) : csvEntries(text, notes)
-  const entries = new Map<ByteString, Found>()
+  const entries = new Map<ByteString, ParsedEntry>()
   for (const entry of found) {
     const { key, value, location } = entry
     if (key === '') throw new Error(`${location} has no key.`)
@@ -46,7 +46,7 @@ export function readImport(text: string, encoding: JsonEncoding): ImportFile {
   return { entries: [...entries.values()], notes }
 }
 
-function csvEntries(text: string, notes: string[]): Found[] {
+function csvEntries(text: string, notes: string[]): ParsedEntry[] {
   const { columns, rows } = readCsv(text, 'key')
   const [keyAt, valueAt, encodingAt] = ['key', 'value', 'encoding'].map((name) =>
     columns.indexOf(name),
@@ -84,7 +84,7 @@ function bytesOf(text: string, location: string): ByteString {
 
 type Pair = Readonly<{ key?: unknown; value?: unknown }>
 
-function jsonEntries(text: string, given: JsonEncoding): Found[] {
+function jsonEntries(text: string, given: JsonEncoding): ParsedEntry[] {
   const document = parse(text)
   const isEtcdFormat =
     !Array.isArray(document) && Array.isArray((document as { kvs?: unknown }).kvs)

@@ -20,7 +20,7 @@ const keysIn = (value: unknown): ByteString[] =>
   Array.isArray(value) ? value.filter((key) => typeof key === 'string') : []
 
 /** The recently viewed and the pinned keys, stored in this browser only. */
-export class KeptKeys {
+export class KeyBookmarks {
   readonly #storage: KeyStorage
   readonly #name: string
   /** In-memory fallback for when storage is unavailable. */
@@ -60,7 +60,7 @@ export class KeptKeys {
     this.#write({ recent, pinned: isPinned ? others : [key, ...others].slice(0, PINNED_MAX) })
   }
 
-  forgetRecent(): void {
+  clearRecent(): void {
     this.#write({ recent: [], pinned: this.read().pinned })
   }
 

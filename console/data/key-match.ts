@@ -2,8 +2,8 @@ import { type ByteString, fromText } from './byte-string.js'
 import { nameOfKey } from './key-name.js'
 
 /** The scopes of a search. */
-export const SEARCHED = ['names', 'values'] as const
-export type Searched = (typeof SEARCHED)[number]
+export const SEARCH_SCOPES = ['names', 'values'] as const
+export type SearchScope = (typeof SEARCH_SCOPES)[number]
 
 /** The sort orders of search results. */
 export const ORDERS = ['name', 'changed', 'created', 'versions'] as const

@@ -1,7 +1,7 @@
 /** A line-by-line diff of two texts. */
 import { diffArrays } from 'diff'
 
-export interface DifferentLine {
+export interface DiffLine {
   readonly kind: 'same' | 'removed' | 'added'
   readonly text: string
 }
@@ -10,7 +10,7 @@ export interface DifferentLine {
 const EDITS_MAX = 3000
 
 /** Texts that differ in too many lines are shown as one removal followed by one addition. */
-export function differenceOf(before: string, after: string): DifferentLine[] {
+export function diffText(before: string, after: string): DiffLine[] {
   const [oldLines, newLines] = [before.split('\n'), after.split('\n')]
   const changes = diffArrays(oldLines, newLines, { maxEditLength: EDITS_MAX })
   if (changes === undefined) return [...lines('removed', oldLines), ...lines('added', newLines)]
@@ -20,5 +20,5 @@ export function differenceOf(before: string, after: string): DifferentLine[] {
   })
 }
 
-const lines = (kind: DifferentLine['kind'], texts: readonly string[]): DifferentLine[] =>
+const lines = (kind: DiffLine['kind'], texts: readonly string[]): DiffLine[] =>
   texts.map((text) => ({ kind, text }))

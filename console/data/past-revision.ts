@@ -2,7 +2,7 @@
 import { countOf, countText, durationText } from './figures.js'
 
 /** A revision observed between two times, in Unix milliseconds by the browser's clock. */
-export interface Sighting {
+export interface RevisionObservation {
   readonly earliestMs: number
   readonly latestMs: number
   readonly revision: number
@@ -11,9 +11,9 @@ export interface Sighting {
 /** The observations on either side of a time. */
 export interface PastRevision {
   /** The last observation that was certainly not after the time. */
-  readonly before: Sighting
+  readonly before: RevisionObservation
   /** The first observation that was certainly after the time; undefined = none yet. */
-  readonly after: Sighting | undefined
+  readonly after: RevisionObservation | undefined
 }
 
 /**
@@ -23,7 +23,7 @@ export interface PastRevision {
  */
 export function revisionAt(
   timeMs: number,
-  sources: readonly (readonly Sighting[])[],
+  sources: readonly (readonly RevisionObservation[])[],
 ): PastRevision | undefined {
   const found = sources.flatMap((observations) => {
     const before = observations.findLast(({ latestMs }) => latestMs <= timeMs)

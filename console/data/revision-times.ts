@@ -1,5 +1,5 @@
 import type { KeyStorage } from './kept-keys.js'
-import type { Sighting } from './past-revision.js'
+import type { RevisionObservation } from './past-revision.js'
 
 /** A time in Unix milliseconds, and the cluster's revision at that time. */
 type Sample = readonly [timeMs: number, revision: number]
@@ -53,7 +53,7 @@ export class RevisionTimes {
   }
 
   /** The recorded samples, oldest first. */
-  sightings(): Sighting[] {
+  observations(): RevisionObservation[] {
     return this.#read().map(([timeMs, revision]) => ({
       earliestMs: timeMs,
       latestMs: timeMs,

@@ -1,7 +1,7 @@
 import type { ByteString } from './byte-string.js'
 
 /** The key count and size of one folder. */
-export interface SpacePart {
+export interface FolderUsage {
   readonly prefix: ByteString
   readonly keys: number
   readonly bytes: number
@@ -12,10 +12,10 @@ const PARTS_MAX = 2000
 const KEPT_AFTER_MAX = PARTS_MAX / 2
 
 /** Sums up space usage that arrives in chunks. A folder may span several chunks. */
-export class SpaceSum {
+export class SpaceUsage {
   /** The keys outside any folder are counted under this prefix, and can occur in every chunk. */
   readonly #prefix: ByteString
-  #parts = new Map<ByteString, SpacePart>()
+  #parts = new Map<ByteString, FolderUsage>()
   #rest = { folders: 0, keys: 0, bytes: 0 }
   #total = { keys: 0, bytes: 0 }
 
@@ -27,7 +27,7 @@ export class SpaceSum {
     return this.#total
   }
 
-  add(parts: readonly SpacePart[]): void {
+  add(parts: readonly FolderUsage[]): void {
     for (const { prefix, keys, bytes } of parts) {
       const known = this.#parts.get(prefix)
       const sum = { prefix, keys: keys + (known?.keys ?? 0), bytes: bytes + (known?.bytes ?? 0) }
@@ -36,7 +36,7 @@ export class SpaceSum {
     }
     if (this.#parts.size <= PARTS_MAX) return
     const unfinished = new Set([this.#prefix, parts.at(-1)?.prefix])
-    const isKept = ({ prefix }: SpacePart, at: number): boolean =>
+    const isKept = ({ prefix }: FolderUsage, at: number): boolean =>
       at < KEPT_AFTER_MAX || unfinished.has(prefix)
     const sorted = this.#sorted()
     const dropped = sorted.filter((part, at) => !isKept(part, at))
@@ -46,21 +46,21 @@ export class SpaceSum {
 
   /** The `count` largest folders in descending order, and the total of the others. */
   largest(count: number): {
-    readonly parts: readonly SpacePart[]
+    readonly parts: readonly FolderUsage[]
     readonly rest: Readonly<{ folders: number; keys: number; bytes: number }>
   } {
     const sorted = this.#sorted()
     return { parts: sorted.slice(0, count), rest: addAll(this.#rest, sorted.slice(count)) }
   }
 
-  #sorted(): SpacePart[] {
+  #sorted(): FolderUsage[] {
     return [...this.#parts.values()].sort((one, other) => other.bytes - one.bytes)
   }
 }
 
 const addAll = (
   rest: Readonly<{ folders: number; keys: number; bytes: number }>,
-  parts: readonly SpacePart[],
+  parts: readonly FolderUsage[],
 ) => ({
   folders: rest.folders + parts.length,
   keys: parts.reduce((sum, { keys }) => sum + keys, rest.keys),

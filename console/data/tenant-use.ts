@@ -8,7 +8,7 @@ export const TENANT_METRICS = ['bytes', 'keys', 'watches', 'limit', 'refusals_to
 )
 
 /** A tenant's usage and limits. */
-export interface TenantUse {
+export interface TenantUsage {
   readonly name: string
   /** `12 MiB of 200 MiB`, or without a limit `12 MiB`. */
   readonly bytes: string
@@ -23,7 +23,7 @@ export interface TenantUse {
 const NEAR = 0.9
 
 /** The usage of each tenant as this member reports it, sorted by name. */
-export function tenantsOf(scrape: Scrape): readonly TenantUse[] {
+export function tenantsOf(scrape: Scrape): readonly TenantUsage[] {
   const metric = (part: string, tenant: string, of?: string): number | undefined =>
     scrape.all(`${NAME}_${part}`).find(({ labels }) => labels.tenant === tenant && labels.of === of)
       ?.value

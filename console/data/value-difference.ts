@@ -1,17 +1,17 @@
 import type { ByteString } from './byte-string.js'
-import { type DifferentLine, differenceOf } from './line-difference.js'
-import { bestForm, hasForm, type ValueForm, valueIn } from './value-forms.js'
+import { type DiffLine, diffText } from './line-difference.js'
+import { bestFormat, supportsFormat, type ValueFormat, formatValue } from './value-forms.js'
 
 /** Diffs two values in a format that both support and that reveals the change. */
-export function valueDifference(before: ByteString, after: ByteString): DifferentLine[] {
-  const best = bestForm(after)
+export function diffValues(before: ByteString, after: ByteString): DiffLine[] {
+  const best = bestFormat(after)
   // JSON is pretty-printed first, so that a changed field is one line.
-  const forms: readonly ValueForm[] = bestForm(before) === best ? [best, 'text'] : ['text']
+  const forms: readonly ValueFormat[] = bestFormat(before) === best ? [best, 'text'] : ['text']
   for (const form of forms) {
-    if (!hasForm(form, before) || !hasForm(form, after)) continue
-    const lines = differenceOf(valueIn(form, before) ?? '', valueIn(form, after) ?? '')
+    if (!supportsFormat(form, before) || !supportsFormat(form, after)) continue
+    const lines = diffText(formatValue(form, before) ?? '', formatValue(form, after) ?? '')
     // A format may hide the change: whitespace in JSON, or `managedFields` in a Kubernetes object.
     if (lines.some(({ kind }) => kind !== 'same')) return lines
   }
-  return differenceOf(valueIn('hex', before) ?? '', valueIn('hex', after) ?? '')
+  return diffText(formatValue('hex', before) ?? '', formatValue('hex', after) ?? '')
 }

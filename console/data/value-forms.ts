@@ -4,8 +4,8 @@ import { numberedFields, readFields } from './protobuf.js'
 import { yamlText } from './yaml-text.js'
 
 /** The formats in which a value can be displayed. */
-export const VALUE_FORMS = ['kubernetes', 'text', 'json', 'protobuf', 'hex', 'base64'] as const
-export type ValueForm = (typeof VALUE_FORMS)[number]
+export const VALUE_FORMATS = ['kubernetes', 'text', 'json', 'protobuf', 'hex', 'base64'] as const
+export type ValueFormat = (typeof VALUE_FORMATS)[number]
 
 const HEX_ROW_BYTES = 16
 /** The hex digits of each byte, with a leading space. */
@@ -72,16 +72,16 @@ export function hexDump(bytes: ByteString, rowBytes = HEX_ROW_BYTES): string {
 const MESSAGE_BYTES_MIN = 8
 
 /** The most readable format for a value. */
-export function bestForm(value: ByteString): ValueForm {
+export function bestFormat(value: ByteString): ValueFormat {
   const text = toText(value)
   if (text === undefined || CONTROL.test(text)) {
-    if (hasForm('kubernetes', value)) return 'kubernetes'
-    return value.length >= MESSAGE_BYTES_MIN && hasForm('protobuf', value) ? 'protobuf' : 'hex'
+    if (supportsFormat('kubernetes', value)) return 'kubernetes'
+    return value.length >= MESSAGE_BYTES_MIN && supportsFormat('protobuf', value) ? 'protobuf' : 'hex'
   }
   return /^\s*[{[]/.test(text) && isJson(text) ? 'json' : 'text'
 }
 
-export function hasForm(form: ValueForm, value: ByteString): boolean {
+export function supportsFormat(form: ValueFormat, value: ByteString): boolean {
   if (form === 'hex' || form === 'base64') return true
   if (form === 'kubernetes') return readKubernetes(value) !== undefined
   if (form === 'protobuf') {
@@ -92,7 +92,7 @@ export function hasForm(form: ValueForm, value: ByteString): boolean {
 }
 
 /** Renders the value in a format; undefined = the value does not support that format. */
-export function valueIn(form: ValueForm, value: ByteString): string | undefined {
+export function formatValue(form: ValueFormat, value: ByteString): string | undefined {
   if (form === 'hex') return hexDump(value)
   if (form === 'base64') return toBase64(value)
   if (form === 'kubernetes') return readKubernetes(value)?.yaml()

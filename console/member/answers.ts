@@ -5,7 +5,7 @@
  * require its own password. This header is always sent, so that the member knows that
  * `Authorization` is not meant for it.
  */
-export const CREDENTIALS = 'Etcd-Authorization'
+export const CREDENTIALS_HEADER = 'Etcd-Authorization'
 
 export class CallFailure extends Error {
   override readonly name = 'CallFailure'
@@ -65,7 +65,7 @@ export function failureOfText(text: string, code?: number): CallFailure {
 }
 
 /** Parses a successful response. A proxy may have substituted a page of its own. */
-export function answerOf<Result>(text: string): Result {
+export function parseResponse<Result>(text: string): Result {
   try {
     return JSON.parse(text) as Result
   } catch {
@@ -74,8 +74,8 @@ export function answerOf<Result>(text: string): Result {
 }
 
 /** Parses one line of a stream: `{"result":…}`, or the error that ended the stream. */
-export function resultOf<Result>(line: string): Result {
-  const { result } = answerOf<{ result?: Result }>(line)
+export function parseStreamLine<Result>(line: string): Result {
+  const { result } = parseResponse<{ result?: Result }>(line)
   if (result === undefined) throw failureOf(200, line)
   return result
 }

@@ -1,11 +1,11 @@
 import { type ByteString, fromBase64 } from '../data/byte-string.js'
-import type { MemberCalls } from './member-calls.js'
+import type { MemberClient } from './member-calls.js'
 import type { Permission } from './messages.js'
 
 /** Limited because each user and role takes a separate request. */
 export const SHOWN_NAMES = 200
 
-export interface Right {
+export interface RolePermission {
   readonly type: 'read' | 'write' | 'read and write'
   readonly key: ByteString
   readonly end: ByteString
@@ -18,28 +18,28 @@ export interface UserEntry {
 
 export interface RoleEntry {
   readonly name: string
-  readonly rights: readonly Right[]
+  readonly permissions: readonly RolePermission[]
 }
 
 const TYPES = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const
 
-export async function readUser(calls: MemberCalls, name: string): Promise<UserEntry> {
+export async function readUser(calls: MemberClient, name: string): Promise<UserEntry> {
   const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/user/get', { name })
   return { name, roles }
 }
 
-export async function readRole(calls: MemberCalls, name: string): Promise<RoleEntry> {
+export async function readRole(calls: MemberClient, name: string): Promise<RoleEntry> {
   const { perm = [] } = await calls.call<{ perm?: Permission[] }>('auth/role/get', { role: name })
   const rights = perm.map(({ permType = 'READ', key, range_end }) => ({
     type: TYPES[permType],
     key: fromBase64(key),
     end: fromBase64(range_end),
   }))
-  return { name, rights }
+  return { name, permissions: rights }
 }
 
 export interface AuthState {
-  readonly isOn: boolean
+  readonly isEnabled: boolean
   readonly users: readonly UserEntry[]
   readonly roles: readonly RoleEntry[]
   /** The number of users and roles that were not loaded. */
@@ -47,7 +47,7 @@ export interface AuthState {
 }
 
 /** All users and roles, which only root may see. */
-export async function readAuth(calls: MemberCalls): Promise<AuthState> {
+export async function readAuth(calls: MemberClient): Promise<AuthState> {
   const { enabled = false } = await calls.call<{ enabled?: boolean }>('auth/status')
   const { users = [] } = await calls.call<{ users?: string[] }>('auth/user/list')
   const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
@@ -56,7 +56,7 @@ export async function readAuth(calls: MemberCalls): Promise<AuthState> {
     0,
   )
   return {
-    isOn: enabled,
+    isEnabled: enabled,
     users: await Promise.all(users.slice(0, SHOWN_NAMES).map((name) => readUser(calls, name))),
     roles: await Promise.all(roles.slice(0, SHOWN_NAMES).map((name) => readRole(calls, name))),
     unread,
@@ -64,8 +64,8 @@ export async function readAuth(calls: MemberCalls): Promise<AuthState> {
 }
 
 /** The permissions of all of a user's roles. */
-export async function readOwnRights(calls: MemberCalls, name: string): Promise<readonly Right[]> {
+export async function readOwnPermissions(calls: MemberClient, name: string): Promise<readonly RolePermission[]> {
   const { roles } = await readUser(calls, name)
   const entries = await Promise.all(roles.map((role) => readRole(calls, role)))
-  return entries.flatMap(({ rights }) => rights)
+  return entries.flatMap(({ permissions: rights }) => rights)
 }

@@ -4,12 +4,12 @@ import { readSamples, Scrape } from '../data/metric-samples.js'
 import { idName } from '../data/plain-ids.js'
 import type { Voters } from '../data/quorum.js'
 import { TENANT_METRICS } from '../data/tenant-use.js'
-import type { MemberCalls } from './member-calls.js'
-import type { MemberEntry, MemberListAnswer, StatusAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { MemberEntry, MemberListResponse, StatusResponse } from './messages.js'
 
 /** The cluster's state as the member sees it at one moment. */
 export interface ClusterState {
-  readonly status: StatusAnswer
+  readonly status: StatusResponse
   readonly members: readonly MemberEntry[]
   readonly alarms: readonly Alarm[]
   /** `ok`, or why the member is not healthy. */
@@ -70,11 +70,11 @@ export function healthOf(state: ClusterState): ClusterHealth {
 /** The sort key: members that have not started yet come last. */
 const sortKey = ({ name = '', ID }: MemberEntry): string => (name === '' ? `\uffff${ID}` : name)
 
-export async function readCluster(calls: MemberCalls, signal?: AbortSignal): Promise<ClusterState> {
+export async function readCluster(calls: MemberClient, signal?: AbortSignal): Promise<ClusterState> {
   const [status, list, health, scrape] = await Promise.all([
-    calls.call<StatusAnswer>('maintenance/status', {}, signal),
+    calls.call<StatusResponse>('maintenance/status', {}, signal),
     // Serializable, so that it works without a quorum.
-    calls.call<MemberListAnswer>('cluster/member/list', { linearizable: false }, signal),
+    calls.call<MemberListResponse>('cluster/member/list', { linearizable: false }, signal),
     readHealth(calls, signal),
     readMetrics(calls, signal),
   ])
@@ -83,7 +83,7 @@ export async function readCluster(calls: MemberCalls, signal?: AbortSignal): Pro
   return { status, members, alarms, health, scrape }
 }
 
-async function readHealth(calls: MemberCalls, signal?: AbortSignal): Promise<string> {
+async function readHealth(calls: MemberClient, signal?: AbortSignal): Promise<string> {
   const { text } = await calls.page('health', signal)
   try {
     const { health, reason } = JSON.parse(text) as { health?: string; reason?: string }
@@ -93,7 +93,7 @@ async function readHealth(calls: MemberCalls, signal?: AbortSignal): Promise<str
   }
 }
 
-async function readMetrics(calls: MemberCalls, signal?: AbortSignal): Promise<Scrape | undefined> {
+async function readMetrics(calls: MemberClient, signal?: AbortSignal): Promise<Scrape | undefined> {
   const { status, text } = await calls.page('metrics', signal)
   if (status !== 200) return undefined
   return new Scrape(

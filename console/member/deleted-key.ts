@@ -1,6 +1,6 @@
 import { type ByteString, toBase64 } from '../data/byte-string.js'
-import type { MemberCalls } from './member-calls.js'
-import type { KeyValue, WatchAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { KeyValue, WatchResponse } from './messages.js'
 
 /**
  * A watch from a past revision does not report that it has caught up. This much silence implies it.
@@ -15,7 +15,7 @@ export interface Deletion {
 
 /** Finds the last deletion of a key in the uncompacted history. */
 export async function findDeletion(
-  calls: MemberCalls,
+  calls: MemberClient,
   key: ByteString,
   signal: AbortSignal,
 ): Promise<Deletion | undefined> {
@@ -33,7 +33,7 @@ export async function findDeletion(
     }
     from = undefined
     try {
-      for await (const response of calls.stream<WatchAnswer>('watch', { create_request }, both)) {
+      for await (const response of calls.stream<WatchResponse>('watch', { create_request }, both)) {
         clearTimeout(silence)
         from = response.compact_revision
         if (from !== undefined) break

@@ -1,6 +1,6 @@
 import { type ByteString, toBase64 } from '../data/byte-string.js'
-import type { MemberCalls } from './member-calls.js'
-import type { TxnAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { TxnResponse } from './messages.js'
 
 /** etcd's default limits are 128 operations per transaction and 1.5 MiB per request. */
 const OPERATIONS_MAX = 100
@@ -18,12 +18,12 @@ export interface GuardedChange {
 
 /** Batches conditional writes to many keys into transactions within etcd's size limits. */
 export class GuardedChanges {
-  readonly #calls: MemberCalls
+  readonly #calls: MemberClient
   #pending: GuardedChange[] = []
   #pendingBytes = 0
   #done = 0
 
-  constructor(calls: MemberCalls) {
+  constructor(calls: MemberClient) {
     this.#calls = calls
   }
 
@@ -58,7 +58,7 @@ export class GuardedChanges {
       key: toBase64(key),
     }))
     const success = changes.map(operationOf)
-    const { succeeded } = await this.#calls.call<TxnAnswer>('kv/txn', { compare, success })
+    const { succeeded } = await this.#calls.call<TxnResponse>('kv/txn', { compare, success })
     if (succeeded !== true)
       throw new Error('Keys were changed meanwhile. The rest was left as it is.')
     this.#done += changes.length

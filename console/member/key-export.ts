@@ -9,10 +9,10 @@ import type { KeyValue } from './messages.js'
 const PARTS_JOINED = 64
 
 /** `JSON` is the lossless format of `etcdctl get -w json`. `CSV` is for spreadsheets. */
-export type ExportForm = 'CSV' | 'JSON'
+export type ExportFormat = 'CSV' | 'JSON'
 
 export interface KeyExportOptions extends KeyScanOptions {
-  readonly form: ExportForm
+  readonly form: ExportFormat
   readonly onProgress: (keys: number) => void
 }
 

@@ -1,8 +1,8 @@
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import type { ImportEntry } from '../data/import-entries.js'
 import { type GuardedChange, GuardedChanges } from './guarded-changes.js'
-import type { MemberCalls } from './member-calls.js'
-import type { TxnAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { TxnResponse } from './messages.js'
 
 /**
  * etcd's default limit is 128 operations per transaction, and the response holds all the values.
@@ -29,7 +29,7 @@ export interface ImportPlan {
 }
 
 export interface ImportOptions {
-  readonly calls: MemberCalls
+  readonly calls: MemberClient
   readonly signal: AbortSignal
   readonly onProgress: (done: number) => void
 }
@@ -45,7 +45,7 @@ export async function planImport(
   for (let at = 0; at < entries.length; at += KEYS_PER_REQUEST) {
     const part = entries.slice(at, at + KEYS_PER_REQUEST)
     const success = part.map(({ key }) => ({ request_range: { key: toBase64(key) } }))
-    const { responses = [] } = await calls.call<TxnAnswer>('kv/txn', { success }, signal)
+    const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
     for (const [index, { key, value }] of part.entries()) {
       const now = responses[index]?.response_range?.kvs?.[0]
       const before = now === undefined ? undefined : fromBase64(now.value)

@@ -1,7 +1,7 @@
 import { type ByteString, fromBase64, prefixEnd, toBase64 } from '../data/byte-string.js'
 import { type Entry, entriesOf, type Level, type LevelPage } from '../data/key-level.js'
-import type { MemberCalls } from './member-calls.js'
-import type { KeyValue, RangeAnswer, TxnAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { KeyValue, RangeResponse, TxnResponse } from './messages.js'
 
 const KEYS_PER_REQUEST = 200
 /** Entries that a level shows before it offers to load more. */
@@ -12,7 +12,7 @@ const REQUESTS_PER_PAGE = 100
 const COUNTS_PER_REQUEST = 100
 
 export interface KeyReaderOptions {
-  readonly calls: MemberCalls
+  readonly calls: MemberClient
   readonly signal: AbortSignal
   /** The revision to read at; undefined = the current one. */
   readonly revision?: string | undefined
@@ -58,7 +58,7 @@ export class KeyReader {
       const success = part.map((prefix) => ({
         request_range: { ...this.#rangeOf(prefix), count_only: true },
       }))
-      const { responses = [] } = await calls.call<TxnAnswer>('kv/txn', { success }, signal)
+      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
       part.forEach((prefix, index) => {
         counts.set(prefix, Number(responses[index]?.response_range?.count ?? 0))
       })
@@ -88,7 +88,7 @@ export class KeyReader {
     }
   }
 
-  #range(request: Readonly<Record<string, unknown>>): Promise<RangeAnswer> {
+  #range(request: Readonly<Record<string, unknown>>): Promise<RangeResponse> {
     const { calls, signal, revision, isSerializable = false } = this.#options
     const options = { serializable: isSerializable, ...(revision !== undefined && { revision }) }
     return calls.call('kv/range', { ...options, ...request }, signal)

@@ -1,6 +1,6 @@
 import { type ByteString, fromBase64, keyAfter, prefixEnd, toBase64 } from '../data/byte-string.js'
-import type { MemberCalls } from './member-calls.js'
-import type { KeyValue, RangeAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { KeyValue, RangeResponse } from './messages.js'
 
 /** The limit of the first request. Later limits aim at responses of `RESPONSE_CHARACTERS`. */
 const FIRST_KEYS = 50
@@ -11,7 +11,7 @@ const GROWTH = 4
 const FRAME_CHARACTERS = 100
 
 export interface KeyScanOptions {
-  readonly calls: MemberCalls
+  readonly calls: MemberClient
   readonly signal: AbortSignal
   readonly prefix: ByteString
   /** Undefined = the revision that is current when the scan starts. */
@@ -43,7 +43,7 @@ export async function* scanKeys(options: KeyScanOptions): AsyncGenerator<KeyScan
       keys_only: isKeysOnly,
       ...(revision !== undefined && { revision }),
     }
-    const response = await calls.call<RangeAnswer>('kv/range', request, signal)
+    const response = await calls.call<RangeResponse>('kv/range', request, signal)
     const { header, kvs = [], more = false, count = '0' } = response
     revision ??= header.revision ?? '0'
     yield { keys: kvs, revision, remaining: Number(count) }

@@ -1,10 +1,10 @@
 import { type ByteString, prefixEnd, toBase64 } from '../data/byte-string.js'
-import { failureOfText, type MemberCalls } from './member-calls.js'
+import { failureOfText, type MemberClient } from './member-calls.js'
 import type { WatchEvent } from './messages.js'
 import { revisionAfter } from './watches.js'
 
 export interface KeyWatchOptions {
-  readonly calls: MemberCalls
+  readonly calls: MemberClient
   readonly signal: AbortSignal
   readonly prefix: ByteString
   /** The start revision; undefined = watch from now on. */
@@ -12,14 +12,14 @@ export interface KeyWatchOptions {
 }
 
 /** An update from a watch. `next` is the first revision that has not been delivered. */
-export type WatchNews =
+export type WatchUpdate =
   | Readonly<{ kind: 'events'; events: readonly WatchEvent[]; next: string | undefined }>
   | Readonly<{ kind: 'began'; revision: string; next: string | undefined }>
   /** The start revision is compacted. The watch must restart at `revision`. */
   | Readonly<{ kind: 'compacted'; revision: string }>
 
 /** Watches all keys with a prefix until the signal aborts. Throws if the watch fails. */
-export async function* watchKeys(options: KeyWatchOptions): AsyncGenerator<WatchNews, void, void> {
+export async function* watchKeys(options: KeyWatchOptions): AsyncGenerator<WatchUpdate, void, void> {
   const { calls, signal, prefix, from } = options
   const request = {
     key: toBase64(prefix === '' ? '\0' : prefix),

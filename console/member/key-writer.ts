@@ -1,6 +1,6 @@
 import { type ByteString, prefixEnd, toBase64 } from '../data/byte-string.js'
-import type { MemberCalls } from './member-calls.js'
-import type { KeyValue, TxnAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { KeyValue, TxnResponse } from './messages.js'
 
 /** The outcome of a write that applies only if the key is unchanged since it was read. */
 export type WriteOutcome =
@@ -12,9 +12,9 @@ type Operation = Readonly<Record<string, unknown>>
 
 /** Writes keys with compare-and-swap on their revision. */
 export class KeyWriter {
-  readonly #calls: MemberCalls
+  readonly #calls: MemberClient
 
-  constructor(calls: MemberCalls) {
+  constructor(calls: MemberClient) {
     this.#calls = calls
   }
 
@@ -48,7 +48,7 @@ export class KeyWriter {
     const mod_revision = String(BigInt(revision) + 1n)
     const compare = [{ target: 'MOD', result: 'LESS', mod_revision, ...range }]
     const success = [{ request_delete_range: range }]
-    return outcomeOf(await this.#calls.call<TxnAnswer>('kv/txn', { compare, success }))
+    return outcomeOf(await this.#calls.call<TxnResponse>('kv/txn', { compare, success }))
   }
 
   async #guarded(
@@ -60,11 +60,11 @@ export class KeyWriter {
     const compare = [{ target: 'MOD', result: 'EQUAL', mod_revision, key: encoded }]
     const failure = [{ request_range: { key: encoded } }]
     const body = { compare, success: [operation], failure }
-    return outcomeOf(await this.#calls.call<TxnAnswer>('kv/txn', body))
+    return outcomeOf(await this.#calls.call<TxnResponse>('kv/txn', body))
   }
 }
 
-function outcomeOf({ header, succeeded, responses = [] }: TxnAnswer): WriteOutcome {
+function outcomeOf({ header, succeeded, responses = [] }: TxnResponse): WriteOutcome {
   const [first] = responses
   if (succeeded !== true) return { kind: 'changed', now: first?.response_range?.kvs?.[0] }
   const deleted = Number(first?.response_delete_range?.deleted ?? 0)

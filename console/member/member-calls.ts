@@ -2,8 +2,8 @@
  * The console's client for the JSON gateway and the HTTP endpoints of the member that served it.
  */
 
-import { answerOf, CallFailure, CREDENTIALS, failureOf, resultOf } from './answers.js'
-import type { Header, WatchAnswer } from './messages.js'
+import { parseResponse, CallFailure, CREDENTIALS_HEADER, failureOf, parseStreamLine } from './answers.js'
+import type { Header, WatchResponse } from './messages.js'
 import type { WatchRequest } from './watch-socket.js'
 import { type Visibility, Watches } from './watches.js'
 
@@ -20,7 +20,7 @@ const FETCH_OPTIONS = { cache: 'no-store', credentials: 'same-origin' } as const
 /** A request or response body. */
 type Json = Readonly<Record<string, unknown>>
 
-export interface MemberCallsOptions {
+export interface MemberClientOptions {
   /** Ends with `/`; the APIs are below it. */
   readonly base: URL
   /** Prompts for a user name and password; false = cancelled. Called once for all waiting calls. */
@@ -35,8 +35,8 @@ export interface MemberCallsOptions {
   readonly visibility?: Visibility
 }
 
-export class MemberCalls {
-  readonly #options: MemberCallsOptions
+export class MemberClient {
+  readonly #options: MemberClientOptions
   readonly #watches: Watches
   /** Kept in memory only, so that it does not outlive the page. */
   #token: string | undefined
@@ -45,7 +45,7 @@ export class MemberCalls {
   /** The user cancelled the sign-in dialog, so polling calls must not open it again. */
   #isDeclined = false
 
-  constructor(options: MemberCallsOptions) {
+  constructor(options: MemberClientOptions) {
     this.#options = options
     this.#watches = new Watches({
       base: options.base,
@@ -66,7 +66,7 @@ export class MemberCalls {
     const response = await this.#send('v3/auth/authenticate', { method: 'POST', body })
     const text = await response.text()
     if (!response.ok) throw failureOf(response.status, text)
-    this.#token = answerOf<{ token?: string }>(text).token
+    this.#token = parseResponse<{ token?: string }>(text).token
     this.#user = name
     this.#options.onUser()
   }
@@ -92,7 +92,7 @@ export class MemberCalls {
   /** Calls a method of the gateway; `path` is what follows `/v3/`. */
   async call<Result>(path: string, body: Json = {}, signal?: AbortSignal): Promise<Result> {
     const response = await this.#authorised(path, body, signal)
-    const result = answerOf<Result & { readonly header?: Header }>(await response.text())
+    const result = parseResponse<Result & { readonly header?: Header }>(await response.text())
     if (result.header?.revision !== undefined) this.#options.onRevision?.(result.header.revision)
     return result
   }
@@ -108,15 +108,15 @@ export class MemberCalls {
     for await (const text of textsOf(response, signal)) {
       const lines = (rest + text).split('\n')
       rest = lines.pop() ?? ''
-      for (const line of lines) if (line !== '') yield resultOf<Result>(line)
+      for (const line of lines) if (line !== '') yield parseStreamLine<Result>(line)
     }
-    if (rest !== '') yield resultOf<Result>(rest)
+    if (rest !== '') yield parseStreamLine<Result>(rest)
   }
 
   /**
    * Yields watch responses until the watch ends or `signal` aborts. Any number of tabs may watch.
    */
-  watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchAnswer, void, void> {
+  watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchResponse, void, void> {
     return this.#watches.watch(request, signal)
   }
 
@@ -142,7 +142,7 @@ export class MemberCalls {
         method: 'POST',
         body: JSON.stringify(body),
         signal: isStream ? (signal ?? null) : withTimeout(signal),
-        headers: { [CREDENTIALS]: token ?? '' },
+        headers: { [CREDENTIALS_HEADER]: token ?? '' },
       })
       if (response.ok) return response
       const failure = failureOf(response.status, await response.text())
@@ -164,7 +164,7 @@ export class MemberCalls {
 
   async #send(path: string, init: RequestInit): Promise<Response> {
     try {
-      const headers = { [CREDENTIALS]: '', ...init.headers }
+      const headers = { [CREDENTIALS_HEADER]: '', ...init.headers }
       const url = new URL(path, this.#options.base)
       const response = await fetch(url, { ...init, headers, ...FETCH_OPTIONS })
       this.#options.onReachable(![502, 504].includes(response.status))

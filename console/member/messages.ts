@@ -16,18 +16,18 @@ export interface KeyValue {
   readonly lease?: string
 }
 
-export interface RangeAnswer {
+export interface RangeResponse {
   readonly header: Header
   readonly kvs?: readonly KeyValue[]
   readonly more?: boolean
   readonly count?: string
 }
 
-export interface TxnAnswer {
+export interface TxnResponse {
   readonly header: Header
   readonly succeeded?: boolean
   readonly responses?: readonly Readonly<{
-    response_range?: RangeAnswer
+    response_range?: RangeResponse
     response_delete_range?: Readonly<{ deleted?: string }>
   }>[]
 }
@@ -39,7 +39,7 @@ export interface WatchEvent {
   readonly prev_kv?: KeyValue
 }
 
-export interface WatchAnswer {
+export interface WatchResponse {
   readonly header: Header
   /** Omitted for 0. */
   readonly watch_id?: string
@@ -58,12 +58,12 @@ export interface MemberEntry {
   readonly isLearner?: boolean
 }
 
-export interface MemberListAnswer {
+export interface MemberListResponse {
   readonly header: Header
   readonly members?: readonly MemberEntry[]
 }
 
-export interface StatusAnswer {
+export interface StatusResponse {
   readonly header: Header
   readonly version: string
   readonly dbSize?: string
@@ -76,11 +76,11 @@ export interface StatusAnswer {
   readonly isLearner?: boolean
 }
 
-export interface LeasesAnswer {
+export interface LeasesResponse {
   readonly leases?: readonly Readonly<{ ID: string }>[]
 }
 
-export interface TimeToLiveAnswer {
+export interface TimeToLiveResponse {
   readonly ID: string
   /** -1 = the lease is gone. */
   readonly TTL?: string
@@ -95,7 +95,7 @@ export interface Permission {
   readonly range_end?: string
 }
 
-export interface SnapshotAnswer {
+export interface SnapshotResponse {
   readonly remaining_bytes?: string
   readonly blob?: string
 }

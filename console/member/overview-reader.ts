@@ -1,18 +1,18 @@
 /** Reads one member's metric history. The member that serves the console forwards the request. */
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
-import type { HistoryAnswer } from '../data/history.js'
-import type { Sighting } from '../data/past-revision.js'
-import type { SpacePart } from '../data/space-sum.js'
-import type { MemberCalls } from './member-calls.js'
-import type { MemberListAnswer } from './messages.js'
+import type { HistoryResponse } from '../data/history.js'
+import type { RevisionObservation } from '../data/past-revision.js'
+import type { FolderUsage } from '../data/space-sum.js'
+import type { MemberClient } from './member-calls.js'
+import type { MemberListResponse } from './messages.js'
 
 export const readHistory = (
-  calls: MemberCalls,
+  calls: MemberClient,
   id: string,
   signal: AbortSignal,
-): Promise<HistoryAnswer> => calls.call('overview/history', { member_id: id }, signal)
+): Promise<HistoryResponse> => calls.call('overview/history', { member_id: id }, signal)
 
-interface RevisionsAnswer {
+interface RevisionsResponse {
   readonly marks?: readonly Readonly<{ age_ms?: string; revision?: string }>[]
 }
 
@@ -23,15 +23,15 @@ const AGE_ROUNDING_MS = 1000
  * Reads each member's record of revisions over time. A member that is down or runs etcd has none.
  * Members report ages, so their clocks need not agree with the browser's.
  */
-export async function readSightings(
-  calls: MemberCalls,
+export async function readRevisionObservations(
+  calls: MemberClient,
   signal: AbortSignal,
-): Promise<Sighting[][]> {
+): Promise<RevisionObservation[][]> {
   const list = { linearizable: false }
-  const { members = [] } = await calls.call<MemberListAnswer>('cluster/member/list', list, signal)
-  const read = async (id: string): Promise<Sighting[]> => {
+  const { members = [] } = await calls.call<MemberListResponse>('cluster/member/list', list, signal)
+  const read = async (id: string): Promise<RevisionObservation[]> => {
     const sentMs = Date.now()
-    const response = await calls.call<RevisionsAnswer>(
+    const response = await calls.call<RevisionsResponse>(
       'overview/revisions',
       { member_id: id },
       signal,
@@ -61,7 +61,7 @@ export interface SlowRequest {
 
 export type SlowRequestsOutcome = 'UNREACHABLE' | 'NOT_OFFERED' | 'NOT_SHARED'
 
-interface SlowRequestsAnswer {
+interface SlowRequestsResponse {
   readonly outcome?: SlowRequestsOutcome
   readonly requests?: readonly Readonly<{
     type: string
@@ -77,12 +77,12 @@ interface SlowRequestsAnswer {
 
 /** A member's slowest requests of the last hour, or the reason why they are unavailable. */
 export async function readSlowRequests(
-  calls: MemberCalls,
+  calls: MemberClient,
   id: string,
   signal: AbortSignal,
 ): Promise<SlowRequestsOutcome | readonly SlowRequest[]> {
   const path = 'overview/slow-requests'
-  const response = await calls.call<SlowRequestsAnswer>(path, { member_id: id }, signal)
+  const response = await calls.call<SlowRequestsResponse>(path, { member_id: id }, signal)
   if (response.outcome !== undefined) return response.outcome
   const nowMs = Date.now()
   return (response.requests ?? []).map((request) => ({
@@ -97,21 +97,21 @@ export async function readSlowRequests(
   }))
 }
 
-interface SpaceAnswer {
+interface SpaceResponse {
   readonly parts?: readonly Readonly<{ prefix?: string; keys?: string; bytes?: string }>[]
   readonly next?: string
 }
 
 /** Yields the space usage of keys as it is counted, in chunks of at most 200,000 keys. */
 export async function* readSpace(
-  calls: MemberCalls,
+  calls: MemberClient,
   prefix: ByteString,
   signal: AbortSignal,
-): AsyncGenerator<readonly SpacePart[], void, void> {
+): AsyncGenerator<readonly FolderUsage[], void, void> {
   let from: string | undefined
   do {
     const body = { prefix: toBase64(prefix), from }
-    const response: SpaceAnswer = await calls.call('overview/space', body, signal)
+    const response: SpaceResponse = await calls.call('overview/space', body, signal)
     yield (response.parts ?? []).map((part) => ({
       prefix: fromBase64(part.prefix),
       keys: Number(part.keys ?? 0),

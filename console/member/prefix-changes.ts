@@ -36,17 +36,17 @@ export async function copyPrefix({ target, isMove, ...scope }: CopyOptions): Pro
 }
 
 /** The keys with a prefix that differ from a past revision, each with its current mod_revision. */
-export interface PrefixDifference {
+export interface PrefixDiff {
   readonly revision: string
   readonly deleted: ReadonlyMap<ByteString, string>
   readonly changed: ReadonlyMap<ByteString, string>
   readonly created: ReadonlyMap<ByteString, string>
 }
 
-export async function differenceSince(
+export async function diffSince(
   scope: PrefixScope,
   revision: string,
-): Promise<PrefixDifference> {
+): Promise<PrefixDiff> {
   const [then, now] = [await revisionsOf(scope, revision), await revisionsOf(scope, undefined)]
   const deleted = new Map<ByteString, string>()
   const changed = new Map<ByteString, string>()
@@ -79,7 +79,7 @@ async function revisionsOf(
  */
 export async function restorePrefix(
   scope: PrefixScope,
-  diff: PrefixDifference,
+  diff: PrefixDiff,
   isExact: boolean,
 ): Promise<number> {
   const { revision, deleted, changed, created } = diff

@@ -1,9 +1,9 @@
 import { fromBase64, toBytes } from '../data/byte-string.js'
-import type { MemberCalls } from './member-calls.js'
-import type { SnapshotAnswer } from './messages.js'
+import type { MemberClient } from './member-calls.js'
+import type { SnapshotResponse } from './messages.js'
 
 export interface SnapshotReaderOptions {
-  readonly calls: MemberCalls
+  readonly calls: MemberClient
   readonly signal: AbortSignal
   readonly onProgress: (receivedBytes: number, totalBytes: number) => void
 }
@@ -17,7 +17,7 @@ export async function readSnapshot(options: SnapshotReaderOptions): Promise<Blob
   let parts: Blob[] = []
   let received = 0
   let remaining = Number.NaN
-  for await (const response of calls.stream<SnapshotAnswer>('maintenance/snapshot', {}, signal)) {
+  for await (const response of calls.stream<SnapshotResponse>('maintenance/snapshot', {}, signal)) {
     const bytes = toBytes(fromBase64(response.blob))
     parts.push(new Blob([bytes]))
     if (parts.length >= PARTS_JOINED) parts = [new Blob(parts)]

@@ -1,6 +1,6 @@
 import { type ByteString, fromText, toBase64 } from '../data/byte-string.js'
-import { CREDENTIALS } from './answers.js'
-import { CallFailure, type MemberCalls } from './member-calls.js'
+import { CREDENTIALS_HEADER } from './answers.js'
+import { CallFailure, type MemberClient } from './member-calls.js'
 
 /** A key or a directory of the v2 API. */
 export interface V2Node {
@@ -43,7 +43,7 @@ const MESSAGES: Readonly<Record<number, string>> = {
 }
 
 export interface V2KeysOptions {
-  readonly calls: MemberCalls
+  readonly calls: MemberClient
   /**
    * Prompts for a v2 user (the v2 API has its own users) and calls `submit` until it succeeds.
    * False = cancelled.
@@ -105,7 +105,7 @@ export class V2Keys {
         method,
         ...(body !== undefined && { body: formOf(body) }),
         headers: {
-          ...(this.#authorization !== undefined && { [CREDENTIALS]: this.#authorization }),
+          ...(this.#authorization !== undefined && { [CREDENTIALS_HEADER]: this.#authorization }),
           ...(body !== undefined && { 'Content-Type': 'application/x-www-form-urlencoded' }),
         },
       },

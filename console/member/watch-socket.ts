@@ -1,5 +1,5 @@
-import { CallFailure, resultOf } from './answers.js'
-import type { WatchAnswer } from './messages.js'
+import { CallFailure, parseStreamLine } from './answers.js'
+import type { WatchResponse } from './messages.js'
 
 /** The API's watch create request. */
 export type WatchRequest = Readonly<{
@@ -15,7 +15,7 @@ const OPEN_TIMEOUT_MS = 5000
 /** The watch id of responses that belong to no watch. */
 const NO_WATCH = '-1'
 
-type Watcher = ReadableStreamDefaultController<WatchAnswer>
+type Watcher = ReadableStreamDefaultController<WatchResponse>
 
 /** Rejects if the browser rejects the arguments. Resolves to undefined if the connection fails. */
 function openSocket(url: URL, protocols: string[]): Promise<WebSocket | undefined> {
@@ -65,7 +65,7 @@ export class WatchSocket {
   /**
    * Starts a watch. Cancelling the stream ends it, and the connection closes with its last watch.
    */
-  watch(create_request: WatchRequest): ReadableStream<WatchAnswer> {
+  watch(create_request: WatchRequest): ReadableStream<WatchResponse> {
     let watcher: Watcher
     const source = {
       start: (controller: Watcher): void => {
@@ -79,9 +79,9 @@ export class WatchSocket {
   }
 
   #onMessage(text: string): void {
-    let response: WatchAnswer
+    let response: WatchResponse
     try {
-      response = resultOf<WatchAnswer>(text)
+      response = parseStreamLine<WatchResponse>(text)
     } catch (error) {
       this.#end(error)
       return

@@ -1,5 +1,5 @@
-import { CREDENTIALS } from './answers.js'
-import type { WatchAnswer } from './messages.js'
+import { CREDENTIALS_HEADER } from './answers.js'
+import type { WatchResponse } from './messages.js'
 import { type WatchRequest, WatchSocket } from './watch-socket.js'
 
 /** The part of `document` that this module uses. */
@@ -20,14 +20,14 @@ export interface WatchesOptions {
   /** The token of the signed-in user. */
   readonly token: () => string | undefined
   /** The fallback: watches over a streaming HTTP response, which occupies a browser connection. */
-  readonly stream: (request: WatchRequest, signal: AbortSignal) => AsyncIterable<WatchAnswer>
+  readonly stream: (request: WatchRequest, signal: AbortSignal) => AsyncIterable<WatchResponse>
   /** The page's visibility. Default: always visible. */
   readonly visibility?: Visibility | undefined
 }
 
 /** The revision at which to resume a watch after this response. */
 export function revisionAfter(
-  response: WatchAnswer,
+  response: WatchResponse,
   before: string | undefined,
 ): string | undefined {
   const { events = [], created, header } = response
@@ -53,7 +53,7 @@ export class Watches {
   async *watch(
     request: WatchRequest,
     signal: AbortSignal,
-  ): AsyncGenerator<WatchAnswer, void, void> {
+  ): AsyncGenerator<WatchResponse, void, void> {
     const socket = await this.#open()
     if (signal.aborted) socket?.closeIfIdle()
     signal.throwIfAborted()
@@ -75,13 +75,13 @@ export class Watches {
     url.protocol = url.protocol.replace('http', 'ws')
     // Browsers cannot set WebSocket headers, so the header's name and value are sent as
     // subprotocols.
-    const protocols = [CREDENTIALS, ...(token === undefined ? [] : [token])]
+    const protocols = [CREDENTIALS_HEADER, ...(token === undefined ? [] : [token])]
     this.#socket = { token, opened: WatchSocket.open(url, protocols) }
     return this.#socket.opened
   }
 
   /** Releases the connection while the page is hidden, because other tabs may need it. */
-  async *#streamed(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchAnswer> {
+  async *#streamed(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchResponse> {
     const { stream, visibility = ALWAYS_VISIBLE } = this.#options
     let from = request.start_revision
     for (;;) {

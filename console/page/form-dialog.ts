@@ -11,7 +11,7 @@ export interface FormField {
   readonly options?: readonly (readonly [value: string, text: string])[]
 }
 
-export interface FormQuestion {
+export interface FormDialogOptions {
   readonly title: string
   readonly text?: readonly Child[]
   readonly fields?: readonly FormField[]
@@ -46,7 +46,7 @@ function control(field: FormField, id: string): HTMLElement {
 let dialogCount = 0
 
 /** Shows a modal form. Resolves to true after a successful submit, to false on Escape or Cancel. */
-export function askInDialog(dialogOptions: FormQuestion): Promise<boolean> {
+export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolean> {
   const { title, text = [], fields = [], action, submit } = dialogOptions
   const { isDangerous = false, isNotice = false } = dialogOptions
   const prefix = `dialog-${++dialogCount}`

@@ -1,5 +1,5 @@
 import { h, row } from './elements.js'
-import { askInDialog } from './form-dialog.js'
+import { showFormDialog } from './form-dialog.js'
 
 /** Elements declare their shortcut in `aria-keyshortcuts`, which screen readers announce. */
 const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
@@ -40,7 +40,7 @@ const tableOf = (keys: typeof KEYS): HTMLElement =>
   h('table', {}, ...keys.map(([key, meaning]) => row(h('kbd', {}, key), meaning)))
 
 export const showShortcuts = (): Promise<boolean> =>
-  askInDialog({
+  showFormDialog({
     title: 'Keyboard',
     text: [
       // Takes the initial focus, so that screen readers read the dialog from the top.

@@ -6,7 +6,7 @@ const TYPING_MS = 700
  * (`[data-row]`), Right and Left expand and collapse folders, and typing jumps to the next matching
  * row.
  */
-export class TreeKeys {
+export class TreeNavigation {
   readonly #tree: HTMLElement
   #stop: HTMLElement | undefined
   #typed = ''

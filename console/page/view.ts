@@ -1,12 +1,12 @@
 import type { ByteString } from '../data/byte-string.js'
-import { CallFailure, type MemberCalls } from '../member/member-calls.js'
+import { CallFailure, type MemberClient } from '../member/member-calls.js'
 import { button, type Child, h, present } from './elements.js'
 
 export type Parameters = Readonly<Record<string, ByteString>>
 
 /** The services shared by all views. */
 export interface Page {
-  readonly calls: MemberCalls
+  readonly calls: MemberClient
   /** Briefly shows a notification. */
   notify(text: string): void
   /**
@@ -14,7 +14,7 @@ export interface Page {
    */
   go(address: string, isNew?: boolean): void
   /** Calls back once when the member is reachable again, unless `signal` aborts first. */
-  whenBack(callback: () => void, signal: AbortSignal): void
+  whenReachable(callback: () => void, signal: AbortSignal): void
 }
 
 /** A page in the menu. An instance lives as long as the URL names it. */
@@ -86,7 +86,7 @@ export async function fill(options: FillOptions): Promise<void> {
     if (signal.aborted || isAborted(error)) return
     const again = (): void => void fill(options)
     region.replaceChildren(failureBox(error, () => retry(page, error, again)))
-    if (error instanceof CallFailure && error.kind === 'unreachable') page.whenBack(again, signal)
+    if (error instanceof CallFailure && error.kind === 'unreachable') page.whenReachable(again, signal)
   } finally {
     clearTimeout(loading)
     region.removeAttribute('aria-busy')

@@ -2,7 +2,7 @@ import type { ReadAt } from '../../src/store/bolt/bolt-file.js'
 import { BoltFileError } from '../../src/store/bolt/bolt-page.js'
 
 /** The size of one read. It covers both meta pages of a database at any page size. */
-export const SLICE_BYTES = 1024 * 1024
+export const CHUNK_BYTES = 1024 * 1024
 /** A larger page is treated as corruption: etcd values are far smaller. */
 const PAGE_BYTES_MAX = 256 * 1024 * 1024
 
@@ -23,7 +23,7 @@ class MissingBytes extends Error {
  * read files asynchronously. So a read outside the chunk throws, and `withBytes` loads the missing
  * chunk and retries.
  */
-export class FileSlices {
+export class ChunkedFile {
   readonly #file: Blob
   readonly #signal: AbortSignal
   #chunk: Uint8Array = new Uint8Array(0)
@@ -72,8 +72,8 @@ export class FileSlices {
 
   async #load({ offset, bytes }: MissingBytes): Promise<void> {
     if (bytes > PAGE_BYTES_MAX) throw new BoltFileError(`a page has ${bytes} bytes`)
-    const start = offset - (offset % SLICE_BYTES)
-    const end = Math.max(offset + bytes, Math.min(start + SLICE_BYTES, this.#file.size))
+    const start = offset - (offset % CHUNK_BYTES)
+    const end = Math.max(offset + bytes, Math.min(start + CHUNK_BYTES, this.#file.size))
     this.#chunk = await this.read({ start, end })
     this.#offset = start
   }

@@ -58,7 +58,7 @@ export class NewestRows {
   }
 
   /** The keys that were not deleted, in bytewise order, and how many of them had a lease. */
-  living(): Readonly<{ entries: ImportEntry[]; leased: number }> {
+  liveEntries(): Readonly<{ entries: ImportEntry[]; leased: number }> {
     const entries: ImportEntry[] = []
     let leased = 0
     for (const [key, { value, hasLease }] of this.#rows) {

@@ -8,7 +8,7 @@ import { WireError } from '../../src/wire/reader.js'
 import { type ByteString, fromBytes } from '../data/byte-string.js'
 import { countOf, countText } from '../data/figures.js'
 import type { ImportFile } from '../data/import-entries.js'
-import { FileSlices, SLICE_BYTES } from './file-slices.js'
+import { ChunkedFile, CHUNK_BYTES } from './file-slices.js'
 import { NewestRows } from './newest-rows.js'
 
 const CHECKSUM_BYTES = 32
@@ -53,12 +53,12 @@ export async function readSnapshotKeys(
 ): Promise<ImportFile> {
   if (file.size === 0) throw new Error('The file is empty.')
   if (!beginsDatabase(await headerOf(file))) throw new Error(NOT_A_SNAPSHOT)
-  const slices = new FileSlices(file, options.signal)
+  const slices = new ChunkedFile(file, options.signal)
   try {
     const database = await slices.withBytes(() => new BoltFile(slices.readAt, file.size))
     const hasChecksum = checkLength(database, file.size)
     if (hasChecksum) await verifyChecksum(slices, file.size - CHECKSUM_BYTES, options)
-    const { entries, leased } = (await readRows({ slices, database }, options)).living()
+    const { entries, leased } = (await readRows({ slices, database }, options)).liveEntries()
     const notes: string[] = []
     if (!hasChecksum) {
       notes.push(
@@ -89,15 +89,15 @@ function checkLength({ meta }: BoltFile, fileBytes: number): boolean {
 
 /** Data pages have no checksums, so only the file's checksum detects a corrupt value. */
 async function verifyChecksum(
-  slices: FileSlices,
+  slices: ChunkedFile,
   pagesBytes: number,
   { onProgress }: SnapshotKeysOptions,
 ): Promise<void> {
   // Web Crypto cannot hash incrementally, and is unavailable on pages served without TLS.
   const sum = sha256.create()
-  for (let start = 0; start < pagesBytes; start += SLICE_BYTES) {
+  for (let start = 0; start < pagesBytes; start += CHUNK_BYTES) {
     onProgress('checking', start / pagesBytes)
-    sum.update(await slices.read({ start, end: Math.min(start + SLICE_BYTES, pagesBytes) }))
+    sum.update(await slices.read({ start, end: Math.min(start + CHUNK_BYTES, pagesBytes) }))
   }
   const stored = await slices.read({ start: pagesBytes, end: pagesBytes + CHECKSUM_BYTES })
   if (fromBytes(stored) !== fromBytes(sum.digest())) {
@@ -106,7 +106,7 @@ async function verifyChecksum(
 }
 
 interface OpenFile {
-  readonly slices: FileSlices
+  readonly slices: ChunkedFile
   readonly database: BoltFile
 }
 

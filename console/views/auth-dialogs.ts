@@ -1,9 +1,9 @@
 import { type ByteString, prefixEnd, toBase64 } from '../data/byte-string.js'
 import { keyOfName } from '../data/key-name.js'
 import { rangeText } from '../data/key-range.js'
-import type { AuthState, Right } from '../member/auth-reader.js'
+import type { AuthState, RolePermission } from '../member/auth-reader.js'
 import { h } from '../page/elements.js'
-import { askInDialog, type FormField, type FormQuestion } from '../page/form-dialog.js'
+import { showFormDialog, type FormField, type FormDialogOptions } from '../page/form-dialog.js'
 import type { Page } from '../page/view.js'
 
 const ROOT = 'root'
@@ -19,8 +19,8 @@ export interface AuthDialogsOptions {
 /** The dialogs that manage users and roles. */
 export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
   const { calls } = page
-  const ask = async (dialogOptions: FormQuestion): Promise<void> => {
-    if (await askInDialog(dialogOptions)) onDone()
+  const ask = async (dialogOptions: FormDialogOptions): Promise<void> => {
+    if (await showFormDialog(dialogOptions)) onDone()
   }
   const confirm = (title: string, action: string, submit: () => Promise<unknown>): Promise<void> =>
     ask({ title, action, submit, isDangerous: true })
@@ -154,7 +154,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             perm: { permType, ...rangeOf(range, keyOfName(key)) },
           }),
       }),
-    revokePermission: (role: string, { key, end }: Right) =>
+    revokePermission: (role: string, { key, end }: RolePermission) =>
       confirm(`Revoke the permission of ${role} for ${rangeText(key, end)}?`, 'Revoke', () =>
         calls.call('auth/role/revoke', { role, key: toBase64(key), range_end: toBase64(end) }),
       ),

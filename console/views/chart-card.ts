@@ -1,4 +1,4 @@
-import { clockText, type Frame, pathsOf, rowsOf, summaryText, topOf } from '../data/chart-shape.js'
+import { clockText, type Frame, pathsOf, rowsOf, summaryText, axisMax } from '../data/chart-shape.js'
 import { HOUR_MS, type MemberHistory, type Point, type Series } from '../data/history.js'
 import { h, row, svg, table } from '../page/elements.js'
 import { patch } from '../page/patch.js'
@@ -61,7 +61,7 @@ export function chartCard(series: Series): ChartCard {
     show(members, nowMs) {
       latest = { members, nowMs }
       const points = members.map(({ history }) => history.points(series))
-      const top = topOf(
+      const top = axisMax(
         points.flat().map(({ value }) => value),
         series.base,
       )

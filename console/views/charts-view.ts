@@ -1,7 +1,7 @@
 import { MemberHistory, SERIES } from '../data/history.js'
 import { idName } from '../data/plain-ids.js'
 import { CallFailure } from '../member/member-calls.js'
-import type { MemberListAnswer } from '../member/messages.js'
+import type { MemberListResponse } from '../member/messages.js'
 import { readHistory } from '../member/overview-reader.js'
 import { h } from '../page/elements.js'
 import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../page/view.js'
@@ -35,7 +35,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
     body.hidden = false
   }
   const refresh = async (): Promise<void> => {
-    const list = await calls.call<MemberListAnswer>(
+    const list = await calls.call<MemberListResponse>(
       'cluster/member/list',
       { linearizable: false },
       signal,
@@ -50,7 +50,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
     slowest.offer(members)
     // An unresponsive member must not delay the charts of the others.
     const requests = members.map(async ({ id, history }) => {
-      history.take(await readHistory(calls, id, signal), Date.now())
+      history.update(await readHistory(calls, id, signal), Date.now())
       draw()
     })
     await Promise.all(requests)

@@ -7,7 +7,7 @@ import { CallFailure } from '../member/member-calls.js'
 import { button, fact, h, link, present } from '../page/elements.js'
 import { patch } from '../page/patch.js'
 import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../page/view.js'
-import { figureCard } from './figure-card.js'
+import { metricCard } from './figure-card.js'
 import { memberDialogs } from './member-dialogs.js'
 import { membersTable } from './members-table.js'
 import { tenantsCard } from './tenants-card.js'
@@ -154,11 +154,11 @@ function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
 
 /** Cards that compare each scrape with the one before. */
 function createRates(): { readonly element: HTMLElement; show(scrape: Scrape | undefined): void } {
-  const puts = figureCard('Puts per second')
-  const ranges = figureCard('Ranges per second')
-  const watchers = figureCard('Watchers')
-  const fsync = figureCard('WAL fsync, p99')
-  const commit = figureCard('Backend commit, p99')
+  const puts = metricCard('Puts per second')
+  const ranges = metricCard('Ranges per second')
+  const watchers = metricCard('Watchers')
+  const fsync = metricCard('WAL fsync, p99')
+  const commit = metricCard('Backend commit, p99')
   const cards = [puts, ranges, watchers, fsync, commit]
   let before: Scrape | undefined
   const element = h(

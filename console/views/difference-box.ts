@@ -1,6 +1,6 @@
 import type { ByteString } from '../data/byte-string.js'
-import type { DifferentLine } from '../data/line-difference.js'
-import { valueDifference } from '../data/value-difference.js'
+import type { DiffLine } from '../data/line-difference.js'
+import { diffValues } from '../data/value-difference.js'
 import { h } from '../page/elements.js'
 
 /** Unchanged lines shown around each change. */
@@ -9,9 +9,9 @@ const LINES_MAX = 2000
 const MARKS = { same: '  ', removed: '- ', added: '+ ' } as const
 
 /** Shows a line diff from `before` to `after`. */
-export function differenceBox(before: ByteString, after: ByteString): HTMLElement {
+export function diffBox(before: ByteString, after: ByteString): HTMLElement {
   if (before === after) return h('p', { class: 'state' }, 'There is no difference.')
-  const lines = valueDifference(before, after)
+  const lines = diffValues(before, after)
   const shown = lines.map((line, at) => isNear(lines, at) || line.kind !== 'same')
   const box = h('pre', { class: 'difference', tabindex: 0, 'aria-label': 'Difference' })
   let wasShown = true
@@ -26,7 +26,7 @@ export function differenceBox(before: ByteString, after: ByteString): HTMLElemen
   return box
 }
 
-const isNear = (lines: readonly DifferentLine[], at: number): boolean =>
+const isNear = (lines: readonly DiffLine[], at: number): boolean =>
   lines
     .slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1)
     .some(({ kind }) => kind !== 'same')

@@ -6,14 +6,14 @@ const VALUES = 60
 const VALUES_MIN = 5
 const [WIDTH, HEIGHT] = [120, 30]
 
-export interface FigureCard {
+export interface MetricCard {
   readonly element: HTMLElement
   /** Appends a value. Undefined = no data yet, which adds no point to the line. */
   show(value: number | undefined, textOf: (value: number) => string): void
 }
 
 /** A live metric with a sparkline of its recent values. */
-export function figureCard(title: string, note = ''): FigureCard {
+export function metricCard(title: string, note = ''): MetricCard {
   const values: (number | undefined)[] = []
   const text = h('div', { class: 'figure none' }, 'no data yet')
   const line = svg('polyline', {

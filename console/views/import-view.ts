@@ -1,7 +1,7 @@
 import { writeAddress } from '../data/address.js'
 import { type ByteString, toText, truncateUtf8 } from '../data/byte-string.js'
 import { countOf, countText, sizeText } from '../data/figures.js'
-import { textOfFile } from '../data/file-text.js'
+import { decodeTextFile } from '../data/file-text.js'
 import {
   type ImportFile,
   JSON_ENCODINGS,
@@ -157,7 +157,7 @@ async function readChosen(file: File, options: ReadOptions): Promise<ImportFile>
   if (file.size > FILE_BYTES_MAX) {
     throw new Error(`The file has more than ${sizeText(FILE_BYTES_MAX)}. Split it.`)
   }
-  return readImport(textOfFile(new Uint8Array(await file.arrayBuffer())), encoding)
+  return readImport(decodeTextFile(new Uint8Array(await file.arrayBuffer())), encoding)
 }
 
 function summaryOf({ created, changed, same }: ImportPlan, leftOut: number): string {

@@ -1,6 +1,6 @@
 import { writeAddress } from '../data/address.js'
 import type { ByteString } from '../data/byte-string.js'
-import { KeptKeys } from '../data/kept-keys.js'
+import { KeyBookmarks } from '../data/kept-keys.js'
 import { nameOfKey } from '../data/key-name.js'
 import { button, h, link } from '../page/elements.js'
 
@@ -9,10 +9,10 @@ export const storage = {
   getItem: (name: string): string | null => localStorage.getItem(name),
   setItem: (name: string, value: string): void => localStorage.setItem(name, value),
 }
-export const keptKeys = new KeptKeys(storage, location.pathname)
+export const keyBookmarks = new KeyBookmarks(storage, location.pathname)
 
 /** Links to the pinned and the recently viewed keys. */
-export function keptKeysBox(): { readonly element: HTMLElement; refresh(): void } {
+export function bookmarksBox(): { readonly element: HTMLElement; refresh(): void } {
   const lists = h('div')
   const element = h(
     'details',
@@ -32,10 +32,10 @@ export function keptKeysBox(): { readonly element: HTMLElement; refresh(): void 
           ),
         ]
   const refresh = (): void => {
-    const { pinned, recent } = keptKeys.read()
+    const { pinned, recent } = keyBookmarks.read()
     element.hidden = pinned.length + recent.length === 0
     const clearButton = button('Forget the recent keys', () => {
-      keptKeys.forgetRecent()
+      keyBookmarks.clearRecent()
       refresh()
     })
     lists.replaceChildren(
@@ -53,13 +53,13 @@ export function pinButton(key: ByteString, onChange: () => void): HTMLButtonElem
   const pin = button(
     'Pin',
     () => {
-      keptKeys.togglePin(key)
+      keyBookmarks.togglePin(key)
       show()
       onChange()
     },
     { 'aria-keyshortcuts': 'p' },
   )
-  const show = (): void => pin.setAttribute('aria-pressed', String(keptKeys.isPinned(key)))
+  const show = (): void => pin.setAttribute('aria-pressed', String(keyBookmarks.isPinned(key)))
   show()
   return pin
 }

@@ -8,7 +8,7 @@ import type { KeyReader } from '../member/key-reader.js'
 import { KeyWriter } from '../member/key-writer.js'
 import type { KeyValue } from '../member/messages.js'
 import { button, fact, h, link } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import { emptyBox, fill, type ViewOptions } from '../page/view.js'
 import { pinButton } from './kept-keys-box.js'
 import { draftOf, keyEditor, startDraft } from './key-editor.js'
@@ -136,7 +136,7 @@ async function remove(
   reload: () => void,
 ): Promise<void> {
   let wasChanged = false
-  const isDone = await askInDialog({
+  const isDone = await showFormDialog({
     title: 'Delete this key?',
     text: [h('p', { class: 'key-name' }, nameOfKey(key))],
     action: 'Delete',

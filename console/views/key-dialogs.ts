@@ -5,7 +5,7 @@ import { leaseOfName } from '../data/plain-ids.js'
 import { KeyReader } from '../member/key-reader.js'
 import { KeyWriter } from '../member/key-writer.js'
 import { h } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import type { ViewOptions } from '../page/view.js'
 
 /**
@@ -17,7 +17,7 @@ export async function createKey(
 ): Promise<ByteString | undefined> {
   let created = ''
   const isCopy = from.value !== undefined
-  const isDone = await askInDialog({
+  const isDone = await showFormDialog({
     title: isCopy ? 'Duplicate the key' : 'New key',
     fields: [
       { name: 'key', label: 'Key', value: nameOfKey(from.key) },
@@ -62,7 +62,7 @@ export async function deleteKeys(
   const { count, revision } = await reader.count(prefix)
   const which = prefix === '' ? 'every key of the cluster' : 'all keys that begin with'
   let deletion: string | undefined
-  const isDone = await askInDialog({
+  const isDone = await showFormDialog({
     title: `Delete ${countOf(count, 'key')}?`,
     text: [
       h('p', {}, `This deletes ${which}${prefix === '' ? '.' : ''}`),

@@ -1,15 +1,15 @@
 import { type ByteString, fromBase64, fromBytes, toText } from '../data/byte-string.js'
-import { type EditForm, editedText, editFormOf, valueOfEdited } from '../data/edited-text.js'
+import { type EditFormat, editedText, editFormatOf, valueOfEdited } from '../data/edited-text.js'
 import { isJson, prettyJson } from '../data/value-forms.js'
 import { KeyWriter } from '../member/key-writer.js'
 import type { KeyValue } from '../member/messages.js'
 import { button, h } from '../page/elements.js'
 import { messageOf, type Page } from '../page/view.js'
-import { differenceBox } from './difference-box.js'
+import { diffBox } from './difference-box.js'
 
 /** An unsaved edit. It survives navigation to another key. */
 export interface Draft {
-  readonly form: EditForm
+  readonly form: EditFormat
   readonly text: string
   /** The mod_revision on which the edit is based. */
   readonly seenRevision: string
@@ -23,7 +23,7 @@ addEventListener('beforeunload', (event) => {
 export const draftOf = (key: ByteString): Draft | undefined => drafts.get(key)
 
 export function startDraft(key: ByteString, value: ByteString, seenRevision: string): void {
-  const form = editFormOf(value)
+  const form = editFormatOf(value)
   drafts.set(key, { form, text: editedText(form, value), seenRevision })
 }
 
@@ -69,7 +69,7 @@ export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTM
             ? 'The key was deleted while you edited it. Nothing was saved.'
             : 'This key was changed while you edited it. Nothing was saved. What yours would change:',
         ),
-        now !== undefined && differenceBox(theirs, edited),
+        now !== undefined && diffBox(theirs, edited),
         button('Discard mine', () => end(false)),
         ' ',
         button(now === undefined ? 'Create it with mine' : 'Overwrite with mine', () => {
@@ -103,7 +103,7 @@ export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTM
     const [chosen] = file.files ?? []
     if (chosen === undefined) return
     const given = fromBytes(new Uint8Array(await chosen.arrayBuffer()))
-    const form = editFormOf(given)
+    const form = editFormatOf(given)
     area.value = editedText(form, given)
     updateDraft({ form, text: area.value })
     showForm()

@@ -1,14 +1,14 @@
 import type { ByteString } from '../data/byte-string.js'
 import { countOf } from '../data/figures.js'
 import { fileNameOf } from '../data/file-name.js'
-import { type ExportForm, exportKeys } from '../member/key-export.js'
+import { type ExportFormat, exportKeys } from '../member/key-export.js'
 import { button, download } from '../page/elements.js'
 import { isAborted, messageOf, type ViewOptions } from '../page/view.js'
 
 /** Saves the keys that are shown as a file. */
 export function keyExportButton(
   { page, signal }: ViewOptions,
-  form: ExportForm,
+  form: ExportFormat,
   shown: () => Readonly<{ prefix: ByteString; revision: string | undefined }>,
 ): HTMLElement {
   const { calls } = page

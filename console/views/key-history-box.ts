@@ -5,7 +5,7 @@ import type { KeyReader } from '../member/key-reader.js'
 import type { KeyValue } from '../member/messages.js'
 import { button, h } from '../page/elements.js'
 import { failureBox, isAborted } from '../page/view.js'
-import { differenceBox } from './difference-box.js'
+import { diffBox } from './difference-box.js'
 
 const VERSIONS_PER_PAGE = 20
 const ENDS = {
@@ -41,7 +41,7 @@ export function keyHistoryBox(options: KeyHistoryOptions): HTMLElement {
   const compare = (): void => {
     restore.disabled = chosen(older) === current
     diff.replaceChildren(
-      differenceBox(fromBase64(chosen(older).value), fromBase64(chosen(newer).value)),
+      diffBox(fromBase64(chosen(older).value), fromBase64(chosen(newer).value)),
     )
   }
   const restore = button('Restore the older version…', () =>

@@ -6,7 +6,7 @@ import { readKubernetes } from '../data/kubernetes-object.js'
 import { scanKeys } from '../member/key-scan.js'
 import type { KeyValue } from '../member/messages.js'
 import { button, h, link } from '../page/elements.js'
-import { TreeKeys } from '../page/tree-keys.js'
+import { TreeNavigation } from '../page/tree-keys.js'
 import { failureBox, isAborted, type ViewOptions } from '../page/view.js'
 import type { KeySearch } from './key-search.js'
 
@@ -29,7 +29,7 @@ export class KeyResults {
   readonly #options: KeyResultsOptions
   readonly #state = h('p', { class: 'note', role: 'status' })
   readonly #list = h('ul', { role: 'tree', 'aria-label': 'Keys found' })
-  readonly #navigation = new TreeKeys(this.#list)
+  readonly #navigation = new TreeNavigation(this.#list)
   readonly #found: FoundKey[] = []
   #selected: ByteString | undefined
   #scanned = 0

@@ -1,10 +1,10 @@
 import { type ByteString, fromText } from '../data/byte-string.js'
-import { ORDERS, type Order, SEARCHED, type Searched } from '../data/key-match.js'
+import { ORDERS, type Order, SEARCH_SCOPES, type SearchScope } from '../data/key-match.js'
 import { keyOfName, nameOfKey } from '../data/key-name.js'
 import { h, labelled } from '../page/elements.js'
 
 /** Which keys are shown. */
-export interface KeyPlace {
+export interface KeyLocation {
   readonly prefix: ByteString
   readonly separator: ByteString
   /** A revision or a time of day, as typed; empty = now. */
@@ -15,13 +15,13 @@ export interface KeyPlace {
 export interface KeySearch {
   /** Empty = matches all keys. */
   readonly text: string
-  readonly searched: Searched
+  readonly searched: SearchScope
   readonly order: Order
 }
 
 const SUGGESTIONS_AFTER_MS = 150
 const PLAIN = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
-const SEARCHED_NAMES: Readonly<Record<Searched, string>> = {
+const SEARCHED_NAMES: Readonly<Record<SearchScope, string>> = {
   names: 'names',
   values: 'names and values',
 }
@@ -43,16 +43,16 @@ const choice = <Name extends string>(
     ...names.map((name) => h('option', { value: name }, texts[name])),
   )
 
-export interface PlaceFormOptions {
-  readonly onShow: (keyLocation: KeyPlace) => void
+export interface LocationFormOptions {
+  readonly onShow: (keyLocation: KeyLocation) => void
   /** Keys and folders that begin with what is typed. */
   readonly suggest: (typed: ByteString) => Promise<readonly ByteString[]>
 }
 
 /** The form that selects a prefix or jumps to a key. */
-export function placeForm({ onShow, suggest }: PlaceFormOptions): {
+export function locationForm({ onShow, suggest }: LocationFormOptions): {
   readonly form: HTMLElement
-  fill(keyLocation: KeyPlace): void
+  fill(keyLocation: KeyLocation): void
 } {
   const suggestions = h('datalist', { id: 'suggestions' })
   const prefix = h('input', {
@@ -114,13 +114,13 @@ export function searchForm(onSearch: (search: KeySearch) => void): {
   fill(search: KeySearch): void
 } {
   const text = h('input', { ...PLAIN, id: 'find', type: 'search', placeholder: 'a part of it' })
-  const searched = choice('Search in', SEARCHED, SEARCHED_NAMES)
+  const searched = choice('Search in', SEARCH_SCOPES, SEARCHED_NAMES)
   const order = choice('Sort', ORDERS, ORDER_NAMES)
   const submit = (event: Event): void => {
     event.preventDefault()
     onSearch({
       text: text.value,
-      searched: searched.value as Searched,
+      searched: searched.value as SearchScope,
       order: order.value as Order,
     })
   }

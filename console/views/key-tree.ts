@@ -6,15 +6,15 @@ import { nameOfKey } from '../data/key-name.js'
 import type { KeyReader } from '../member/key-reader.js'
 import { CallFailure } from '../member/member-calls.js'
 import { type Attributes, button, h, link } from '../page/elements.js'
-import { TreeKeys } from '../page/tree-keys.js'
+import { TreeNavigation } from '../page/tree-keys.js'
 import { emptyBox, failureBox, fill, isAborted, type ViewOptions } from '../page/view.js'
-import { ownRightsBox } from './own-rights-box.js'
+import { ownPermissionsBox } from './own-rights-box.js'
 
 export interface KeyTreeOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly level: Level
   /** The URL parameters that links preserve. */
-  readonly kept: Readonly<Record<string, ByteString | undefined>>
+  readonly linkParameters: Readonly<Record<string, ByteString | undefined>>
   /** Folders that are open from the beginning, and those that the user opens. */
   readonly openFolders: Set<ByteString>
 }
@@ -34,7 +34,7 @@ export class KeyTree {
   readonly element = h('div', { class: 'tree' })
   readonly #options: KeyTreeOptions
   readonly #links = new Map<ByteString, HTMLAnchorElement>()
-  readonly #navigation = new TreeKeys(this.element)
+  readonly #navigation = new TreeNavigation(this.element)
   #selected: ByteString | undefined
 
   constructor(options: KeyTreeOptions) {
@@ -60,7 +60,7 @@ export class KeyTree {
         return error
       })
       if (page instanceof CallFailure) {
-        if (page.kind === 'denied') return [await ownRightsBox(this.#options.page.calls)]
+        if (page.kind === 'denied') return [await ownPermissionsBox(this.#options.page.calls)]
         return [
           failureBox(page, () => this.#fillLevel(region, level, depth)),
           this.#localKeysLink(),
@@ -84,7 +84,7 @@ export class KeyTree {
   }
 
   #localKeysLink(): HTMLElement {
-    const { level, kept } = this.#options
+    const { level, linkParameters: kept } = this.#options
     const address = writeAddress('keys', { ...kept, prefix: level.prefix, own: '1' })
     return link('Show the keys that this member has', address, { class: 'button' })
   }
@@ -127,7 +127,7 @@ export class KeyTree {
   }
 
   #keyRow({ key, name }: Entry & { kind: 'key' }, depth: number): HTMLElement {
-    const { level, kept } = this.#options
+    const { level, linkParameters: kept } = this.#options
     const text = name === '' ? '(the key of this name itself)' : nameOfKey(name)
     const href = writeAddress('keys', { ...kept, prefix: level.prefix, key })
     const isSelected = key === this.#selected
@@ -146,7 +146,7 @@ export class KeyTree {
     depth: number,
     counts: Map<ByteString, HTMLElement>,
   ): HTMLElement {
-    const { level, kept, openFolders } = this.#options
+    const { level, linkParameters: kept, openFolders } = this.#options
     const inside = h('div', { hidden: true })
     const toggle = button(nameOfKey(name), () => setOpen(inside.hidden === true), {
       'aria-expanded': 'false',

@@ -1,19 +1,19 @@
 import { writeAddress } from '../data/address.js'
 import { type ByteString, fromText, toText } from '../data/byte-string.js'
-import { ORDERS, SEARCHED } from '../data/key-match.js'
+import { ORDERS, SEARCH_SCOPES } from '../data/key-match.js'
 import { nameOfKey } from '../data/key-name.js'
 import { KeyReader } from '../member/key-reader.js'
 import { button, h, link } from '../page/elements.js'
 import type { Parameters, View, ViewOptions } from '../page/view.js'
-import { keptKeys, keptKeysBox } from './kept-keys-box.js'
+import { keyBookmarks, bookmarksBox } from './kept-keys-box.js'
 import { keyDetail } from './key-detail.js'
 import { createKey } from './key-dialogs.js'
 import { KeyResults } from './key-results.js'
-import { type KeyPlace, type KeySearch, placeForm, searchForm } from './key-search.js'
+import { type KeyLocation, type KeySearch, locationForm, searchForm } from './key-search.js'
 import { KeyTree } from './key-tree.js'
 import { prefixActions } from './prefix-actions.js'
 import {
-  addressOfPlace,
+  addressOfLocation,
   NO_SEPARATOR,
   revisionOfTime,
   SEPARATOR,
@@ -27,7 +27,7 @@ function searchIn({ find, in: scope, sort }: Parameters): KeySearch | undefined 
   if (find === undefined && sort === undefined) return undefined
   return {
     text: toText(find ?? '') ?? '',
-    searched: SEARCHED.find((one) => one === scope) ?? 'names',
+    searched: SEARCH_SCOPES.find((one) => one === scope) ?? 'names',
     order: ORDERS.find((one) => one === sort) ?? 'name',
   }
 }
@@ -67,7 +67,7 @@ export function createKeysView(options: ViewOptions): View {
     searching = new AbortController()
     tree =
       search === undefined
-        ? new KeyTree({ ...options, reader: reader(), level, kept: { by, rev, own }, openFolders })
+        ? new KeyTree({ ...options, reader: reader(), level, linkParameters: { by, rev, own }, openFolders })
         : new KeyResults({
             page,
             signal: searching.signal,
@@ -120,7 +120,7 @@ export function createKeysView(options: ViewOptions): View {
       detail.replaceChildren(h('p', { class: 'state' }, 'Choose a key to see its value.'))
       return
     }
-    keptKeys.visit(key)
+    keyBookmarks.visit(key)
     bookmarks.refresh()
     const onCopy = (value: ByteString): void => void create({ key, value })
     detail.replaceChildren(
@@ -147,11 +147,11 @@ export function createKeysView(options: ViewOptions): View {
   }
   const exactness = (): string | undefined =>
     timed?.revision === shown.rev ? timed?.exactness : undefined
-  const goTo = async (wanted: KeyPlace): Promise<void> => {
+  const goTo = async (wanted: KeyLocation): Promise<void> => {
     timed = await revisionOfTime(options, wanted.rev)
-    page.go(await addressOfPlace(options, { ...wanted, rev: timed?.revision ?? wanted.rev }))
+    page.go(await addressOfLocation(options, { ...wanted, rev: timed?.revision ?? wanted.rev }))
   }
-  const locationBar = placeForm({
+  const locationBar = locationForm({
     onShow: (wanted) => void goTo(wanted),
     suggest: async (typed) => {
       const { entries } = await reader().page({ prefix: typed, separator: separator() })
@@ -166,7 +166,7 @@ export function createKeysView(options: ViewOptions): View {
     const within = searched === 'names' ? undefined : searched
     page.go(writeAddress('keys', { prefix, by, rev, find: fromText(text), in: within, sort }))
   })
-  const bookmarks = keptKeysBox()
+  const bookmarks = bookmarksBox()
   const newKey = button('New key…', () => create({ key: shown.prefix ?? '' }), {
     class: 'primary',
     'aria-keyshortcuts': 'n',

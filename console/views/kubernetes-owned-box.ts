@@ -4,7 +4,7 @@ import type { Ownership } from '../data/kubernetes-owned.js'
 import { KeyWriter } from '../member/key-writer.js'
 import type { KeyValue } from '../member/messages.js'
 import { h } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import type { Page } from '../page/view.js'
 
 /** Explains why a value has no Edit button. */
@@ -24,7 +24,7 @@ export async function restoreWhole(
   given: Readonly<{ page: Page; key: ByteString; current: KeyValue; value: ByteString }>,
 ): Promise<boolean> {
   const { page, key, current, value } = given
-  const isDone = await askInDialog({
+  const isDone = await showFormDialog({
     title: 'Restore the older version?',
     text: [
       h('p', { class: 'key-name' }, nameOfKey(key)),

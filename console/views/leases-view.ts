@@ -3,17 +3,17 @@ import { fromBase64 } from '../data/byte-string.js'
 import { countOf, durationText } from '../data/figures.js'
 import { nameOfKey } from '../data/key-name.js'
 import { idName, leaseOfName } from '../data/plain-ids.js'
-import type { MemberCalls } from '../member/member-calls.js'
-import type { LeasesAnswer, TimeToLiveAnswer } from '../member/messages.js'
+import type { MemberClient } from '../member/member-calls.js'
+import type { LeasesResponse, TimeToLiveResponse } from '../member/messages.js'
 import { button, h, labelled, link, row, table } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import { emptyBox, fill, isAborted, messageOf, type View, type ViewOptions } from '../page/view.js'
 
 /** Limited because each lease takes a separate TimeToLive request. */
 const SHOWN_LEASES = 100
 const SHOWN_KEYS = 200
 
-const timeToLive = (calls: MemberCalls, ID: string, keys: boolean): Promise<TimeToLiveAnswer> =>
+const timeToLive = (calls: MemberClient, ID: string, keys: boolean): Promise<TimeToLiveResponse> =>
   calls.call('lease/timetolive', { ID, keys })
 
 /** The leases with their remaining TTL, and the keys of the selected lease. */
@@ -25,7 +25,7 @@ export function createLeasesView(options: ViewOptions): View {
   const clocks = new Map<HTMLElement, number>()
 
   /** A live countdown. */
-  const clock = ({ TTL = '0' }: TimeToLiveAnswer): HTMLElement => {
+  const clock = ({ TTL = '0' }: TimeToLiveResponse): HTMLElement => {
     const element = h('span', {}, durationText(Number(TTL)))
     clocks.set(element, performance.now() + Number(TTL) * 1000)
     return element
@@ -41,7 +41,7 @@ export function createLeasesView(options: ViewOptions): View {
 
   const revoke = async (id: string): Promise<void> => {
     const { keys = [] } = await timeToLive(calls, id, true)
-    const isDone = await askInDialog({
+    const isDone = await showFormDialog({
       title: `Revoke lease ${idName(id)}?`,
       text: [
         h('p', {}, `This deletes ${countOf(keys.length, 'key')} at once. It cannot be undone.`),
@@ -61,7 +61,7 @@ export function createLeasesView(options: ViewOptions): View {
     page.notify('The lease was renewed.')
     load()
   }
-  const leaseRow = (lease: TimeToLiveAnswer): HTMLElement => {
+  const leaseRow = (lease: TimeToLiveResponse): HTMLElement => {
     const { ID, grantedTTL = '0' } = lease
     const act = (run: (id: string) => Promise<void>) => () =>
       run(ID).catch((error: unknown) => isAborted(error) || page.notify(messageOf(error)))
@@ -83,7 +83,7 @@ export function createLeasesView(options: ViewOptions): View {
       ...options,
       region: all,
       load: async () => {
-        const { leases = [] } = await calls.call<LeasesAnswer>('lease/leases', {}, signal)
+        const { leases = [] } = await calls.call<LeasesResponse>('lease/leases', {}, signal)
         if (leases.length === 0) return [emptyBox('There are no leases.')]
         const ids = leases.slice(0, SHOWN_LEASES).map(({ ID }) => ID)
         const found = await Promise.all(ids.map((id) => timeToLive(calls, id, false)))
@@ -130,7 +130,7 @@ export function createLeasesView(options: ViewOptions): View {
     })
   }
   const grant = async (): Promise<void> => {
-    const isDone = await askInDialog({
+    const isDone = await showFormDialog({
       title: 'New lease',
       fields: [{ name: 'TTL', label: 'Seconds', type: 'number', value: '60' }],
       action: 'Grant',

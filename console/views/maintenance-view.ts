@@ -1,11 +1,11 @@
 import { writeAddress } from '../data/address.js'
 import { countText, sizeText } from '../data/figures.js'
-import { inFileName } from '../data/file-name.js'
+import { sanitizeFileName } from '../data/file-name.js'
 import { idName } from '../data/plain-ids.js'
 import { type ClusterState, nameOfMember, readCluster } from '../member/cluster-reader.js'
 import { readSnapshot } from '../member/snapshot-reader.js'
 import { button, type Child, download, h, link } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import { fill, isAborted, messageOf, type View, type ViewOptions } from '../page/view.js'
 
 const card = (title: string, ...children: readonly Child[]): HTMLElement =>
@@ -44,7 +44,7 @@ function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefin
   if (state.alarms.length === 0) return undefined
   const rows = state.alarms.map(({ memberID = '0', alarm }) => {
     const disarm = async (): Promise<void> => {
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: `Disarm ${alarm}?`,
         text: [
           h(
@@ -92,7 +92,7 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
       }
       const blob = await readSnapshot({ calls: page.calls, signal, onProgress })
       const day = new Date().toISOString().slice(0, 19).replace(/\D/g, '-')
-      const name = inFileName(nameOfMember(state, state.status.header.member_id))
+      const name = sanitizeFileName(nameOfMember(state, state.status.header.member_id))
       download(`etcd-${name}-${day}.db`, [blob])
       note.textContent = `${sizeText(blob.size)} saved.`
     } catch (error) {
@@ -117,7 +117,7 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
 function compactCard({ page, state, reload }: CardOptions): HTMLElement {
   const { revision = '0' } = state.status.header
   const compact = async (): Promise<void> => {
-    const isDone = await askInDialog({
+    const isDone = await showFormDialog({
       title: 'Compact the history?',
       text: [
         h(
@@ -150,7 +150,7 @@ function compactCard({ page, state, reload }: CardOptions): HTMLElement {
 function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
   const { dbSize = '0', dbSizeInUse = '0', header } = state.status
   const defragment = async (): Promise<void> => {
-    const isDone = await askInDialog({
+    const isDone = await showFormDialog({
       title: `Defragment ${nameOfMember(state, header.member_id)}?`,
       text: [
         h(
@@ -194,7 +194,7 @@ function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
     )
   }
   const move = async (): Promise<void> => {
-    const isDone = await askInDialog({
+    const isDone = await showFormDialog({
       title: 'Move the leader?',
       text: [h('p', {}, 'Writes wait for a moment while it moves.')],
       fields: [

@@ -4,7 +4,7 @@ import { shellWord } from '../data/shell-word.js'
 import { type ClusterState, isConnected, nameOfMember, votersOf } from '../member/cluster-reader.js'
 import type { MemberEntry } from '../member/messages.js'
 import { h } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import type { Page } from '../page/view.js'
 
 export interface MemberDialogsOptions {
@@ -14,7 +14,7 @@ export interface MemberDialogsOptions {
   readonly onDone: () => void
 }
 
-interface AddAnswer {
+interface MemberAddResponse {
   readonly member: MemberEntry
   readonly members: readonly MemberEntry[]
 }
@@ -28,8 +28,8 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
     async add(): Promise<void> {
       const { count, connected } = votersOf(state())
       let name = ''
-      let added: AddAnswer | undefined
-      const isDone = await askInDialog({
+      let added: MemberAddResponse | undefined
+      const isDone = await showFormDialog({
         title: 'Add a member',
         fields: [
           { name: 'name', label: 'Name' },
@@ -49,7 +49,7 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
         action: 'Add',
         submit: async ({ peerURLs = '', isLearner, ...given }) => {
           name = given.name?.trim() ?? ''
-          added = await calls.call<AddAnswer>('cluster/member/add', {
+          added = await calls.call<MemberAddResponse>('cluster/member/add', {
             peerURLs: peerURLs.split(/[\s,]+/).filter((url) => url !== ''),
             isLearner: isLearner !== undefined,
           })
@@ -57,7 +57,7 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
       })
       if (!isDone || added === undefined) return
       onDone()
-      await askInDialog({
+      await showFormDialog({
         title: `Start ${name}`,
         text: [
           h('p', {}, 'The cluster waits for it. Start it on an empty data directory with:'),
@@ -74,7 +74,7 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
       const runs = isConnected(state(), member.ID) === true
       const after = { count: count + 1, connected: connected + (runs ? 1 : 0) }
       const name = nameOfMember(state(), member.ID)
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: `Promote ${name}?`,
         text: [identity(member), h('p', {}, `It gets a vote. Then ${votesText(after)}`)],
         action: 'Promote',
@@ -87,7 +87,7 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
 
     async remove(member: MemberEntry): Promise<void> {
       const name = nameOfMember(state(), member.ID)
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: `Remove ${name}?`,
         text: [identity(member), ...removalTexts(state(), member).map((text) => h('p', {}, text))],
         action: 'Remove',
@@ -124,7 +124,7 @@ function removalTexts(state: ClusterState, member: MemberEntry): readonly string
 /**
  * The command that starts a new member. Other unstarted members have no name, so their id is used.
  */
-function startCommand(name: string, { member, members }: AddAnswer): string {
+function startCommand(name: string, { member, members }: MemberAddResponse): string {
   const urls = (member.peerURLs ?? []).join(',')
   const cluster = members.flatMap((one) => {
     const called = one.ID === member.ID ? name : one.name || idName(one.ID)

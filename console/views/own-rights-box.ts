@@ -1,13 +1,13 @@
 import { writeAddress } from '../data/address.js'
 import { rangeKind, rangeText } from '../data/key-range.js'
-import { readOwnRights } from '../member/auth-reader.js'
-import type { MemberCalls } from '../member/member-calls.js'
+import { readOwnPermissions } from '../member/auth-reader.js'
+import type { MemberClient } from '../member/member-calls.js'
 import { h, link } from '../page/elements.js'
 import { emptyBox } from '../page/view.js'
 
 /** Shown when a read is denied: lists the ranges that the user may read. */
-export async function ownRightsBox(calls: MemberCalls): Promise<HTMLElement> {
-  const permissions = calls.user === undefined ? [] : await readOwnRights(calls, calls.user)
+export async function ownPermissionsBox(calls: MemberClient): Promise<HTMLElement> {
+  const permissions = calls.user === undefined ? [] : await readOwnPermissions(calls, calls.user)
   const readable = permissions.filter(({ type }) => type !== 'write')
   if (readable.length === 0)
     return emptyBox(h('p', {}, 'Your user has no permission to read these keys.'))

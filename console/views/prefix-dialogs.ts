@@ -1,9 +1,9 @@
 import type { ByteString } from '../data/byte-string.js'
 import { countOf, countText } from '../data/figures.js'
 import { keyOfName, nameOfKey } from '../data/key-name.js'
-import { copyPrefix, differenceSince, restorePrefix } from '../member/prefix-changes.js'
+import { copyPrefix, diffSince, restorePrefix } from '../member/prefix-changes.js'
 import { h } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import type { ViewOptions } from '../page/view.js'
 
 /** Copies or moves all keys with a prefix. Returns the new prefix; undefined = cancelled. */
@@ -13,7 +13,7 @@ export async function copyKeys(
 ): Promise<ByteString | undefined> {
   let target = ''
   let report = ''
-  const isDone = await askInDialog({
+  const isDone = await showFormDialog({
     title: 'Copy or move keys',
     text: [
       h('p', {}, prefix === '' ? 'All keys get a beginning:' : 'All keys that begin with'),
@@ -55,7 +55,7 @@ export async function restoreKeys(
   { prefix, revision, exactness }: PastKeys,
 ): Promise<boolean> {
   const scope = { calls: page.calls, signal, prefix }
-  const diff = await differenceSince(scope, revision)
+  const diff = await diffSince(scope, revision)
   const { deleted, changed, created } = diff
   const title = `Restore the keys as they were at revision ${countText(revision)}?`
   if (deleted.size + changed.size + created.size === 0) {
@@ -63,7 +63,7 @@ export async function restoreKeys(
     return false
   }
   let count = 0
-  const isDone = await askInDialog({
+  const isDone = await showFormDialog({
     title,
     text: [
       prefix !== '' && h('p', { class: 'key-name' }, nameOfKey(prefix)),

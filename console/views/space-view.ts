@@ -2,8 +2,8 @@ import { writeAddress } from '../data/address.js'
 import type { ByteString } from '../data/byte-string.js'
 import { countOf, countText, sizeText } from '../data/figures.js'
 import { keyOfName, nameOfKey } from '../data/key-name.js'
-import { type SpacePart, SpaceSum } from '../data/space-sum.js'
-import type { StatusAnswer } from '../member/messages.js'
+import { type FolderUsage, SpaceUsage } from '../data/space-sum.js'
+import type { StatusResponse } from '../member/messages.js'
 import { readSpace } from '../member/overview-reader.js'
 import { button, type Child, h, labelled, link, row, table } from '../page/elements.js'
 import { failureBox, isAborted, type Page, type View, type ViewOptions } from '../page/view.js'
@@ -53,7 +53,7 @@ interface Counting {
 async function count({ page, region, prefix, running }: Counting): Promise<void> {
   const { calls } = page
   const { signal } = running
-  const sum = new SpaceSum(prefix)
+  const sum = new SpaceUsage(prefix)
   const progress = h('span', { role: 'status' }, 'Counting…')
   const stop = button('Stop', () => {
     running.abort()
@@ -76,7 +76,7 @@ async function count({ page, region, prefix, running }: Counting): Promise<void>
     if (signal.aborted) return
     finish('')
     if (prefix !== '') return
-    const { dbSizeInUse = '0' } = await calls.call<StatusAnswer>('maintenance/status', {}, signal)
+    const { dbSizeInUse = '0' } = await calls.call<StatusResponse>('maintenance/status', {}, signal)
     progress.append(` The database has ${sizeText(Number(dbSizeInUse))} in use.`)
   } catch (error) {
     if (signal.aborted || isAborted(error)) return
@@ -85,14 +85,14 @@ async function count({ page, region, prefix, running }: Counting): Promise<void>
   }
 }
 
-const totalText = ({ total }: SpaceSum): string =>
+const totalText = ({ total }: SpaceUsage): string =>
   `${countOf(total.keys, 'key')} ${total.keys === 1 ? 'takes' : 'take'} ${sizeText(total.bytes)}.`
 
-function resultOf(sum: SpaceSum, prefix: ByteString): HTMLElement[] {
+function resultOf(sum: SpaceUsage, prefix: ByteString): HTMLElement[] {
   const { total } = sum
   if (total.keys === 0) return []
   const { parts, rest } = sum.largest(ROWS_MAX)
-  const cells = (name: Child, { keys, bytes }: Pick<SpacePart, 'keys' | 'bytes'>): HTMLElement => {
+  const cells = (name: Child, { keys, bytes }: Pick<FolderUsage, 'keys' | 'bytes'>): HTMLElement => {
     const share = `${((bytes / total.bytes) * 100).toFixed(1)} %`
     const bar = h('meter', { value: bytes / total.bytes, 'aria-hidden': 'true' })
     return row(name, countText(keys), sizeText(bytes), [bar, share])

@@ -1,5 +1,5 @@
 import type { Scrape } from '../data/metric-samples.js'
-import { type TenantUse, tenantsOf } from '../data/tenant-use.js'
+import { type TenantUsage, tenantsOf } from '../data/tenant-use.js'
 import { type Child, h, row, table } from '../page/elements.js'
 
 /** Each tenant's usage and limits; undefined = there are no tenants. */
@@ -15,7 +15,7 @@ export function tenantsCard(scrape: Scrape | undefined): HTMLElement | undefined
   )
 }
 
-function tenantRow({ name, bytes, keys, watches, refusals, isNearLimit }: TenantUse): HTMLElement {
+function tenantRow({ name, bytes, keys, watches, refusals, isNearLimit }: TenantUsage): HTMLElement {
   const warning: Child = isNearLimit && h('span', { class: 'mark weak' }, 'near a limit')
   return row([h('span', {}, `${name} `), warning], bytes, keys, watches, refusals)
 }

@@ -2,10 +2,10 @@ import { writeAddress } from '../data/address.js'
 import { exactnessText, momentText, revisionAt } from '../data/past-revision.js'
 import { lastTimeOfDay, RevisionTimes } from '../data/revision-times.js'
 import { KeyReader } from '../member/key-reader.js'
-import { readSightings } from '../member/overview-reader.js'
+import { readRevisionObservations } from '../member/overview-reader.js'
 import type { ViewOptions } from '../page/view.js'
 import { storage } from './kept-keys-box.js'
-import type { KeyPlace } from './key-search.js'
+import type { KeyLocation } from './key-search.js'
 
 export const SEPARATOR = '/'
 /** `by=none` in the URL: a flat list without folders. */
@@ -32,8 +32,8 @@ export async function revisionOfTime(
   const nowMs = Date.now()
   const timeMs = lastTimeOfDay(typed, nowMs)
   if (timeMs === undefined) throw new Error('A revision is a number, or a time such as 14:05.')
-  const members = await readSightings(page.calls, signal)
-  const found = revisionAt(timeMs, members) ?? revisionAt(timeMs, [revisionTimes.sightings()])
+  const members = await readRevisionObservations(page.calls, signal)
+  const found = revisionAt(timeMs, members) ?? revisionAt(timeMs, [revisionTimes.observations()])
   if (found !== undefined) {
     const exactness = exactnessText(found, { timeMs, nowMs })
     return { revision: String(found.before.revision), exactness }
@@ -46,9 +46,9 @@ export async function revisionOfTime(
 }
 
 /** The address that shows all keys with a prefix, and the key of this name if there is one. */
-export async function addressOfPlace(
+export async function addressOfLocation(
   { page, signal }: ViewOptions,
-  { prefix, separator, rev: typed }: KeyPlace,
+  { prefix, separator, rev: typed }: KeyLocation,
 ): Promise<string> {
   const by = separator === SEPARATOR ? undefined : separator === '' ? NO_SEPARATOR : separator
   const rev = typed.replace(/[\s,]/g, '')

@@ -30,7 +30,7 @@ export function createUsersView(options: ViewOptions): View {
   return { element: h('div', {}, h('h1', {}, 'Users'), region), show: () => undefined }
 }
 
-function switchCard({ isOn }: AuthState, dialogs: Dialogs): HTMLElement {
+function switchCard({ isEnabled: isOn }: AuthState, dialogs: Dialogs): HTMLElement {
   return h(
     'section',
     { class: 'card' },
@@ -82,7 +82,7 @@ function usersCard({ users }: AuthState, dialogs: Dialogs): HTMLElement {
 }
 
 function rolesCard({ roles }: AuthState, dialogs: Dialogs): HTMLElement {
-  const roleRow = ({ name, rights }: RoleEntry): HTMLElement => {
+  const roleRow = ({ name, permissions: rights }: RoleEntry): HTMLElement => {
     const tags = rights.map((permission) =>
       tag(`${permission.type}: ${rangeText(permission.key, permission.end)}`, () =>
         dialogs.revokePermission(name, permission),

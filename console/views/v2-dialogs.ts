@@ -1,8 +1,8 @@
 import { fromText } from '../data/byte-string.js'
-import { editedText, editFormOf, valueOfEdited } from '../data/edited-text.js'
+import { editedText, editFormatOf, valueOfEdited } from '../data/edited-text.js'
 import type { V2Keys, V2Node } from '../member/v2-keys.js'
 import { h } from '../page/elements.js'
-import { askInDialog, type FormField } from '../page/form-dialog.js'
+import { showFormDialog, type FormField } from '../page/form-dialog.js'
 import type { Page } from '../page/view.js'
 
 /** The character that a member substitutes for invalid UTF-8. */
@@ -40,7 +40,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
   return {
     async createKey(folder: string): Promise<void> {
       let path = ''
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: 'New key',
         fields: [
           pathField(folder),
@@ -62,7 +62,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
 
     async createFolder(folder: string): Promise<void> {
       let path = ''
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: 'New directory',
         fields: [pathField(folder), TTL],
         action: 'Create',
@@ -81,8 +81,8 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
     async edit(node: V2Node): Promise<void> {
       const { key = '', value = '', ttl, modifiedIndex = 0 } = node
       const path = partsOf(key).join('/')
-      const form = editFormOf(fromText(value))
-      const isDone = await askInDialog({
+      const form = editFormatOf(fromText(value))
+      const isDone = await showFormDialog({
         title: 'Change the value',
         text: [h('p', { class: 'key-name' }, key)],
         fields: [
@@ -110,7 +110,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
 
     async setFolderTtl({ key = '', ttl }: V2Node): Promise<void> {
       const path = partsOf(key).join('/')
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: 'TTL of the directory',
         text: [h('p', { class: 'key-name' }, key)],
         fields: [
@@ -132,7 +132,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
 
     async remove({ key = '', modifiedIndex = 0 }: V2Node): Promise<void> {
       const path = partsOf(key).join('/')
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: 'Delete this key?',
         text: [h('p', { class: 'key-name' }, key)],
         action: 'Delete',
@@ -149,7 +149,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
 
     async removeFolder({ key = '' }: V2Node): Promise<void> {
       const path = partsOf(key).join('/')
-      const isDone = await askInDialog({
+      const isDone = await showFormDialog({
         title: 'Delete this directory?',
         text: [
           h('p', { class: 'key-name' }, key),

@@ -3,7 +3,7 @@ import { fromText, toText } from '../data/byte-string.js'
 import { countText, durationText } from '../data/figures.js'
 import { V2Keys, type V2Node } from '../member/v2-keys.js'
 import { button, fact, h, link, row, table, withColumnNames } from '../page/elements.js'
-import { askInDialog } from '../page/form-dialog.js'
+import { showFormDialog } from '../page/form-dialog.js'
 import { emptyBox, fill, type View, type ViewOptions } from '../page/view.js'
 import { isEditable, partsOf, v2Dialogs } from './v2-dialogs.js'
 import { valueBox } from './value-box.js'
@@ -23,7 +23,7 @@ function keysOf({ page }: ViewOptions): V2Keys {
   shared ??= new V2Keys({
     calls: page.calls,
     signIn: (submit) =>
-      askInDialog({
+      showFormDialog({
         title: 'Sign in to the v2 API',
         text: [h('p', {}, 'It has users of its own.')],
         fields: [

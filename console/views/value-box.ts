@@ -5,19 +5,19 @@ import { highlight, type Language, languageOf } from '../data/highlight.js'
 import { readKubernetes } from '../data/kubernetes-object.js'
 import { numberMeaning } from '../data/number-meaning.js'
 import {
-  bestForm,
-  hasForm,
+  bestFormat,
+  supportsFormat,
   hexDump,
-  VALUE_FORMS,
-  type ValueForm,
-  valueIn,
+  VALUE_FORMATS,
+  type ValueFormat,
+  formatValue,
 } from '../data/value-forms.js'
 import { button, download, h } from '../page/elements.js'
 
 /** The amount of text that a browser renders without a noticeable pause. */
 const SHOWN_CHARACTERS = 64 * 1024
 const SHOWN_HEX_BYTES = 16 * 1024
-const FORMAT_NAMES: Readonly<Record<ValueForm, string>> = {
+const FORMAT_NAMES: Readonly<Record<ValueFormat, string>> = {
   kubernetes: 'Kubernetes',
   text: 'Text',
   json: 'JSON',
@@ -26,7 +26,7 @@ const FORMAT_NAMES: Readonly<Record<ValueForm, string>> = {
   base64: 'Base64',
 }
 /** Formats whose button is hidden, not just disabled, for values that do not support them. */
-const RARE_FORMATS: ReadonlySet<ValueForm> = new Set(['kubernetes', 'protobuf'])
+const RARE_FORMATS: ReadonlySet<ValueFormat> = new Set(['kubernetes', 'protobuf'])
 const LANGUAGE_NAMES: Readonly<Record<Language, string>> = {
   json: 'JSON',
   yaml: 'YAML',
@@ -37,7 +37,7 @@ const LANGUAGE_NAMES: Readonly<Record<Language, string>> = {
 const hexRowBytes = (): number => (matchMedia('(max-width: 40rem)').matches ? 8 : 16)
 
 /** The language for syntax highlighting; undefined = no highlighting. */
-function languageIn(format: ValueForm, text: string): Language | undefined {
+function languageIn(format: ValueFormat, text: string): Language | undefined {
   if (format === 'kubernetes' || format === 'protobuf') return 'yaml'
   if (format === 'json') return 'json'
   return format === 'text' ? languageOf(text) : undefined
@@ -60,12 +60,12 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
   const rest = h('p', { class: 'rest', hidden: true })
   const note = h('span', { class: 'note' })
   const size = value === '' ? 'empty' : sizeText(value.length)
-  const formats = VALUE_FORMS.flatMap((format) => {
-    const disabled = !hasForm(format, value)
+  const formats = VALUE_FORMATS.flatMap((format) => {
+    const disabled = !supportsFormat(format, value)
     if (disabled && RARE_FORMATS.has(format)) return []
     return [{ format, pick: button(FORMAT_NAMES[format], () => show(format), { disabled }) }]
   })
-  const showAll = (format: ValueForm): HTMLElement => button('Show all', () => show(format, true))
+  const showAll = (format: ValueFormat): HTMLElement => button('Show all', () => show(format, true))
   const showHex = (isAll: boolean): void => {
     const shown = isAll ? value : value.slice(0, SHOWN_HEX_BYTES)
     text.replaceChildren(hexDump(shown, hexRowBytes()))
@@ -76,7 +76,7 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
       showAll('hex'),
     )
   }
-  const show = (format: ValueForm, isAll = false): void => {
+  const show = (format: ValueFormat, isAll = false): void => {
     for (const { format: other, pick } of formats) {
       pick.setAttribute('aria-pressed', String(other === format))
     }
@@ -85,7 +85,7 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
       showHex(isAll)
       return
     }
-    const whole = valueIn(format, value) ?? ''
+    const whole = formatValue(format, value) ?? ''
     const shown = isAll ? whole : whole.slice(0, SHOWN_CHARACTERS)
     const language = languageIn(format, whole)
     // Highlighting takes one element per token, which is too many for megabytes of text.
@@ -99,7 +99,7 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
       showAll(format),
     )
   }
-  show(bestForm(value))
+  show(bestFormat(value))
   const object = readKubernetes(value)
   return h(
     'section',

@@ -97,7 +97,7 @@ async function follow(watch: Watch, first: string | undefined): Promise<void> {
       setStatus(
         'The connection was lost. The watch goes on where it was as soon as the member is back.',
       )
-      page.whenBack(() => void follow(watch, from), signal)
+      page.whenReachable(() => void follow(watch, from), signal)
     } else if (error instanceof CallFailure && error.kind === 'sign-in' && (await calls.signIn())) {
       void follow(watch, from)
     } else {

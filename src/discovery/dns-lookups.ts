@@ -6,7 +6,7 @@ import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { joinHostPort } from '../base/net/host-port.js'
 import { splitHostPort } from '../config/urls/server-url.js'
-import { preferredOf } from '../platform/name-address.js'
+import { preferredAddress } from '../platform/name-address.js'
 import { fullNames, parseSearchDomains, type SearchDomains } from './search-domains.js'
 
 export interface SrvRecord {
@@ -115,7 +115,7 @@ export class SystemDns implements DnsLookups {
     for (const name of host.endsWith('.') ? [host, host.slice(0, -1)] : [host]) {
       try {
         const found = await this.#lookupHost(name)
-        const best = preferredOf(found)
+        const best = preferredAddress(found)
         if (best !== undefined) return best
       } catch (error) {
         failure = error

@@ -59,7 +59,7 @@ function matchesName(pattern: string, host: string): boolean {
 /**
  * Whether a certificate is valid for this host or address. As in Go, the common name is ignored.
  */
-export function isFor({ dnsNames, ipAddresses }: CertificateNames, host: string): boolean {
+export function matchesHost({ dnsNames, ipAddresses }: CertificateNames, host: string): boolean {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   if (isIP(address) !== 0) return ipAddresses.includes(canonicalAddress(address))
   return dnsNames.some((pattern) => matchesName(pattern, host))
@@ -75,7 +75,7 @@ export function nameProblem(
   if (names === undefined) return NOT_ALLOWED
   if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(names.commonName))
     return NOT_ALLOWED
-  if (allowedHostnames.length > 0 && !allowedHostnames.some((host) => isFor(names, host)))
+  if (allowedHostnames.length > 0 && !allowedHostnames.some((host) => matchesHost(names, host)))
     return NOT_ALLOWED
   return undefined
 }

@@ -8,7 +8,7 @@ import type { RevocationList } from './revocation-list.js'
 import type { Trust } from './trusted-authorities.js'
 
 /** Why a client is rejected: etcd's log message, and the TLS alert that the client receives. */
-export interface Refusal {
+export interface VerificationFailure {
   readonly reason: string
   readonly alert: Alert
 }
@@ -53,7 +53,7 @@ export interface ClientRules extends AllowedNames {
 }
 
 /** Verifies client certificates. Every client must present one. */
-export class ClientVerdict {
+export class ClientVerifier {
   readonly #rules: ClientRules
 
   constructor(rules: ClientRules) {
@@ -64,7 +64,7 @@ export class ClientVerdict {
    * Why this client is rejected, or `undefined`. The handshake must be complete, on a server with
    * `requestCert` and without `rejectUnauthorized`.
    */
-  refusal(socket: TLSSocket): Refusal | undefined {
+  verify(socket: TLSSocket): VerificationFailure | undefined {
     const certificate = socket.getPeerX509Certificate()
     if (certificate === undefined) {
       const isTls13 = socket.getProtocol() === 'TLSv1.3'
@@ -85,7 +85,7 @@ export class ClientVerdict {
    * Why a client that connected at `sinceMs` must be disconnected: a certificate in its chain has
    * since expired or been revoked, or its CA is no longer trusted.
    */
-  lapse(socket: TLSSocket, sinceMs: number): string | undefined {
+  reverify(socket: TLSSocket, sinceMs: number): string | undefined {
     const certificate = socket.getPeerX509Certificate()
     const nowMs = Date.now()
     for (let one = certificate; one !== undefined; one = one.issuerCertificate) {
@@ -101,11 +101,11 @@ export class ClientVerdict {
     return this.#rules.revocationList?.problem(certificate)
   }
 
-  #chainProblem(socket: TLSSocket, certificate: X509Certificate): Refusal | undefined {
+  #chainProblem(socket: TLSSocket, certificate: X509Certificate): VerificationFailure | undefined {
     // Node.js types this as an Error, but the value is the error code.
     const code = String(socket.authorizationError)
     const nowMs = Date.now()
-    const reject = (text: string, alert: Alert): Refusal => ({ reason: INVALID + text, alert })
+    const reject = (text: string, alert: Alert): VerificationFailure => ({ reason: INVALID + text, alert })
     const unknown = reject(NO_AUTHORITY, ALERT.unknownCa)
     if (code === 'INVALID_PURPOSE') {
       const { anchors } = this.#rules.trust()

@@ -19,7 +19,7 @@ export interface FailpointRequest {
   readonly body: string | undefined
 }
 
-export interface FailpointAnswer {
+export interface FailpointResponse {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
@@ -41,7 +41,7 @@ export function parseAssignments(
   return { pairs }
 }
 
-export function answerFailpointRequest({ method, name, body }: FailpointRequest): FailpointAnswer {
+export function handleFailpointRequest({ method, name, body }: FailpointRequest): FailpointResponse {
   switch (method) {
     case 'PUT':
       return put(name, body)
@@ -57,15 +57,15 @@ export function answerFailpointRequest({ method, name, body }: FailpointRequest)
   }
 }
 
-const DONE: FailpointAnswer = { status: 204, headers: {}, body: '' }
+const DONE: FailpointResponse = { status: 204, headers: {}, body: '' }
 
-const found = (body: string): FailpointAnswer => ({ status: 200, headers: {}, body })
+const found = (body: string): FailpointResponse => ({ status: 200, headers: {}, body })
 
 function failed(
   status: number,
   text: string,
   more: Readonly<Record<string, string>> = {},
-): FailpointAnswer {
+): FailpointResponse {
   const headers = {
     'Content-Type': 'text/plain; charset=utf-8',
     'X-Content-Type-Options': 'nosniff',
@@ -74,7 +74,7 @@ function failed(
   return { status, headers, body: `${text}\n` }
 }
 
-function put(name: string, body: string | undefined): FailpointAnswer {
+function put(name: string, body: string | undefined): FailpointResponse {
   if (body === undefined) return failed(400, 'failed ReadAll in PUT')
   const isMany = name.toLowerCase() === 'failpoints'
   const parsed = isMany ? parseAssignments(body) : { pairs: [[name, body] as const] }
@@ -87,7 +87,7 @@ function put(name: string, body: string | undefined): FailpointAnswer {
   return DONE
 }
 
-function get(name: string): FailpointAnswer {
+function get(name: string): FailpointResponse {
   if (name === '') {
     const lines = FAILPOINT_NAMES.map((one) => {
       const status = failpointStatus(one)

@@ -6,7 +6,7 @@ import {
   failpointErrors,
 } from '../base/fault-injection/failpoints.js'
 import {
-  answerFailpointRequest,
+  handleFailpointRequest,
   FAILPOINT_BODY_BYTES_MAX,
   type FailpointRequest,
   parseAssignments,
@@ -30,7 +30,7 @@ export interface FailpointThreadData {
   readonly requests: MessagePort
 }
 
-export type FailpointThreadNews =
+export type FailpointThreadStatus =
   | { readonly kind: 'listening'; readonly port: number }
   | { readonly kind: 'failed'; readonly reason: string }
 
@@ -123,7 +123,7 @@ async function serve(address: string, program: URL): Promise<FailpointServer> {
   const bodyBytesMax = FAILPOINT_BODY_BYTES_MAX
   const workerData: FailpointThreadData = { host, port, bodyBytesMax, wakeup, requests: port2 }
   const worker = new Worker(program, { workerData, transferList: [port2] })
-  const status = await new Promise<FailpointThreadNews>((resolve, reject) => {
+  const status = await new Promise<FailpointThreadStatus>((resolve, reject) => {
     worker.once('message', resolve)
     worker.once('error', reject)
   })
@@ -132,7 +132,7 @@ async function serve(address: string, program: URL): Promise<FailpointServer> {
     throw new Error(`GOFAIL_HTTP: listen tcp ${address}: ${status.reason}`)
   }
   const answer = ({ id, request }: { id: number; request: FailpointRequest }): void =>
-    requests.postMessage({ id, answer: answerFailpointRequest(request) })
+    requests.postMessage({ id, answer: handleFailpointRequest(request) })
   requests.on('message', answer)
   handleQueued = () => {
     for (let next = receiveMessageOnPort(requests); next !== undefined; ) {

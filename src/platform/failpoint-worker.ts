@@ -6,8 +6,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../base/invariant.js'
-import type { FailpointAnswer } from './failpoint-pages.js'
-import type { FailpointThreadData, FailpointThreadNews } from './failpoint-server.js'
+import type { FailpointResponse } from './failpoint-pages.js'
+import type { FailpointThreadData, FailpointThreadStatus } from './failpoint-server.js'
 
 const { host, port, bodyBytesMax, wakeup, requests } = workerData as FailpointThreadData
 const waiting = new Map<number, ServerResponse>()
@@ -15,9 +15,9 @@ let count = 0
 
 invariant(parentPort !== null, 'runs as a worker thread')
 const parent = parentPort
-const report = (status: FailpointThreadNews): void => parent.postMessage(status)
+const report = (status: FailpointThreadStatus): void => parent.postMessage(status)
 
-requests.on('message', ({ id, answer }: { id: number; answer: FailpointAnswer }) => {
+requests.on('message', ({ id, answer }: { id: number; answer: FailpointResponse }) => {
   const response = waiting.get(id)
   waiting.delete(id)
   response?.writeHead(answer.status, answer.headers).end(answer.body)

@@ -80,7 +80,7 @@ export class HandshakeAlerts {
    * Closes the connection with this alert. Works only while `secureConnection` is emitted. If
    * Node.js does not expose the underlying socket, the connection is closed without an alert.
    */
-  refuse(socket: TLSSocket, alert: Alert): void {
+  reject(socket: TLSSocket, alert: Alert): void {
     const underlying = underlyingSocket(socket)
     const record = this.#record(socket, alert)
     this.#secrets.delete(socket)

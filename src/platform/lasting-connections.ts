@@ -2,7 +2,7 @@ import type { TLSSocket } from 'node:tls'
 import { setInterval } from './timers.js'
 
 /** Runs a periodic check on each open connection. */
-export class LastingConnections {
+export class ConnectionRechecker {
   /** When each connection was accepted, ms since 1970. */
   readonly #open = new Map<TLSSocket, number>()
   readonly #intervalMs: number

@@ -1,6 +1,6 @@
 import { type ConnectionOptions, createSecureContext, type SecureContext } from 'node:tls'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
-import { systemAuthorities } from './system-authorities.js'
+import { systemCas } from './system-authorities.js'
 import { opensslCiphers, secureVersion, type TlsVersion } from './tls.js'
 import { type Trust, trustIn } from './trusted-authorities.js'
 
@@ -26,7 +26,7 @@ export function outgoingContext(pem: {
   readonly cert: string | Buffer | undefined
   readonly key: string | Buffer | undefined
 }): SecureContext {
-  const ca = pem.ca ?? systemAuthorities()
+  const ca = pem.ca ?? systemCas()
   return createSecureContext({
     ciphers: opensslCiphers([]),
     // As in Go, every certificate in the file is a trust anchor, even an intermediate CA.
@@ -46,7 +46,7 @@ export function outgoingTls(options: OutgoingTlsOptions): () => ConnectionOption
   const { certFile, keyFile, trustedCaFile, maxVersion } = options
   const pair = certFile === '' && keyFile === '' ? undefined : new ReloadedPair(certFile, keyFile)
   pair?.current()
-  const trustNow = trustIn(trustedCaFile, systemAuthorities)
+  const trustNow = trustIn(trustedCaFile, systemCas)
   const common: ConnectionOptions = {
     rejectUnauthorized: !options.skipVerification,
     minVersion: secureVersion(options.minVersion),

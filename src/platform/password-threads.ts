@@ -9,7 +9,7 @@ import { Worker } from 'node:worker_threads'
 import { isCallerGone, type WaitingCaller } from '../base/caller-gone.js'
 import type { CheckOutcome, HashOutcome, PasswordFailure, Passwords } from '../ports/passwords.js'
 import { builtProgram } from './built-program.js'
-import { RightPasswords } from './right-passwords.js'
+import { PasswordCache } from './right-passwords.js'
 import { setTimeout } from './timers.js'
 
 /** Thread limit. One CPU core is also left to the main thread. */
@@ -69,7 +69,7 @@ export class PasswordThreads implements Passwords {
   readonly #program: URL
   readonly #threads = new Set<Thread>()
   #waiting: PendingJob[] = []
-  readonly #cache = new RightPasswords()
+  readonly #cache = new PasswordCache()
   /** The callbacks of each check in flight, by digest. Identical checks share one job. */
   readonly #checksInFlight = new Map<string, ((result: Result) => void)[]>()
   #isClosed = false

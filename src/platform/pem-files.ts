@@ -78,7 +78,7 @@ export function assertPair(cert: string, key: string): void {
  * Throws if PEM data ends inside a block, as it does while the file is being written. Text after
  * the last block is allowed, unless it starts another block.
  */
-export function assertWhole(path: string, pem: string): void {
+export function assertCompletePem(path: string, pem: string): void {
   const begun = [...pem.matchAll(/^-----BEGIN /gm)].length
   const ended = [...pem.matchAll(/^-----END [^\n]*-----\r?$/gm)]
   const end = ended.at(-1)

@@ -22,6 +22,6 @@ function containerCpuLimit(read: (path: string) => string | undefined): number |
 }
 
 /** CPU cores available to this process, taking the container's limit into account. */
-export function processorCount(available = availableParallelism(), read = textOf): number {
+export function cpuCount(available = availableParallelism(), read = textOf): number {
   return Math.min(available, containerCpuLimit(read) ?? Number.POSITIVE_INFINITY)
 }

@@ -1,7 +1,7 @@
 import { createSecureContext } from 'node:tls'
 import { failureText } from '../base/failure-text.js'
 import type { Log } from '../ports/log.js'
-import { assertPair, assertWhole, fileStamp, readPath } from './pem-files.js'
+import { assertPair, assertCompletePem, fileStamp, readPath } from './pem-files.js'
 
 /** A certificate chain and its key, both in PEM. */
 export interface CertificatePair {
@@ -78,8 +78,8 @@ export class ReloadedPair {
     const pair = { cert: this.#certificate.content, key: this.#key.content }
     assertPair(pair.cert, pair.key)
     if (this.#current !== undefined) {
-      assertWhole(this.#certificate.path, pair.cert)
-      assertWhole(this.#key.path, pair.key)
+      assertCompletePem(this.#certificate.path, pair.cert)
+      assertCompletePem(this.#key.path, pair.key)
     }
     // `assertPair` parses only the first certificate. OpenSSL parses the rest of the chain too.
     createSecureContext(pair)

@@ -1,16 +1,16 @@
 import { createHmac, randomBytes } from 'node:crypto'
 
 /** How long an unused entry stays valid, ms: the lifetime of etcd's simple tokens. */
-export const RIGHT_PASSWORD_MS = 300_000
+export const PASSWORD_CACHE_TTL_MS = 300_000
 /** Cache capacity. The least recently used entry is evicted. */
-export const RIGHT_PASSWORDS_MAX = 1000
+export const PASSWORD_CACHE_ENTRIES_MAX = 1000
 
 /**
  * Caches recently verified passwords, to avoid one bcrypt per request. All clients log in again
  * when a member restarts, and the v2 API sends a password with every request. Only HMAC digests are
  * stored, under a key that never leaves this process.
  */
-export class RightPasswords {
+export class PasswordCache {
   readonly #key = randomBytes(32)
   readonly #nowMs: () => number
   /** Last use of each digest, least recent first. */
@@ -30,7 +30,7 @@ export class RightPasswords {
     const usedMs = this.#usedMs.get(digest)
     if (usedMs === undefined) return false
     this.#usedMs.delete(digest)
-    if (this.#nowMs() - usedMs > RIGHT_PASSWORD_MS) return false
+    if (this.#nowMs() - usedMs > PASSWORD_CACHE_TTL_MS) return false
     this.#usedMs.set(digest, this.#nowMs())
     return true
   }
@@ -38,6 +38,6 @@ export class RightPasswords {
   add(digest: string): void {
     this.#usedMs.set(digest, this.#nowMs())
     const [oldest] = this.#usedMs.keys()
-    if (oldest !== undefined && this.#usedMs.size > RIGHT_PASSWORDS_MAX) this.#usedMs.delete(oldest)
+    if (oldest !== undefined && this.#usedMs.size > PASSWORD_CACHE_ENTRIES_MAX) this.#usedMs.delete(oldest)
   }
 }

@@ -4,7 +4,7 @@ import { failureText } from '../base/failure-text.js'
 import { setServerContext, underlyingSocket } from '../runtime/tls-internals.js'
 import { HandshakeAlerts } from './handshake-alert.js'
 import { handshakeErrorText } from './handshake-error.js'
-import { LastingConnections } from './lasting-connections.js'
+import { ConnectionRechecker } from './lasting-connections.js'
 import type { TlsIdentity } from './tls.js'
 
 /** A rejected connection. The server closes the socket. */
@@ -37,12 +37,12 @@ function rejectionOf(socket: TLSSocket, reason: string): Rejection {
 }
 
 /** Periodically re-verifies the certificates of open connections, if configured. */
-function createRechecker(options: SecureServerOptions): LastingConnections | undefined {
+function createRechecker(options: SecureServerOptions): ConnectionRechecker | undefined {
   const { identity, onRejected } = options
   const { recheckIntervalMs: intervalMs = 0 } = identity.options
   if (intervalMs === 0 || !identity.asksForClientCertificate) return undefined
-  return new LastingConnections(intervalMs, (socket, sinceMs) => {
-    const reason = identity.lapse(socket, sinceMs)
+  return new ConnectionRechecker(intervalMs, (socket, sinceMs) => {
+    const reason = identity.reverifyClient(socket, sinceMs)
     if (reason === undefined) return
     onRejected(rejectionOf(socket, reason))
     socket.destroy()
@@ -82,11 +82,11 @@ export function createSecureServer(options: SecureServerOptions): Server {
     } else if (!socket.destroyed) onSecure(socket)
   }
   server.on('secureConnection', (socket) => {
-    const refusal = identity.refusal(socket)
+    const refusal = identity.verifyClient(socket)
     if (refusal !== undefined) {
       onRejected(rejectionOf(socket, refusal.reason))
       if (alerts === undefined) socket.destroy()
-      else alerts.refuse(socket, refusal.alert)
+      else alerts.reject(socket, refusal.alert)
       return
     }
     alerts?.accept(socket)

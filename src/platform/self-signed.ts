@@ -3,7 +3,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { writeWholeFile } from './whole-file.js'
+import { writeFileAtomically } from './whole-file.js'
 
 const YEAR_MS = 365 * 24 * 3600 * 1000
 /** Supported by every TLS client. etcd uses P-521, which Chromium rejects. */
@@ -64,8 +64,8 @@ export async function selfSignedCertificate(
   })
   const pkcs8 = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey))
   mkdirSync(options.directory, { recursive: true, mode: 0o700 })
-  writeWholeFile(certFile, `${certificate.toString('pem')}\n`, 0o644)
-  writeWholeFile(keyFile, pem('PRIVATE KEY', pkcs8), 0o600)
+  writeFileAtomically(certFile, `${certificate.toString('pem')}\n`, 0o644)
+  writeFileAtomically(keyFile, pem('PRIVATE KEY', pkcs8), 0o600)
   return { certFile, keyFile }
 }
 

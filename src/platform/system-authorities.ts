@@ -14,7 +14,7 @@ const BUNDLES = [
  * The system's trusted CAs in PEM, from SSL_CERT_FILE if that is set, as in Go. `undefined` if
  * there are none, in which case the built-in CAs of Node.js apply.
  */
-export function systemAuthorities(
+export function systemCas(
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): string | undefined {
   const given = environment.SSL_CERT_FILE ?? ''

@@ -17,7 +17,7 @@ export const systemClock: Clock = {
 const returned = Promise.resolve()
 
 /** `soon` runs in libuv's check phase, after the currently readable sockets have been read. */
-export const turnScheduler: Scheduler = {
+export const eventLoopScheduler: Scheduler = {
   soon: (work) => {
     setImmediate(work)
   },

@@ -12,13 +12,13 @@ import {
 
 import { opensslCipherName } from '../base/net/cipher-suites.js'
 import type { Log } from '../ports/log.js'
-import { endOf } from './certificate-end.js'
+import { expiryOf } from './certificate-end.js'
 import { nameProblem, namesOf } from './certificate-names.js'
-import { ClientVerdict, type Refusal } from './client-verdict.js'
+import { ClientVerifier, type VerificationFailure } from './client-verdict.js'
 import { connectTls } from './connect-tls.js'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
 import { RevocationList } from './revocation-list.js'
-import { systemAuthorities } from './system-authorities.js'
+import { systemCas } from './system-authorities.js'
 import { type Trust, trustIn } from './trusted-authorities.js'
 
 export type TlsVersion = 'TLS1.2' | 'TLS1.3'
@@ -108,7 +108,7 @@ export class TlsIdentity {
   readonly #trust: () => Trust
   #server: CachedContext | undefined
   #client: CachedContext | undefined
-  readonly #verifier: ClientVerdict
+  readonly #verifier: ClientVerifier
 
   /** Throws if a file cannot be read, or if certificate and key do not match. */
   constructor(options: TlsOptions) {
@@ -121,9 +121,9 @@ export class TlsIdentity {
         : new ReloadedPair(clientCertFile, clientKeyFile || keyFile, log)
     const { revocationListFile: list = '' } = options
     const needsSystemCas = options.clientCertAuth || !options.skipServerVerification
-    const fallback = needsSystemCas ? systemAuthorities : () => undefined
+    const fallback = needsSystemCas ? systemCas : () => undefined
     this.#trust = trustIn(options.trustedCaFile, fallback, log)
-    this.#verifier = new ClientVerdict({
+    this.#verifier = new ClientVerifier({
       trust: this.#trust,
       allowedCommonNames: options.allowedCommonNames ?? [],
       allowedHostnames: options.allowedHostnames ?? [],
@@ -164,13 +164,13 @@ export class TlsIdentity {
    * Why a client that completed its handshake is rejected, or `undefined`. If no client certificate
    * is required, every client is accepted.
    */
-  refusal(socket: TLSSocket): Refusal | undefined {
-    return this.asksForClientCertificate ? this.#verifier.refusal(socket) : undefined
+  verifyClient(socket: TLSSocket): VerificationFailure | undefined {
+    return this.asksForClientCertificate ? this.#verifier.verify(socket) : undefined
   }
 
   /** Why a client that connected at `sinceMs` must be disconnected, or `undefined`. */
-  lapse(socket: TLSSocket, sinceMs: number): string | undefined {
-    return this.#verifier.lapse(socket, sinceMs)
+  reverifyClient(socket: TLSSocket, sinceMs: number): string | undefined {
+    return this.#verifier.reverify(socket, sinceMs)
   }
 
   /** Options for one connection that we dial, with the newest good pair of files. */
@@ -199,10 +199,10 @@ export class TlsIdentity {
   }
 
   /** The earliest expiry among our own certificates, ms since 1970, and its file. */
-  firstEnd(): { readonly file: string; readonly endMs: number } {
+  earliestExpiry(): { readonly file: string; readonly endMs: number } {
     const { certFile, clientCertFile } = this.options
-    const server = { file: certFile, endMs: endOf(this.#pair.current()) }
-    const client = { file: clientCertFile, endMs: endOf(this.#clientPair.current()) }
+    const server = { file: certFile, endMs: expiryOf(this.#pair.current()) }
+    const client = { file: clientCertFile, endMs: expiryOf(this.#clientPair.current()) }
     return client.endMs < server.endMs ? client : server
   }
 

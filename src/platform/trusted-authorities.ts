@@ -3,7 +3,7 @@ import { createSecureContext } from 'node:tls'
 import { failureText } from '../base/failure-text.js'
 import type { Log } from '../ports/log.js'
 import { certificatesIn } from './certificate-path.js'
-import { assertWhole, fileStamp, readPath } from './pem-files.js'
+import { assertCompletePem, fileStamp, readPath } from './pem-files.js'
 
 /** An immutable set of trusted CAs. A reload creates a new object. */
 export class Trust {
@@ -26,7 +26,7 @@ export class Trust {
 }
 
 /** A file of trusted CAs that is reloaded when it changes. */
-export class TrustedAuthorities {
+export class TrustedCaFile {
   readonly #file: string
   readonly #log: Log | undefined
   #stamp: string
@@ -50,7 +50,7 @@ export class TrustedAuthorities {
       const stamp = fileStamp(this.#file)
       if (stamp === this.#stamp) return this.#current
       const pem = readPath(this.#file).toString('utf8')
-      assertWhole(this.#file, pem)
+      assertCompletePem(this.#file, pem)
       const next = new Trust(pem, Date.now())
       if (next.anchors.length === 0) throw new Error(`${this.#file} has no certificate`)
       createSecureContext({ ca: pem })
@@ -87,7 +87,7 @@ export function trustIn(
   log?: Log | undefined,
 ): () => Trust {
   if (file !== '') {
-    const caFile = new TrustedAuthorities(file, log)
+    const caFile = new TrustedCaFile(file, log)
     return () => caFile.current()
   }
   const trust = new Trust(fallback(), 0)

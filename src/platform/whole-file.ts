@@ -5,7 +5,7 @@ import { statPath } from './stat-path.js'
  * Writes a file atomically, even if the process crashes. A path that is not a regular file, such as
  * a terminal, is written directly. Throws system errors.
  */
-export function writeWholeFile(path: string, content: string, mode = 0o666): void {
+export function writeFileAtomically(path: string, content: string, mode = 0o666): void {
   const isFile = (name: string) => statPath(name)?.isFile()
   const found = isFile(path)
   if (found === false) {

@@ -49,7 +49,7 @@ export function holdSocket(socket: Socket): () => void {
 }
 
 /** Where the receiving thread connects, and the secret that authenticates it. */
-export interface SocketLineAddress {
+export interface SocketChannelAddress {
   readonly path: string
   readonly secret: string
 }
@@ -69,8 +69,8 @@ interface Outgoing {
 }
 
 /** The sending end of the channel. */
-export class SocketLine {
-  readonly address: SocketLineAddress
+export class SocketChannel {
+  readonly address: SocketChannelAddress
   readonly #server: Server
   readonly #onOpen: () => void
   readonly #onFailure: (error: Error) => void
@@ -184,7 +184,7 @@ function writeRequestType(): new () => WriteRequest {
  * read yet, or with undefined if the descriptor was lost. The result closes with the channel.
  */
 export function receiveSockets(
-  { path, secret }: SocketLineAddress,
+  { path, secret }: SocketChannelAddress,
   onSocket: (id: number, socket: Socket | undefined) => void,
 ): Socket {
   const handle = new (pipeType())(WITH_DESCRIPTORS)

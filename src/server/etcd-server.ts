@@ -15,7 +15,7 @@ import { HealthService } from '../net/grpc/health.js'
 import type { PeerTransport } from '../net/peer/peer-transport.js'
 import { nodeDisk } from '../platform/disk.js'
 import type { TableThreads } from '../platform/leveldb/table-threads.js'
-import { systemClock, systemEntropy, turnScheduler } from '../platform/system.js'
+import { systemClock, systemEntropy, eventLoopScheduler } from '../platform/system.js'
 import { sleep } from '../platform/timers.js'
 import type { Clock, Entropy } from '../ports/clock.js'
 import type { Disk } from '../ports/disk.js'
@@ -121,7 +121,7 @@ export class EtcdServer {
   readonly #entropy: Entropy
   readonly #health = new HealthService()
   readonly #traffic: AppendTraffic
-  readonly #timers = new ServerTimers(turnScheduler)
+  readonly #timers = new ServerTimers(eventLoopScheduler)
   readonly #closers: Closers
   readonly #clientPort: ClientPort
   readonly #peerPort: PeerPort

@@ -4,7 +4,7 @@ import type { PeerCertificate } from 'node:tls'
 import { expect, test } from 'vitest'
 import {
   addressProblem,
-  isFor,
+  matchesHost,
   nameProblem,
   namesOf,
 } from '../../src/platform/certificate-names.js'
@@ -38,7 +38,7 @@ test.each([
   [names(['10.0.0.1']), '10.0.0.1', false],
   [names([], [], 'a.example'), 'a.example', false],
 ])('%j is for %s: %s', (certificate, host, isSo) => {
-  expect(isFor(certificate, host)).toBe(isSo)
+  expect(matchesHost(certificate, host)).toBe(isSo)
 })
 
 test('one of the allowed names must be there', () => {

@@ -3,19 +3,19 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { writeWholeFile } from '../../src/platform/whole-file.js'
+import { writeFileAtomically } from '../../src/platform/whole-file.js'
 
 test('a file is replaced at the end, and stays when that fails', () => {
   const folder = mkdtempSync(join(tmpdir(), 'whole-file-'))
   const path = join(folder, 'page')
-  writeWholeFile(path, 'first', 0o600)
-  writeWholeFile(path, 'second', 0o600)
+  writeFileAtomically(path, 'first', 0o600)
+  writeFileAtomically(path, 'second', 0o600)
   expect([readFileSync(path, 'utf8'), statSync(path).mode & 0o777]).toEqual(['second', 0o600])
   mkdirSync(`${path}.part`)
-  expect(() => writeWholeFile(path, 'third')).toThrow()
+  expect(() => writeFileAtomically(path, 'third')).toThrow()
   expect(readFileSync(path, 'utf8')).toBe('second')
   rmSync(`${path}.part`, { recursive: true, force: true })
-  writeWholeFile('/dev/null', 'what is no file is written to')
+  writeFileAtomically('/dev/null', 'what is no file is written to')
   expect([readdirSync(folder), statSync('/dev/null').isFile()]).toEqual([['page'], false])
   rmSync(folder, { recursive: true })
 })

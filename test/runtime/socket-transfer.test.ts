@@ -2,7 +2,7 @@
 // this thread to itself, real sockets, and an answer that only the receiver can give.
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
-import { receiveSockets, SocketLine } from '../../src/runtime/socket-transfer.js'
+import { receiveSockets, SocketChannel } from '../../src/runtime/socket-transfer.js'
 
 const open: { destroy(): void }[] = []
 const servers: Server[] = []
@@ -11,9 +11,9 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close()
 })
 
-async function openLine(onSocket: Parameters<typeof receiveSockets>[1]): Promise<SocketLine> {
-  const line = await new Promise<SocketLine>((resolve, reject) => {
-    const made: SocketLine = new SocketLine(() => resolve(made), reject)
+async function openLine(onSocket: Parameters<typeof receiveSockets>[1]): Promise<SocketChannel> {
+  const line = await new Promise<SocketChannel>((resolve, reject) => {
+    const made: SocketChannel = new SocketChannel(() => resolve(made), reject)
     open.push(receiveSockets(made.address, onSocket))
   })
   open.push({ destroy: () => line.close() })
@@ -21,7 +21,7 @@ async function openLine(onSocket: Parameters<typeof receiveSockets>[1]): Promise
 }
 
 /** What clients read after they have said something to a server whose connections go through `line`. */
-async function askThrough(line: SocketLine, texts: readonly string[]): Promise<readonly string[]> {
+async function askThrough(line: SocketChannel, texts: readonly string[]): Promise<readonly string[]> {
   const server = createServer({ pauseOnConnect: true }, (socket) => {
     // The id is the client's port, so that the receiver can check it against the socket.
     const id = 0xffff_0000 + (socket.remotePort ?? 0)

@@ -1,5 +1,5 @@
 import { connect, isIP, type Socket } from 'node:net'
-import { DIAL_TEXTS } from '../../net/peer/dial-texts.js'
+import { DIAL_ERROR_MESSAGES } from '../../net/peer/dial-texts.js'
 import { handshakeErrorText } from '../../platform/handshake-error.js'
 import { monotonicMs } from '../../platform/timers.js'
 import { CANCELLED, onDeadline } from '../deadline.js'
@@ -30,7 +30,7 @@ function dialText({ name, address }: Endpoint, error: Error): string {
   const { code = '', hostname, address: ip, port, message } = error as SystemError
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return `dial tcp: lookup ${hostname}: no such host`
-  const why = DIAL_TEXTS[code] ?? message
+  const why = DIAL_ERROR_MESSAGES[code] ?? message
   if ('path' in address) return `dial unix ${name}: ${why}`
   const where = ip === undefined ? name : ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
   return `dial tcp ${where}: ${why}`

@@ -1,6 +1,6 @@
 import { joinHostPort } from '../../base/net/host-port.js'
 import { networkErrorText } from '../../net/peer/dial.js'
-import { addressOf } from '../../platform/name-address.js'
+import { resolveHost } from '../../platform/name-address.js'
 import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import type { ResolveHost } from './initial-cluster.js'
@@ -27,7 +27,7 @@ export const dnsResolver =
   ): ResolveHost =>
   async (hostAndPort) => {
     const { intervalMs = RETRY_INTERVAL_MS } = options
-    const find = options.find ?? addressOf
+    const find = options.find ?? resolveHost
     const split = splitHostPort(hostAndPort)
     if (split.kind === 'refused') throw new Error(split.reason)
     const { host, port } = split.value

@@ -4,7 +4,7 @@ import { parseExactJson } from '../../base/format/go-json.js'
 import { type ClusterId, clusterId, type MemberId, memberId, parseHexId } from '../../base/ids.js'
 import type { DialOptions } from './dial.js'
 import { MEMBER_ID_HEADER } from './peer-headers.js'
-import { callPeer, type PeerAnswer } from './peer-request.js'
+import { callPeer, type PeerResponse } from './peer-request.js'
 
 /** These responses are small; even a cluster of 1,000 members stays far below this limit. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
@@ -37,7 +37,7 @@ export interface RemoteVersions {
   readonly etcdcluster: string
 }
 
-async function get(url: string, path: string, options: CallOptions): Promise<PeerAnswer> {
+async function get(url: string, path: string, options: CallOptions): Promise<PeerResponse> {
   const { timeoutMs } = options
   const response = await callPeer({
     url: new URL(url),

@@ -3,18 +3,18 @@ import type { Clock } from '../../ports/clock.js'
 import type { Message } from '../../wire/raftpb.js'
 
 /** Maximum delay of a commit update, ms. */
-export const NOTICE_HOLD_MS = 3
+export const COMMIT_DELAY_MS = 3
 /**
  * Number of updates sent without delay after too many delayed ones timed out: a client may be
  * waiting for each.
  */
-export const PROMPT_NOTICES = 100
+export const UNDELAYED_UPDATES = 100
 /** Up to this share of delayed updates may time out merely because a busy machine pauses. */
 const TIMEOUT_SHARE_MAX = 0.2
 /** Weight of the latest delayed update in the moving average of that share. */
 const LATEST_WEIGHT = 1 / 16
 
-export interface CommitNoticesOptions {
+export interface CommitCoalescerOptions {
   readonly clock: Clock
   /** Writes an append to the peer's stream; `nowMs` is the current time. */
   readonly send: (message: Message, nowMs: number) => void
@@ -34,8 +34,8 @@ export interface CommitNoticesOptions {
  * States: empty ↔ holding one update. Message order is preserved: any message that does not replace
  * the update, including a ReadIndex response, is sent after it.
  */
-export class CommitNotices {
-  readonly #options: CommitNoticesOptions
+export class CommitCoalescer {
+  readonly #options: CommitCoalescerOptions
   #held: Message | undefined
   #heldAtMs = 0
   #timer: NodeJS.Timeout | undefined
@@ -48,7 +48,7 @@ export class CommitNotices {
   /** Progress of the follower's last forwarded proposal. */
   #proposal: 'arrived' | 'sent' | 'committed' = 'committed'
 
-  constructor(options: CommitNoticesOptions) {
+  constructor(options: CommitCoalescerOptions) {
     this.#options = options
   }
 
@@ -62,7 +62,7 @@ export class CommitNotices {
       this.#held = undefined
     }
     if (message.entries.length > 0) {
-      this.#isSteady = nowMs - this.#lastUpdateMs <= NOTICE_HOLD_MS
+      this.#isSteady = nowMs - this.#lastUpdateMs <= COMMIT_DELAY_MS
       if (this.#proposal === 'arrived') this.#proposal = 'sent'
       this.#options.send(message, nowMs)
       return
@@ -76,7 +76,7 @@ export class CommitNotices {
     }
     this.#held = message
     this.#heldAtMs = nowMs
-    this.#timer ??= setTimeout(() => this.#onTimer(), NOTICE_HOLD_MS)
+    this.#timer ??= setTimeout(() => this.#onTimer(), COMMIT_DELAY_MS)
   }
 
   /**
@@ -104,13 +104,13 @@ export class CommitNotices {
   #onTimer(): void {
     this.#timer = undefined
     if (this.#held === undefined) return
-    const leftMs = this.#heldAtMs + NOTICE_HOLD_MS - this.#options.clock.monotonicMs()
+    const leftMs = this.#heldAtMs + COMMIT_DELAY_MS - this.#options.clock.monotonicMs()
     if (leftMs > 0) {
       this.#timer = setTimeout(() => this.#onTimer(), leftMs)
       return
     }
     this.#timeoutShare += (1 - this.#timeoutShare) * LATEST_WEIGHT
-    if (this.#timeoutShare > TIMEOUT_SHARE_MAX) this.#undelayedLeft = PROMPT_NOTICES
+    if (this.#timeoutShare > TIMEOUT_SHARE_MAX) this.#undelayedLeft = UNDELAYED_UPDATES
     this.flush()
   }
 }

@@ -1,5 +1,5 @@
 /** Go's messages for dial errors, by Node.js error code. */
-export const DIAL_TEXTS: Readonly<Record<string, string>> = {
+export const DIAL_ERROR_MESSAGES: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connect: connection refused',
   EHOSTUNREACH: 'connect: no route to host',
   ENETUNREACH: 'connect: network is unreachable',

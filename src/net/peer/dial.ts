@@ -4,7 +4,7 @@ import { connect, isIP, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
-import { DIAL_TEXTS } from './dial-texts.js'
+import { DIAL_ERROR_MESSAGES } from './dial-texts.js'
 
 /**
  * Read buffer shared by all plaintext connections; its content is consumed before the next read. It
@@ -92,7 +92,7 @@ export function networkErrorText(error: Error): string {
   }
   const where = address === undefined ? '' : ` ${address}${port === undefined ? '' : `:${port}`}`
   const isDial = syscall === 'connect' || code === 'ECONNREFUSED'
-  const dialText = isDial ? DIAL_TEXTS[code ?? ''] : undefined
+  const dialText = isDial ? DIAL_ERROR_MESSAGES[code ?? ''] : undefined
   if (dialText !== undefined) return `dial tcp${where}: ${dialText}`
   switch (code) {
     case 'ECONNRESET':

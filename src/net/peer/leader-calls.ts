@@ -11,7 +11,7 @@ import {
   LeaseTimeToLiveResponse,
 } from '../../wire/rpc.js'
 import type { CallOptions } from './cluster-discovery.js'
-import { callPeer, type PeerAnswer } from './peer-request.js'
+import { callPeer, type PeerResponse } from './peer-request.js'
 
 /** The endpoint where a member reports the peers it has not heard from recently. Not in etcd. */
 export const SILENCES_PATH = '/members/silences'
@@ -58,7 +58,7 @@ async function requestFromAny(
 ): Promise<Buffer> {
   let last: DaemonError = new DaemonError('NO_LEADER')
   for (const url of urls) {
-    let reply: PeerAnswer
+    let reply: PeerResponse
     try {
       reply = await callPeer({
         url: new URL(url),

@@ -17,7 +17,7 @@ export const SNAPSHOTS_MAX = 16
 /** Maximum number of non-member senders whose URLs are remembered. */
 export const REMOTES_MAX = 64
 /** Maximum size of the response headers of a stream request. */
-export const RESPONSE_HEAD_BYTES_MAX = 16 * 1024
+export const RESPONSE_HEADER_BYTES_MAX = 16 * 1024
 /** Maximum size of the body of an error response. */
 export const ERROR_BODY_BYTES_MAX = 4096
 
@@ -69,4 +69,4 @@ export const PEER_TIMINGS: PeerTimings = {
 /**
  * Idle checks per `streamIdleMs`. A stream is closed when more consecutive checks find no new data.
  */
-export const SILENCE_LOOKS = 2
+export const IDLE_CHECKS = 2

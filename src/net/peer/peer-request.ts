@@ -22,7 +22,7 @@ export function openPeerRequest(
   return request({ method, path, headers: { Host: url.host, ...headers }, ...connection })
 }
 
-export interface PeerAnswer {
+export interface PeerResponse {
   readonly status: number
   readonly headers: IncomingMessage['headers']
   readonly body: Buffer
@@ -46,14 +46,14 @@ export interface PeerCall {
  * One request and its whole response. Rejects with Go's wording of network failures. An idempotent
  * request is retried once if a keep-alive connection is reset.
  */
-export function callPeer(call: PeerCall, isRetry = false): Promise<PeerAnswer> & { abort(): void } {
+export function callPeer(call: PeerCall, isRetry = false): Promise<PeerResponse> & { abort(): void } {
   const { body, isIdempotent = isReadMethod(call.method) } = call
   const outgoing = openPeerRequest(call.url, {
     ...call,
     headers: { ...call.headers, ...(body === undefined ? {} : { 'Content-Length': body.length }) },
   })
   let abortRetry: (() => void) | undefined
-  const result = new Promise<PeerAnswer>((resolve, reject) => {
+  const result = new Promise<PeerResponse>((resolve, reject) => {
     const timer = setTimeout(() => outgoing.destroy(new Error('i/o timeout')), call.timeoutMs)
     const fail = (error: Error): void => {
       clearTimeout(timer)

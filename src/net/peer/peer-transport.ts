@@ -9,7 +9,7 @@ import { SharedEntries } from './frame-encoder.js'
 import { Peer, Remote } from './peer.js'
 import type { PeerContext, PeerTransportOptions } from './peer-context.js'
 import { PeerHandler } from './peer-handler.js'
-import { PEER_TIMINGS, REMOTES_MAX, SILENCE_LOOKS, SNAPSHOTS_MAX } from './peer-limits.js'
+import { PEER_TIMINGS, REMOTES_MAX, IDLE_CHECKS, SNAPSHOTS_MAX } from './peer-limits.js'
 import { SharedInterval } from './shared-interval.js'
 
 function createContext(
@@ -23,7 +23,7 @@ function createContext(
     ...transport,
     timings,
     linkHeartbeats: new SharedInterval(timings.linkHeartbeatMs),
-    idleChecks: new SharedInterval(timings.streamIdleMs / SILENCE_LOOKS),
+    idleChecks: new SharedInterval(timings.streamIdleMs / IDLE_CHECKS),
     unsent: new FlushQueue(),
     idText: idToHex(options.id),
     clusterIdText: idToHex(options.clusterId),

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
-import { CommitNotices } from './commit-notices.js'
+import { CommitCoalescer } from './commit-notices.js'
 import type { PeerAgent } from './dial.js'
 import type { SharedEntries } from './frame-encoder.js'
 import { areDifferentHistories, type HistoryId, UNKNOWN_HISTORY } from './history-id.js'
@@ -64,7 +64,7 @@ export class Peer {
   readonly #readers: readonly StreamReader[]
   readonly #pipeline: Pipeline
   readonly #snapshots: SnapshotSender
-  readonly #commits: CommitNotices
+  readonly #commits: CommitCoalescer
   #prober: Prober
   /** The history id that the peer sent when it last opened a stream. */
   #history = UNKNOWN_HISTORY
@@ -83,7 +83,7 @@ export class Peer {
       append: new StreamWriter({ ...common, shared, kind: 'append' }),
       message: new StreamWriter({ ...common, shared, kind: 'message' }),
     }
-    this.#commits = new CommitNotices({
+    this.#commits = new CommitCoalescer({
       clock: context.clock,
       // Without a stream the commit update is dropped; heartbeats carry the commit index too.
       send: (message, nowMs) => {

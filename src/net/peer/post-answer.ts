@@ -3,7 +3,7 @@ import { idToHex, type MemberId } from '../../base/ids.js'
 import { CLUSTER_ID_MISMATCH, INCOMPATIBLE_VERSION } from './compatibility.js'
 import type { PeerContext } from './peer-context.js'
 
-export interface PostAnswer {
+export interface PostResponse {
   /** The original sender of the posted message: Raft also forwards messages of other members. */
   readonly sender: MemberId
   readonly status: number
@@ -17,7 +17,7 @@ export interface PostAnswer {
 export function postFailure(
   context: PeerContext,
   to: MemberId,
-  response: PostAnswer,
+  response: PostResponse,
 ): string | undefined {
   const peer = idToHex(to)
   switch (response.status) {
@@ -55,6 +55,6 @@ export function postFailure(
  * member, or one meant for the previous member at that address. (etcd's senders assume that it
  * does, and exit.)
  */
-function isAboutUs({ id }: PeerContext, { sender, body }: PostAnswer): boolean {
+function isAboutUs({ id }: PeerContext, { sender, body }: PostResponse): boolean {
   return sender === id && !body.includes('mismatch member')
 }

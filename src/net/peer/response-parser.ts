@@ -1,5 +1,5 @@
 import { StreamFormatError } from './frame-decoder.js'
-import { RESPONSE_HEAD_BYTES_MAX } from './peer-limits.js'
+import { RESPONSE_HEADER_BYTES_MAX } from './peer-limits.js'
 
 export interface ResponseSink {
   /** The status line and the headers (names in lower case). */
@@ -84,7 +84,7 @@ export class ResponseParser {
     let at = start
     while (at < bytes.length) {
       this.#headerText += String.fromCharCode(bytes[at++] ?? 0)
-      if (this.#headerText.length > RESPONSE_HEAD_BYTES_MAX) {
+      if (this.#headerText.length > RESPONSE_HEADER_BYTES_MAX) {
         throw new StreamFormatError('net/http: server response headers exceeded limit')
       }
       if (this.#headerText.endsWith('\r\n\r\n')) {

@@ -18,7 +18,7 @@ import { MessageFrameDecoder } from './message-frames.js'
 import { admit } from './message-gate.js'
 import type { PeerContext } from './peer-context.js'
 import { peerHeaders } from './peer-headers.js'
-import { ERROR_BODY_BYTES_MAX, SILENCE_LOOKS } from './peer-limits.js'
+import { ERROR_BODY_BYTES_MAX, IDLE_CHECKS } from './peer-limits.js'
 import type { PeerStatus } from './peer-status.js'
 import { ResponseParser, type ResponseSink } from './response-parser.js'
 import { STREAM_NAMES, STREAM_PATHS, type StreamKind } from './stream-kind.js'
@@ -161,7 +161,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
   #checkIdle(socket: Socket): void {
     if (socket.connecting) return
     this.#idleCheckCount++
-    if (this.#idleCheckCount > SILENCE_LOOKS) socket.destroy(new Error('i/o timeout'))
+    if (this.#idleCheckCount > IDLE_CHECKS) socket.destroy(new Error('i/o timeout'))
   }
 
   #requestText(): string {

@@ -7,7 +7,7 @@ import { type FilesOfLevel, type FrozenFiles, freezeFiles } from './frozen-files
  * Messages from the worker: the file's length, then one chunk per request, then the end with the
  * SHA-256 of all chunks.
  */
-export type DatabaseNews =
+export type ExportMessage =
   | { readonly kind: 'planned'; readonly bytes: number }
   | { readonly kind: 'part'; readonly part: Uint8Array }
   | { readonly kind: 'end'; readonly sum: Uint8Array }
@@ -49,7 +49,7 @@ export class DatabaseThread implements DatabaseFile {
     })
     this.#worker.unref()
     this.#planned = new Promise((resolve, reject) => {
-      this.#worker.on('message', (message: DatabaseNews) => {
+      this.#worker.on('message', (message: ExportMessage) => {
         if (message.kind === 'part') this.#receive(message.part)
         else if (message.kind === 'end') {
           this.#sum = message.sum

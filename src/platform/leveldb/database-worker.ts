@@ -4,13 +4,13 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../base/invariant.js'
 import { BUCKETS, bucketByte } from '../../store/backend/buckets.js'
 import { planDatabase } from '../../store/bolt/database-writer.js'
-import type { DatabaseNews } from './database-thread.js'
+import type { ExportMessage } from './database-thread.js'
 import type { FrozenFiles } from './frozen-files.js'
 import { FrozenRows } from './frozen-rows.js'
 
 invariant(parentPort !== null, 'runs as a worker thread')
 const port = parentPort
-const send = (message: DatabaseNews, transfer: readonly ArrayBuffer[] = []): void =>
+const send = (message: ExportMessage, transfer: readonly ArrayBuffer[] = []): void =>
   port.postMessage(message, transfer)
 
 const rows = new FrozenRows(workerData as FrozenFiles, bucketByte(BUCKETS[0]))

@@ -17,7 +17,7 @@ async function syncFile(path: string): Promise<void> {
  * while the previous log may not have been flushed to a table yet. A power failure would then lose
  * changes that precede the synced ones.
  */
-export async function syncFormerLogs(directory: string): Promise<void> {
+export async function syncOlderLogs(directory: string): Promise<void> {
   // Directories are placeholders of deleted logs: see `ObsoleteFiles`.
   const logs = (await readdir(directory, { withFileTypes: true }))
     .filter((entry) => !entry.isDirectory() && LOG.test(entry.name))

@@ -6,10 +6,10 @@ import { databaseEntries } from '../../store/backend/database-entries.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { readAhead } from '../read-ahead.js'
 import { buildLevel } from './level-builder.js'
-import type { TakenFile } from './take-over-thread.js'
+import type { ImportSource } from './take-over-thread.js'
 
 invariant(parentPort !== null, 'runs as a worker thread')
-const { path, bytes, index, directory } = workerData as TakenFile & { readonly directory: string }
+const { path, bytes, index, directory } = workerData as ImportSource & { readonly directory: string }
 const file = openSync(path, 'r')
 try {
   const from = new BoltFile(readAhead(file, { path, bytes }), bytes)

@@ -2,15 +2,15 @@ import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
-import { checkTable, type Damage, scanLog, sequencesOf } from './level-format.js'
+import { checkTable, type Corruption, scanLog, sequencesOf } from './level-format.js'
 import { type Manifest, readManifest } from './manifest-reader.js'
 import { splitKeysOf } from './split-keys.js'
 
 /** The backend cannot be opened without data loss. The message says where, why and what to do. */
-export class StoreDamaged extends Error {
+export class BackendCorrupt extends Error {
   override readonly name = 'BackendCorrupt'
 
-  constructor(path: string, { offset, why }: Damage) {
+  constructor(path: string, { offset, why }: Corruption) {
     super(`store: ${path} at offset ${offset}: ${why}; ${REPLACE_MEMBER_HINT}`)
   }
 }
@@ -49,7 +49,7 @@ export function checkLevelDirectory(disk: Disk, directory: string, log?: Log): C
   if (!names.includes(CURRENT)) {
     // A database whose creation was interrupted has no logs or tables yet.
     if (files.length === 0) return { tables: [], splitKeys: [], wasCut: false }
-    throw new StoreDamaged(`${directory}/${CURRENT}`, { offset: 0, why: 'the file is missing' })
+    throw new BackendCorrupt(`${directory}/${CURRENT}`, { offset: 0, why: 'the file is missing' })
   }
   const manifest = manifestOf(disk, directory, names)
   const tables = [...manifest.tables].map(([number, bytes]) =>
@@ -84,14 +84,14 @@ function manifestOf(disk: Disk, directory: string, names: readonly string[]): Ma
   const current = `${directory}/${CURRENT}`
   const text = latin1FromBytes(disk.read(current))
   const name = /^(MANIFEST-\d+)\n$/.exec(text)?.[1]
-  if (name === undefined) throw new StoreDamaged(current, { offset: 0, why: 'names no manifest' })
+  if (name === undefined) throw new BackendCorrupt(current, { offset: 0, why: 'names no manifest' })
   const path = `${directory}/${name}`
-  if (!names.includes(name)) throw new StoreDamaged(path, { offset: 0, why: 'the file is missing' })
+  if (!names.includes(name)) throw new BackendCorrupt(path, { offset: 0, why: 'the file is missing' })
   const { records, goodEnd, damage } = scanLog(disk.read(path))
-  if (damage !== undefined) throw new StoreDamaged(path, damage)
+  if (damage !== undefined) throw new BackendCorrupt(path, damage)
   const manifest = records.length === 0 ? undefined : readManifest(records)
   if (manifest === undefined) {
-    throw new StoreDamaged(path, { offset: goodEnd, why: 'the list of files cannot be read' })
+    throw new BackendCorrupt(path, { offset: goodEnd, why: 'the list of files cannot be read' })
   }
   return manifest
 }
@@ -105,28 +105,28 @@ function tableFile(
   const name = names.find((one) => Number(TABLE.exec(one)?.[1] ?? -1) === table.number)
   if (name === undefined) {
     const path = `${directory}/${String(table.number).padStart(6, '0')}.ldb`
-    throw new StoreDamaged(path, { offset: 0, why: 'the file is missing' })
+    throw new BackendCorrupt(path, { offset: 0, why: 'the file is missing' })
   }
   const path = `${directory}/${name}`
   const size = disk.stat(path)?.bytes ?? 0
   if (size !== table.bytes) {
     const why = `the file has ${size} bytes instead of ${table.bytes}`
-    throw new StoreDamaged(path, { offset: Math.min(size, table.bytes), why })
+    throw new BackendCorrupt(path, { offset: Math.min(size, table.bytes), why })
   }
   return { path, bytes: size }
 }
 
 /** Verifies the blocks of a table: about 1 s per GB. */
-export function checkTableContent(path: string, content: Uint8Array): StoreDamaged | undefined {
+export function checkTableContent(path: string, content: Uint8Array): BackendCorrupt | undefined {
   const damage = checkTable(content)
-  return damage === undefined ? undefined : new StoreDamaged(path, damage)
+  return damage === undefined ? undefined : new BackendCorrupt(path, damage)
 }
 
 interface CorruptLog {
   readonly path: string
   readonly content: Uint8Array
   readonly goodEnd: number
-  readonly damage: Damage
+  readonly damage: Corruption
 }
 
 /** Truncates a log before its first corrupt record. */

@@ -14,12 +14,12 @@ import type { Log } from '../../ports/log.js'
 import { UNUSED_RANGE } from '../../store/backend/buckets.js'
 import { complete, completeVoid } from './completions.js'
 import { DatabaseThread } from './database-thread.js'
-import { syncFormerLogs } from './former-logs.js'
+import { syncOlderLogs } from './former-logs.js'
 import { type FilesOfLevel, freezeFiles } from './frozen-files.js'
 import { FrozenLevel } from './frozen-level.js'
 import { FrozenRows } from './frozen-rows.js'
 import { type Database, LevelIterator } from './level-iterator.js'
-import { ManyReads } from './many-reads.js'
+import { BatchReader } from './many-reads.js'
 import { ObsoleteFiles, type ObsoleteFilesOptions } from './obsolete-files.js'
 
 /** Methods that only `level`'s Node.js class has. Its typings also cover browsers. */
@@ -57,7 +57,7 @@ export class LevelEngine implements KeyValueEngine {
   readonly #database: Database
   readonly #native: NativeDatabase
   readonly #hooks: EngineHooks
-  readonly #manyReads: ManyReads
+  readonly #manyReads: BatchReader
   readonly #obsolete: ObsoleteFiles | undefined
   readonly #threads = new Set<DatabaseThread>()
   #isClosing = false
@@ -71,7 +71,7 @@ export class LevelEngine implements KeyValueEngine {
     this.#database = database
     this.#native = database as unknown as NativeDatabase
     this.#hooks = hooks
-    this.#manyReads = new ManyReads(database)
+    this.#manyReads = new BatchReader(database)
     // LevelDB deletes obsolete files after each flush, and flushes before any manual compaction.
     this.#obsolete =
       hooks.retention &&
@@ -143,7 +143,7 @@ export class LevelEngine implements KeyValueEngine {
   }
 
   #compact({ start, end }: EngineRange): Promise<void> {
-    return this.#manyReads.besideCompaction(() => this.#native.compactRange(start, end))
+    return this.#manyReads.runCompaction(() => this.#native.compactRange(start, end))
   }
 
   close(done: Completion): void {
@@ -200,7 +200,7 @@ interface RawBatch {
 class LevelBatch implements EngineBatch {
   readonly #batch: ReturnType<Database['batch']>
   readonly #raw: RawBatch
-  readonly #manyReads: ManyReads
+  readonly #manyReads: BatchReader
   readonly #hooks: EngineHooks
   readonly #obsolete: ObsoleteFiles | undefined
   #valueBytes = 0
@@ -209,7 +209,7 @@ class LevelBatch implements EngineBatch {
 
   constructor(
     database: Database,
-    manyReads: ManyReads,
+    manyReads: BatchReader,
     hooks: EngineHooks,
     obsolete?: ObsoleteFiles,
   ) {
@@ -240,7 +240,7 @@ class LevelBatch implements EngineBatch {
     this.#obsolete?.beforeWrite(this.#valueBytes + this.count * CHANGE_BYTES)
     const written = this.#manyReads.beforeWrite(write).then(async () => {
       this.#obsolete?.poll()
-      if (sync) await syncFormerLogs(directory)
+      if (sync) await syncOlderLogs(directory)
       onWritten?.(performance.now() - startedMs)
     })
     completeVoid(written, done)

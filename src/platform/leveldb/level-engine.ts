@@ -21,10 +21,10 @@ import { buildLevel } from './level-builder.js'
 import { checkLevelDirectory } from './level-check.js'
 import { LevelEngine, type OnWritten } from './level-database.js'
 import { overheadOf } from './level-overhead.js'
-import { writeAgain } from './split-keys.js'
+import { rewriteKeys } from './split-keys.js'
 import { TableChecks } from './table-checks.js'
 import type { TableThreads } from './table-threads.js'
-import { type TakenFile, TakeOverThread } from './take-over-thread.js'
+import { type ImportSource, ImportThread } from './take-over-thread.js'
 
 type Database = Level<Uint8Array, Uint8Array>
 
@@ -68,7 +68,7 @@ export class LevelEngines implements KeyValueEngines {
   #changed: Promise<unknown> = Promise.resolve()
   readonly #opened = new Set<Database>()
   /** The current or most recent import thread. */
-  #thread: TakeOverThread | undefined
+  #thread: ImportThread | undefined
   /** Databases that were just written and synced, and need no verification. */
   readonly #justBuilt = new Set<string>()
   #isClosed = false
@@ -138,14 +138,14 @@ export class LevelEngines implements KeyValueEngines {
    * engine must not exist. Returns undefined if a thread is not worthwhile. Rejects on any failure;
    * falling back to `build` then gives the precise error.
    */
-  buildInThread(name: string, file: TakenFile): Promise<number> | undefined {
+  buildInThread(name: string, file: ImportSource): Promise<number> | undefined {
     // A thread needs as much memory as a small database.
     if (this.#memory !== undefined || file.bytes < THREAD_BYTES_MIN) return undefined
     return this.#change(name, async () => {
       const directory = join(this.#parent, name)
       await mkdir(directory, { recursive: true, mode: 0o700 })
       if (this.#isClosed) throw new Error('store: closed')
-      const thread = new TakeOverThread(directory, file)
+      const thread = new ImportThread(directory, file)
       this.#thread = thread
       const count = await thread.built
         .finally(() => thread.end())
@@ -176,7 +176,7 @@ export class LevelEngines implements KeyValueEngines {
 
   rename(from: string, to: string, done: Completion): void {
     const moved = this.#change(from, async () => {
-      await this.#checks.giveUp(join(this.#parent, from))
+      await this.#checks.cancel(join(this.#parent, from))
       await rename(join(this.#parent, from), join(this.#parent, to))
       await this.#sync()
       if (this.#justBuilt.delete(from)) this.#justBuilt.add(to)
@@ -187,7 +187,7 @@ export class LevelEngines implements KeyValueEngines {
   destroy(name: string, done: Completion): void {
     const removed = this.#change(name, async () => {
       this.#justBuilt.delete(name)
-      await this.#checks.giveUp(join(this.#parent, name))
+      await this.#checks.cancel(join(this.#parent, name))
       await rm(join(this.#parent, name), { recursive: true, force: true })
       await this.#sync()
     })
@@ -232,7 +232,7 @@ export class LevelEngines implements KeyValueEngines {
       const hint = why.startsWith('Corruption') ? `; ${REPLACE_MEMBER_HINT}` : ''
       throw new Error(`store: cannot open ${directory}: ${why}${hint}`, { cause: error })
     }
-    await writeAgain(database, checked.splitKeys)
+    await rewriteKeys(database, checked.splitKeys)
     const overheadBytes = await overheadOf(directory)
     this.#openNames.add(name)
     const onClosed = (): unknown => this.#openNames.delete(name)

@@ -18,7 +18,7 @@ export const TABLE_MAGIC = 0xdb4775248b80fb57n
 const MASK_DELTA = 0xa282ead8
 
 /** Where a file is corrupt, and why. */
-export interface Damage {
+export interface Corruption {
   readonly offset: number
   readonly why: string
 }
@@ -29,7 +29,7 @@ export interface LogScan {
   /** Offset after the last intact record. */
   readonly goodEnd: number
   /** Undefined if the log ends at a record boundary, or inside a record (a torn write). */
-  readonly damage: Damage | undefined
+  readonly damage: Corruption | undefined
 }
 
 /** LevelDB masks stored checksums, because they may be covered by another checksum. */
@@ -49,7 +49,7 @@ export function scanLog(bytes: Uint8Array): LogScan {
   const records: Uint8Array[] = []
   let parts: Uint8Array[] = []
   let goodEnd = 0
-  const stop = (damage?: Damage): LogScan => ({ records, goodEnd, damage })
+  const stop = (damage?: Corruption): LogScan => ({ records, goodEnd, damage })
   for (let at = 0; at < bytes.length; ) {
     const left = LOG_BLOCK_BYTES - (at % LOG_BLOCK_BYTES)
     if (left < RECORD_HEADER_BYTES) {
@@ -187,7 +187,7 @@ export function logChanges(record: Uint8Array): readonly LogChange[] {
 }
 
 /** Verifies every block of a table. */
-export function checkTable(bytes: Uint8Array): Damage | undefined {
+export function checkTable(bytes: Uint8Array): Corruption | undefined {
   const footer = bytes.length - FOOTER_BYTES
   if (footer < 0) return { offset: 0, why: 'too short to be a table' }
   if (viewOf(bytes).getBigUint64(bytes.length - 8, true) !== TABLE_MAGIC) {
@@ -205,7 +205,7 @@ export function checkTable(bytes: Uint8Array): Damage | undefined {
 }
 
 /** Verifies an index and every block that it lists. */
-function checkBlocks(bytes: Uint8Array, index: Handle): Damage | undefined {
+function checkBlocks(bytes: Uint8Array, index: Handle): Corruption | undefined {
   const view = viewOf(bytes)
   const damage = checkBlock(bytes, view, index)
   if (damage !== undefined) return damage
@@ -229,7 +229,7 @@ function checkBlock(
   bytes: Uint8Array,
   view: DataView,
   { offset, bytes: length }: Handle,
-): Damage | undefined {
+): Corruption | undefined {
   const end = offset + length + 1
   if (end + TRAILER_BYTES - 1 > bytes.length)
     return { offset, why: 'a block lies past the end of the file' }

@@ -1,9 +1,9 @@
 import { Writer } from '../../wire/writer.js'
 import { logChanges } from './level-format.js'
-import { type Block, DELETION, KEY_TAIL_BYTES } from './sorted-run.js'
+import { type Block, DELETION, KEY_TRAILER_BYTES } from './sorted-run.js'
 
 const tailOf = (isDeletion: boolean): Uint8Array =>
-  new Uint8Array(KEY_TAIL_BYTES).fill(isDeletion ? DELETION : DELETION + 1)
+  new Uint8Array(KEY_TRAILER_BYTES).fill(isDeletion ? DELETION : DELETION + 1)
 const DELETED = tailOf(true)
 const WRITTEN = tailOf(false)
 
@@ -19,7 +19,7 @@ export function logBlock(logs: readonly (readonly Uint8Array[])[]): Block {
   const writer = new Writer(bytes + changes.length * ENTRY_HEAD_BYTES_MAX)
   for (const { key, value } of changes) {
     writer.uint32(0)
-    writer.uint32(key.length + KEY_TAIL_BYTES)
+    writer.uint32(key.length + KEY_TRAILER_BYTES)
     writer.uint32(value?.length ?? 0)
     writer.raw(key)
     writer.raw(value === undefined ? DELETED : WRITTEN)
@@ -29,4 +29,4 @@ export function logBlock(logs: readonly (readonly Uint8Array[])[]): Block {
 }
 
 /** Three lengths and the key's trailer. */
-const ENTRY_HEAD_BYTES_MAX = 1 + 5 + 5 + KEY_TAIL_BYTES
+const ENTRY_HEAD_BYTES_MAX = 1 + 5 + 5 + KEY_TRAILER_BYTES

@@ -12,7 +12,7 @@ const KEYS_PER_ITERATION = 100
  * and compactions wait for the reads in flight, which take milliseconds. Reads that start during a
  * compaction run on the main thread, without a snapshot.
  */
-export class ManyReads {
+export class BatchReader {
   readonly #database: Database
   readonly #inFlight = new Set<Promise<Values>>()
   #compactionCount = 0
@@ -36,7 +36,7 @@ export class ManyReads {
     return Promise.allSettled(this.#inFlight).then(write)
   }
 
-  async besideCompaction(compact: () => Promise<void>): Promise<void> {
+  async runCompaction(compact: () => Promise<void>): Promise<void> {
     this.#compactionCount++
     try {
       await this.beforeWrite(compact)

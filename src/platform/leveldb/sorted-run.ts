@@ -13,7 +13,7 @@ export interface BlockSource {
 }
 
 /** The trailer of a key: its type (value or deletion), then a sequence number. */
-export const KEY_TAIL_BYTES = 8
+export const KEY_TRAILER_BYTES = 8
 export const DELETION = 0
 const FIRST_KEY_BYTES = 64
 /** A length takes 5 bytes at most. */
@@ -54,7 +54,7 @@ export class SortedRun {
     const valueBytes = this.#varint()
     const keyEnd = shared + ownBytes
     const isWithin = this.#at + ownBytes + valueBytes <= this.#end
-    if (!isWithin || shared > this.keyBytes + KEY_TAIL_BYTES || keyEnd < KEY_TAIL_BYTES) {
+    if (!isWithin || shared > this.keyBytes + KEY_TRAILER_BYTES || keyEnd < KEY_TRAILER_BYTES) {
       throw new RangeError('a LevelDB entry is corrupt')
     }
     if (keyEnd > this.key.length) this.#growKey(keyEnd)
@@ -62,7 +62,7 @@ export class SortedRun {
     const { key } = this
     let at = this.#at
     for (let index = shared; index < keyEnd; index++) key[index] = bytes[at++] as number
-    this.keyBytes = keyEnd - KEY_TAIL_BYTES
+    this.keyBytes = keyEnd - KEY_TRAILER_BYTES
     this.isDeletion = key[this.keyBytes] === DELETION
     this.#valueAt = at
     this.#at = at + valueBytes

@@ -27,7 +27,7 @@ export function splitKeysOf({ ends }: Pick<Manifest, 'ends'>): readonly Uint8Arr
 }
 
 /** Rewrites the current value or deletion of each key, so that compactions drop older entries. */
-export async function writeAgain(database: Database, keys: readonly Uint8Array[]): Promise<void> {
+export async function rewriteKeys(database: Database, keys: readonly Uint8Array[]): Promise<void> {
   if (keys.length === 0) return
   const batch = database.batch()
   for (const key of keys) {

@@ -7,7 +7,7 @@ import { isTable, type TableFile } from './level-check.js'
 import { createTableQueue } from './table-queue.js'
 import { TableThreads } from './table-threads.js'
 import { TableVerifier } from './table-verifier.js'
-import { forgetLinks, leftTables, linkTables } from './unchecked-tables.js'
+import { removeLinks, uncheckedTables, linkTables } from './unchecked-tables.js'
 
 /** Up to this size, verifying on the main thread is faster than starting a worker. */
 const INLINE_BYTES_MAX = 16 * 1024 * 1024
@@ -88,11 +88,11 @@ export class TableChecks {
     else if (existsSync(this.#options.mark)) throw new Error(this.#markerMessage())
     // After startup, this process has itself just written any database that it opens.
     if (this.#isFinished) return
-    const left = leftTables(directory)
+    const left = uncheckedTables(directory)
     const isBackground = left.length === 0 && bytesOf(tables) > this.#options.firstBytesMax
     const links = isBackground ? linkTables(directory, tables) : undefined
     if (links !== undefined) {
-      const checked = this.#verify(directory, links, true).then(() => forgetLinks(directory))
+      const checked = this.#verify(directory, links, true).then(() => removeLinks(directory))
       // `finish` reports it, and may never be called.
       checked.catch(() => undefined)
       this.#background.set(directory, checked)
@@ -102,7 +102,7 @@ export class TableChecks {
     this.#ahead.delete(directory)
     const rest = [...left, ...tables].filter(({ path }) => !intact.has(path))
     await this.#verify(directory, rest, false)
-    forgetLinks(directory)
+    removeLinks(directory)
   }
 
   /** Rejects with the first corruption. This thread rechecks the table to describe it. */
@@ -110,12 +110,12 @@ export class TableChecks {
     const isLarge = bytesOf(tables) > this.#options.inlineBytesMax
     const threads = isLarge ? this.#startThreads(directory, tables, areLinks) : undefined
     // During a background check, the main thread is busy loading the index.
-    const intact = new Set(await (areLinks ? threads?.sound : threads?.join()))
+    const intact = new Set(await (areLinks ? threads?.intact : threads?.join()))
     const verifier = new TableVerifier()
     for (const { path } of tables) {
       // A worker may have removed links before it failed.
       if (intact.has(path) || (areLinks && !existsSync(path))) continue
-      const damage = verifier.damageOf(path)
+      const damage = verifier.corruptionOf(path)
       if (damage !== undefined) throw damage
     }
   }
@@ -140,7 +140,7 @@ export class TableChecks {
   }
 
   /** Cancels the check of a database that is about to be moved or removed, along with its links. */
-  async giveUp(directory: string): Promise<void> {
+  async cancel(directory: string): Promise<void> {
     this.#ahead.delete(directory)
     this.#background.delete(directory)
     await this.#threads.get(directory)?.end()

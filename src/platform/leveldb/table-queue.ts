@@ -17,13 +17,13 @@ export function createTableQueue(paths: readonly string[], areLinks: boolean): T
 }
 
 /** Verifies tables until the queue is empty, and yields the path of each intact one. */
-export function* takeSound({ paths, areLinks, taken }: TableQueue): Generator<string> {
+export function* verifyQueued({ paths, areLinks, taken }: TableQueue): Generator<string> {
   const verifier = new TableVerifier()
   for (;;) {
     const path = paths[Atomics.add(taken, 0, 1)]
     if (path === undefined) return
     try {
-      if (verifier.damageOf(path) !== undefined) continue
+      if (verifier.corruptionOf(path) !== undefined) continue
       if (areLinks) rmSync(path)
     } catch {
       // The queue's owner rechecks the table and reports the error.

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
-import { type TableQueue, takeSound } from './table-queue.js'
+import { type TableQueue, verifyQueued } from './table-queue.js'
 
 const THREADS_MAX = 4
 
@@ -10,7 +10,7 @@ export class TableThreads {
    * The paths of the intact tables, except those of a worker that failed. Rejects if `end` is
    * called first.
    */
-  readonly sound: Promise<readonly string[]>
+  readonly intact: Promise<readonly string[]>
   readonly #workers: readonly Worker[]
   readonly #queue: TableQueue
   #isEnded = false
@@ -21,22 +21,22 @@ export class TableThreads {
     const cores = Math.max(1, availableParallelism() - 1)
     const count = Math.min(THREADS_MAX, cores, queue.paths.length)
     this.#workers = Array.from({ length: count }, () => new Worker(program, { workerData: queue }))
-    this.sound = Promise.all(this.#workers.map((worker) => this.#resultOf(worker))).then((parts) =>
+    this.intact = Promise.all(this.#workers.map((worker) => this.#resultOf(worker))).then((parts) =>
       parts.flat(),
     )
     // The owner may call `end` without ever awaiting the result.
-    this.sound.catch(() => undefined)
+    this.intact.catch(() => undefined)
   }
 
   /** Like `intact`, but the calling thread also verifies tables. */
   async join(): Promise<readonly string[]> {
     const own: string[] = []
-    for (const path of takeSound(this.#queue)) {
+    for (const path of verifyQueued(this.#queue)) {
       own.push(path)
       await new Promise((next) => setImmediate(next))
       if (this.#isEnded) throw new Error('store: closed')
     }
-    return [...own, ...(await this.sound)]
+    return [...own, ...(await this.intact)]
   }
 
   async end(): Promise<void> {

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync } from 'node:fs'
-import { checkTableContent, type StoreDamaged } from './level-check.js'
+import { checkTableContent, type BackendCorrupt } from './level-check.js'
 import { readFully } from './table-blocks.js'
 
 /** The buffer grows in steps of this size, because most tables differ by only a few bytes. */
@@ -13,7 +13,7 @@ export class TableVerifier {
   #buffer = new Uint8Array(0)
 
   /** The table's corruption, or undefined if it is intact. Throws if it cannot be read. */
-  damageOf(path: string): StoreDamaged | undefined {
+  corruptionOf(path: string): BackendCorrupt | undefined {
     const file = openSync(path, 'r')
     try {
       const { size } = fstatSync(file)

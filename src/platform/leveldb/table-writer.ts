@@ -1,7 +1,7 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { Writer } from '../../wire/writer.js'
 import { masked, TABLE_MAGIC } from './level-format.js'
-import { KEY_TAIL_BYTES } from './sorted-run.js'
+import { KEY_TRAILER_BYTES } from './sorted-run.js'
 
 /** LevelDB's default block size. */
 const BLOCK_BYTES = 4096
@@ -40,14 +40,14 @@ class BlockWriter {
     if (isRestart) this.#restarts.push(writer.position)
     this.#count += 1
     const from = isRestart ? 0 : shared
-    writer.reserve(ENTRY_HEAD_BYTES_MAX + key.length + KEY_TAIL_BYTES + value.length)
+    writer.reserve(ENTRY_HEAD_BYTES_MAX + key.length + KEY_TRAILER_BYTES + value.length)
     writer.uint32(from)
-    writer.uint32(key.length + KEY_TAIL_BYTES - from)
+    writer.uint32(key.length + KEY_TRAILER_BYTES - from)
     writer.uint32(value.length)
     const { buffer } = writer
     let at = writer.position
     for (let index = from; index < key.length; index++) buffer[at++] = key[index] as number
-    for (let index = 0; index < KEY_TAIL_BYTES; index++) buffer[at++] = TAIL[index] as number
+    for (let index = 0; index < KEY_TRAILER_BYTES; index++) buffer[at++] = TAIL[index] as number
     buffer.set(value, at)
     writer.position = at + value.length
   }
@@ -75,7 +75,7 @@ function word(value: number): Uint8Array {
 
 /** A key with its trailer, as stored in tables. */
 function internalKey(key: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(key.length + KEY_TAIL_BYTES)
+  const bytes = new Uint8Array(key.length + KEY_TRAILER_BYTES)
   bytes.set(key)
   bytes.set(TAIL, key.length)
   return bytes

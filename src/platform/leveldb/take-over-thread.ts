@@ -3,7 +3,7 @@ import type { LogIndex } from '../../base/ids.js'
 import { builtProgram } from '../built-program.js'
 
 /** An etcd database file to import. */
-export interface TakenFile {
+export interface ImportSource {
   readonly path: string
   readonly bytes: number
   /** Index of the last Raft entry applied to it; undefined if the file does not record one. */
@@ -11,12 +11,12 @@ export interface TakenFile {
 }
 
 /** A thread that imports an etcd database file into an empty directory: see `buildLevel`. */
-export class TakeOverThread {
+export class ImportThread {
   /** Resolves with the number of entries. */
   readonly built: Promise<number>
   readonly #worker: Worker
 
-  constructor(directory: string, file: TakenFile) {
+  constructor(directory: string, file: ImportSource) {
     const worker = new Worker(builtProgram('import-worker'), {
       workerData: { ...file, directory },
     })

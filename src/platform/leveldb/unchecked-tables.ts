@@ -13,7 +13,7 @@ import type { TableFile } from './level-check.js'
 const linkDirectoryOf = (directory: string): string => join(directory, 'unchecked')
 
 /** The tables that the previous run did not finish verifying. */
-export function leftTables(directory: string): readonly TableFile[] {
+export function uncheckedTables(directory: string): readonly TableFile[] {
   const linkDirectory = linkDirectoryOf(directory)
   if (statPath(linkDirectory)?.isDirectory() !== true) return []
   return readdirSync(linkDirectory).map((name) => {
@@ -47,5 +47,5 @@ export function linkTables(
 }
 
 /** Call when all linked tables have been verified. */
-export const forgetLinks = (directory: string): void =>
+export const removeLinks = (directory: string): void =>
   rmSync(linkDirectoryOf(directory), { recursive: true, force: true })

@@ -17,14 +17,14 @@ import {
 } from '../../net/http1/response/send.js'
 import { type DialOptions, dial } from '../../net/peer/dial.js'
 import type { Log } from '../../ports/log.js'
-import type { ProxyFigures } from './proxy-figures.js'
+import type { ProxyMetrics } from './proxy-figures.js'
 
 /** Limits for fetching a member's `/metrics`. */
 const METRICS_BYTES_MAX = 16 * 1024 * 1024
 const METRICS_TIMEOUT_MS = 10_000
 
-export interface PagesOptions {
-  readonly metrics: ProxyFigures
+export interface HttpEndpointsOptions {
+  readonly metrics: ProxyMetrics
   /** Base URL of the member whose metrics are served. */
   readonly memberUrl: () => string
   readonly dial: DialOptions
@@ -40,11 +40,11 @@ export interface PagesOptions {
 /**
  * The HTTP endpoints of a gRPC proxy: metrics and health, of the cluster and of the proxy itself.
  */
-export class GrpcProxyPages {
+export class HttpEndpoints {
   readonly server: Server
-  readonly #options: PagesOptions
+  readonly #options: HttpEndpointsOptions
 
-  constructor(options: PagesOptions) {
+  constructor(options: HttpEndpointsOptions) {
     this.#options = options
     if (options.hasProfiles) startProfiling()
     this.server = createServer((request, response) => {

@@ -9,7 +9,7 @@ import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
 import { clusterProxyMethods } from './cluster-proxy.js'
-import { GrpcProxyPages } from './grpc-proxy-pages.js'
+import { HttpEndpoints } from './grpc-proxy-pages.js'
 import { KeyNamespace } from './key-namespace.js'
 import { MemberKv } from './kv-calls.js'
 import { KvProxy } from './kv-proxy.js'
@@ -19,7 +19,7 @@ import { leaseProxyMethods } from './lease-proxy.js'
 import { LeasedKv } from './leased-kv.js'
 import { LeasingProtocol } from './leasing-protocol.js'
 import { passRangeStream, passThroughMethods } from './pass-through.js'
-import { ProxyFigures } from './proxy-figures.js'
+import { ProxyMetrics } from './proxy-figures.js'
 import { Registration } from './registration.js'
 import { Upstream } from './upstream.js'
 import { WatchBroadcasts } from './watch-broadcasts.js'
@@ -57,7 +57,7 @@ export interface GrpcProxyOptions {
 /** etcd's gRPC proxy: serves the v3 API and forwards requests to a cluster. */
 export class GrpcProxy {
   readonly methods: readonly RpcMethod[]
-  readonly http: GrpcProxyPages
+  readonly http: HttpEndpoints
   readonly #options: GrpcProxyOptions
   readonly #upstream: Upstream
   readonly #kv: KvProxy
@@ -73,7 +73,7 @@ export class GrpcProxy {
     this.#options = options
     const { isOrdered, log } = options
     const namespace = new KeyNamespace(options.namespace)
-    const metrics = new ProxyFigures()
+    const metrics = new ProxyMetrics()
     const upstream = new Upstream(options.cluster)
     this.#upstream = upstream
     const members = new MemberKv({ upstream, namespace, isOrdered })
@@ -106,7 +106,7 @@ export class GrpcProxy {
       ...passThroughMethods(upstream),
       passRangeStream(upstream, namespace),
     ]
-    this.http = new GrpcProxyPages({
+    this.http = new HttpEndpoints({
       metrics,
       memberUrl: () => this.#memberUrl(),
       dial: options.httpDial,

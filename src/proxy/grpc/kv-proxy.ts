@@ -7,7 +7,7 @@ import { ClientTxnRequest, TOO_DEEP_TXN } from '../../wire/client-txn.js'
 import type { Codec } from '../../wire/codec.js'
 import * as rpc from '../../wire/rpc.js'
 import type { KvCalls } from './kv-calls.js'
-import type { ProxyFigures } from './proxy-figures.js'
+import type { ProxyMetrics } from './proxy-figures.js'
 import { type KeyRange, RangeCache } from './range-cache.js'
 import { rawMessage } from './raw-message.js'
 import { type Caller, callFailure, type Upstream } from './upstream.js'
@@ -28,7 +28,7 @@ export interface KvProxyOptions {
   readonly upstream: Upstream
   /** Serves what the cache cannot: from the members, or from the keys that this proxy leases. */
   readonly calls: KvCalls
-  readonly metrics: ProxyFigures
+  readonly metrics: ProxyMetrics
   /** `--experimental-serializable-ordering`: response revisions never decrease. */
   readonly isOrdered: boolean
 }

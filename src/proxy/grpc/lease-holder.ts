@@ -8,10 +8,10 @@ import type { Log } from '../../ports/log.js'
 import type { KeyNamespace } from './key-namespace.js'
 import type { KvCalls } from './kv-calls.js'
 import { LeaseSession } from './lease-session.js'
-import { type KnownValue, LeasedKey, LeasedKeys } from './leased-keys.js'
+import { type CachedValue, LeasedKey, LeasedKeys } from './leased-keys.js'
 import { type LeasingProtocol, staysOurs } from './leasing-protocol.js'
 import type { KeyRange } from './range-cache.js'
-import { type Caller, optionsOf, proxyWithin, type Upstream } from './upstream.js'
+import { type Caller, optionsOf, proxyCaller, type Upstream } from './upstream.js'
 
 /** How long a dead proxy blocks others from its keys, in seconds: the TTL of etcd's sessions. */
 const TTL_SECONDS = 60
@@ -88,7 +88,7 @@ export class LeaseHolder {
   }
 
   /** Records a key that was acquired under this lease. `known` is its value at that revision. */
-  hold(name: string, lease: LeaseId, known: KnownValue): void {
+  hold(name: string, lease: LeaseId, known: CachedValue): void {
     if (this.lease !== lease || this.#keys.get(name) !== undefined) return
     const key = new LeasedKey(name, known.header.revision, known)
     const excess = this.#keys.add(key)
@@ -116,7 +116,7 @@ export class LeaseHolder {
     return upstream.client.watch({ ...wanted, startRevision: revision(startRevision) }, options)
   }
 
-  learn(key: LeasedKey, known: KnownValue): void {
+  learn(key: LeasedKey, known: CachedValue): void {
     if (this.#keys.get(key.name) === key) this.#keys.learn(key, known)
   }
 
@@ -149,7 +149,7 @@ export class LeaseHolder {
     // The end of the lease deletes the lease key too.
     while (this.lease === lease) {
       try {
-        await members.txn(request, proxyWithin(RELEASE_TIMEOUT_MS))
+        await members.txn(request, proxyCaller(RELEASE_TIMEOUT_MS))
         return
       } catch (error) {
         const { status, message } = ClientError.from(error)

@@ -2,12 +2,12 @@ import { exhaustive } from '../../base/invariant.js'
 import { evaluateCompare } from '../../core/mvcc/txn/txn-compare.js'
 import { KeyValue } from '../../wire/mvccpb.js'
 import * as rpc from '../../wire/rpc.js'
-import type { KnownValue } from './leased-keys.js'
+import type { CachedValue } from './leased-keys.js'
 
 const NO_VALUE = new Uint8Array(0)
 
 /** Whether a request reads one key at the latest revision, and so can be served from memory. */
-export const isOfOneKey = (request: rpc.RangeRequest): boolean =>
+export const isSingleKeyRead = (request: rpc.RangeRequest): boolean =>
   request.rangeEnd.length === 0 &&
   request.revision === 0 &&
   request.key.length > 0 &&
@@ -15,7 +15,7 @@ export const isOfOneKey = (request: rpc.RangeRequest): boolean =>
   request.sortTarget !== 'UNKNOWN'
 
 /** Builds the response that a member would give to a single-key range. */
-export function answerFrom(known: KnownValue, request: rpc.RangeRequest): rpc.RangeResponse {
+export function cachedRangeResponse(known: CachedValue, request: rpc.RangeRequest): rpc.RangeResponse {
   const { kv, header } = known
   const count = kv === undefined ? 0 : 1
   const isShown = kv !== undefined && !request.countOnly && isWithin(kv, request)
@@ -33,12 +33,12 @@ function isWithin(kv: KeyValue, request: rpc.RangeRequest): boolean {
 }
 
 /** Looks up the cached value of a key, given as a latin1 string. */
-export type Lookup = (key: string) => KnownValue | undefined
+export type Lookup = (key: string) => CachedValue | undefined
 
 /** Evaluates a transaction that only reads cached keys; undefined = it must go to a member. */
-export function answerTxn(request: rpc.TxnRequest, find: Lookup): rpc.TxnResponse | undefined {
-  const used: KnownValue[] = []
-  const lookUp = (key: Uint8Array): KnownValue | undefined => {
+export function cachedTxnResponse(request: rpc.TxnRequest, find: Lookup): rpc.TxnResponse | undefined {
+  const used: CachedValue[] = []
+  const lookUp = (key: Uint8Array): CachedValue | undefined => {
     const known = find(Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1'))
     if (known !== undefined) used.push(known)
     return known
@@ -51,12 +51,12 @@ export function answerTxn(request: rpc.TxnRequest, find: Lookup): rpc.TxnRespons
   }
   const responses: rpc.ResponseOp[] = []
   for (const { requestRange } of isTrue ? request.success : request.failure) {
-    if (requestRange === undefined || !isOfOneKey(requestRange)) return undefined
+    if (requestRange === undefined || !isSingleKeyRead(requestRange)) return undefined
     const known = lookUp(requestRange.key)
     if (known === undefined) return undefined
     const { revision } = known.header
     const header = rpc.ResponseHeader.create({ revision })
-    const responseRange = { ...answerFrom(known, requestRange), header }
+    const responseRange = { ...cachedRangeResponse(known, requestRange), header }
     responses.push(rpc.ResponseOp.create({ responseRange }))
   }
   const [first, ...rest] = used
@@ -68,7 +68,7 @@ export function answerTxn(request: rpc.TxnRequest, find: Lookup): rpc.TxnRespons
   return { header: newest.header, succeeded: isTrue, responses }
 }
 
-function outcomeOf({ kv, header }: KnownValue): ReturnType<Parameters<typeof evaluateCompare>[1]> {
+function outcomeOf({ kv, header }: CachedValue): ReturnType<Parameters<typeof evaluateCompare>[1]> {
   const kvs = kv === undefined ? [] : [KeyValue.encode(kv)]
   return { kind: 'range', kvs, count: kvs.length, revision: header.revision }
 }
@@ -102,10 +102,10 @@ export function changesOf(request: rpc.TxnRequest, response: rpc.TxnResponse): r
 
 /** The cached value of a key after a write at this header's revision. */
 export function changed(
-  before: KnownValue,
+  before: CachedValue,
   change: Change,
   header: rpc.ResponseHeader,
-): KnownValue {
+): CachedValue {
   switch (change.kind) {
     case 'delete':
       return { header, kv: undefined }

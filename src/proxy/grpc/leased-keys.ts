@@ -11,7 +11,7 @@ const REACQUIRE_DELAY_MS = 2000
 const RELEASED_MAX = 8192
 
 /** The cached value of a leased key. No one else changes the key while it is leased. */
-export interface KnownValue {
+export interface CachedValue {
   /** The header of the response that the value came from, or of this proxy's latest write. */
   readonly header: rpc.ResponseHeader
   /** undefined = there is no such key. */
@@ -24,16 +24,16 @@ export class LeasedKey {
   readonly name: string
   /** The revision at which the proxy leased the key: the create revision of its lease key. */
   readonly revision: number
-  #known: KnownValue
+  #known: CachedValue
   #settled: Promise<void> | undefined
 
-  constructor(name: string, revision: number, known: KnownValue) {
+  constructor(name: string, revision: number, known: CachedValue) {
     this.name = name
     this.revision = revision
     this.#known = known
   }
 
-  get known(): KnownValue {
+  get known(): CachedValue {
     return this.#known
   }
 
@@ -43,7 +43,7 @@ export class LeasedKey {
   }
 
   /** Records a write by this proxy. */
-  learn(known: KnownValue): void {
+  learn(known: CachedValue): void {
     // Deleting a key that is not there leaves the revision unchanged.
     invariant(known.header.revision >= this.revision, 'a write came before its key was ours')
     this.#known = known
@@ -118,7 +118,7 @@ export class LeasedKeys {
     return excess
   }
 
-  learn(key: LeasedKey, known: KnownValue): void {
+  learn(key: LeasedKey, known: CachedValue): void {
     this.#bytes -= bytesOf(key)
     key.learn(known)
     this.#bytes += bytesOf(key)
@@ -158,7 +158,7 @@ const bytesOf = ({ name, known }: LeasedKey): number => name.length + (known.kv?
 /**
  * Waits for earlier writes of these keys. Call the returned function when this write has completed.
  */
-export async function holdKeys(keys: readonly LeasedKey[]): Promise<() => void> {
+export async function lockKeys(keys: readonly LeasedKey[]): Promise<() => void> {
   // Enqueue on all keys in one synchronous step, so that two writes cannot deadlock.
   const before = keys.map(({ settled }) => settled)
   const leaves = keys.map((key) => key.enqueue())

@@ -5,15 +5,15 @@ import * as rpc from '../../wire/rpc.js'
 import type { KvCalls } from './kv-calls.js'
 import type { LeaseHolder } from './lease-holder.js'
 import {
-  answerFrom,
-  answerTxn,
+  cachedRangeResponse,
+  cachedTxnResponse,
   type Change,
   changed,
   changesOf,
-  isOfOneKey,
+  isSingleKeyRead,
   leavesOf,
 } from './leased-answers.js'
-import { holdKeys, type KnownValue, type LeasedKey } from './leased-keys.js'
+import { lockKeys, type CachedValue, type LeasedKey } from './leased-keys.js'
 import { copied, deletion, type LeasingProtocol, put } from './leasing-protocol.js'
 import type { KeyRange } from './range-cache.js'
 import { type Caller, callFailure } from './upstream.js'
@@ -55,10 +55,10 @@ export class LeasedKv implements KvCalls {
   async range(request: rpc.RangeRequest, caller: Caller): Promise<Uint8Array> {
     const { members, holder } = this.#options
     const own = copied(rpc.RangeRequest as Codec<rpc.RangeRequest, never>, request)
-    if (!isOfOneKey(own) || isAuthenticated(caller)) return members.range(own, caller)
+    if (!isSingleKeyRead(own) || isAuthenticated(caller)) return members.range(own, caller)
     const name = latin1FromBytes(own.key)
     const known = await this.#knownOf(name)
-    if (known !== undefined) return rpc.RangeResponse.encode(answerFrom(known, own))
+    if (known !== undefined) return rpc.RangeResponse.encode(cachedRangeResponse(known, own))
     const { lease } = holder
     const mayAcquire = !own.serializable && !this.#acquiring.has(name) && holder.mayAcquire(name)
     if (lease === undefined || !mayAcquire) return members.range(own, caller)
@@ -67,14 +67,14 @@ export class LeasedKv implements KvCalls {
     const settled = work.catch(() => undefined)
     this.#acquiring.set(name, settled)
     try {
-      return rpc.RangeResponse.encode(answerFrom(await work, own))
+      return rpc.RangeResponse.encode(cachedRangeResponse(await work, own))
     } finally {
       this.#acquiring.delete(name)
     }
   }
 
   /** The value of a leased key, after the writes in flight have completed. */
-  async #knownOf(name: string): Promise<KnownValue | undefined> {
+  async #knownOf(name: string): Promise<CachedValue | undefined> {
     const { holder } = this.#options
     await this.#acquiring.get(name)
     for (let attempt = 0; attempt < READ_ATTEMPTS_MAX; attempt++) {
@@ -87,7 +87,7 @@ export class LeasedKv implements KvCalls {
     return undefined
   }
 
-  async #acquire(key: Uint8Array, lease: LeaseId, caller: Caller): Promise<KnownValue> {
+  async #acquire(key: Uint8Array, lease: LeaseId, caller: Caller): Promise<CachedValue> {
     const { members, protocol, holder } = this.#options
     const name = latin1FromBytes(key)
     let result: rpc.TxnResponse
@@ -136,7 +136,7 @@ export class LeasedKv implements KvCalls {
     const ops = [...request.success, ...request.failure]
     const read = [...request.compare, ...ops.flatMap(({ requestRange }) => requestRange ?? [])]
     for (const { key } of read) await holder.get(latin1FromBytes(key))?.settled
-    return answerTxn(request, (name) => {
+    return cachedTxnResponse(request, (name) => {
       const key = holder.use(name)
       return key?.settled === undefined ? key?.known : undefined
     })
@@ -153,7 +153,7 @@ export class LeasedKv implements KvCalls {
     const name = latin1FromBytes(key)
     return this.#withRetries(caller, async () => {
       const held = holder.within({ key: name, end: '' })
-      const release = await holdKeys(held)
+      const release = await lockKeys(held)
       try {
         if (held.some((one) => holder.get(one.name) !== one)) return undefined
         const request = protocol.write(key, held[0]?.revision ?? 0, op)
@@ -192,7 +192,7 @@ export class LeasedKv implements KvCalls {
       for (const keys of guarded)
         if (tried > 0 || keys.rangeEnd.length > 0) last.set(keys, await this.#revoke(keys, caller))
       const held = [...new Set(guarded.flatMap((keys) => holder.within(rangeOf(keys))))]
-      const release = await holdKeys(held)
+      const release = await lockKeys(held)
       try {
         if (held.some((one) => holder.get(one.name) !== one)) return undefined
         const compare = guarded.map((keys) => {

@@ -3,7 +3,7 @@ import { registryText } from '../../api/ops/metrics-text.js'
 import { collectProcessMetrics } from '../../api/ops/process-metrics.js'
 
 /** The Prometheus metrics of a gRPC proxy. */
-export class ProxyFigures {
+export class ProxyMetrics {
   readonly #registry = new Registry()
   readonly #hits: Gauge
   readonly #misses: Gauge

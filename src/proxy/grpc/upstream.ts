@@ -30,7 +30,7 @@ export const callerOfStream = (call: CallContext): NonNullable<Caller> => ({
 })
 
 /** The proxy itself as a caller, with a timeout. */
-export const proxyWithin = (timeoutMs: number): NonNullable<Caller> => ({
+export const proxyCaller = (timeoutMs: number): NonNullable<Caller> => ({
   metadata: () => undefined,
   deadlineMs: performance.now() + timeoutMs,
   isCancelled: false,

@@ -1,7 +1,7 @@
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { EtcdClient } from '../../client/client.js'
 import type { KeyNamespace } from './key-namespace.js'
-import type { ProxyFigures } from './proxy-figures.js'
+import type { ProxyMetrics } from './proxy-figures.js'
 import type { Caller } from './upstream.js'
 import { type Receiver, WatchBroadcast } from './watch-broadcast.js'
 
@@ -17,7 +17,7 @@ interface WatchTarget {
 export interface WatchBroadcastsOptions {
   readonly client: EtcdClient
   readonly namespace: KeyNamespace
-  readonly metrics: ProxyFigures
+  readonly metrics: ProxyMetrics
 }
 
 /** All upstream watches. Clients that watch the same range as the same user share one. */

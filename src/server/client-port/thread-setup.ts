@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import type { ServerConfig } from '../../config/server-config.js'
 import type { Http2Limits } from '../../net/http2/limits.js'
 import { openFilesMax } from '../../platform/open-files.js'
-import { processorCount } from '../../platform/processor-count.js'
+import { cpuCount } from '../../platform/processor-count.js'
 import { RejectionLog } from '../../platform/tls-rejection-log.js'
 import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
@@ -78,7 +78,7 @@ function threadsThatFit({ memoryLimitBytes }: ServerConfig): number {
   // Handing sockets to threads has been tested only on Linux.
   if (process.platform !== 'linux') return 0
   return automaticThreadCount({
-    processors: processorCount(),
+    processors: cpuCount(),
     memoryBytes: memoryLimit(memoryLimitBytes) ?? totalmem(),
     files: openFilesMax(),
   })

@@ -1,7 +1,7 @@
 import { chmodSync, unlinkSync } from 'node:fs'
 import type { Server } from 'node:net'
 import { DaemonError } from '../../base/errors.js'
-import { addressOf } from '../../platform/name-address.js'
+import { resolveHost } from '../../platform/name-address.js'
 
 /** Where to listen: a TCP address or the path of a unix socket. */
 export type ListenAddress =
@@ -38,7 +38,7 @@ export async function bind(
   if (address.kind === 'unix') removeStaleSocket(address.path)
   // As in Go, the wildcard address includes IPv6 if the machine has it.
   const isAny = address.kind === 'tcp' && (address.host === '' || address.host === '0.0.0.0')
-  const host = address.kind === 'unix' || isAny ? undefined : await addressOf(address.host)
+  const host = address.kind === 'unix' || isAny ? undefined : await resolveHost(address.host)
   await new Promise<void>((resolve, reject) => {
     const onError = (error: NodeJS.ErrnoException): void => reject(bindError(address, error))
     server.once('error', onError)

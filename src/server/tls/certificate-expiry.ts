@@ -27,7 +27,7 @@ export function watchCertificateExpiry(
   const check = (): void => {
     for (const [side, identity] of sides) {
       if (identity === undefined) continue
-      const { file, endMs } = identity.firstEnd()
+      const { file, endMs } = identity.earliestExpiry()
       const leftMs = endMs - wallMs()
       if (leftMs > WARNING_MS || warnedOf.get(side) === endMs) continue
       warnedOf.set(side, endMs)
@@ -41,7 +41,7 @@ export function watchCertificateExpiry(
   metrics.onScrape(() => {
     for (const [side, identity] of sides) {
       if (identity === undefined) continue
-      const seconds = identity.firstEnd().endMs / 1000
+      const seconds = identity.earliestExpiry().endMs / 1000
       metrics.set('etcd_server_certificate_end_timestamp_seconds', seconds, { side })
     }
   })

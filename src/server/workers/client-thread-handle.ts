@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { RpcMethod } from '../../ports/rpc.js'
-import { holdSocket, SocketLine } from '../../runtime/socket-transfer.js'
+import { holdSocket, SocketChannel } from '../../runtime/socket-transfer.js'
 import { CallDispatcher } from './call-dispatcher.js'
 import { TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import { FrameLink } from './frame-link.js'
@@ -61,7 +61,7 @@ export class ClientThreadHandle {
   /** Resolves once the thread accepts connections, or has exited. */
   readonly settled: Promise<void>
   readonly #worker: Worker
-  readonly #sockets: SocketLine
+  readonly #sockets: SocketChannel
   readonly #incoming: RingReader
   readonly #outgoing: RingWriter
   readonly #wakeup: MessageChannel
@@ -92,7 +92,7 @@ export class ClientThreadHandle {
     this.#incoming = new RingReader(toMain)
     this.#outgoing = new RingWriter(toWorker)
     this.#wakeup = new MessageChannel()
-    this.#sockets = new SocketLine(
+    this.#sockets = new SocketChannel(
       () => {
         if (this.#state === 'starting') this.#state = 'serving'
         this.#passHeld()

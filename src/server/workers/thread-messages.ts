@@ -4,7 +4,7 @@ import type { LimitViolation } from '../../net/http2/server/connection.js'
 import type { TlsOptions } from '../../platform/tls.js'
 import type { RejectedCaller } from '../../platform/tls-rejection-log.js'
 import type { LogFields } from '../../ports/log.js'
-import type { SocketLineAddress } from '../../runtime/socket-transfer.js'
+import type { SocketChannelAddress } from '../../runtime/socket-transfer.js'
 import type { RelayedMethod } from './call-relay.js'
 import type { Wakeup } from './frame-link.js'
 import type { SharedCallMetricsOptions } from './shared-call-metrics.js'
@@ -15,7 +15,7 @@ export interface ThreadChannels {
   readonly toMain: SharedArrayBuffer
   readonly toWorker: SharedArrayBuffer
   readonly wakeupPort: MessagePort
-  readonly sockets: SocketLineAddress
+  readonly sockets: SocketChannelAddress
 }
 
 /** What a worker thread serves. Sent once, when the member is available. */

@@ -2,7 +2,7 @@
 // systems take for something else.
 import { expect, test } from 'vitest'
 import { csvLine } from '../../../console/data/csv.js'
-import { fileNameOf, inFileName } from '../../../console/data/file-name.js'
+import { fileNameOf, sanitizeFileName } from '../../../console/data/file-name.js'
 
 test('a cell is quoted, and no formula', () => {
   expect(csvLine('a', 'b "c", d', 'two\nlines')).toBe('a,"b ""c"", d","two\nlines"\r\n')
@@ -16,5 +16,5 @@ test('the name of a file has no folder and hides nothing', () => {
   expect(fileNameOf('a/..')).toBe('value')
   expect(fileNameOf('.bashrc')).toBe('bashrc')
   expect(fileNameOf('a\xff"<b>')).toBe('xff__b_')
-  expect(inFileName('../../m1')).toBe('_.._m1')
+  expect(sanitizeFileName('../../m1')).toBe('_.._m1')
 })

@@ -2,7 +2,7 @@
 // Method: fixed cases, and a storage that refuses, as that of a browser may.
 import { describe, expect, test } from 'vitest'
 import { fromText } from '../../../console/data/byte-string.js'
-import { KeptKeys } from '../../../console/data/kept-keys.js'
+import { KeyBookmarks } from '../../../console/data/kept-keys.js'
 import { excerptAt, matcher, sortedKeys } from '../../../console/data/key-match.js'
 
 describe('a search', () => {
@@ -49,16 +49,16 @@ describe('the keys that a browser keeps', () => {
 
   test('are the last ones and those that are pinned, each once', () => {
     const shared = storage()
-    const kept = new KeptKeys(shared, '/console/')
+    const kept = new KeyBookmarks(shared, '/console/')
     for (let at = 0; at < 20; at++) kept.visit(`\xff${at % 12}`)
     kept.togglePin('p')
     kept.togglePin('q')
     kept.togglePin('p')
-    const { recent, pinned } = new KeptKeys(shared, '/console/').read()
+    const { recent, pinned } = new KeyBookmarks(shared, '/console/').read()
     expect(recent).toEqual(Array.from({ length: 10 }, (_, at) => `\xff${(19 - at) % 12}`))
     expect(pinned).toEqual(['q'])
-    expect(new KeptKeys(shared, '/other/').read().pinned).toEqual([])
-    kept.forgetRecent()
+    expect(new KeyBookmarks(shared, '/other/').read().pinned).toEqual([])
+    kept.clearRecent()
     expect(kept.read()).toEqual({ recent: [], pinned: ['q'] })
   })
 
@@ -66,12 +66,12 @@ describe('the keys that a browser keeps', () => {
     const refuse = () => {
       throw new Error('refused')
     }
-    const kept = new KeptKeys({ getItem: refuse, setItem: refuse }, '/')
+    const kept = new KeyBookmarks({ getItem: refuse, setItem: refuse }, '/')
     kept.visit('a')
     kept.togglePin('b')
     expect(kept.read()).toEqual({ recent: ['a'], pinned: ['b'] })
     for (const text of ['null', '7', '{"recent":[1,null,"a"],"pinned":{}}', '{']) {
-      const damaged = new KeptKeys({ getItem: () => text, setItem: refuse }, '/')
+      const damaged = new KeyBookmarks({ getItem: () => text, setItem: refuse }, '/')
       expect(damaged.read().pinned).toEqual([])
     }
   })

@@ -5,7 +5,7 @@ import {
   pathsOf,
   rowsOf,
   summaryText,
-  topOf,
+  axisMax,
 } from '../../../console/data/chart-shape.js'
 import { HOUR_MS, MemberHistory, SERIES } from '../../../console/data/history.js'
 
@@ -27,7 +27,7 @@ const frame: Frame = { endMs: NOW_MS, top: 10, width: 360, height: 100, gapMs: 2
 
 test('samples have their time and their unit', () => {
   const history = new MemberHistory()
-  history.take(answer([30, -1, 50], 4000), NOW_MS)
+  history.update(answer([30, -1, 50], 4000), NOW_MS)
   expect(history.points(series('requests'))).toEqual([
     { timeMs: NOW_MS - 24_000, value: 3 },
     { timeMs: NOW_MS - 14_000, value: undefined },
@@ -38,21 +38,21 @@ test('samples have their time and their unit', () => {
 
 test('what was seen before a restart stays, until it is an hour old', () => {
   const history = new MemberHistory()
-  history.take(answer([1, 2, 3]), NOW_MS)
-  history.take({ outcome: 'UNREACHABLE' }, NOW_MS + 60_000)
+  history.update(answer([1, 2, 3]), NOW_MS)
+  history.update({ outcome: 'UNREACHABLE' }, NOW_MS + 60_000)
   expect(history.state).toBe('down')
   expect(history.points(watchers)).toHaveLength(3)
   const laterMs = NOW_MS + 120_000
-  history.take(answer([4]), laterMs)
+  history.update(answer([4]), laterMs)
   const points = history.points(watchers)
   expect(points.map(({ value }) => value)).toEqual([1, 2, 3, 4])
   // A line and a point: no one knows what was between.
   const { line, dots } = pathsOf(points, { ...frame, endMs: laterMs })
   expect([line, dots].map((path) => path.match(/M/g)?.length)).toEqual([1, 1])
   // The same samples again, a little later, are no new ones.
-  history.take(answer([4, 5], 200), laterMs + SAMPLE_MS)
+  history.update(answer([4, 5], 200), laterMs + SAMPLE_MS)
   expect(history.points(watchers).map(({ value }) => value)).toEqual([1, 2, 3, 4, 5])
-  history.take(answer([6]), laterMs + HOUR_MS)
+  history.update(answer([6]), laterMs + HOUR_MS)
   expect(history.points(watchers).map(({ value }) => value)).toEqual([4, 5, 6])
 })
 
@@ -69,20 +69,20 @@ test('a line has its place, and a point alone can be seen', () => {
 })
 
 test('a scale ends at a round number that no line exceeds', () => {
-  expect([0, 0.003, 1, 7, 11, 499].map((value) => topOf([value], 10))).toEqual([
+  expect([0, 0.003, 1, 7, 11, 499].map((value) => axisMax([value], 10))).toEqual([
     ...[1, 0.005, 1, 10, 20, 500],
   ])
-  expect(topOf([undefined, 3 * 1024 ** 2], 1024)).toBe(5 * 1024 ** 2)
-  expect(topOf([1000 * 1024], 1024)).toBe(1000 * 1024)
+  expect(axisMax([undefined, 3 * 1024 ** 2], 1024)).toBe(5 * 1024 ** 2)
+  expect(axisMax([1000 * 1024], 1024)).toBe(1000 * 1024)
 })
 
 test('says in words what the line shows', () => {
   const history = new MemberHistory()
   expect(summaryText(watchers, history.points(watchers))).toContain('nothing was measured')
-  history.take(answer([7, 7]), NOW_MS)
+  history.update(answer([7, 7]), NOW_MS)
   expect(summaryText(watchers, history.points(watchers))).toBe('7 at 12:00, the same since 11:59')
   const hour = Array.from({ length: 360 }, (_, at) => (at === 180 ? 900 : at + 1))
-  history.take(answer(hour), NOW_MS)
+  history.update(answer(hour), NOW_MS)
   expect(summaryText(watchers, history.points(watchers))).toBe(
     '360 at 12:00, at most 900 at 11:30, at least 1 at 11:00',
   )

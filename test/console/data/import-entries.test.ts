@@ -2,7 +2,7 @@
 // people, editors and spreadsheets save them.
 import { describe, expect, test } from 'vitest'
 import { fromText } from '../../../console/data/byte-string.js'
-import { textOfFile } from '../../../console/data/file-text.js'
+import { decodeTextFile } from '../../../console/data/file-text.js'
 import {
   type JsonEncoding,
   movedEntries,
@@ -10,7 +10,7 @@ import {
 } from '../../../console/data/import-entries.js'
 
 const entriesOf = (file: string | Uint8Array, encoding: JsonEncoding = 'file') => {
-  const text = textOfFile(Uint8Array.from(Buffer.from(file)))
+  const text = decodeTextFile(Uint8Array.from(Buffer.from(file)))
   const { entries } = readImport(text, encoding)
   return Object.fromEntries(entries.map(({ key, value }) => [key, value]))
 }

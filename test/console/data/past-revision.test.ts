@@ -4,20 +4,20 @@ import {
   exactnessText,
   momentText,
   revisionAt,
-  type Sighting,
+  type RevisionObservation,
 } from '../../../console/data/past-revision.js'
-import type { MemberCalls } from '../../../console/member/member-calls.js'
-import { readSightings } from '../../../console/member/overview-reader.js'
+import type { MemberClient } from '../../../console/member/member-calls.js'
+import { readRevisionObservations } from '../../../console/member/overview-reader.js'
 
 const timeMs = new Date(2024, 5, 10, 14, 5).getTime()
 const nowMs = timeMs + 3_600_000
 /** Seen within the second that ends so many seconds after the time. */
-const seen = (seconds: number, revision: number): Sighting => ({
+const seen = (seconds: number, revision: number): RevisionObservation => ({
   earliestMs: timeMs + (seconds - 1) * 1000,
   latestMs: timeMs + seconds * 1000,
   revision,
 })
-const said = (...sources: Sighting[][]): string | undefined => {
+const said = (...sources: RevisionObservation[][]): string | undefined => {
   const found = revisionAt(timeMs, sources)
   return found && exactnessText(found, { timeMs, nowMs })
 }
@@ -56,8 +56,8 @@ test('a slow answer makes no revision seem older than it is', async () => {
     return { marks: [{ age_ms: '20000', revision: '4' }] }
   }
   try {
-    const calls = { call } as unknown as MemberCalls
-    expect(await readSightings(calls, new AbortController().signal)).toEqual([
+    const calls = { call } as unknown as MemberClient
+    expect(await readRevisionObservations(calls, new AbortController().signal)).toEqual([
       [{ earliestMs: 79_000, latestMs: 83_000, revision: 4 }],
       [],
     ])

@@ -8,7 +8,7 @@ import { highlight, type Language, languageOf } from '../../../console/data/high
 import { readKubernetes } from '../../../console/data/kubernetes-object.js'
 import { numberMeaning } from '../../../console/data/number-meaning.js'
 import { numberedFields } from '../../../console/data/protobuf.js'
-import { bestForm, hasForm, valueIn } from '../../../console/data/value-forms.js'
+import { bestFormat, supportsFormat, formatValue } from '../../../console/data/value-forms.js'
 import { type YamlNode, yamlText } from '../../../console/data/yaml-text.js'
 
 /** Fields of a message: a number is a varint below 128, all else has its length in front. */
@@ -70,8 +70,8 @@ spec:
 status: {}
 `,
     )
-    expect(bestForm(pod)).toBe('kubernetes')
-    expect(hasForm('protobuf', pod)).toBe(false)
+    expect(bestFormat(pod)).toBe('kubernetes')
+    expect(supportsFormat('protobuf', pod)).toBe(false)
   })
 
   test('of a kind that is not described has its fields by their numbers', () => {
@@ -84,18 +84,18 @@ status: {}
     const whole = stored('v1', 'ConfigMap', message([1, metadata]))
     for (let length = 4; length < whole.length; length++) {
       const cut = whole.slice(0, length)
-      expect(() => bestForm(cut)).not.toThrow()
-      expect(valueIn('hex', cut)).toContain('6b 38 73 00')
+      expect(() => bestFormat(cut)).not.toThrow()
+      expect(formatValue('hex', cut)).toContain('6b 38 73 00')
     }
-    expect(bestForm('k8s\0\xff\xff')).toBe('hex')
+    expect(bestFormat('k8s\0\xff\xff')).toBe('hex')
   })
 })
 
 test('a message of protobuf is shown by its fields', () => {
   const inner = message([1, fromText('größe')], [2, 300])
   const value = message([1, 'abc'], [3, inner], [3, inner], [4, '\0\xff'])
-  expect(bestForm(value)).toBe('protobuf')
-  expect(parse(valueIn('protobuf', value) ?? '')).toEqual({
+  expect(bestFormat(value)).toBe('protobuf')
+  expect(parse(formatValue('protobuf', value) ?? '')).toEqual({
     1: 'abc',
     3: [
       { 1: 'größe', 2: 300 },
@@ -106,7 +106,7 @@ test('a message of protobuf is shown by its fields', () => {
   expect(numberedFields('\x08')).toBeUndefined()
   expect(numberedFields('\x0a\x05ab')).toBeUndefined()
   const deep = Array.from({ length: 200 }).reduce<string>((all) => message([1, all]), 'x')
-  expect(() => valueIn('protobuf', deep)).not.toThrow()
+  expect(() => formatValue('protobuf', deep)).not.toThrow()
 })
 
 test('YAML is read back as the same data', () => {

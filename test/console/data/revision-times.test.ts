@@ -14,7 +14,7 @@ test('revisions are noted once a minute and found by their time', () => {
   }
   const times = new RevisionTimes(storage, '/')
   const noted = () =>
-    times.sightings().map(({ latestMs, revision }) => [latestMs / MINUTE, revision])
+    times.observations().map(({ latestMs, revision }) => [latestMs / MINUTE, revision])
   expect(noted()).toEqual([])
   times.note(10 * MINUTE, 5)
   times.note(10 * MINUTE + 10, 6)

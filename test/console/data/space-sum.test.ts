@@ -1,9 +1,9 @@
 // Goal: what comes in pieces is added up, and a million folders take no more room than a few.
 import { expect, test } from 'vitest'
-import { SpaceSum } from '../../../console/data/space-sum.js'
+import { SpaceUsage } from '../../../console/data/space-sum.js'
 
 test('a folder that two pieces have is one', () => {
-  const sum = new SpaceSum('')
+  const sum = new SpaceUsage('')
   sum.add([{ prefix: 'a/', keys: 2, bytes: 10 }])
   sum.add([
     { prefix: 'a/', keys: 1, bytes: 5 },
@@ -17,7 +17,7 @@ test('a folder that two pieces have is one', () => {
 })
 
 test('forgets the names of the smallest when there are many, and counts them', () => {
-  const sum = new SpaceSum('')
+  const sum = new SpaceUsage('')
   for (let from = 0; from < 10_000; from += 1000) {
     const folders = Array.from({ length: 1000 }, (_, at) => ({
       prefix: `${from + at}/`,

@@ -2,22 +2,22 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { fromText, toText, truncateUtf8 } from '../../../console/data/byte-string.js'
-import { editedText, editFormOf, valueOfEdited } from '../../../console/data/edited-text.js'
-import { differenceOf } from '../../../console/data/line-difference.js'
-import { valueDifference } from '../../../console/data/value-difference.js'
-import { bestForm, hasForm, hexDump, prettyJson } from '../../../console/data/value-forms.js'
+import { editedText, editFormatOf, valueOfEdited } from '../../../console/data/edited-text.js'
+import { diffText } from '../../../console/data/line-difference.js'
+import { diffValues } from '../../../console/data/value-difference.js'
+import { bestFormat, supportsFormat, hexDump, prettyJson } from '../../../console/data/value-forms.js'
 
 describe('a value', () => {
   test('is first shown in the form that says most', () => {
-    expect(bestForm('hello')).toBe('text')
-    expect(bestForm('12')).toBe('text')
-    expect(bestForm('{"a":1}')).toBe('json')
-    expect(bestForm('{"a":')).toBe('text')
-    expect(bestForm('\xc3\x28')).toBe('hex')
-    expect(bestForm('a\0')).toBe('hex')
-    expect(hasForm('text', '\xff')).toBe(false)
-    expect(hasForm('json', 'x')).toBe(false)
-    expect(hasForm('base64', '\xff')).toBe(true)
+    expect(bestFormat('hello')).toBe('text')
+    expect(bestFormat('12')).toBe('text')
+    expect(bestFormat('{"a":1}')).toBe('json')
+    expect(bestFormat('{"a":')).toBe('text')
+    expect(bestFormat('\xc3\x28')).toBe('hex')
+    expect(bestFormat('a\0')).toBe('hex')
+    expect(supportsFormat('text', '\xff')).toBe(false)
+    expect(supportsFormat('json', 'x')).toBe(false)
+    expect(supportsFormat('base64', '\xff')).toBe(true)
   })
 
   test('is text from its start on, wherever that is cut', () => {
@@ -69,11 +69,11 @@ describe('a value', () => {
     )
     fc.assert(
       fc.property(value, (bytes) => {
-        const form = editFormOf(bytes)
+        const form = editFormatOf(bytes)
         expect(valueOfEdited(form, field(editedText(form, bytes)))).toBe(bytes)
       }),
     )
-    expect(editFormOf('a\r\nb')).not.toBe('base64')
+    expect(editFormatOf('a\r\nb')).not.toBe('base64')
     expect(() => valueOfEdited('base64', 'ü')).toThrow('This is not base64.')
   })
 })
@@ -81,7 +81,7 @@ describe('a value', () => {
 describe('a difference', () => {
   test('is shown in a form that both values have, and that has it', () => {
     const changes = (before: string, after: string) =>
-      valueDifference(before, after).flatMap(({ kind, text }) => (kind === 'same' ? [] : [text]))
+      diffValues(before, after).flatMap(({ kind, text }) => (kind === 'same' ? [] : [text]))
     expect(changes('{"a":1,"b":2}', '{"a":1,"b":3}')).toEqual(['  "b": 2', '  "b": 3'])
     expect(changes('{"a":1}', '{"a": 1}')).toEqual(['{"a":1}', '{"a": 1}'])
     // The second is a message of protobuf too.
@@ -93,7 +93,7 @@ describe('a difference', () => {
   })
 
   test('names the lines that changed', () => {
-    const lines = differenceOf('a\nb\nc\nd', 'a\nx\nc\nd\ne')
+    const lines = diffText('a\nb\nc\nd', 'a\nx\nc\nd\ne')
     expect(lines.map(({ kind, text }) => `${kind} ${text}`)).toEqual([
       ...['same a', 'removed b', 'added x', 'same c', 'same d', 'added e'],
     ])
@@ -103,7 +103,7 @@ describe('a difference', () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', '')).map((lines) => lines.join('\n'))
     const long = Array.from({ length: 2000 }, (_, at) => at).join('\n')
     const check = (before: string, after: string): void => {
-      const lines = differenceOf(before, after)
+      const lines = diffText(before, after)
       const side = (other: string) =>
         lines.flatMap(({ kind, text: line }) => (kind === other ? [] : [line])).join('\n')
       expect([side('added'), side('removed')]).toEqual([before, after])

@@ -1,13 +1,13 @@
 // Goal: whatever the API refuses with, the console has its text. Method: the answers of the gateway and of the v2 API for each
 // error of their catalogues, and what proxies put in their place.
 import { afterEach, expect, test, vi } from 'vitest'
-import { CallFailure, MemberCalls } from '../../../console/member/member-calls.js'
+import { CallFailure, MemberClient } from '../../../console/member/member-calls.js'
 import { V2Keys } from '../../../console/member/v2-keys.js'
 import { errors } from '../../../src/base/errors.js'
 
 afterEach(() => vi.unstubAllGlobals())
 
-const calls = new MemberCalls({
+const calls = new MemberClient({
   base: new URL('http://127.0.0.1/etcd/'),
   signIn: async () => false,
   onUser: () => undefined,
@@ -30,7 +30,7 @@ test('each error of the v3 API is shown with its text', async () => {
 
 test('a call that the cluster does not answer in time says why', async () => {
   const message = 'etcdserver: request timed out'
-  const asked = new MemberCalls({
+  const asked = new MemberClient({
     base: new URL('http://127.0.0.1/'),
     signIn: async () => false,
     onUser: () => undefined,

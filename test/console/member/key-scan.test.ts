@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
 import { scanKeys } from '../../../console/member/key-scan.js'
-import type { MemberCalls } from '../../../console/member/member-calls.js'
+import type { MemberClient } from '../../../console/member/member-calls.js'
 
 interface Asked {
   readonly key: string
@@ -27,7 +27,7 @@ const storeOf = (keys: readonly string[], value: string) => {
     const header = { revision: String(asked.length + 6) }
     return { header, kvs, more: found.length > kvs.length, count: String(found.length) }
   }
-  return { asked, calls: { call } as unknown as MemberCalls }
+  return { asked, calls: { call } as unknown as MemberClient }
 }
 
 test('all keys with a prefix come once, as they were when it began', async () => {

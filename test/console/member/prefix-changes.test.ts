@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import {
   copyPrefix,
-  differenceSince,
+  diffSince,
   restorePrefix,
 } from '../../../console/member/prefix-changes.js'
 import { SmallStore } from './small-store.js'
@@ -51,13 +51,13 @@ test('a prefix becomes what it was at a revision', async () => {
   for (let at = 0; at < 200; at++) store.set(`a/${at}`, undefined)
   store.set('a/200', 'changed')
   store.set('a/new', 'newer')
-  const difference = await differenceSince(place, revision)
+  const difference = await diffSince(place, revision)
   expect([difference.deleted.size, difference.changed.size, difference.created.size]).toEqual([
     200, 1, 1,
   ])
   expect(await restorePrefix(place, difference, false)).toBe(201)
   expect(store.all()).toEqual({ ...before, 'a/new': 'newer' })
-  expect(await restorePrefix(place, await differenceSince(place, revision), true)).toBe(
+  expect(await restorePrefix(place, await diffSince(place, revision), true)).toBe(
     // Those that were created again have other revisions, and the same values.
     202,
   )
@@ -71,7 +71,7 @@ test('a key that was changed meanwhile is left as it is', async () => {
   store.set('a', 'old')
   const revision = String(store.revision)
   store.set('a', undefined)
-  const difference = await differenceSince(place, revision)
+  const difference = await diffSince(place, revision)
   store.set('a', 'theirs')
   await expect(restorePrefix(place, difference, true)).rejects.toThrow('changed meanwhile')
   expect(store.all()).toEqual({ a: 'theirs' })

@@ -1,5 +1,5 @@
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
-import type { MemberCalls } from '../../../console/member/member-calls.js'
+import type { MemberClient } from '../../../console/member/member-calls.js'
 import type { KeyValue } from '../../../console/member/messages.js'
 
 interface Range {
@@ -30,7 +30,7 @@ export class SmallStore {
   readonly calls = {
     call: async (path: string, body: unknown) =>
       path === 'kv/range' ? this.#range(body as Range) : this.#txn(body as Txn),
-  } as unknown as MemberCalls
+  } as unknown as MemberClient
 
   /** Undefined deletes the key. */
   set(key: string, value: string | undefined, lease?: string): void {

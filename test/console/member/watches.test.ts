@@ -1,7 +1,7 @@
 // Goal: all watches of a page share one web socket and lose no change, and where none gets through they take a connection of the
 // browser only while the page is seen. Method: a web socket of the test's own, which answers as a member does.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import type { WatchAnswer } from '../../../console/member/messages.js'
+import type { WatchResponse } from '../../../console/member/messages.js'
 import { Watches, type WatchesOptions } from '../../../console/member/watches.js'
 import { until } from '../../interop/support/until.js'
 
@@ -129,7 +129,7 @@ test('a watch that was given up before it began is cancelled, and the next is no
 
 test('a refused watch has its reason, and the next user another socket', async () => {
   const watches = make()
-  const answers: WatchAnswer[] = []
+  const answers: WatchResponse[] = []
   const refused = (async () => {
     for await (const answer of watches.watch(all, new AbortController().signal))
       answers.push(answer)
@@ -167,7 +167,7 @@ test('without a web socket a hidden page gives its connection back and goes on w
   async function* stream(
     { start_revision }: { start_revision?: string },
     signal: AbortSignal,
-  ): AsyncGenerator<WatchAnswer> {
+  ): AsyncGenerator<WatchResponse> {
     asked.push(start_revision)
     open++
     try {

@@ -2,7 +2,7 @@
 // project's own writer, whole and with damage; the interop suite has those of running members and of etcd.
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { SLICE_BYTES } from '../../../console/snapshot/file-slices.js'
+import { CHUNK_BYTES } from '../../../console/snapshot/file-slices.js'
 import { NewestRows } from '../../../console/snapshot/newest-rows.js'
 import {
   isMeantAsSnapshot,
@@ -82,12 +82,12 @@ test('takes rows in any order, as the pages of etcd are', () => {
     for (const { key, value } of [...rows.slice(first), ...rows.slice(0, first)]) {
       newest.add({ revision: key, keyValue: value })
     }
-    expect(newest.living()).toEqual({ entries: LIVING, leased: 1 })
+    expect(newest.liveEntries()).toEqual({ entries: LIVING, leased: 1 })
   }
 })
 
 test('reads a large file in few slices, and a value that is longer than one', async () => {
-  const large = 'x'.repeat(SLICE_BYTES + 5)
+  const large = 'x'.repeat(CHUNK_BYTES + 5)
   const file = new Blob([summed(await database(rowsOf([...many(4000), ['many/large', large]])))])
   const lengths: number[] = []
   const slice = file.slice.bind(file)
@@ -99,8 +99,8 @@ test('reads a large file in few slices, and a value that is longer than one', as
   expect(entries).toHaveLength(101)
   expect(entries[0]).toEqual({ key: 'many/0', value: '3900'.padEnd(1000) })
   expect(entries.at(-1)?.value === large).toBe(true)
-  expect(Math.max(...lengths)).toBeLessThan(2.1 * SLICE_BYTES)
-  expect(lengths.length).toBeLessThan((4 * file.size) / SLICE_BYTES)
+  expect(Math.max(...lengths)).toBeLessThan(2.1 * CHUNK_BYTES)
+  expect(lengths.length).toBeLessThan((4 * file.size) / CHUNK_BYTES)
 })
 
 test('holds no more than its limit, and ends when it is aborted', async () => {

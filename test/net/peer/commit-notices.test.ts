@@ -2,15 +2,15 @@
 // other closely. Method: the keeper alone, on fake timers whose clock is also the clock it asks.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
-  CommitNotices,
-  NOTICE_HOLD_MS,
-  PROMPT_NOTICES,
+  CommitCoalescer,
+  COMMIT_DELAY_MS,
+  UNDELAYED_UPDATES,
 } from '../../../src/net/peer/commit-notices.js'
 import type { Message } from '../../../src/wire/raftpb.js'
 import { append, entries } from './messages.js'
 
 let sent: string[] = []
-let notices: CommitNotices
+let notices: CommitCoalescer
 
 const describeAppend = ({ index, entries: list, commit, term }: Message): string =>
   `${term === 1 ? '' : `term ${term} `}${index}+${list.length} commit ${commit}`
@@ -31,7 +31,7 @@ function becomeSteady(): void {
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   sent = []
-  notices = new CommitNotices({
+  notices = new CommitCoalescer({
     clock: { monotonicMs: () => performance.now(), wallMs: () => 0 },
     send: (message) => sent.push(describeAppend(message)),
   })
@@ -46,7 +46,7 @@ describe('notices of commits', () => {
     for (let index = 0; index < 3; index++) {
       notices.offer(write(index, index), performance.now())
       notices.offer(notice(index + 1, index + 1), performance.now())
-      vi.advanceTimersByTime(NOTICE_HOLD_MS + 1)
+      vi.advanceTimersByTime(COMMIT_DELAY_MS + 1)
     }
     expect(sent).toEqual([
       '0+1 commit 0',
@@ -72,7 +72,7 @@ describe('notices of commits', () => {
   test('leave when the next write does not come, and then wait no more', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
-    vi.advanceTimersByTime(NOTICE_HOLD_MS)
+    vi.advanceTimersByTime(COMMIT_DELAY_MS)
     expect(sent).toEqual(['2+0 commit 2'])
     notices.offer(notice(2, 2), performance.now())
     expect(sent).toEqual(['2+0 commit 2', '2+0 commit 2'])
@@ -82,12 +82,12 @@ describe('notices of commits', () => {
   test('are each held for their own time, though the timer was set for an earlier one', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
-    vi.advanceTimersByTime(NOTICE_HOLD_MS / 2)
+    vi.advanceTimersByTime(COMMIT_DELAY_MS / 2)
     notices.offer(write(2, 2), performance.now())
     notices.offer(notice(3, 3), performance.now())
-    vi.advanceTimersByTime(NOTICE_HOLD_MS / 2)
+    vi.advanceTimersByTime(COMMIT_DELAY_MS / 2)
     expect(sent).toEqual(['2+1 commit 2'])
-    vi.advanceTimersByTime(NOTICE_HOLD_MS)
+    vi.advanceTimersByTime(COMMIT_DELAY_MS)
     expect(sent).toEqual(['2+1 commit 2', '3+0 commit 3'])
   })
 
@@ -113,13 +113,13 @@ describe('notices of commits', () => {
   test('are kept back again only after many that were not', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
-    vi.advanceTimersByTime(NOTICE_HOLD_MS)
+    vi.advanceTimersByTime(COMMIT_DELAY_MS)
     sent = []
-    for (let index = 2; index < 2 * PROMPT_NOTICES; index++) {
+    for (let index = 2; index < 2 * UNDELAYED_UPDATES; index++) {
       notices.offer(write(index, index), performance.now())
       notices.offer(notice(index + 1, index + 1), performance.now())
     }
-    expect(sent.filter((text) => text.includes('+0'))).toHaveLength(PROMPT_NOTICES)
+    expect(sent.filter((text) => text.includes('+0'))).toHaveLength(UNDELAYED_UPDATES)
   })
 
   test.each([
@@ -130,7 +130,7 @@ describe('notices of commits', () => {
     for (let index = 2; index < 1002; index++) {
       notices.offer(write(index, index), performance.now())
       notices.offer(notice(index + 1, index + 1), performance.now())
-      if (index % given.burst === 0) vi.advanceTimersByTime(NOTICE_HOLD_MS)
+      if (index % given.burst === 0) vi.advanceTimersByTime(COMMIT_DELAY_MS)
     }
     const { length } = sent.filter((text) => text.includes('+0'))
     expect(length).toBeGreaterThanOrEqual(given.sentMin)

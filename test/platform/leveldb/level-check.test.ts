@@ -16,7 +16,7 @@ import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { nodeDisk } from '../../../src/platform/disk.js'
 import {
   checkLevelDirectory,
-  StoreDamaged,
+  BackendCorrupt,
   type TableFile,
 } from '../../../src/platform/leveldb/level-check.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
@@ -26,7 +26,7 @@ import {
   TableChecks,
   threadsAhead,
 } from '../../../src/platform/leveldb/table-checks.js'
-import { createTableQueue, takeSound } from '../../../src/platform/leveldb/table-queue.js'
+import { createTableQueue, verifyQueued } from '../../../src/platform/leveldb/table-queue.js'
 import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import {
   type Changes,
@@ -110,7 +110,7 @@ async function outcomeOf(damage: (folder: string) => void): Promise<number | str
   try {
     return await lastBatch(name)
   } catch (error) {
-    if (!(error instanceof StoreDamaged)) throw error
+    if (!(error instanceof BackendCorrupt)) throw error
     return error.message.replace(/^store: .*\//, '')
   }
 }
@@ -283,7 +283,7 @@ describe('a large store', () => {
     const path = flipFirst(name)
     const begun = threadsAhead(directory, sizes)
     const others = tablesOf(name).flatMap((table) => (table.path === path ? [] : [table.path]))
-    expect([...((await begun?.sound) ?? ['none'])].sort()).toEqual(others.sort())
+    expect([...((await begun?.intact) ?? ['none'])].sort()).toEqual(others.sort())
     const checks = checksOf(name, INLINE)
     checks.ahead(directory, begun)
     await expect(checks.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
@@ -297,7 +297,7 @@ describe('a large store', () => {
     for (const at of [0, 3, 4]) writeFileSync(paths[at] as string, bytes)
     writeFileSync(paths[1] as string, bytes.subarray(0, -1))
     const queue = createTableQueue(paths, false)
-    const [one, other] = [takeSound(queue), takeSound(queue)]
+    const [one, other] = [verifyQueued(queue), verifyQueued(queue)]
     expect([one.next().value, one.next().value, ...other, ...one]).toEqual(
       [0, 3, 4].map((at) => paths[at]),
     )
@@ -331,7 +331,7 @@ describe('a large store', () => {
     const directory = join(parent, name)
     const checks = checksOf(name, BESIDE)
     await checks.begin(directory, tablesOf(name))
-    await checks.giveUp(directory)
+    await checks.cancel(directory)
     rmSync(directory, { recursive: true })
     await checks.finish()
   })

@@ -2,7 +2,7 @@
 // database that ends its reads when the test says so.
 import { expect, test } from 'vitest'
 import type { Database } from '../../../src/platform/leveldb/level-iterator.js'
-import { ManyReads } from '../../../src/platform/leveldb/many-reads.js'
+import { BatchReader } from '../../../src/platform/leveldb/many-reads.js'
 
 const KEY = Uint8Array.of(1)
 const VALUE = Uint8Array.of(2)
@@ -14,7 +14,7 @@ test('writes and compactions wait for the reads before them, and later reads hol
     getMany: () => new Promise<readonly Uint8Array[]>((resolve) => ends.push(resolve)),
     getSync: () => VALUE,
   }
-  const reads = new ManyReads(database as unknown as Database)
+  const reads = new BatchReader(database as unknown as Database)
   const events: string[] = []
   const write = (name: string) => async () => {
     events.push(name)
@@ -30,7 +30,7 @@ test('writes and compactions wait for the reads before them, and later reads hol
   await second
   expect(events).toEqual(['first write', 'second write'])
 
-  const compaction = reads.besideCompaction(write('compaction'))
+  const compaction = reads.runCompaction(write('compaction'))
   // No snapshot: it need not end before the compaction begins.
   expect(await reads.read([KEY, KEY])).toEqual([VALUE, VALUE])
   expect(ends).toHaveLength(2)

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import type { Database } from '../../../src/platform/leveldb/level-iterator.js'
 import type { TableEnds } from '../../../src/platform/leveldb/manifest-reader.js'
-import { splitKeysOf, writeAgain } from '../../../src/platform/leveldb/split-keys.js'
+import { splitKeysOf, rewriteKeys } from '../../../src/platform/leveldb/split-keys.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (value: Uint8Array): string => new TextDecoder().decode(value)
@@ -38,8 +38,8 @@ test('they are written once more as they are', async () => {
       write: async () => written.push('written'),
     }),
   } as unknown as Database
-  await writeAgain(database, [])
+  await rewriteKeys(database, [])
   expect(written).toEqual([])
-  await writeAgain(database, [bytes('gone'), bytes('there')])
+  await rewriteKeys(database, [bytes('gone'), bytes('there')])
   expect(written).toEqual(['delete gone', 'there=value', 'written'])
 })

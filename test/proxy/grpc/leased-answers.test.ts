@@ -3,21 +3,21 @@
 import { expect, test } from 'vitest'
 import type { LeaseId, Revision } from '../../../src/base/ids.js'
 import {
-  answerFrom,
-  answerTxn,
+  cachedRangeResponse,
+  cachedTxnResponse,
   changed,
   changesOf,
-  isOfOneKey,
+  isSingleKeyRead,
   leavesOf,
 } from '../../../src/proxy/grpc/leased-answers.js'
-import type { KnownValue } from '../../../src/proxy/grpc/leased-keys.js'
+import type { CachedValue } from '../../../src/proxy/grpc/leased-keys.js'
 import { deletion, put, range, staysOurs } from '../../../src/proxy/grpc/leasing-protocol.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import * as rpc from '../../../src/wire/rpc.js'
 
 const at = (revision: number) => rpc.ResponseHeader.create({ revision: revision as Revision })
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text))
-const present: KnownValue = {
+const present: CachedValue = {
   header: at(9),
   kv: KeyValue.create({
     key: bytes('k'),
@@ -27,17 +27,17 @@ const present: KnownValue = {
     version: 3,
   }),
 }
-const absent: KnownValue = { header: at(7), kv: undefined }
-const find = (key: string): KnownValue | undefined =>
+const absent: CachedValue = { header: at(7), kv: undefined }
+const find = (key: string): CachedValue | undefined =>
   key === 'k' ? present : key === 'gone' ? absent : undefined
 const ask = (init: Parameters<typeof rpc.RangeRequest.create>[0]) =>
-  answerFrom(present, rpc.RangeRequest.create({ key: bytes('k'), ...init }))
+  cachedRangeResponse(present, rpc.RangeRequest.create({ key: bytes('k'), ...init }))
 
 test('a key, no key, and what a request leaves out of it', () => {
   expect(ask({})).toMatchObject({ kvs: [present.kv], count: 1, more: false, header: at(9) })
   expect(ask({ keysOnly: true }).kvs[0]).toMatchObject({ value: new Uint8Array(0), version: 3 })
   expect(ask({ countOnly: true })).toMatchObject({ kvs: [], count: 1 })
-  expect(answerFrom(absent, rpc.RangeRequest.create({}))).toMatchObject({ kvs: [], count: 0 })
+  expect(cachedRangeResponse(absent, rpc.RangeRequest.create({}))).toMatchObject({ kvs: [], count: 0 })
 })
 
 test.each([
@@ -60,13 +60,13 @@ test.each([
   [{ key: bytes('k'), rangeEnd: bytes('l') }, false],
   [{ key: bytes('k'), revision: 3 as Revision }, false],
 ])('%j is of one key at the newest revision: %s', (init, isSo) => {
-  expect(isOfOneKey(rpc.RangeRequest.create(init))).toBe(isSo)
+  expect(isSingleKeyRead(rpc.RangeRequest.create(init))).toBe(isSo)
 })
 
 const compare = (init: Parameters<typeof rpc.Compare.create>[0]): rpc.Compare =>
   rpc.Compare.create(init)
 const txn = (...compares: readonly rpc.Compare[]) =>
-  answerTxn(
+  cachedTxnResponse(
     rpc.TxnRequest.create({
       compare: compares,
       success: [range({ key: bytes('k') })],
@@ -92,7 +92,7 @@ test('a member answers what is not known, or not a read', () => {
   const other = { result: 'EQUAL', target: 'VERSION', version: 0 } as const
   expect(txn(compare({ ...other, key: bytes('other') }))).toBeUndefined()
   expect(txn(compare({ ...other, key: bytes('k'), rangeEnd: bytes('l') }))).toBeUndefined()
-  expect(answerTxn(rpc.TxnRequest.create({}), find)).toBeUndefined()
+  expect(cachedTxnResponse(rpc.TxnRequest.create({}), find)).toBeUndefined()
   for (const op of [
     put({ key: bytes('k') }),
     deletion({ key: bytes('k') }),
@@ -100,7 +100,7 @@ test('a member answers what is not known, or not a read', () => {
     range({ key: bytes('other') }),
   ]) {
     const success = [range({ key: bytes('k') }), op]
-    expect(answerTxn(rpc.TxnRequest.create({ success }), find)).toBeUndefined()
+    expect(cachedTxnResponse(rpc.TxnRequest.create({ success }), find)).toBeUndefined()
   }
 })
 

@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Revision } from '../../../src/base/ids.js'
 import {
-  holdKeys,
-  type KnownValue,
+  lockKeys,
+  type CachedValue,
   LeasedKey,
   LeasedKeys,
 } from '../../../src/proxy/grpc/leased-keys.js'
@@ -16,7 +16,7 @@ afterEach(() => vi.useRealTimers())
 
 const KEYS_MAX = 8192
 const BYTES_MAX = 64 * 1024 * 1024
-const known = (revision: number, bytes = 0): KnownValue => ({
+const known = (revision: number, bytes = 0): CachedValue => ({
   header: rpc.ResponseHeader.create({ revision: revision as Revision }),
   kv: KeyValue.create({ value: new Uint8Array(bytes) }),
 })
@@ -69,7 +69,7 @@ test('writes of a key wait for each other, reads for the writes before them', as
   const two = key('two')
   const order: string[] = []
   const write = async (name: string, keys: readonly LeasedKey[]): Promise<void> => {
-    const release = await holdKeys(keys)
+    const release = await lockKeys(keys)
     order.push(`${name} begins`)
     await Promise.resolve()
     order.push(`${name} ends`)

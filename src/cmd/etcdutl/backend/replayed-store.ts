@@ -6,7 +6,7 @@ import { restoreState } from '../../../member/compose/restore-state.js'
 import type { ReplicatedState } from '../../../member/replicated-state.js'
 import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
 import { PasswordThreads } from '../../../platform/password-threads.js'
-import { systemClock, turnScheduler } from '../../../platform/system.js'
+import { systemClock, eventLoopScheduler } from '../../../platform/system.js'
 import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
 import { copyDatabase } from '../../../server/datadir/copy-database.js'
@@ -48,7 +48,7 @@ export class ReplayedStore {
       log,
       confState: snapshot?.metadata.confState ?? ConfState.create({}),
       clock: systemClock,
-      scheduler: turnScheduler,
+      scheduler: eventLoopScheduler,
       passwords: this.#passwords,
     })
   }

@@ -5,7 +5,7 @@ import { basename, resolve } from 'node:path'
 import { CommandFailure, EXIT, goFailure } from '../../../cli/command-failure.js'
 import { outputFormatOf, unsupportedFormat } from '../../../cli/output-format.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
-import { writeWholeFile } from '../../../platform/whole-file.js'
+import { writeFileAtomically } from '../../../platform/whole-file.js'
 import { openBackendAt } from '../backend/open-backend.js'
 import type { CommandContext } from '../context/command-context.js'
 import { htmlReport } from './html-report.js'
@@ -46,7 +46,7 @@ export async function inspect({ args, values }: ParsedArgs, tools: CommandContex
   if (file !== '') {
     const name = basename(resolve(path))
     try {
-      writeWholeFile(file, htmlReport(use, { name, top, growth }))
+      writeFileAtomically(file, htmlReport(use, { name, top, growth }))
     } catch (error) {
       throw goFailure('open', file, error as NodeJS.ErrnoException)
     }
