@@ -1,22 +1,22 @@
 import { readAddress, writeAddress } from './data/address.js'
 import { healthOf, readCluster } from './member/cluster-reader.js'
-import { MemberClient } from './member/member-calls.js'
+import { MemberClient } from './member/member-client.js'
 import type { MemberListResponse } from './member/messages.js'
 import { h } from './page/elements.js'
 import { showFormDialog } from './page/form-dialog.js'
 import { listenForShortcuts, showShortcuts } from './page/shortcuts.js'
 import { isAborted, messageOf, type Page, type View, type ViewOptions } from './page/view.js'
-import { createChartsView } from './views/charts-view.js'
-import { createClusterView } from './views/cluster-view.js'
-import { createImportView } from './views/import-view.js'
-import { createKeysView } from './views/keys-view.js'
+import { createUsersView } from './views/auth/users-view.js'
+import { createChartsView } from './views/charts/charts-view.js'
+import { createClusterView } from './views/cluster/cluster-view.js'
+import { createMaintenanceView } from './views/cluster/maintenance-view.js'
+import { createImportView } from './views/keys/import-view.js'
+import { revisionTimes } from './views/keys/key-location.js'
+import { createKeysView } from './views/keys/keys-view.js'
+import { createSpaceView } from './views/keys/space-view.js'
+import { createWatchView } from './views/keys/watch-view.js'
 import { createLeasesView } from './views/leases-view.js'
-import { createMaintenanceView } from './views/maintenance-view.js'
-import { createSpaceView } from './views/space-view.js'
-import { revisionTimes } from './views/typed-place.js'
-import { createUsersView } from './views/users-view.js'
-import { createV2View } from './views/v2-view.js'
-import { createWatchView } from './views/watch-view.js'
+import { createV2View } from './views/v2/v2-view.js'
 
 /**
  * The views by their name in the URL: those in the menu of index.html, and `import`, which is
@@ -68,7 +68,7 @@ class Reachability {
     for (const [callback, signal] of callbacks) if (!signal.aborted) callback()
   }
 
-  whenBack(callback: () => void, signal: AbortSignal): void {
+  whenReachable(callback: () => void, signal: AbortSignal): void {
     if (this.#isReachable) setTimeout(callback, PROBE_INTERVAL_MS)
     else this.#waiting.set(callback, signal)
   }
@@ -139,7 +139,7 @@ const page: Page = {
     else history.replaceState(null, '', address)
     show()
   },
-  whenReachable: (callback, signal) => reachability.whenBack(callback, signal),
+  whenReachable: (callback, signal) => reachability.whenReachable(callback, signal),
 }
 
 let shown: { readonly name: string; readonly view: View; readonly end: AbortController } | undefined

@@ -12,7 +12,7 @@ const { dist } = parseCommandLine({
   positionals: { dist: DIST_ARGUMENT },
 })
 const load = moduleLoader(dist)
-const { SharedEntries } = await load('net/peer/frame-encoder.js')
+const { SharedEntries } = await load('net/peer/frames/frame-encoder.js')
 const { PeerTransport } = await load('net/peer/peer-transport.js')
 const { Entry, Message } = await load('wire/raftpb.js')
 

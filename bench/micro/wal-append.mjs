@@ -23,7 +23,7 @@ const { directory: parent, dist } = parseCommandLine({
 })
 const load = moduleLoader(process.env.BUILT ?? dist)
 const { crc32c } = await load('base/bytes/crc32c.js')
-const { nodeDisk } = await load('platform/disk.js')
+const { nodeDisk } = await load('platform/fs/disk.js')
 const { Wal } = await load('store/wal/wal.js')
 
 mkdirSync(parent, { recursive: true })

@@ -1,5 +1,5 @@
 import { type ByteString, fromBase64 } from '../data/byte-string.js'
-import type { MemberClient } from './member-calls.js'
+import type { MemberClient } from './member-client.js'
 import type { Permission } from './messages.js'
 
 /** Limited because each user and role takes a separate request. */
@@ -64,7 +64,10 @@ export async function readAuth(calls: MemberClient): Promise<AuthState> {
 }
 
 /** The permissions of all of a user's roles. */
-export async function readOwnPermissions(calls: MemberClient, name: string): Promise<readonly RolePermission[]> {
+export async function readOwnPermissions(
+  calls: MemberClient,
+  name: string,
+): Promise<readonly RolePermission[]> {
   const { roles } = await readUser(calls, name)
   const entries = await Promise.all(roles.map((role) => readRole(calls, role)))
   return entries.flatMap(({ permissions: rights }) => rights)

@@ -1,10 +1,10 @@
-import { type Alarm, alarmsOf } from '../data/alarms.js'
-import { type ClusterHealth, clusterHealth } from '../data/cluster-health.js'
-import { readSamples, Scrape } from '../data/metric-samples.js'
-import { idName } from '../data/plain-ids.js'
-import type { Voters } from '../data/quorum.js'
-import { TENANT_METRICS } from '../data/tenant-use.js'
-import type { MemberClient } from './member-calls.js'
+import { type Alarm, alarmsOf } from '../data/cluster/alarms.js'
+import { type ClusterHealth, clusterHealth } from '../data/cluster/cluster-health.js'
+import { readSamples, Scrape } from '../data/cluster/metric-samples.js'
+import type { Voters } from '../data/cluster/quorum.js'
+import { TENANT_METRICS } from '../data/cluster/tenant-usage.js'
+import { idName } from '../data/hex-ids.js'
+import type { MemberClient } from './member-client.js'
 import type { MemberEntry, MemberListResponse, StatusResponse } from './messages.js'
 
 /** The cluster's state as the member sees it at one moment. */
@@ -70,7 +70,10 @@ export function healthOf(state: ClusterState): ClusterHealth {
 /** The sort key: members that have not started yet come last. */
 const sortKey = ({ name = '', ID }: MemberEntry): string => (name === '' ? `\uffff${ID}` : name)
 
-export async function readCluster(calls: MemberClient, signal?: AbortSignal): Promise<ClusterState> {
+export async function readCluster(
+  calls: MemberClient,
+  signal?: AbortSignal,
+): Promise<ClusterState> {
   const [status, list, health, scrape] = await Promise.all([
     calls.call<StatusResponse>('maintenance/status', {}, signal),
     // Serializable, so that it works without a quorum.

@@ -1,5 +1,5 @@
 import { type ByteString, toBase64 } from '../data/byte-string.js'
-import type { MemberClient } from './member-calls.js'
+import type { MemberClient } from './member-client.js'
 import type { KeyValue, WatchResponse } from './messages.js'
 
 /**

@@ -1,5 +1,5 @@
 import { type ByteString, toBase64 } from '../data/byte-string.js'
-import type { MemberClient } from './member-calls.js'
+import type { MemberClient } from './member-client.js'
 import type { TxnResponse } from './messages.js'
 
 /** etcd's default limits are 128 operations per transaction and 1.5 MiB per request. */

@@ -1,7 +1,7 @@
 import { fromBase64, toText } from '../data/byte-string.js'
-import { csvLine } from '../data/csv.js'
-import { nameOfKey } from '../data/key-name.js'
-import { idName } from '../data/plain-ids.js'
+import { csvLine } from '../data/files/csv.js'
+import { idName } from '../data/hex-ids.js'
+import { nameOfKey } from '../data/keys/key-name.js'
 import { type KeyScanOptions, scanKeys } from './key-scan.js'
 import type { KeyValue } from './messages.js'
 

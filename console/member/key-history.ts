@@ -1,6 +1,6 @@
 import type { ByteString } from '../data/byte-string.js'
 import type { KeyReader } from './key-reader.js'
-import { CallFailure } from './member-calls.js'
+import { CallFailure } from './member-client.js'
 import type { KeyValue } from './messages.js'
 
 export interface HistoryPage {

@@ -1,7 +1,7 @@
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
-import type { ImportEntry } from '../data/import-entries.js'
+import type { ImportEntry } from '../data/files/import-entries.js'
 import { type GuardedChange, GuardedChanges } from './guarded-changes.js'
-import type { MemberClient } from './member-calls.js'
+import type { MemberClient } from './member-client.js'
 import type { TxnResponse } from './messages.js'
 
 /**

@@ -1,6 +1,6 @@
 import { type ByteString, fromBase64, prefixEnd, toBase64 } from '../data/byte-string.js'
-import { type Entry, entriesOf, type Level, type LevelPage } from '../data/key-level.js'
-import type { MemberClient } from './member-calls.js'
+import { type Entry, entriesOf, type Level, type LevelPage } from '../data/keys/key-level.js'
+import type { MemberClient } from './member-client.js'
 import type { KeyValue, RangeResponse, TxnResponse } from './messages.js'
 
 const KEYS_PER_REQUEST = 200

@@ -1,5 +1,5 @@
 import { type ByteString, fromBase64, keyAfter, prefixEnd, toBase64 } from '../data/byte-string.js'
-import type { MemberClient } from './member-calls.js'
+import type { MemberClient } from './member-client.js'
 import type { KeyValue, RangeResponse } from './messages.js'
 
 /** The limit of the first request. Later limits aim at responses of `RESPONSE_CHARACTERS`. */

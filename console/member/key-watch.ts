@@ -1,5 +1,5 @@
 import { type ByteString, prefixEnd, toBase64 } from '../data/byte-string.js'
-import { failureOfText, type MemberClient } from './member-calls.js'
+import { failureOfText, type MemberClient } from './member-client.js'
 import type { WatchEvent } from './messages.js'
 import { revisionAfter } from './watches.js'
 
@@ -19,7 +19,9 @@ export type WatchUpdate =
   | Readonly<{ kind: 'compacted'; revision: string }>
 
 /** Watches all keys with a prefix until the signal aborts. Throws if the watch fails. */
-export async function* watchKeys(options: KeyWatchOptions): AsyncGenerator<WatchUpdate, void, void> {
+export async function* watchKeys(
+  options: KeyWatchOptions,
+): AsyncGenerator<WatchUpdate, void, void> {
   const { calls, signal, prefix, from } = options
   const request = {
     key: toBase64(prefix === '' ? '\0' : prefix),

@@ -1,5 +1,5 @@
 import { type ByteString, prefixEnd, toBase64 } from '../data/byte-string.js'
-import type { MemberClient } from './member-calls.js'
+import type { MemberClient } from './member-client.js'
 import type { KeyValue, TxnResponse } from './messages.js'
 
 /** The outcome of a write that applies only if the key is unchanged since it was read. */

@@ -1,9 +1,9 @@
 /** Reads one member's metric history. The member that serves the console forwards the request. */
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
-import type { HistoryResponse } from '../data/history.js'
-import type { RevisionObservation } from '../data/past-revision.js'
-import type { FolderUsage } from '../data/space-sum.js'
-import type { MemberClient } from './member-calls.js'
+import type { HistoryResponse } from '../data/cluster/history.js'
+import type { RevisionObservation } from '../data/keys/past-revision.js'
+import type { FolderUsage } from '../data/keys/space-usage.js'
+import type { MemberClient } from './member-client.js'
 import type { MemberListResponse } from './messages.js'
 
 export const readHistory = (

@@ -43,10 +43,7 @@ export interface PrefixDiff {
   readonly created: ReadonlyMap<ByteString, string>
 }
 
-export async function diffSince(
-  scope: PrefixScope,
-  revision: string,
-): Promise<PrefixDiff> {
+export async function diffSince(scope: PrefixScope, revision: string): Promise<PrefixDiff> {
   const [then, now] = [await revisionsOf(scope, revision), await revisionsOf(scope, undefined)]
   const deleted = new Map<ByteString, string>()
   const changed = new Map<ByteString, string>()

@@ -1,5 +1,5 @@
 import { fromBase64, toBytes } from '../data/byte-string.js'
-import type { MemberClient } from './member-calls.js'
+import type { MemberClient } from './member-client.js'
 import type { SnapshotResponse } from './messages.js'
 
 export interface SnapshotReaderOptions {

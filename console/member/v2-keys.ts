@@ -1,6 +1,6 @@
 import { type ByteString, fromText, toBase64 } from '../data/byte-string.js'
-import { CREDENTIALS_HEADER } from './answers.js'
-import { CallFailure, type MemberClient } from './member-calls.js'
+import { CallFailure, type MemberClient } from './member-client.js'
+import { CREDENTIALS_HEADER } from './responses.js'
 
 /** A key or a directory of the v2 API. */
 export interface V2Node {

@@ -1,5 +1,5 @@
-import { CallFailure, parseStreamLine } from './answers.js'
 import type { WatchResponse } from './messages.js'
+import { CallFailure, parseStreamLine } from './responses.js'
 
 /** The API's watch create request. */
 export type WatchRequest = Readonly<{

@@ -1,5 +1,5 @@
-import { CREDENTIALS_HEADER } from './answers.js'
 import type { WatchResponse } from './messages.js'
+import { CREDENTIALS_HEADER } from './responses.js'
 import { type WatchRequest, WatchSocket } from './watch-socket.js'
 
 /** The part of `document` that this module uses. */

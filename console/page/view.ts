@@ -1,5 +1,5 @@
 import type { ByteString } from '../data/byte-string.js'
-import { CallFailure, type MemberClient } from '../member/member-calls.js'
+import { CallFailure, type MemberClient } from '../member/member-client.js'
 import { button, type Child, h, present } from './elements.js'
 
 export type Parameters = Readonly<Record<string, ByteString>>
@@ -86,7 +86,8 @@ export async function fill(options: FillOptions): Promise<void> {
     if (signal.aborted || isAborted(error)) return
     const again = (): void => void fill(options)
     region.replaceChildren(failureBox(error, () => retry(page, error, again)))
-    if (error instanceof CallFailure && error.kind === 'unreachable') page.whenReachable(again, signal)
+    if (error instanceof CallFailure && error.kind === 'unreachable')
+      page.whenReachable(again, signal)
   } finally {
     clearTimeout(loading)
     region.removeAttribute('aria-busy')

@@ -6,8 +6,8 @@ import {
 } from '../../src/core/mvcc/row-key.js'
 import { Reader, WireError } from '../../src/wire/reader.js'
 import { type ByteString, fromBytes, toBytes } from '../data/byte-string.js'
-import { sizeText } from '../data/figures.js'
-import type { ImportEntry } from '../data/import-entries.js'
+import type { ImportEntry } from '../data/files/import-entries.js'
+import { sizeText } from '../data/format-numbers.js'
 
 /** Tags of the fields of mvccpb.KeyValue. */
 const TAG = { key: 10, value: 42, lease: 48 } as const

@@ -6,9 +6,9 @@ import { beginsDatabase, DATABASE_MAGIC_END } from '../../src/store/bolt/bolt-fo
 import { BoltFileError, type BoltPage } from '../../src/store/bolt/bolt-page.js'
 import { WireError } from '../../src/wire/reader.js'
 import { type ByteString, fromBytes } from '../data/byte-string.js'
-import { countOf, countText } from '../data/figures.js'
-import type { ImportFile } from '../data/import-entries.js'
-import { ChunkedFile, CHUNK_BYTES } from './file-slices.js'
+import type { ImportFile } from '../data/files/import-entries.js'
+import { countOf, countText } from '../data/format-numbers.js'
+import { CHUNK_BYTES, ChunkedFile } from './chunked-file.js'
 import { NewestRows } from './newest-rows.js'
 
 const CHECKSUM_BYTES = 32

@@ -1,7 +1,7 @@
 import type { Metrics } from '../api/ops/metrics.js'
 import type { ClusterId, LogIndex } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
-import { failureWithOwner } from '../platform/folder-owner.js'
+import { failureWithOwner } from '../platform/fs/owner-hint.js'
 import { setTimeout } from '../platform/timers.js'
 import type { Log } from '../ports/log.js'
 import type { Entry } from '../wire/raftpb.js'

@@ -3,7 +3,7 @@ import { type IncomingMessage, request } from 'node:http'
 import { type ClientTls, tlsDialer } from '../client/transport/tls.js'
 import { DIAL_TIMEOUT_MS } from '../client/v2/http-route.js'
 import { readWhole } from '../net/http1/request/read-body.js'
-import { networkErrorText, PeerAgent } from '../net/peer/dial.js'
+import { networkErrorText, PeerAgent } from '../net/peer/http/dial.js'
 
 export interface UpstreamRequest {
   readonly method: string

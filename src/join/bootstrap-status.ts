@@ -3,8 +3,8 @@
  */
 import { type ClusterId, clusterId, idToHex, parseHexId } from '../base/ids.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
-import { type CallOptions, fetchMembers } from '../net/peer/cluster-discovery.js'
-import { callPeer } from '../net/peer/peer-request.js'
+import { type CallOptions, fetchMembers } from '../net/peer/calls/cluster-discovery.js'
+import { callPeer } from '../net/peer/http/peer-request.js'
 import type { BootstrapStatus, InitialMemberState } from './bootstrap-agreement.js'
 
 /** The path of the status. A member that has state does not serve it. */

@@ -6,11 +6,11 @@ import {
   failpointErrors,
 } from '../base/fault-injection/failpoints.js'
 import {
-  handleFailpointRequest,
   FAILPOINT_BODY_BYTES_MAX,
   type FailpointRequest,
+  handleFailpointRequest,
   parseAssignments,
-} from './failpoint-pages.js'
+} from './failpoint-api.js'
 import { setTimeout } from './timers.js'
 
 const STANDARD_OUTPUT = 1

@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../base/invariant.js'
-import type { FailpointResponse } from './failpoint-pages.js'
+import type { FailpointResponse } from './failpoint-api.js'
 import type { FailpointThreadData, FailpointThreadStatus } from './failpoint-server.js'
 
 const { host, port, bodyBytesMax, wakeup, requests } = workerData as FailpointThreadData

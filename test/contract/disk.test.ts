@@ -1,7 +1,7 @@
 // Goal: the machine's disk, the simulator's and the one in memory keep the same contract.
 import { fdatasync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { createNodeDisk, nodeDisk } from '../../src/platform/disk.js'
+import { createNodeDisk, nodeDisk } from '../../src/platform/fs/disk.js'
 import { SimulatedDisk } from '../simulation/world/disk.js'
 import { Prng } from '../simulation/world/prng.js'
 import { MemoryDisk } from '../store/wal/memory-disk.js'

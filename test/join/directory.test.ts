@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest'
 import { readJoinMarker, removeMarkers, writeJoinMarker } from '../../src/join/marker-files.js'
 import { startOrRejoin } from '../../src/join/rejoin.js'
 import { isSetAside, SET_ASIDE_MAX, setAside } from '../../src/join/removed-member-data.js'
-import { nodeDisk } from '../../src/platform/disk.js'
+import { nodeDisk } from '../../src/platform/fs/disk.js'
 import { KeptLog } from './test-cluster.js'
 
 mkdirSync('.tmp', { recursive: true })

@@ -21,7 +21,10 @@ async function openLine(onSocket: Parameters<typeof receiveSockets>[1]): Promise
 }
 
 /** What clients read after they have said something to a server whose connections go through `line`. */
-async function askThrough(line: SocketChannel, texts: readonly string[]): Promise<readonly string[]> {
+async function askThrough(
+  line: SocketChannel,
+  texts: readonly string[],
+): Promise<readonly string[]> {
   const server = createServer({ pauseOnConnect: true }, (socket) => {
     // The id is the client's port, so that the receiver can check it against the socket.
     const id = 0xffff_0000 + (socket.remotePort ?? 0)

@@ -11,7 +11,7 @@ import type { CompositionSettings } from '../../src/member/compose/member-compos
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
 import type { MemberWal } from '../../src/member/ports.js'
-import { BackendCorrupt } from '../../src/platform/leveldb/level-check.js'
+import { BackendCorrupt } from '../../src/platform/leveldb/verify/level-check.js'
 import type { Scheduler } from '../../src/ports/clock.js'
 import type { Log } from '../../src/ports/log.js'
 import type { PeerEvents } from '../../src/ports/peer-network.js'

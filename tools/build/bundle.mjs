@@ -34,12 +34,12 @@ const UNUSED = new Set([
 const IMPORT = /^(?:import|export) (?:.* from )?'(\.[^']+\.js)'/gm
 /** Entry points of worker threads. Each becomes one self-contained file. */
 const WORKERS = [
-  'platform/password-worker.js',
-  'platform/leveldb/level-check-worker.js',
+  'platform/passwords/password-worker.js',
+  'platform/leveldb/verify/level-check-worker.js',
   'platform/failpoint-worker.js',
-  'platform/leveldb/database-worker.js',
-  'platform/leveldb/import-worker.js',
-  'platform/leveldb/log-watch-worker.js',
+  'platform/leveldb/export/database-worker.js',
+  'platform/leveldb/import/import-worker.js',
+  'platform/leveldb/live-copy/log-watch-worker.js',
   'server/workers/client-thread.js',
 ]
 

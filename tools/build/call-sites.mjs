@@ -30,7 +30,7 @@ export function addCallSites(code, placeOf) {
 
 /** A rolldown plugin for the compiler's output in `dist`. */
 export function callSites(dist) {
-  const own = join(dist, 'platform/call-site.js')
+  const own = join(dist, 'platform/log/call-site.js')
   return {
     name: 'call-sites',
     transform(code, id) {

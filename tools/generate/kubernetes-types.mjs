@@ -1,5 +1,5 @@
 /**
- * Generates console/data/kubernetes-types.ts from the struct tags in the Kubernetes Go
+ * Generates console/data/kubernetes/kubernetes-types.ts from the struct tags in the Kubernetes Go
  * modules: the field names, numbers and types of the objects that Kubernetes stores in etcd. Then
  * compares the console's YAML for each kind with the test data of those modules.
  * Needs Go, and the module proxy if the modules are not cached.
@@ -13,7 +13,8 @@ import { parse } from 'yaml'
 import { parseCommandLine } from '../lib/command-line.mjs'
 
 const { release: version } = parseCommandLine({
-  description: 'Generates console/data/kubernetes-types.ts from the Go modules of Kubernetes.',
+  description:
+    'Generates console/data/kubernetes/kubernetes-types.ts from the Go modules of Kubernetes.',
   usage: '[release]',
   positionals: {
     release: { type: 'string', default: 'v0.34.2', describe: 'version of k8s.io/api' },
@@ -178,7 +179,7 @@ const groupLines = Object.entries(GROUPS).map(([group, apiVersion]) => {
 const typeLines = [...wanted]
   .sort(([a], [b]) => (a < b ? -1 : 1))
   .map(([name, text]) => `${name} ${text}`)
-const target = resolve(import.meta.dirname, '../../console/data/kubernetes-types.ts')
+const target = resolve(import.meta.dirname, '../../console/data/kubernetes/kubernetes-types.ts')
 writeFileSync(
   target,
   `/** Written by tools/generate/kubernetes-types.mjs; kubernetes-object.ts says how it is read. */

@@ -4,7 +4,7 @@
  */
 import { PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
-import { networkBytes, threadCount } from '../../platform/open-files.js'
+import { networkBytes, threadCount } from '../../platform/process/open-files.js'
 import type { MetricFamily, MetricSample } from './metrics-text.js'
 
 /** Recent GC pauses from which the quantiles are computed. Go's client uses a smaller window. */

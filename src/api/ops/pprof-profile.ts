@@ -5,7 +5,7 @@ import {
   type CpuProfile,
   HEAP_PERIOD_BYTES,
   type HeapNode,
-} from '../../platform/profiler.js'
+} from '../../platform/process/profiler.js'
 import { Profile } from '../../wire/pprof.js'
 
 type CallFrame = HeapNode['callFrame']

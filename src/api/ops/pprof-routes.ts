@@ -11,7 +11,7 @@ import {
   sendTextResponse,
   TEXT_TYPE,
 } from '../../net/http1/response/send.js'
-import { ProcessProfiler } from '../../platform/profiler.js'
+import { ProcessProfiler } from '../../platform/process/profiler.js'
 import { cpuProfile, heapProfile } from './pprof-profile.js'
 
 const PREFIX = '/debug/pprof'

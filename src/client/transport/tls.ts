@@ -1,7 +1,7 @@
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
-import { certificatesIn } from '../../platform/certificate-path.js'
-import { connectTls } from '../../platform/connect-tls.js'
-import { outgoingContext, outgoingTls } from '../../platform/outgoing-tls.js'
+import { certificatesIn } from '../../platform/tls/certificate-path.js'
+import { connectTls } from '../../platform/tls/connect-tls.js'
+import { outgoingContext, outgoingTls } from '../../platform/tls/outgoing-tls.js'
 import { serverNameProblem } from './server-name.js'
 
 /** The client's certificate and trusted CAs, as paths of PEM files or as PEM data. */

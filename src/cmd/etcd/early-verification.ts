@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { ServerConfig } from '../../config/server-config.js'
-import { threadsAhead } from '../../platform/leveldb/table-checks.js'
-import type { TableThreads } from '../../platform/leveldb/table-threads.js'
+import { threadsAhead } from '../../platform/leveldb/verify/table-checks.js'
+import type { TableThreads } from '../../platform/leveldb/verify/table-threads.js'
 import { memoryBudget, memoryLimit } from '../../server/memory/memory-budget.js'
 import { LIVE } from '../../store/backend/engine-names.js'
 

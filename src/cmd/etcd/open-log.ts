@@ -1,6 +1,6 @@
 import { failureText } from '../../base/failure-text.js'
 import type { Notice } from '../../config/sources/notice.js'
-import { createLog, type LogOptions, type ProcessLog } from '../../platform/log.js'
+import { createLog, type LogOptions, type ProcessLog } from '../../platform/log/log.js'
 
 /** The log settings that apply until the configuration is parsed. */
 const EARLY_LOG: LogOptions = { level: 'info', format: 'json', outputs: ['stderr'] }

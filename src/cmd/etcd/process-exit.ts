@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { failureText } from '../../base/failure-text.js'
-import type { ProcessLog } from '../../platform/log.js'
+import type { ProcessLog } from '../../platform/log/log.js'
 
 /** Exit code after an uncaught exception or invariant violation. */
 const INVARIANT_EXIT_CODE = 70

@@ -4,7 +4,7 @@ import { startFailureNotices } from '../../config/parse-config.js'
 import type { DiscoveryConfig, ServerConfig } from '../../config/server-config.js'
 import { type Notice, notice } from '../../config/sources/notice.js'
 import { DiscoveryError } from '../../discovery/discovery-error.js'
-import { failureWithOwner } from '../../platform/folder-owner.js'
+import { failureWithOwner } from '../../platform/fs/owner-hint.js'
 
 const USE_ANOTHER_TOKEN = notice(
   'warn',

@@ -1,5 +1,5 @@
 import { type Parsed, refused, value } from '../../cli/go-value.js'
-import { logPackages } from '../../platform/log-packages.js'
+import { logPackages } from '../../platform/log/log-packages.js'
 import { type Notice, notice } from '../sources/notice.js'
 import type { Settings } from '../sources/settings.js'
 

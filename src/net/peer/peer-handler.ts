@@ -15,20 +15,20 @@ import {
   TEXT_TYPE,
   writeRawResponse,
 } from '../http1/response/send.js'
-import { incompatibility } from './compatibility.js'
 import {
   areDifferentHistories,
   HISTORY_HEADER,
   HISTORY_MISMATCH,
   type HistoryId,
   parseHistoryId,
-} from './history-id.js'
-import { admit } from './message-gate.js'
-import type { PeerContext } from './peer-context.js'
-import { FRAME_BYTES_MAX } from './peer-limits.js'
-import { SnapshotReceiver } from './snapshot-receiver.js'
-import { STREAM_KINDS, STREAM_PATHS, type StreamKind } from './stream-kind.js'
-import { isPeerUrl } from './url-picker.js'
+} from './context/history-id.js'
+import type { PeerContext } from './context/peer-context.js'
+import { FRAME_BYTES_MAX } from './context/peer-limits.js'
+import { isPeerUrl } from './context/url-picker.js'
+import { incompatibility } from './protocol/compatibility.js'
+import { admit } from './protocol/message-gate.js'
+import { SnapshotReceiver } from './snapshot/snapshot-receiver.js'
+import { STREAM_KINDS, STREAM_PATHS, type StreamKind } from './stream/stream-kind.js'
 
 const STREAM_PREFIX = '/raft/stream/'
 

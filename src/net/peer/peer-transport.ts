@@ -4,13 +4,13 @@ import { InvariantViolation } from '../../base/invariant.js'
 import type { PeerNetwork, SnapshotBody } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import { FlushQueue } from '../http2/framing/flush-queue.js'
-import { PeerAgent } from './dial.js'
-import { SharedEntries } from './frame-encoder.js'
+import type { PeerContext, PeerTransportOptions } from './context/peer-context.js'
+import { IDLE_CHECKS, PEER_TIMINGS, REMOTES_MAX, SNAPSHOTS_MAX } from './context/peer-limits.js'
+import { SharedInterval } from './context/shared-interval.js'
+import { SharedEntries } from './frames/frame-encoder.js'
+import { PeerAgent } from './http/dial.js'
 import { Peer, Remote } from './peer.js'
-import type { PeerContext, PeerTransportOptions } from './peer-context.js'
 import { PeerHandler } from './peer-handler.js'
-import { PEER_TIMINGS, REMOTES_MAX, IDLE_CHECKS, SNAPSHOTS_MAX } from './peer-limits.js'
-import { SharedInterval } from './shared-interval.js'
 
 function createContext(
   options: PeerTransportOptions,

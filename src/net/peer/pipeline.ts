@@ -1,13 +1,17 @@
 import { idToHex, type MemberId } from '../../base/ids.js'
 import { Message } from '../../wire/raftpb.js'
-import type { PeerAgent } from './dial.js'
-import type { PeerContext } from './peer-context.js'
-import { peerHeaders } from './peer-headers.js'
-import { ERROR_BODY_BYTES_MAX, PIPELINE_QUEUE_MAX, PIPELINE_WORKERS } from './peer-limits.js'
-import { callPeer } from './peer-request.js'
-import type { PeerStatus } from './peer-status.js'
-import { postFailure } from './post-answer.js'
-import type { UrlPicker } from './url-picker.js'
+import type { PeerContext } from './context/peer-context.js'
+import {
+  ERROR_BODY_BYTES_MAX,
+  PIPELINE_QUEUE_MAX,
+  PIPELINE_WORKERS,
+} from './context/peer-limits.js'
+import type { PeerStatus } from './context/peer-status.js'
+import type { UrlPicker } from './context/url-picker.js'
+import type { PeerAgent } from './http/dial.js'
+import { callPeer } from './http/peer-request.js'
+import { peerHeaders } from './protocol/peer-headers.js'
+import { postFailure } from './protocol/post-response.js'
 
 /**
  * Messages that are commands: a duplicate appends the entries again or moves the leadership again.

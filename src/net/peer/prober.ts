@@ -1,9 +1,9 @@
 import { goDuration } from '../../base/format/go-duration.js'
 import { parseRfc3339 } from '../../base/format/rfc3339.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
-import type { PeerAgent } from './dial.js'
-import type { PeerContext } from './peer-context.js'
-import { callPeer } from './peer-request.js'
+import type { PeerContext } from './context/peer-context.js'
+import type { PeerAgent } from './http/dial.js'
+import { callPeer } from './http/peer-request.js'
 
 /**
  * Weight of a new sample in the smoothed round-trip time, which starts at the first sample (RFC

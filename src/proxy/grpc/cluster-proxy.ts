@@ -2,11 +2,11 @@ import { ClientError } from '../../client/client-error.js'
 import { unaryMethod } from '../../net/grpc/typed-methods.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
-import type { KvProxy } from './kv-proxy.js'
+import type { KvProxy } from './kv/kv-proxy.js'
 import { passUnary } from './pass-through.js'
-import { rawMessage } from './raw-message.js'
 import type { Registration } from './registration.js'
-import type { Upstream } from './upstream.js'
+import { rawMessage } from './upstream/raw-message.js'
+import type { Upstream } from './upstream/upstream.js'
 
 const service = (name: string): string => `/etcdserverpb.Cluster/${name}`
 

@@ -2,9 +2,9 @@ import { ClientError } from '../../client/client-error.js'
 import { serverStreamMethod, unaryMethod } from '../../net/grpc/typed-methods.js'
 import type { RpcMethod, StreamCall } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
-import type { KeyNamespace } from './key-namespace.js'
-import { rawMessage } from './raw-message.js'
-import { optionsOf, rawMethod, type Upstream } from './upstream.js'
+import type { KeyNamespace } from './upstream/key-namespace.js'
+import { rawMessage } from './upstream/raw-message.js'
+import { optionsOf, rawMethod, type Upstream } from './upstream/upstream.js'
 
 const UNARY: readonly string[] = [
   ...['LeaseGrant', 'LeaseRevoke', 'LeaseLeases'].map((name) => `/etcdserverpb.Lease/${name}`),

@@ -2,8 +2,8 @@ import type { LeaseId } from '../../base/ids.js'
 import type { EtcdClient } from '../../client/client.js'
 import { METHODS } from '../../client/methods.js'
 import type { Log } from '../../ports/log.js'
-import type { KeyNamespace } from './key-namespace.js'
-import { LeaseSession } from './lease-session.js'
+import type { KeyNamespace } from './upstream/key-namespace.js'
+import { LeaseSession } from './upstream/lease-session.js'
 
 export interface RegistrationOptions {
   readonly client: EtcdClient

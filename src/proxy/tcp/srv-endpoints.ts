@@ -5,8 +5,8 @@ import {
   type SrvEndpoint,
   type SrvLookup,
 } from '../../discovery/client-endpoints.js'
-import { networkErrorText } from '../../net/peer/dial.js'
-import { readPath } from '../../platform/pem-files.js'
+import { networkErrorText } from '../../net/peer/http/dial.js'
+import { readPath } from '../../platform/tls/pem-files.js'
 import type { Log } from '../../ports/log.js'
 
 /** How long a discovered endpoint may take to accept a connection, ms. */

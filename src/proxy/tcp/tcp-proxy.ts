@@ -1,7 +1,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
 import { joinHostPort } from '../../base/net/host-port.js'
-import { networkErrorText } from '../../net/peer/dial.js'
+import { networkErrorText } from '../../net/peer/http/dial.js'
 import { setInterval } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'

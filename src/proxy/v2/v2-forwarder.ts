@@ -13,7 +13,7 @@ import {
   type HeaderList,
   sendMessageResponse,
 } from '../../net/http1/response/send.js'
-import { type DialOptions, networkErrorText, PeerAgent } from '../../net/peer/dial.js'
+import { type DialOptions, networkErrorText, PeerAgent } from '../../net/peer/http/dial.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import type { Endpoint, EndpointDirector } from './endpoint-director.js'

@@ -12,7 +12,7 @@ import {
   sendResponse,
   TEXT_TYPE,
 } from '../../net/http1/response/send.js'
-import type { DialOptions } from '../../net/peer/dial.js'
+import type { DialOptions } from '../../net/peer/http/dial.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import { EndpointDirector } from './endpoint-director.js'

@@ -1,7 +1,7 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { AuditConfig } from '../../config/server-config.js'
-import { LogOutput } from '../../platform/log-output.js'
-import { openLogSink } from '../../platform/open-log-sink.js'
+import { LogOutput } from '../../platform/log/log-output.js'
+import { openLogSink } from '../../platform/log/open-log-sink.js'
 import type { AuditEntry } from '../../ports/audit.js'
 import type { Log } from '../../ports/log.js'
 

@@ -9,7 +9,7 @@ import { exhaustive } from '../../base/invariant.js'
 import { parseDurationMs } from '../../cli/go-value.js'
 import type { AuthTokenConfig } from '../../config/sections/auth-token.js'
 import type { ServerConfig } from '../../config/server-config.js'
-import { readPath } from '../../platform/pem-files.js'
+import { readPath } from '../../platform/tls/pem-files.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 

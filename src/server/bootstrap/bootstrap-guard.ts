@@ -5,7 +5,7 @@ import {
   parseMembers,
 } from '../../core/membership/cluster-member.js'
 import type { Membership } from '../../core/membership/membership.js'
-import type { RemoteCluster } from '../../net/peer/cluster-discovery.js'
+import type { RemoteCluster } from '../../net/peer/calls/cluster-discovery.js'
 
 /** Advice for a member that has lost its data. */
 export const REPLACE_ADVICE =

@@ -10,7 +10,7 @@ import {
   type LocalHistory,
   parseHistoryId,
   UNKNOWN_HISTORY,
-} from '../../net/peer/history-id.js'
+} from '../../net/peer/context/history-id.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'

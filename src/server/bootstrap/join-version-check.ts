@@ -13,7 +13,7 @@ import {
   type CallOptions,
   fetchDowngradeEnabled,
   fetchVersion,
-} from '../../net/peer/cluster-discovery.js'
+} from '../../net/peer/calls/cluster-discovery.js'
 import type { Log } from '../../ports/log.js'
 
 /**

@@ -7,7 +7,7 @@ import { isSecure, urlTexts } from '../../config/urls/server-url.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import { readMembershipRows } from '../../core/membership/membership-rows.js'
 import type { Member } from '../../member/member.js'
-import { type CallOptions, fetchMemberId } from '../../net/peer/cluster-discovery.js'
+import { type CallOptions, fetchMemberId } from '../../net/peer/calls/cluster-discovery.js'
 import type { EngineEntry } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 

@@ -1,9 +1,9 @@
 import { closeSync, fstatSync, openSync } from 'node:fs'
 import type { LogIndex } from '../../base/ids.js'
 import { promised, promisedVoid } from '../../member/compose/promised.js'
+import { readAhead } from '../../platform/fs/read-ahead.js'
+import { KeysNotInOrder } from '../../platform/leveldb/format/table-writer.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
-import { KeysNotInOrder } from '../../platform/leveldb/table-writer.js'
-import { readAhead } from '../../platform/read-ahead.js'
 import type {
   EngineBatch,
   EngineEntry,

@@ -2,7 +2,7 @@
 import { closeSync, fstatSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogIndex } from '../../base/ids.js'
-import { readAhead } from '../../platform/read-ahead.js'
+import { readAhead } from '../../platform/fs/read-ahead.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { indexOfDatabase } from '../../store/backend/database-entries.js'

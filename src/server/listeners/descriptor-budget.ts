@@ -1,4 +1,4 @@
-import { openFilesMax } from '../../platform/open-files.js'
+import { openFilesMax } from '../../platform/process/open-files.js'
 import type { Log } from '../../ports/log.js'
 import { ConnectionLimit } from './connection-limit.js'
 

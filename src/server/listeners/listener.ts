@@ -1,18 +1,18 @@
 import type { Socket } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
-import { finishWriting } from '../../platform/finish-writing.js'
-import { NO_TLS } from '../../platform/handshake-error.js'
+import { finishWriting } from '../../platform/sockets/finish-writing.js'
 import {
   type ConnectionTargets,
   FirstBytes,
   type FirstBytesTimeouts,
   HANDSHAKE_TIMEOUT_MS,
   TLS_HANDSHAKE,
-} from '../../platform/protocol-detection.js'
-import { createSecureServer } from '../../platform/secure-server.js'
-import type { TlsIdentity } from '../../platform/tls.js'
-import { RejectionLog, rejectedCaller } from '../../platform/tls-rejection-log.js'
+} from '../../platform/sockets/protocol-detection.js'
+import { NO_TLS } from '../../platform/tls/handshake-error.js'
+import { RejectionLog, rejectedCaller } from '../../platform/tls/rejection-log.js'
+import { createSecureServer } from '../../platform/tls/secure-server.js'
+import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import { AcceptingSocket } from './accepting-socket.js'
 import type { ListenAddress } from './bind.js'

@@ -3,8 +3,8 @@ import { idToHex, type MemberId } from '../../base/ids.js'
 import { parseMember } from '../../core/membership/cluster-member.js'
 import type { Member } from '../../member/member.js'
 import { requestTimeoutMs } from '../../member/member-settings.js'
-import type { CallOptions } from '../../net/peer/cluster-discovery.js'
-import { getHashKV, type RemoteHash } from '../../net/peer/leader-calls.js'
+import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
+import { getHashKV, type RemoteHash } from '../../net/peer/calls/leader-calls.js'
 import type { Log } from '../../ports/log.js'
 
 /** A peer's response to a hash request. */

@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
-import { anonymousBytes } from '../../platform/memory-use.js'
+import { anonymousBytes } from '../../platform/process/memory-use.js'
 import type { Log } from '../../ports/log.js'
 import { collectGarbage } from '../../runtime/garbage-collection.js'
 

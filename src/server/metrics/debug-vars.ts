@@ -2,7 +2,7 @@ import { idToHex } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
 import type { ProgressStatus, RaftRole } from '../../core/raft/raw-node.js'
 import type { Member } from '../../member/member.js'
-import { openFilesMax } from '../../platform/open-files.js'
+import { openFilesMax } from '../../platform/process/open-files.js'
 
 const ROLES: Readonly<Record<RaftRole, string>> = {
   follower: 'StateFollower',

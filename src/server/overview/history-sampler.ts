@@ -3,7 +3,7 @@ import type { MetricName } from '../../api/ops/metric-families.js'
 import type { Metrics } from '../../api/ops/metrics.js'
 import { SAMPLE_INTERVAL_MS, type Sample } from '../../api/v3/overview/member-history.js'
 import type { Member } from '../../member/member.js'
-import { residentBytes } from '../../platform/memory-use.js'
+import { residentBytes } from '../../platform/process/memory-use.js'
 
 type Series = ReturnType<Metrics['plainSeries']>
 

@@ -9,8 +9,8 @@ import { RevisionHistory, type RevisionSample } from '../../api/v3/overview/revi
 import type { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
 import type { MemberId } from '../../base/ids.js'
 import type { Member } from '../../member/member.js'
-import type { CallOptions } from '../../net/peer/cluster-discovery.js'
-import { callPeer } from '../../net/peer/peer-request.js'
+import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
+import { callPeer } from '../../net/peer/http/peer-request.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import type { Clock } from '../../ports/clock.js'
 import {

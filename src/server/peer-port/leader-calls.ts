@@ -2,13 +2,13 @@ import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import { idToHex, leaseId, type MemberId } from '../../base/ids.js'
 import type { LeaderCalls } from '../../member/ports.js'
-import { type CallOptions, fetchVersion } from '../../net/peer/cluster-discovery.js'
+import { type CallOptions, fetchVersion } from '../../net/peer/calls/cluster-discovery.js'
 import {
   getSilences,
   postLeaseKeepAlive,
   postLeaseTimeToLive,
   postPromote,
-} from '../../net/peer/leader-calls.js'
+} from '../../net/peer/calls/leader-calls.js'
 import type { Log } from '../../ports/log.js'
 
 /**

@@ -17,7 +17,7 @@ import {
   writeRawResponse,
 } from '../../net/http1/response/send.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
-import type { TlsIdentity } from '../../platform/tls.js'
+import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { UrlListeners } from '../listeners/url-listeners.js'

@@ -20,8 +20,8 @@ import {
   LeaseInternalRequest,
   LeaseInternalResponse,
   SILENCES_PATH,
-} from '../../net/peer/leader-calls.js'
-import { MEMBER_ID_HEADER } from '../../net/peer/peer-headers.js'
+} from '../../net/peer/calls/leader-calls.js'
+import { MEMBER_ID_HEADER } from '../../net/peer/protocol/peer-headers.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'

@@ -14,7 +14,7 @@ import type {
 import { urlTexts } from '../../config/urls/server-url.js'
 import { shortVersion } from '../../core/membership/cluster-version.js'
 import type { Member } from '../../member/member.js'
-import { nodeDisk } from '../../platform/disk.js'
+import { nodeDisk } from '../../platform/fs/disk.js'
 import type { LogFields } from '../../ports/log.js'
 import { hasWal } from '../bootstrap/find-start.js'
 

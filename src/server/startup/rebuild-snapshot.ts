@@ -10,7 +10,7 @@ import {
   snapshotOfBackend,
 } from '../../member/compose/backend-position.js'
 import { openLive } from '../../member/compose/engine-lifecycle.js'
-import { nodeDisk } from '../../platform/disk.js'
+import { nodeDisk } from '../../platform/fs/disk.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import { snapshotName } from '../../store/snapshot/snapshot-name.js'
 import { validSnapshots } from '../../store/wal/valid-snapshots.js'

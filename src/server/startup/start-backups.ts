@@ -6,7 +6,7 @@ import { openTarget } from '../../backup/open-target.js'
 import { WalArchive } from '../../backup/wal-archive.js'
 import { idToHex } from '../../base/ids.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
-import { nodeDisk } from '../../platform/disk.js'
+import { nodeDisk } from '../../platform/fs/disk.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { StartupContext } from './phases.js'
 

@@ -1,5 +1,5 @@
 import type { Metrics } from '../../api/ops/metrics.js'
-import type { TlsIdentity } from '../../platform/tls.js'
+import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import type { Identities } from './identities.js'
 

@@ -5,15 +5,15 @@ import { failureText } from '../../base/failure-text.js'
 import { GrpcServer } from '../../net/grpc/server.js'
 import type { SocketOrigin } from '../../net/http2/memory-socket.js'
 import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
-import { finishWriting } from '../../platform/finish-writing.js'
+import { finishWriting } from '../../platform/sockets/finish-writing.js'
 import {
   type ConnectionTargets,
   FirstBytes,
   HANDSHAKE_TIMEOUT_MS,
-} from '../../platform/protocol-detection.js'
-import { createSecureServer } from '../../platform/secure-server.js'
-import { TlsIdentity } from '../../platform/tls.js'
-import { rejectedCaller } from '../../platform/tls-rejection-log.js'
+} from '../../platform/sockets/protocol-detection.js'
+import { rejectedCaller } from '../../platform/tls/rejection-log.js'
+import { createSecureServer } from '../../platform/tls/secure-server.js'
+import { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import { CallRelay } from './call-relay.js'
 import { verifiedNames } from './client-certificate-names.js'

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { SERVER_VERSION } from '../../../src/base/version.js'
 import { type ClientOptions, EtcdClient } from '../../../src/client/client.js'
 import { METHODS } from '../../../src/client/methods.js'
-import { selfSignedCertificate } from '../../../src/platform/self-signed.js'
+import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 import { startMember, type TestMember } from '../test-member.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'etcd-client-tls-'))

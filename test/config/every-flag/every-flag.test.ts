@@ -81,10 +81,10 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'interop/storage/wire-entries': 'name initial-advertise-peer-urls advertise-client-urls',
   'member/cluster/downgrade-service': 'downgrade-check-time',
   'member/request-completion': 'experimental-enable-lease-checkpoint',
-  'net/peer/dial': 'experimental-set-member-localaddr',
+  'net/peer/http/dial': 'experimental-set-member-localaddr',
   'net/peer/peer-transport': 'raft-read-timeout raft-write-timeout',
-  'platform/secure-server': 'certificate-recheck-interval',
-  'platform/tls': 'client-cert-file client-key-file',
+  'platform/tls/secure-server': 'certificate-recheck-interval',
+  'platform/tls/tls': 'client-cert-file client-key-file',
   'store/snapshot/snapshot-files': 'max-snapshots',
   'store/wal/wal': 'max-wals unsafe-no-fsync',
 }

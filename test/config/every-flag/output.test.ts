@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { openLog } from '../../../src/cmd/etcd/open-log.js'
-import type { ProcessLog } from '../../../src/platform/log.js'
+import type { ProcessLog } from '../../../src/platform/log/log.js'
 import { configOf, given } from '../given.js'
 import { createFolder } from './running.js'
 

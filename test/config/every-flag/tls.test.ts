@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
-import { type Issued, issue } from '../../platform/issuer.js'
+import { type Issued, issue } from '../../platform/tls/issuer.js'
 import { createFolder, startPair, startWith } from './running.js'
 
 /** The usage of certificates that are for servers alone. */

@@ -1,7 +1,7 @@
 // Goal: whatever the API refuses with, the console has its text. Method: the answers of the gateway and of the v2 API for each
 // error of their catalogues, and what proxies put in their place.
 import { afterEach, expect, test, vi } from 'vitest'
-import { CallFailure, MemberClient } from '../../../console/member/member-calls.js'
+import { CallFailure, MemberClient } from '../../../console/member/member-client.js'
 import { V2Keys } from '../../../console/member/v2-keys.js'
 import { errors } from '../../../src/base/errors.js'
 

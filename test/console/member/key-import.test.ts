@@ -1,7 +1,7 @@
 // Goal: a file is compared with the cluster before anything is written, comes back as it was exported, and overwrites nothing that
 // changed since the look. Method: a small store in place of the member.
 import { expect, test } from 'vitest'
-import { readImport } from '../../../console/data/import-entries.js'
+import { readImport } from '../../../console/data/files/import-entries.js'
 import { exportKeys } from '../../../console/member/key-export.js'
 import { planImport, runImport } from '../../../console/member/key-import.js'
 import { SmallStore } from './small-store.js'

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
 import { scanKeys } from '../../../console/member/key-scan.js'
-import type { MemberClient } from '../../../console/member/member-calls.js'
+import type { MemberClient } from '../../../console/member/member-client.js'
 
 interface Asked {
   readonly key: string

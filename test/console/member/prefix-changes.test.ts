@@ -1,11 +1,7 @@
 // Goal: many keys are copied, moved and restored without a loss, and nothing that others changed meanwhile is overwritten.
 // Method: a small store with all its revisions in place of the member.
 import { expect, test } from 'vitest'
-import {
-  copyPrefix,
-  diffSince,
-  restorePrefix,
-} from '../../../console/member/prefix-changes.js'
+import { copyPrefix, diffSince, restorePrefix } from '../../../console/member/prefix-changes.js'
 import { SmallStore } from './small-store.js'
 
 const { signal } = new AbortController()

@@ -1,5 +1,5 @@
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
-import type { MemberClient } from '../../../console/member/member-calls.js'
+import type { MemberClient } from '../../../console/member/member-client.js'
 import type { KeyValue } from '../../../console/member/messages.js'
 
 interface Range {

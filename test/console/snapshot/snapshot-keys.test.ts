@@ -2,7 +2,7 @@
 // project's own writer, whole and with damage; the interop suite has those of running members and of etcd.
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { CHUNK_BYTES } from '../../../console/snapshot/file-slices.js'
+import { CHUNK_BYTES } from '../../../console/snapshot/chunked-file.js'
 import { NewestRows } from '../../../console/snapshot/newest-rows.js'
 import {
   isMeantAsSnapshot,

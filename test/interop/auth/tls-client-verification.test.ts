@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { revocationListOf } from '../../platform/issuer.js'
+import { revocationListOf } from '../../platform/tls/issuer.js'
 import { type Knock, knock } from '../support/clients/port-probe.js'
 import { temporaryFolder } from '../support/cluster.js'
 import { type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'

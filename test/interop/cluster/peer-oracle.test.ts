@@ -16,9 +16,9 @@ import {
   term,
   ZERO_INDEX,
 } from '../../../src/base/ids.js'
-import { fetchMembers, fetchVersion } from '../../../src/net/peer/cluster-discovery.js'
-import { getHashKV } from '../../../src/net/peer/leader-calls.js'
-import { PEER_TIMINGS } from '../../../src/net/peer/peer-limits.js'
+import { fetchMembers, fetchVersion } from '../../../src/net/peer/calls/cluster-discovery.js'
+import { getHashKV } from '../../../src/net/peer/calls/leader-calls.js'
+import { PEER_TIMINGS } from '../../../src/net/peer/context/peer-limits.js'
 import { Entry, Message } from '../../../src/wire/raftpb.js'
 import {
   message,

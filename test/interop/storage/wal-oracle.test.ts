@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { clusterId, logIndex, memberId, requestId, term } from '../../../src/base/ids.js'
-import { nodeDisk } from '../../../src/platform/disk.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
 import { readWal, type WalContents } from '../../../src/store/wal/replay.js'
 import { validSnapshots } from '../../../src/store/wal/valid-snapshots.js'

@@ -2,7 +2,7 @@
 // whose certificate has two common names.
 import { credentials } from '@grpc/grpc-js'
 import { expect, test } from 'vitest'
-import { issue } from '../../platform/issuer.js'
+import { issue } from '../../platform/tls/issuer.js'
 import { echoClient, echoDefinition, startEchoServer } from './echo-service.js'
 
 test('of several common names the last one counts', async () => {

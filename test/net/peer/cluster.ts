@@ -2,7 +2,10 @@
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { clusterId, type MemberId, memberId } from '../../../src/base/ids.js'
-import type { PeerObserver, PeerTransportOptions } from '../../../src/net/peer/peer-context.js'
+import type {
+  PeerObserver,
+  PeerTransportOptions,
+} from '../../../src/net/peer/context/peer-context.js'
 import { PeerTransport } from '../../../src/net/peer/peer-transport.js'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import type { PeerEvents } from '../../../src/ports/peer-network.js'

@@ -1,9 +1,9 @@
 /** Goal: the small rules of the transport. Method: examples. */
 import { describe, expect, test } from 'vitest'
 import { goDuration } from '../../../src/base/format/go-duration.js'
-import { incompatibility, supportsStreams } from '../../../src/net/peer/compatibility.js'
-import { networkErrorText } from '../../../src/net/peer/dial.js'
-import { isPeerUrl, UrlPicker } from '../../../src/net/peer/url-picker.js'
+import { isPeerUrl, UrlPicker } from '../../../src/net/peer/context/url-picker.js'
+import { networkErrorText } from '../../../src/net/peer/http/dial.js'
+import { incompatibility, supportsStreams } from '../../../src/net/peer/protocol/compatibility.js'
 
 describe('compatibility', () => {
   const local = { serverVersion: '3.5.0', minClusterVersion: '3.0.0', clusterIdText: 'abc' }

@@ -9,7 +9,7 @@ import {
   PIPELINE_WORKERS,
   STREAM_BYTES_MAX,
   STREAM_MESSAGES_MAX,
-} from '../../../src/net/peer/peer-limits.js'
+} from '../../../src/net/peer/context/peer-limits.js'
 import { MESSAGE_TYPES } from '../../../src/wire/raftpb.js'
 import { freePort } from '../../interop/support/ports.js'
 import {

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { nodeDisk } from '../../../src/platform/disk.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { ClusterFile } from '../../../src/proxy/v2/cluster-file.js'
 
 mkdirSync('.tmp', { recursive: true })

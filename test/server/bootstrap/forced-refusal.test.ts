@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ZERO_INDEX, ZERO_TERM } from '../../../src/base/ids.js'
 import { connect, type SimpleClient } from '../../../src/client/index.js'
 import type { EtcdSettings } from '../../../src/config/etcd-settings.js'
-import { nodeDisk } from '../../../src/platform/disk.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { Etcd } from '../../../src/server/etcd.js'
 import { readWal } from '../../../src/store/wal/replay.js'
 

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import { connect } from 'node:tls'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Etcd } from '../../../src/index.js'
-import { issue, revocationListOf } from '../../platform/issuer.js'
+import { issue, revocationListOf } from '../../platform/tls/issuer.js'
 
 const parent = resolve('.tmp')
 let folder = ''

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { nodeDisk } from '../../../src/platform/disk.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import type { Log } from '../../../src/ports/log.js'
 import {
   identifyDataDirectory,

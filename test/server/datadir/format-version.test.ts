@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { nodeDisk } from '../../../src/platform/disk.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { checkStoreFormat, STORE_FORMAT } from '../../../src/server/datadir/format-version.js'
 
 const base = join(import.meta.dirname, '../../../.tmp')

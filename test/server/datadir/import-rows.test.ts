@@ -23,7 +23,8 @@ const { importEtcdDatabase } = await dist<
 const { LevelEngines: Engines } = await dist<
   typeof import('../../../src/platform/leveldb/level-engine.js')
 >('platform/leveldb/level-engine')
-const { nodeDisk } = await dist<typeof import('../../../src/platform/disk.js')>('platform/disk')
+const { nodeDisk } =
+  await dist<typeof import('../../../src/platform/fs/disk.js')>('platform/fs/disk')
 const { openLive } = await dist<typeof import('../../../src/member/compose/engine-lifecycle.js')>(
   'member/compose/engine-lifecycle',
 )

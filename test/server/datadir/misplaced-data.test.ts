@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
-import { nodeDisk } from '../../../src/platform/disk.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { checkForMisplacedData } from '../../../src/server/datadir/misplaced-data.js'
 
 mkdirSync('.tmp', { recursive: true })

@@ -9,9 +9,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
 import { NetworkChannel } from '../../../src/client/transport/network-channel.js'
 import { parseServerUrl } from '../../../src/config/urls/server-url.js'
-import type { ConnectionTargets } from '../../../src/platform/protocol-detection.js'
-import { selfSignedCertificate } from '../../../src/platform/self-signed.js'
-import { TlsIdentity } from '../../../src/platform/tls.js'
+import type { ConnectionTargets } from '../../../src/platform/sockets/protocol-detection.js'
+import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
+import { TlsIdentity } from '../../../src/platform/tls/tls.js'
 import {
   Listener,
   type ListenerOptions,

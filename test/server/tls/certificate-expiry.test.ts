@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
-import { TlsIdentity } from '../../../src/platform/tls.js'
+import { TlsIdentity } from '../../../src/platform/tls/tls.js'
 import { watchCertificateExpiry } from '../../../src/server/tls/certificate-expiry.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { issue } from '../../platform/issuer.js'
+import { issue } from '../../platform/tls/issuer.js'
 
 const HOUR_MS = 3_600_000
 const base = new URL('../../../.tmp/', import.meta.url).pathname

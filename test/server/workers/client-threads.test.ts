@@ -5,7 +5,7 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
 import { NetworkChannel } from '../../../src/client/transport/network-channel.js'
 import { GrpcServer } from '../../../src/net/grpc/server.js'
-import { FirstBytes } from '../../../src/platform/protocol-detection.js'
+import { FirstBytes } from '../../../src/platform/sockets/protocol-detection.js'
 import { ConnectionLimit } from '../../../src/server/listeners/connection-limit.js'
 import {
   ClientThreads,

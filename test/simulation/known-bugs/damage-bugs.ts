@@ -1,4 +1,4 @@
-import { checkLevelDirectory } from '../../../src/platform/leveldb/level-check.js'
+import { checkLevelDirectory } from '../../../src/platform/leveldb/verify/level-check.js'
 import { StoredEngine } from '../world/stored-engine.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'

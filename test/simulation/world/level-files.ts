@@ -1,7 +1,7 @@
 import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/bytes/latin1.js'
-import { scanLog } from '../../../src/platform/leveldb/level-format.js'
-import { readManifest } from '../../../src/platform/leveldb/manifest-reader.js'
+import { scanLog } from '../../../src/platform/leveldb/format/level-format.js'
+import { readManifest } from '../../../src/platform/leveldb/format/manifest-reader.js'
 import type { Disk } from '../../../src/ports/disk.js'
 
 /** One change of an engine; without a value the key goes. */

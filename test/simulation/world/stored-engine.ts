@@ -1,7 +1,7 @@
 import {
   checkLevelDirectory,
   checkTableContent,
-} from '../../../src/platform/leveldb/level-check.js'
+} from '../../../src/platform/leveldb/verify/level-check.js'
 import type { Disk } from '../../../src/ports/disk.js'
 import type { Log } from '../../../src/ports/log.js'
 import { PERSISTED_INDEX_BYTE } from '../../../src/store/backend/buckets.js'

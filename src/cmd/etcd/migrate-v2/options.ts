@@ -1,7 +1,7 @@
 import type { Command } from '../../../cli/command.js'
 import { type FlagValues, switchFlag, textFlag } from '../../../cli/flag.js'
 import { parseSubCommand } from '../../../cli/sub-command.js'
-import { readPath } from '../../../platform/pem-files.js'
+import { readPath } from '../../../platform/tls/pem-files.js'
 
 /** TLS files and user for one of the two clusters. */
 export interface Credentials {

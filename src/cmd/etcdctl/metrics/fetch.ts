@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../../client/client.js'
-import { readPath } from '../../../platform/pem-files.js'
+import { readPath } from '../../../platform/tls/pem-files.js'
 
 /** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
 const TEXT_MAX = 32 * 1024 * 1024

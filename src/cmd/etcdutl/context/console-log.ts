@@ -1,4 +1,4 @@
-import { takeCallSite } from '../../../platform/call-site.js'
+import { takeCallSite } from '../../../platform/log/call-site.js'
 import type { Log, LogFields } from '../../../ports/log.js'
 
 /** RFC 3339 to the second, in local time: `2026-12-19T18:10:02+01:00`. */

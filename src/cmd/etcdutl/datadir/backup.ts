@@ -9,7 +9,7 @@ import { type ClusterMember, encodeMember } from '../../../core/membership/clust
 import { saveAttributes, saveNewMember } from '../../../core/membership/membership-tree.js'
 import { clusterRequestOf } from '../../../core/v2store/apply-request.js'
 import { V2Store } from '../../../core/v2store/store.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { openEntry } from '../../../wire/raft-envelope.js'
 import { ConfState, type Entry, type Snapshot } from '../../../wire/raftpb.js'

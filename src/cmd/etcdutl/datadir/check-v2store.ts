@@ -1,7 +1,7 @@
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { clusterRequestOf } from '../../../core/v2store/apply-request.js'
 import { V2Store } from '../../../core/v2store/store.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { openEntry } from '../../../wire/raft-envelope.js'
 import type { Entry } from '../../../wire/raftpb.js'

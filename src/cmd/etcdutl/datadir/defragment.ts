@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path'
 import { humanSize } from '../../../base/format/human-size.js'
 import { promisedVoid } from '../../../member/compose/promised.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { WHOLE_RANGE } from '../../../store/backend/buckets.js'
 import { LIVE } from '../../../store/backend/engine-names.js'

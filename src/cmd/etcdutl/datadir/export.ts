@@ -8,7 +8,7 @@ import {
   parseVersion,
   type Version,
 } from '../../../core/membership/cluster-version.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
 import type { EtcdVersion } from '../backend/etcd-versions.js'

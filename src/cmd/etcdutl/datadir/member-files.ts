@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { logIndex, NO_MEMBER, term, ZERO_INDEX, ZERO_TERM } from '../../../base/ids.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { SnapshotError } from '../../../store/snapshot/snapshot-error.js'
 import { SnapshotFiles } from '../../../store/snapshot/snapshot-files.js'

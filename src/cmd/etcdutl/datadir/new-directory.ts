@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { join, relative, resolve } from 'node:path'
 import { CommandFailure, EXIT, goFailure } from '../../../cli/command-failure.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
-import { nodeDisk } from '../../../platform/disk.js'
-import { statPath } from '../../../platform/stat-path.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
+import { statPath } from '../../../platform/fs/stat-path.js'
 import { UNFINISHED } from '../../../server/datadir/incomplete-restore.js'
 import { reservedPathProblem } from '../../../server/datadir/reserved-paths.js'
 

@@ -1,5 +1,5 @@
 import { CommandFailure } from '../../../cli/command-failure.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import { validSnapshots } from '../../../store/wal/valid-snapshots.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { openBackendOf, snapPath } from '../backend/open-backend.js'

@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CommandFailure } from '../../../cli/command-failure.js'
-import { statPath } from '../../../platform/stat-path.js'
+import { statPath } from '../../../platform/fs/stat-path.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
 
 /** Files that LevelDB recreates on each open. */

@@ -6,7 +6,7 @@ import {
   type BackendPosition,
   snapshotOfBackend,
 } from '../../../member/compose/backend-position.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { stagedName } from '../../../store/backend/engine-names.js'
 import { readWalAfter } from '../../../store/wal/entries-after.js'

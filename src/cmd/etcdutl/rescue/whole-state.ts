@@ -1,7 +1,7 @@
 /** The state at the end of a member's WAL: its backend with all later entries applied. */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { importSource } from '../../../server/datadir/etcd-database-file.js'
 import type { StoreAccess } from '../backend/file-lock.js'

@@ -14,7 +14,7 @@ import {
 import { isObjectStore, openTarget } from '../../../backup/open-target.js'
 import type { Timeline } from '../../../backup/timelines.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
-import { statPath } from '../../../platform/stat-path.js'
+import { statPath } from '../../../platform/fs/stat-path.js'
 import type { Log } from '../../../ports/log.js'
 import { decodeSnapshotFile } from '../../../store/snapshot/snapshot-file.js'
 import type { Snapshot } from '../../../wire/raftpb.js'

@@ -11,7 +11,7 @@ import { Membership } from '../../../core/membership/membership.js'
 import { saveNewMember } from '../../../core/membership/membership-tree.js'
 import { V2Store } from '../../../core/v2store/store.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
-import { nodeDisk } from '../../../platform/disk.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import {
   assertRevisionFits,

@@ -8,7 +8,7 @@ import {
   makeDataDirectory,
   removeIncomplete,
 } from '../../../../src/cmd/etcdutl/datadir/new-directory.js'
-import { nodeDisk } from '../../../../src/platform/disk.js'
+import { nodeDisk } from '../../../../src/platform/fs/disk.js'
 import { incompleteRestoreProblem } from '../../../../src/server/datadir/incomplete-restore.js'
 
 const base = mkdtempSync(join(tmpdir(), 'etcdutl-'))

@@ -1,4 +1,4 @@
-import { type Issued, issue, type Wish } from '../../../platform/issuer.js'
+import { type Issued, issue, type Wish } from '../../../platform/tls/issuer.js'
 import type { Shown } from '../clients/port-probe.js'
 
 const USAGE = {

@@ -1,0 +1,27 @@
+import { type ByteString, prefixEnd } from '../byte-string.js'
+import { nameOfKey } from './key-name.js'
+
+/** The kind of range that a key and a range end describe, in `etcdctl` terms. */
+export type RangeKind = 'key' | 'prefix' | 'from' | 'range' | 'all'
+
+export function rangeKind(key: ByteString, end: ByteString): RangeKind {
+  if (end === '') return 'key'
+  if (end === '\0') return key === '' || key === '\0' ? 'all' : 'from'
+  return end === prefixEnd(key) ? 'prefix' : 'range'
+}
+
+export function rangeText(key: ByteString, end: ByteString): string {
+  const name = nameOfKey(key)
+  switch (rangeKind(key, end)) {
+    case 'key':
+      return name
+    case 'prefix':
+      return `${name}…`
+    case 'from':
+      return `${name} and all behind it`
+    case 'range':
+      return `${name} up to ${nameOfKey(end)}`
+    case 'all':
+      return 'all keys'
+  }
+}

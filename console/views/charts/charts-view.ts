@@ -1,0 +1,86 @@
+import { MemberHistory, SERIES } from '../../data/cluster/history.js'
+import { idName } from '../../data/hex-ids.js'
+import { CallFailure } from '../../member/member-client.js'
+import type { MemberListResponse } from '../../member/messages.js'
+import { readHistory } from '../../member/overview-reader.js'
+import { h } from '../../page/elements.js'
+import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../../page/view.js'
+import { type ChartedMember, chartCard } from './chart-card.js'
+import { createSlowestCard } from './slow-requests-card.js'
+
+/** Members take a sample every 10 s. */
+const INTERVAL_MS = 20_000
+
+/** The last hour of all members, and their slowest requests. */
+export function createChartsView({ page, signal }: ViewOptions): View {
+  const { calls } = page
+  const failure = h('div')
+  const missing = h('p', { class: 'state weak', role: 'status', hidden: true })
+  const cards = SERIES.map(chartCard)
+  const slowest = createSlowestCard({ page, signal })
+  const body = h(
+    'div',
+    { hidden: true },
+    h('div', { class: 'charts' }, ...cards.map(({ element }) => element)),
+    slowest.element,
+  )
+  const histories = new Map<string, MemberHistory>()
+  let members: readonly ChartedMember[] = []
+
+  const draw = (): void => {
+    const text = missingText(members)
+    missing.hidden = text === ''
+    if (missing.textContent !== text) missing.textContent = text
+    for (const card of cards) card.show(members, Date.now())
+    body.hidden = false
+  }
+  const refresh = async (): Promise<void> => {
+    const list = await calls.call<MemberListResponse>(
+      'cluster/member/list',
+      { linearizable: false },
+      signal,
+    )
+    members = (list.members ?? [])
+      .map(({ ID, name }) => {
+        const history = histories.get(ID) ?? new MemberHistory()
+        histories.set(ID, history)
+        return { id: ID, name: name || idName(ID), history }
+      })
+      .sort((one, other) => (one.name < other.name ? -1 : 1))
+    slowest.offer(members)
+    // An unresponsive member must not delay the charts of the others.
+    const requests = members.map(async ({ id, history }) => {
+      history.update(await readHistory(calls, id, signal), Date.now())
+      draw()
+    })
+    await Promise.all(requests)
+  }
+  void repeat(INTERVAL_MS, signal, async () => {
+    try {
+      await refresh()
+      failure.replaceChildren()
+    } catch (error) {
+      if (signal.aborted || isAborted(error)) return
+      // The banner reports the outage. Keep the known data and advance the time axis.
+      if (error instanceof CallFailure && error.kind === 'unreachable' && !body.hidden) draw()
+      else failure.replaceChildren(failureBox(error, signInFor(error)))
+    }
+  })
+  const signInFor = (error: unknown): (() => unknown) | undefined =>
+    error instanceof CallFailure && error.kind === 'sign-in' ? () => calls.signIn() : undefined
+  const title = h('h1', {}, 'Charts of the last hour')
+  return { element: h('div', {}, title, failure, missing, body), show: () => undefined }
+}
+
+/** Explains which members have no current data. */
+function missingText(members: readonly ChartedMember[]): string {
+  const named = (state: MemberHistory['state']): string =>
+    members.flatMap(({ name, history }) => (history.state === state ? [name] : [])).join(', ')
+  const [down, without] = [named('down'), named('not-offered')]
+  return [
+    down && `No answer from ${down}. Lines end where they were last known.`,
+    without && `No history of ${without}: members of etcd and of older versions keep none.`,
+  ]
+    .filter((text) => text !== '')
+    .join(' ')
+}

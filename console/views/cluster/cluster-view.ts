@@ -1,0 +1,194 @@
+import { writeAddress } from '../../data/address.js'
+import { quantileBetween, rateBetween, type Scrape } from '../../data/cluster/metric-samples.js'
+import { countText, latencyText, rateText, sizeText } from '../../data/format-numbers.js'
+import { idName } from '../../data/hex-ids.js'
+import { type ClusterState, healthOf, readCluster } from '../../member/cluster-reader.js'
+import { CallFailure } from '../../member/member-client.js'
+import { button, fact, h, link, present } from '../../page/elements.js'
+import { patch } from '../../page/patch.js'
+import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../../page/view.js'
+import { memberDialogs } from './member-dialogs.js'
+import { membersTable } from './members-table.js'
+import { metricCard } from './metric-card.js'
+import { tenantsCard } from './tenants-card.js'
+
+const INTERVAL_MS = 2000
+const P99 = 0.99
+const FSYNC = 'etcd_disk_wal_fsync_duration_seconds'
+const COMMIT = 'etcd_disk_backend_commit_duration_seconds'
+/** The fraction of the quota at which the backend counts as nearly full. */
+const HIGH_USE = 0.8
+
+/** The cluster's status and current load, as this member sees them. */
+export function createClusterView({ page, signal }: ViewOptions): View {
+  const summary = h('div', {}, h('p', { class: 'state', role: 'status' }, 'Loading…'))
+  const members = h('section', { class: 'card' })
+  const tenants = h('div')
+  const rates = createRates()
+  const body = h('div', { hidden: true }, rates.element, members, tenants)
+  const element = h('div', {}, h('h1', {}, 'Cluster'), summary, body)
+  let latest: ClusterState | undefined
+  const dialogs = memberDialogs({
+    page,
+    state: () => {
+      if (latest === undefined) throw new Error('The members are not known yet.')
+      return latest
+    },
+    onDone: () => void refresh(),
+  })
+
+  const draw = (state: ClusterState): void => {
+    latest = state
+    rates.show(state.scrape)
+    body.hidden = false
+    patch(summary, [...healthBoxes(state), ...alarmBoxes(state), summaryCard(state)])
+    const add = button('Add a member…', () => dialogs.add())
+    patch(members, [
+      h('div', { class: 'bar title' }, h('h2', {}, 'Members'), add),
+      membersTable(state, dialogs),
+    ])
+    patch(tenants, present([tenantsCard(state.scrape)]))
+  }
+  /** Only a sign-in needs a button: the next poll retries other failures. */
+  const signInBox = (error: unknown): HTMLElement => {
+    const needsUser = error instanceof CallFailure && error.kind === 'sign-in'
+    return failureBox(error, needsUser ? () => page.calls.signIn() : undefined)
+  }
+  const refresh = async (): Promise<void> => {
+    try {
+      draw(await readCluster(page.calls, signal))
+    } catch (error) {
+      if (signal.aborted || isAborted(error)) return
+      // The banner reports the outage. Keep showing the last known state.
+      if (error instanceof CallFailure && error.kind === 'unreachable' && !body.hidden) return
+      patch(summary, [signInBox(error)])
+    }
+  }
+  void repeat(INTERVAL_MS, signal, refresh)
+  return { element, show: () => undefined }
+}
+
+const HEALTH_MARKS = { good: 'mark good', weak: 'mark weak', bad: 'mark bad' } as const
+
+function summaryCard(state: ClusterState): HTMLElement {
+  const { status, members, scrape } = state
+  const health = healthOf(state)
+  const nameOf = (id: string | undefined): string =>
+    members.find(({ ID }) => ID === id)?.name || (id === undefined ? 'none' : idName(id))
+  const own = status.header.member_id
+  const quota = scrape?.sum('etcd_server_quota_backend_bytes') ?? 0
+  const size = Number(status.dbSize ?? 0)
+  const keys = scrape?.sum('etcd_debugging_mvcc_keys_total')
+  const leader = status.leader
+  return h(
+    'dl',
+    { class: 'card facts' },
+    fact('Cluster', h('span', { class: HEALTH_MARKS[health.kind] }, health.text)),
+    fact('This member', nameOf(own)),
+    fact(
+      'Leader',
+      leader === undefined ? h('span', { class: 'mark bad' }, 'no leader') : nameOf(leader),
+    ),
+    fact('Version', status.version),
+    keys !== undefined && fact('Keys', countText(keys)),
+    fact('Revision', countText(status.header.revision ?? '0')),
+    fact('Raft term', countText(status.raftTerm ?? '0')),
+    fact('Raft index', countText(status.raftIndex ?? '0')),
+    fact(
+      'Database',
+      quota > 0 ? `${sizeText(size)} of ${sizeText(quota)}` : sizeText(size),
+      quota > 0 &&
+        h('meter', {
+          value: size / quota,
+          high: HIGH_USE,
+          optimum: 0,
+          'aria-label': 'Part of the quota that is used',
+        }),
+    ),
+  )
+}
+
+/** Reports the members that `--replace-dead-members-after` has declared dead. */
+function deadText({ scrape }: ClusterState): string {
+  const count = scrape?.sum('etcd_server_dead_members') ?? 0
+  if (count === 0) return ''
+  const what = count === 1 ? '1 member counts as dead' : `${count} members count as dead`
+  return ` ${what}: the cluster removes one when another has taken its place.`
+}
+
+/** Shows the cluster's problem and its remedy, if there is one. */
+function healthBoxes(state: ClusterState): HTMLElement[] {
+  const { kind, advice } = healthOf(state)
+  if (advice === undefined) return []
+  const isBad = kind === 'bad'
+  const attributes = {
+    class: isBad ? 'state failure' : 'state weak',
+    role: isBad ? 'alert' : 'status',
+  }
+  return [h('div', attributes, h('p', {}, advice, deadText(state)))]
+}
+
+const ALARMS: Readonly<Record<string, string>> = {
+  NOSPACE: 'The store is full: the cluster takes no writes that need space.',
+  CORRUPT: 'The data of this member differ from those of the others: the cluster takes no writes.',
+}
+
+function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
+  const boxes = alarms.map(({ memberID, alarm }) =>
+    h(
+      'div',
+      { class: 'state failure', role: 'alert' },
+      h(
+        'p',
+        {},
+        `${members.find(({ ID }) => ID === memberID)?.name ?? ''}: alarm ${alarm}. `,
+        ALARMS[alarm],
+      ),
+      link('What to do', writeAddress('maintenance')),
+    ),
+  )
+  // Other boxes already report these errors.
+  const errors = (status.errors ?? []).filter((text) => !/NOSPACE|CORRUPT|no leader$/.test(text))
+  return [...boxes, ...errors.map((text) => h('div', { class: 'state failure' }, text))]
+}
+
+/** Cards that compare each scrape with the one before. */
+function createRates(): { readonly element: HTMLElement; show(scrape: Scrape | undefined): void } {
+  const puts = metricCard('Puts per second')
+  const ranges = metricCard('Ranges per second')
+  const watchers = metricCard('Watchers')
+  const fsync = metricCard('WAL fsync, p99')
+  const commit = metricCard('Backend commit, p99')
+  const cards = [puts, ranges, watchers, fsync, commit]
+  let before: Scrape | undefined
+  const element = h(
+    'dl',
+    { class: 'cards', 'aria-label': 'This member at the moment' },
+    ...cards.map((card) => card.element),
+  )
+  return {
+    element,
+    show(now) {
+      element.hidden = now === undefined
+      if (now === undefined) return
+      for (const [card, name] of [
+        [puts, 'etcd_mvcc_put_total'],
+        [ranges, 'etcd_mvcc_range_total'],
+      ] as const) {
+        const rate = before && rateBetween(before, now, name)
+        card.show(rate, rateText)
+      }
+      const watching = now.sum('etcd_debugging_mvcc_watcher_total')
+      watchers.show(watching, countText)
+      for (const [card, name] of [
+        [fsync, FSYNC],
+        [commit, COMMIT],
+      ] as const) {
+        const latency = quantileBetween(before, now, { name, quantile: P99 })
+        // Without writes since the last scrape, keep showing the previous value.
+        if (latency !== undefined || before === undefined) card.show(latency, latencyText)
+      }
+      before = now
+    },
+  }
+}

@@ -1,0 +1,225 @@
+import { writeAddress } from '../../data/address.js'
+import { sanitizeFileName } from '../../data/files/file-name.js'
+import { countText, sizeText } from '../../data/format-numbers.js'
+import { idName } from '../../data/hex-ids.js'
+import { type ClusterState, nameOfMember, readCluster } from '../../member/cluster-reader.js'
+import { readSnapshot } from '../../member/snapshot-reader.js'
+import { button, type Child, download, h, link } from '../../page/elements.js'
+import { showFormDialog } from '../../page/form-dialog.js'
+import { fill, isAborted, messageOf, type View, type ViewOptions } from '../../page/view.js'
+
+const card = (title: string, ...children: readonly Child[]): HTMLElement =>
+  h('section', { class: 'card' }, h('h2', {}, title), ...children)
+
+/** Maintenance operations. Irreversible ones ask for confirmation. */
+export function createMaintenanceView(options: ViewOptions): View {
+  const { signal, page } = options
+  const region = h('div')
+  const load = (): void =>
+    void fill({
+      ...options,
+      region,
+      load: async () => {
+        const state = await readCluster(page.calls, signal)
+        const parts = { ...options, state, reload: load }
+        return [
+          alarmsCard(parts),
+          snapshotCard(parts),
+          compactCard(parts),
+          defragmentCard(parts),
+          leaderCard(parts),
+        ]
+      },
+    })
+  load()
+  return { element: h('div', {}, h('h1', {}, 'Maintenance'), region), show: () => undefined }
+}
+
+interface CardOptions extends ViewOptions {
+  readonly state: ClusterState
+  readonly reload: () => void
+}
+
+function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefined {
+  if (state.alarms.length === 0) return undefined
+  const rows = state.alarms.map(({ memberID = '0', alarm }) => {
+    const disarm = async (): Promise<void> => {
+      const isDone = await showFormDialog({
+        title: `Disarm ${alarm}?`,
+        text: [
+          h(
+            'p',
+            {},
+            'The cluster takes writes again. The alarm comes back if its cause is still there.',
+          ),
+        ],
+        action: 'Disarm',
+        submit: () =>
+          page.calls.call('maintenance/alarm', { action: 'DEACTIVATE', memberID, alarm }),
+      })
+      if (isDone) reload()
+    }
+    return h(
+      'p',
+      {},
+      h('span', { class: 'mark bad' }, alarm),
+      ` ${nameOfMember(state, memberID)} `,
+      button('Disarm…', disarm),
+    )
+  })
+  return card(
+    'Alarms',
+    h(
+      'p',
+      {},
+      'NOSPACE: compact, defragment every member, then disarm. CORRUPT: replace the member first.',
+    ),
+    ...rows,
+  )
+}
+
+function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
+  const progress = h('progress', { hidden: true, 'aria-label': 'Snapshot' })
+  const note = h('span', { class: 'note', role: 'status' })
+  const save = button('Download a snapshot', async () => {
+    save.disabled = true
+    progress.hidden = false
+    try {
+      const onProgress = (received: number, total: number): void => {
+        progress.max = total
+        progress.value = received
+        note.textContent = `${sizeText(received)} of ${sizeText(total)}`
+      }
+      const blob = await readSnapshot({ calls: page.calls, signal, onProgress })
+      const day = new Date().toISOString().slice(0, 19).replace(/\D/g, '-')
+      const name = sanitizeFileName(nameOfMember(state, state.status.header.member_id))
+      download(`etcd-${name}-${day}.db`, [blob])
+      note.textContent = `${sizeText(blob.size)} saved.`
+    } catch (error) {
+      if (!isAborted(error)) note.textContent = messageOf(error)
+    }
+    save.disabled = false
+    progress.hidden = true
+  })
+  return card(
+    'Backup',
+    h(
+      'p',
+      {},
+      'All keys, leases, users and roles in one file, which ',
+      h('code', {}, 'etcdutl snapshot restore'),
+      ' takes.',
+    ),
+    h('div', { class: 'bar' }, save, progress, note),
+  )
+}
+
+function compactCard({ page, state, reload }: CardOptions): HTMLElement {
+  const { revision = '0' } = state.status.header
+  const compact = async (): Promise<void> => {
+    const isDone = await showFormDialog({
+      title: 'Compact the history?',
+      text: [
+        h(
+          'p',
+          {},
+          'What keys were before this revision is gone for good. What they are now stays.',
+        ),
+      ],
+      fields: [{ name: 'revision', label: 'Up to revision', type: 'number', value: revision }],
+      action: 'Compact',
+      isDangerous: true,
+      submit: (given) =>
+        page.calls.call('kv/compaction', { revision: given.revision, physical: true }),
+    })
+    if (!isDone) return
+    page.notify('The history was compacted.')
+    reload()
+  }
+  return card(
+    'Compact',
+    h(
+      'p',
+      {},
+      `The store keeps every version of a key until a compaction. It is at revision ${countText(revision)}.`,
+    ),
+    button('Compact…', compact),
+  )
+}
+
+function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
+  const { dbSize = '0', dbSizeInUse = '0', header } = state.status
+  const defragment = async (): Promise<void> => {
+    const isDone = await showFormDialog({
+      title: `Defragment ${nameOfMember(state, header.member_id)}?`,
+      text: [
+        h(
+          'p',
+          {},
+          'The member may not answer until it is done. Do one member after the other, the leader last.',
+        ),
+      ],
+      action: 'Defragment',
+      submit: () => page.calls.call('maintenance/defragment'),
+    })
+    if (!isDone) return
+    page.notify('The member was defragmented.')
+    reload()
+  }
+  return card(
+    'Defragment',
+    h(
+      'p',
+      {},
+      `Gives free space back to the disk: ${sizeText(Number(dbSizeInUse))} of ${sizeText(Number(dbSize))} are in use.`,
+    ),
+    button('Defragment this member…', defragment),
+  )
+}
+
+function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
+  const { leader, header } = state.status
+  const others = state.members.filter(({ ID, isLearner }) => ID !== leader && isLearner !== true)
+  if (leader !== header.member_id) {
+    const membersLink = link('the members', writeAddress('cluster'))
+    return card(
+      'Move the leader',
+      h(
+        'p',
+        {},
+        `Only the leader itself can be asked: open the console of ${nameOfMember(state, leader)} from `,
+        membersLink,
+        '.',
+      ),
+    )
+  }
+  const move = async (): Promise<void> => {
+    const isDone = await showFormDialog({
+      title: 'Move the leader?',
+      text: [h('p', {}, 'Writes wait for a moment while it moves.')],
+      fields: [
+        {
+          name: 'targetID',
+          label: 'To',
+          options: others.map(({ ID, name = '' }) => [ID, name || idName(ID)]),
+        },
+      ],
+      action: 'Move',
+      submit: ({ targetID }) => page.calls.call('maintenance/transfer-leadership', { targetID }),
+    })
+    if (!isDone) return
+    page.notify('The leader has moved.')
+    reload()
+  }
+  return card(
+    'Move the leader',
+    h(
+      'p',
+      {},
+      others.length === 0
+        ? 'There is no other member.'
+        : 'This member leads. Move the leader away before you stop it.',
+    ),
+    button('Move…', move, { disabled: others.length === 0 }),
+  )
+}

@@ -1,0 +1,101 @@
+import type { Scrape } from '../../data/cluster/metric-samples.js'
+import { latencyText } from '../../data/format-numbers.js'
+import { idName } from '../../data/hex-ids.js'
+import { type ClusterState, isConnected, nameOfMember } from '../../member/cluster-reader.js'
+import type { MemberEntry } from '../../member/messages.js'
+import { button, type Child, h, link, row, table } from '../../page/elements.js'
+
+/** Link only to HTTP(S) URLs: a member can advertise any URL. */
+const PAGE_URL = /^https?:\/\//i
+
+/** The URL of a member's console, under its first HTTP(S) client URL. */
+function consoleOf({ clientURLs = [] }: MemberEntry): string | undefined {
+  const url = clientURLs.find((one) => PAGE_URL.test(one))
+  return url === undefined ? undefined : `${url.replace(/\/+$/, '')}/console/`
+}
+
+/** The actions on a member. Each asks for confirmation. */
+export interface MemberActions {
+  promote(member: MemberEntry): Promise<void>
+  remove(member: MemberEntry): Promise<void>
+}
+
+export function membersTable(state: ClusterState, actions: MemberActions): HTMLElement {
+  const { status, members } = state
+  const own = status.header.member_id
+  const rows = members.map((member) => {
+    const { ID, name, clientURLs = [], peerURLs = [], isLearner = false } = member
+    const role = roleOf(state, member)
+    const href = consoleOf(member)
+    const isOwn = ID === own
+    /** Without the member's name, the buttons of all rows sound alike in a screen reader. */
+    const of = (action: string) => ({ 'aria-label': `${action} ${nameOfMember(state, ID)}` })
+    const cells = row(
+      [
+        name === undefined || name === '' ? '(has not started yet)' : name,
+        h('div', { class: 'note code id' }, idName(ID)),
+      ],
+      h('span', { class: ROLE_MARKS[role] }, role),
+      isOwn ? 'this member' : connection(state, ID),
+      [...lines('clients', clientURLs), ...lines('peers', peerURLs)],
+      h(
+        'div',
+        { class: 'bar' },
+        !isOwn &&
+          href !== undefined &&
+          link('Console', href, { class: 'button', ...of('Console of') }),
+        isLearner && button('Promote…', () => actions.promote(member), of('Promote')),
+        button('Remove…', () => actions.remove(member), { class: 'danger', ...of('Remove') }),
+      ),
+    )
+    cells.dataset.key = ID
+    return cells
+  })
+  return table('Members', ['Name', 'Role', 'Connection', 'URLs', ''], rows)
+}
+
+type Role = 'leader' | 'follower' | 'learner' | 'down'
+const ROLE_MARKS: Readonly<Record<Role, string>> = {
+  leader: 'mark good',
+  follower: 'mark',
+  learner: 'mark',
+  down: 'mark bad',
+}
+
+/** A disconnected member is shown as down, whatever its role was. */
+function roleOf(state: ClusterState, { ID, isLearner = false }: MemberEntry): Role {
+  if (isConnected(state, ID) === false) return 'down'
+  if (isLearner) return 'learner'
+  return ID === state.status.leader ? 'leader' : 'follower'
+}
+
+/** One line per URL, labelled with who connects to it. */
+const lines = (users: string, urls: readonly string[]): Child[] =>
+  urls.map((url) =>
+    h(
+      'div',
+      { class: 'url' },
+      h('span', { class: 'note' }, users),
+      h('span', { class: 'code' }, url),
+    ),
+  )
+
+/** The state of the connection to another member, according to this member's metrics. */
+function connection(state: ClusterState, id: string): Child {
+  const connected = isConnected(state, id)
+  if (connected === undefined) return '–'
+  if (!connected) return h('span', { class: 'mark bad' }, 'not connected')
+  return h(
+    'span',
+    { class: 'mark good', title: 'Mean round trip' },
+    `connected${roundTrip(state.scrape, idName(id))}`,
+  )
+}
+
+function roundTrip(scrape: Scrape | undefined, peer: string): string {
+  const metric = (part: string): number =>
+    scrape
+      ?.all(`etcd_network_peer_round_trip_time_seconds_${part}`)
+      .find(({ labels }) => labels.To === peer)?.value ?? 0
+  return metric('count') > 0 ? `, ${latencyText(metric('sum') / metric('count'))}` : ''
+}

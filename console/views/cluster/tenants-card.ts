@@ -1,0 +1,28 @@
+import type { Scrape } from '../../data/cluster/metric-samples.js'
+import { type TenantUsage, tenantsOf } from '../../data/cluster/tenant-usage.js'
+import { type Child, h, row, table } from '../../page/elements.js'
+
+/** Each tenant's usage and limits; undefined = there are no tenants. */
+export function tenantsCard(scrape: Scrape | undefined): HTMLElement | undefined {
+  const tenants = scrape === undefined ? [] : tenantsOf(scrape)
+  if (tenants.length === 0) return undefined
+  const columns = ['Name', 'Space', 'Keys', 'Watches here', 'Refused here']
+  return h(
+    'section',
+    { class: 'card' },
+    h('h2', {}, 'Tenants'),
+    table('Tenants', columns, tenants.map(tenantRow)),
+  )
+}
+
+function tenantRow({
+  name,
+  bytes,
+  keys,
+  watches,
+  refusals,
+  isNearLimit,
+}: TenantUsage): HTMLElement {
+  const warning: Child = isNearLimit && h('span', { class: 'mark weak' }, 'near a limit')
+  return row([h('span', {}, `${name} `), warning], bytes, keys, watches, refusals)
+}

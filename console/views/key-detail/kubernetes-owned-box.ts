@@ -1,0 +1,43 @@
+import type { ByteString } from '../../data/byte-string.js'
+import { nameOfKey } from '../../data/keys/key-name.js'
+import type { Ownership } from '../../data/kubernetes/kubernetes-owned.js'
+import { KeyWriter } from '../../member/key-writer.js'
+import type { KeyValue } from '../../member/messages.js'
+import { h } from '../../page/elements.js'
+import { showFormDialog } from '../../page/form-dialog.js'
+import type { Page } from '../../page/view.js'
+
+/** Explains why a value has no Edit button. */
+export const ownershipNote = ({ reason, command }: Ownership): HTMLElement =>
+  h(
+    'p',
+    { class: 'note before' },
+    reason,
+    command !== undefined && ' To change it: ',
+    command !== undefined && h('code', {}, command),
+  )
+
+/**
+ * Restores an older value byte for byte, without the editor. Resolves to whether it was restored.
+ */
+export async function restoreWhole(
+  given: Readonly<{ page: Page; key: ByteString; current: KeyValue; value: ByteString }>,
+): Promise<boolean> {
+  const { page, key, current, value } = given
+  const isDone = await showFormDialog({
+    title: 'Restore the older version?',
+    text: [
+      h('p', { class: 'key-name' }, nameOfKey(key)),
+      h('p', {}, 'Kubernetes reads it as a change that was made without its API server.'),
+    ],
+    action: 'Restore',
+    isDangerous: true,
+    submit: async () => {
+      const change = { value, seenRevision: current.mod_revision }
+      const outcome = await new KeyWriter(page.calls).put(key, change)
+      if (outcome.kind === 'changed') throw new Error('The key was changed meanwhile.')
+    },
+  })
+  if (isDone) page.notify('The older version was restored.')
+  return isDone
+}

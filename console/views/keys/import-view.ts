@@ -1,0 +1,201 @@
+import { writeAddress } from '../../data/address.js'
+import { type ByteString, toText, truncateUtf8 } from '../../data/byte-string.js'
+import { decodeTextFile } from '../../data/files/file-text.js'
+import {
+  type ImportFile,
+  JSON_ENCODINGS,
+  type JsonEncoding,
+  movedEntries,
+  readImport,
+} from '../../data/files/import-entries.js'
+import { countOf, countText, sizeText } from '../../data/format-numbers.js'
+import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
+import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
+import {
+  type ImportPlan,
+  planImport,
+  runImport,
+  type ShownChange,
+} from '../../member/key-import.js'
+import { button, h, labelled, link, row, table } from '../../page/elements.js'
+import { emptyBox, failureBox, isAborted, type View, type ViewOptions } from '../../page/view.js'
+import { isMeantAsSnapshot, readSnapshotKeys } from '../../snapshot/snapshot-keys.js'
+
+/** The memory limit: for a whole text file, or for the selected keys of a snapshot of any size. */
+const FILE_BYTES_MAX = 256 * 1024 * 1024
+const PREVIEW_BYTES = 200
+const STEP_NAMES = { checking: 'Checking the snapshot', reading: 'Reading its keys' } as const
+const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
+  file: 'as etcdctl and the console write it',
+  text: 'text',
+  base64: 'base64',
+}
+
+/** Imports the keys of a file after a preview of the changes. */
+export function createImportView(options: ViewOptions): View {
+  const { page, signal } = options
+  const { calls } = page
+  const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
+  const file = h('input', { type: 'file', required: true })
+  const prefix = h('input', { ...plain, placeholder: 'all keys' })
+  const target = h('input', { ...plain, placeholder: 'the same' })
+  const encoding = h(
+    'select',
+    {},
+    ...JSON_ENCODINGS.map((value) => h('option', { value }, ENCODING_NAMES[value])),
+  )
+  const state = h('p', { class: 'note', role: 'status' })
+  const result = h('div')
+  const previewButton = h('button', { class: 'primary' }, 'Look at the changes')
+  const setStatus = (text: string): void => {
+    if (state.textContent !== text) state.replaceChildren(text)
+  }
+  /** Aborts the preview in progress: a large snapshot takes minutes. */
+  let previewing = new AbortController()
+
+  /** Shows an error in place of the result. */
+  const showFailure = (error: unknown): void => {
+    if (signal.aborted || isAborted(error)) return
+    setStatus('')
+    result.replaceChildren(failureBox(error))
+  }
+  const showPlan = async (): Promise<void> => {
+    result.replaceChildren()
+    const [chosen] = file.files ?? []
+    if (chosen === undefined) return
+    previewing.abort()
+    previewing = new AbortController()
+    const until = AbortSignal.any([signal, previewing.signal])
+    const from = keyOfName(prefix.value)
+    const { entries, notes } = await readChosen(chosen, {
+      prefix: from,
+      encoding: encoding.value as JsonEncoding,
+      signal: until,
+      setStatus,
+    })
+    const to = target.value === '' ? from : keyOfName(target.value)
+    const wanted = movedEntries(entries, { prefix: from, target: to })
+    const onProgress = (done: number): void =>
+      setStatus(`${countText(done)} of ${countOf(wanted.length, 'key')} compared…`)
+    const plan = await planImport(wanted, { calls, signal: until, onProgress })
+    until.throwIfAborted()
+    setStatus(summaryOf(plan, entries.length - wanted.length))
+    result.replaceChildren(...notes.map((note) => h('p', { class: 'state weak' }, note)))
+    if (plan.changes.length === 0) {
+      const isAbsent = wanted.length === 0 && from !== ''
+      result.append(
+        emptyBox(isAbsent ? 'No key of the file has this prefix.' : 'There is nothing to write.'),
+      )
+      return
+    }
+    const write = button(
+      `Write ${countOf(plan.changes.length, 'key')}`,
+      () => writePlan(plan, to).catch(showFailure),
+      { class: 'primary' },
+    )
+    result.append(h('div', { class: 'bar' }, write), ...changesTable(plan))
+  }
+  const writePlan = async (plan: ImportPlan, to: ByteString): Promise<void> => {
+    result.replaceChildren()
+    const total = countText(plan.changes.length)
+    const onProgress = (done: number): void =>
+      setStatus(`${countText(done)} of ${total} keys written…`)
+    previewButton.disabled = true
+    await runImport(plan, { calls, signal, onProgress }).finally(() => {
+      previewButton.disabled = false
+    })
+    setStatus(`${countOf(plan.changes.length, 'key')} written.`)
+    result.replaceChildren(link('Show the keys', writeAddress('keys', { prefix: to })))
+  }
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    showPlan().catch(showFailure)
+  }
+  // The plan is stale once a field changes.
+  const discardPlan = (): void => {
+    previewing.abort()
+    setStatus('')
+    result.replaceChildren()
+  }
+  const form = h(
+    'form',
+    { submit, change: discardPlan },
+    h('div', { class: 'bar' }, labelled('File', file), labelled('Keys in JSON', encoding)),
+    h(
+      'div',
+      { class: 'bar' },
+      labelled('Only keys that begin with', prefix),
+      labelled('New beginning', target),
+      previewButton,
+    ),
+  )
+  const about =
+    'A snapshot of “etcdctl snapshot save”, CSV with the columns key and value, or JSON as the console and “etcdctl get -w json” write it. Nothing is written before you have seen what changes. Leases are not imported.'
+  return {
+    element: h('div', {}, h('h1', {}, 'Import keys'), h('p', {}, about), form, state, result),
+    show({ prefix: given = '' }) {
+      document.title = 'Import – etcd'
+      prefix.value = nameOfKey(given)
+    },
+  }
+}
+
+interface ReadOptions {
+  readonly prefix: ByteString
+  readonly encoding: JsonEncoding
+  readonly signal: AbortSignal
+  readonly setStatus: (text: string) => void
+}
+
+/** Reads a file of any supported format. From a snapshot, reads only the keys with the prefix. */
+async function readChosen(file: File, options: ReadOptions): Promise<ImportFile> {
+  const { prefix, encoding, signal, setStatus } = options
+  setStatus('Reading the file…')
+  if (await isMeantAsSnapshot(file)) {
+    return readSnapshotKeys(file, {
+      prefix,
+      signal,
+      bytesMax: FILE_BYTES_MAX,
+      onProgress: (step, share) => setStatus(`${STEP_NAMES[step]}: ${Math.floor(share * 100)} %…`),
+    })
+  }
+  if (file.size > FILE_BYTES_MAX) {
+    throw new Error(`The file has more than ${sizeText(FILE_BYTES_MAX)}. Split it.`)
+  }
+  return readImport(decodeTextFile(new Uint8Array(await file.arrayBuffer())), encoding)
+}
+
+function summaryOf({ created, changed, same }: ImportPlan, leftOut: number): string {
+  const parts = [
+    `${countText(created)} new`,
+    `${countText(changed)} changed`,
+    `${countText(same)} the same`,
+  ]
+  if (leftOut > 0) parts.push(`${countText(leftOut)} left out`)
+  return `${parts.join(', ')}.`
+}
+
+function changesTable({ shown, changes }: ImportPlan): HTMLElement[] {
+  const rows = shown.map(({ key, before, after }: ShownChange) =>
+    row(
+      h('span', { class: 'code' }, nameOfKey(key)),
+      h('span', { class: 'mark' }, before === undefined ? 'new' : 'changed'),
+      before === undefined ? '' : preview(before),
+      preview(after),
+    ),
+  )
+  const rest = changes.length - shown.length
+  return [
+    table('Changes', ['Key', 'Change', 'Old value', 'New value'], rows),
+    ...(rest > 0 ? [h('p', { class: 'rest' }, `And ${countOf(rest, 'key')} more.`)] : []),
+  ]
+}
+
+function preview(value: ByteString): HTMLElement {
+  const object = readKubernetes(value)
+  const start = toText(truncateUtf8(value, PREVIEW_BYTES))
+  const size =
+    value.length > PREVIEW_BYTES || start === undefined ? ` (${sizeText(value.length)})` : ''
+  const text = object === undefined ? (start ?? 'no text') : `${object.kind} ${object.name}`
+  return h('span', { class: 'code' }, `${text}${size}`)
+}

@@ -1,0 +1,61 @@
+import { writeAddress } from '../../data/address.js'
+import { exactnessText, momentText, revisionAt } from '../../data/keys/past-revision.js'
+import { lastTimeOfDay, RevisionTimes } from '../../data/keys/revision-times.js'
+import { KeyReader } from '../../member/key-reader.js'
+import { readRevisionObservations } from '../../member/overview-reader.js'
+import type { ViewOptions } from '../../page/view.js'
+import { storage } from './bookmarks-box.js'
+import type { KeyLocation } from './key-search.js'
+
+export const SEPARATOR = '/'
+/** `by=none` in the URL: a flat list without folders. */
+export const NO_SEPARATOR = 'none'
+
+export const revisionTimes = new RevisionTimes(storage, location.pathname)
+
+/** A revision derived from a time of day. */
+export interface TimedRevision {
+  readonly revision: string
+  /** Explains to the user how precise the revision is. */
+  readonly exactness: string
+}
+
+/**
+ * Resolves a time of day to a revision; undefined = the input is a revision or empty. Rejects if no
+ * revision is known for that time.
+ */
+export async function revisionOfTime(
+  { page, signal }: ViewOptions,
+  typed: string,
+): Promise<TimedRevision | undefined> {
+  if (/^[\d\s,]*$/.test(typed)) return undefined
+  const nowMs = Date.now()
+  const timeMs = lastTimeOfDay(typed, nowMs)
+  if (timeMs === undefined) throw new Error('A revision is a number, or a time such as 14:05.')
+  const members = await readRevisionObservations(page.calls, signal)
+  const found = revisionAt(timeMs, members) ?? revisionAt(timeMs, [revisionTimes.observations()])
+  if (found !== undefined) {
+    const exactness = exactnessText(found, { timeMs, nowMs })
+    return { revision: String(found.before.revision), exactness }
+  }
+  const firstMs = Math.min(...members.map(([first]) => first?.latestMs ?? nowMs))
+  const known = firstMs < nowMs ? ` The first is of ${momentText(firstMs + 1000, nowMs)}.` : ''
+  throw new Error(
+    `No revision is known for ${momentText(timeMs, nowMs)}: members note them from their start on.${known}`,
+  )
+}
+
+/** The address that shows all keys with a prefix, and the key of this name if there is one. */
+export async function addressOfLocation(
+  { page, signal }: ViewOptions,
+  { prefix, separator, rev: typed }: KeyLocation,
+): Promise<string> {
+  const by = separator === SEPARATOR ? undefined : separator === '' ? NO_SEPARATOR : separator
+  const rev = typed.replace(/[\s,]/g, '')
+  const reader = new KeyReader({ calls: page.calls, signal, revision: rev || undefined })
+  // Errors are ignored here, because the tree reports them.
+  const found = prefix === '' ? undefined : await reader.get(prefix).catch(() => undefined)
+  if (found === undefined) return writeAddress('keys', { prefix, by, rev })
+  const isAlone = (await reader.count(prefix)).count === 1
+  return writeAddress('keys', { prefix: isAlone ? undefined : prefix, by, rev, key: prefix })
+}

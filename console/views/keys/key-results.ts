@@ -1,0 +1,158 @@
+import { type ByteString, fromBase64, fromText, keyAfter } from '../../data/byte-string.js'
+import { countOf, countText } from '../../data/format-numbers.js'
+import { excerptAt, type FoundKey, matcher, sortedKeys } from '../../data/keys/key-match.js'
+import { nameOfKey } from '../../data/keys/key-name.js'
+import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
+import { scanKeys } from '../../member/key-scan.js'
+import type { KeyValue } from '../../member/messages.js'
+import { button, h, link } from '../../page/elements.js'
+import { TreeNavigation } from '../../page/tree-navigation.js'
+import { failureBox, isAborted, type ViewOptions } from '../../page/view.js'
+import type { KeySearch } from './key-search.js'
+
+/** Keys that a search scans before it offers to continue. */
+const SCANNED_MAX = 100_000
+const SHOWN_MAX = 500
+const DRAWN_EVERY_MS = 400
+
+export interface KeyResultsOptions extends ViewOptions {
+  readonly search: KeySearch
+  readonly prefix: ByteString
+  readonly revision: string | undefined
+  /** The address that opens a key next to the results. */
+  readonly addressOf: (key: ByteString) => string
+}
+
+/** The list of search results. */
+export class KeyResults {
+  readonly element: HTMLElement
+  readonly #options: KeyResultsOptions
+  readonly #state = h('p', { class: 'note', role: 'status' })
+  readonly #list = h('ul', { role: 'tree', 'aria-label': 'Keys found' })
+  readonly #navigation = new TreeNavigation(this.#list)
+  readonly #found: FoundKey[] = []
+  #selected: ByteString | undefined
+  #scanned = 0
+
+  constructor(options: KeyResultsOptions) {
+    this.#options = options
+    this.element = h('div', { class: 'tree' }, this.#state, this.#list)
+    void this.#search(undefined)
+  }
+
+  select(key: ByteString | undefined): void {
+    this.#selected = key
+    for (const row of this.#list.querySelectorAll('a')) this.#mark(row)
+  }
+
+  #mark(row: HTMLAnchorElement): void {
+    const isSelected = this.#selected !== undefined && row.title === nameOfKey(this.#selected)
+    row.setAttribute('aria-selected', String(isSelected))
+  }
+
+  async #search(from: ByteString | undefined): Promise<void> {
+    const { page, signal, prefix, revision, search } = this.#options
+    const isKeysOnly = search.searched === 'names'
+    const find = matcher(search.text)
+    const end = this.#scanned + SCANNED_MAX
+    let drawnMs = 0
+    const options = { calls: page.calls, signal, prefix, revision, from, isKeysOnly }
+    try {
+      for await (const { keys, remaining } of scanKeys(options)) {
+        for (const entry of keys) this.#addIfMatching(entry, find)
+        this.#scanned += keys.length
+        const last = keys.at(-1)
+        const isAtLimit = remaining > keys.length && this.#scanned >= end
+        if (isAtLimit && last !== undefined) {
+          this.#draw()
+          const next = keyAfter(fromBase64(last.key))
+          this.#state.append(
+            ' ',
+            button('Search on', () => this.#search(next)),
+          )
+          return
+        }
+        if (performance.now() - drawnMs < DRAWN_EVERY_MS) continue
+        drawnMs = performance.now()
+        this.#draw()
+        this.#state.append(' Searching…')
+      }
+      this.#draw()
+    } catch (error) {
+      if (signal.aborted || isAborted(error)) return
+      this.#state.replaceChildren(failureBox(error, () => this.#search(from)))
+    }
+  }
+
+  #addIfMatching(entry: KeyValue, find: (bytes: ByteString) => number): void {
+    const key = fromBase64(entry.key)
+    const isNamed = find(key) >= 0
+    const value = isNamed ? '' : fromBase64(entry.value)
+    const at = isNamed ? -1 : find(value)
+    if (!isNamed && at < 0) return
+    this.#found.push({
+      key,
+      createRevision: Number(entry.create_revision),
+      modRevision: Number(entry.mod_revision),
+      version: Number(entry.version ?? 0),
+      ...(at >= 0 && {
+        excerpt: this.#excerpt(value, at),
+      }),
+    })
+  }
+
+  /**
+   * A match in a Kubernetes object is surrounded by binary data, so show the object's name instead.
+   */
+  #excerpt(value: ByteString, at: number): string {
+    const object = readKubernetes(value)
+    if (object !== undefined) return `${object.kind} ${object.name}`
+    return excerptAt(value, at, fromText(this.#options.search.text).length)
+  }
+
+  #draw(): void {
+    const { search, addressOf } = this.#options
+    const shown = sortedKeys(this.#found, search.order).slice(0, SHOWN_MAX)
+    const rows = shown.map((found) => {
+      const row = link(nameOfKey(found.key), addressOf(found.key), {
+        title: nameOfKey(found.key),
+        'data-row': true,
+        role: 'treeitem',
+        tabindex: -1,
+      })
+      const note = this.#noteOf(found)
+      if (note !== '') row.append(h('span', { class: 'excerpt' }, note))
+      this.#mark(row)
+      return h('li', { role: 'none' }, row)
+    })
+    const hadFocus = this.#list.contains(document.activeElement)
+    const focusedTitle = document.activeElement?.getAttribute('title')
+    this.#list.replaceChildren(...rows)
+    this.#navigation.ensureStop()
+    if (hadFocus)
+      rows
+        .find((row) => row.querySelector('a')?.title === focusedTitle)
+        ?.querySelector('a')
+        ?.focus()
+    const isPart = shown.length < this.#found.length
+    this.#state.textContent = [
+      `${countText(this.#found.length)} of ${countOf(this.#scanned, 'key')} found.`,
+      ...(isPart ? [`These are the first ${SHOWN_MAX}.`] : []),
+    ].join(' ')
+  }
+
+  /** The excerpt around the match, or else the value that the results are sorted by. */
+  #noteOf({ excerpt, modRevision, createRevision, version }: FoundKey): string {
+    if (excerpt !== undefined) return excerpt
+    switch (this.#options.search.order) {
+      case 'name':
+        return ''
+      case 'changed':
+        return `revision ${countText(modRevision)}`
+      case 'created':
+        return `created at revision ${countText(createRevision)}`
+      case 'versions':
+        return countOf(version, 'version')
+    }
+  }
+}

@@ -1,0 +1,142 @@
+import { type ByteString, fromText } from '../../data/byte-string.js'
+import { ORDERS, type Order, SEARCH_SCOPES, type SearchScope } from '../../data/keys/key-match.js'
+import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
+import { h, labelled } from '../../page/elements.js'
+
+/** Which keys are shown. */
+export interface KeyLocation {
+  readonly prefix: ByteString
+  readonly separator: ByteString
+  /** A revision or a time of day, as typed; empty = now. */
+  readonly rev: string
+}
+
+/** A search within the keys that are shown. */
+export interface KeySearch {
+  /** Empty = matches all keys. */
+  readonly text: string
+  readonly searched: SearchScope
+  readonly order: Order
+}
+
+const SUGGESTIONS_AFTER_MS = 150
+const PLAIN = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
+const SEARCHED_NAMES: Readonly<Record<SearchScope, string>> = {
+  names: 'names',
+  values: 'names and values',
+}
+const ORDER_NAMES: Readonly<Record<Order, string>> = {
+  name: 'by name',
+  changed: 'changed last first',
+  created: 'created last first',
+  versions: 'most versions first',
+}
+
+const choice = <Name extends string>(
+  label: string,
+  names: readonly Name[],
+  texts: Readonly<Record<Name, string>>,
+): HTMLSelectElement =>
+  h(
+    'select',
+    { 'aria-label': label },
+    ...names.map((name) => h('option', { value: name }, texts[name])),
+  )
+
+export interface LocationFormOptions {
+  readonly onShow: (keyLocation: KeyLocation) => void
+  /** Keys and folders that begin with what is typed. */
+  readonly suggest: (typed: ByteString) => Promise<readonly ByteString[]>
+}
+
+/** The form that selects a prefix or jumps to a key. */
+export function locationForm({ onShow, suggest }: LocationFormOptions): {
+  readonly form: HTMLElement
+  fill(keyLocation: KeyLocation): void
+} {
+  const suggestions = h('datalist', { id: 'suggestions' })
+  const prefix = h('input', {
+    ...PLAIN,
+    id: 'prefix',
+    type: 'search',
+    placeholder: 'all keys',
+    list: 'suggestions',
+    'aria-keyshortcuts': '/',
+  })
+  const separator = h('input', { ...PLAIN, id: 'separator', size: 3 })
+  const rev = h('input', {
+    ...PLAIN,
+    id: 'revision',
+    size: 8,
+    placeholder: 'now',
+    title: 'A revision, or a time such as 14:05',
+  })
+  let timer: ReturnType<typeof setTimeout> | undefined
+  prefix.addEventListener('input', () => {
+    clearTimeout(timer)
+    timer = setTimeout(async () => {
+      const typed = prefix.value
+      // Suggestions are optional: the field works without them.
+      const keys = await suggest(keyOfName(typed)).catch(() => [])
+      if (prefix.value !== typed) return
+      suggestions.replaceChildren(...keys.map((key) => h('option', { value: nameOfKey(key) })))
+    }, SUGGESTIONS_AFTER_MS)
+  })
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    onShow({
+      prefix: keyOfName(prefix.value),
+      separator: fromText(separator.value),
+      rev: rev.value.trim(),
+    })
+  }
+  return {
+    form: h(
+      'form',
+      { class: 'bar', role: 'search', 'aria-label': 'Keys to show', submit },
+      labelled('Key or prefix', prefix),
+      suggestions,
+      labelled('Separator', separator),
+      labelled('At revision', rev),
+      h('button', {}, 'Show'),
+    ),
+    fill(keyLocation) {
+      prefix.value = nameOfKey(keyLocation.prefix)
+      separator.value = nameOfKey(keyLocation.separator)
+      rev.value = keyLocation.rev
+    },
+  }
+}
+
+/** The form that searches the keys that are shown. */
+export function searchForm(onSearch: (search: KeySearch) => void): {
+  readonly form: HTMLElement
+  fill(search: KeySearch): void
+} {
+  const text = h('input', { ...PLAIN, id: 'find', type: 'search', placeholder: 'a part of it' })
+  const searched = choice('Search in', SEARCH_SCOPES, SEARCHED_NAMES)
+  const order = choice('Sort', ORDERS, ORDER_NAMES)
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    onSearch({
+      text: text.value,
+      searched: searched.value as SearchScope,
+      order: order.value as Order,
+    })
+  }
+  return {
+    form: h(
+      'form',
+      { class: 'bar', role: 'search', 'aria-label': 'Search in these keys', submit },
+      labelled('Find', text),
+      searched,
+      order,
+      h('button', {}, 'Find'),
+    ),
+    fill(search) {
+      text.value = search.text
+      searched.value = search.searched
+      order.value = search.order
+    },
+  }
+}

@@ -1,0 +1,194 @@
+import { writeAddress } from '../../data/address.js'
+import type { ByteString } from '../../data/byte-string.js'
+import { countOf, countText } from '../../data/format-numbers.js'
+import type { Entry, Level } from '../../data/keys/key-level.js'
+import { nameOfKey } from '../../data/keys/key-name.js'
+import type { KeyReader } from '../../member/key-reader.js'
+import { CallFailure } from '../../member/member-client.js'
+import { type Attributes, button, h, link } from '../../page/elements.js'
+import { TreeNavigation } from '../../page/tree-navigation.js'
+import { emptyBox, failureBox, fill, isAborted, type ViewOptions } from '../../page/view.js'
+import { ownPermissionsBox } from '../auth/own-permissions-box.js'
+
+export interface KeyTreeOptions extends ViewOptions {
+  readonly reader: KeyReader
+  readonly level: Level
+  /** The URL parameters that links preserve. */
+  readonly linkParameters: Readonly<Record<string, ByteString | undefined>>
+  /** Folders that are open from the beginning, and those that the user opens. */
+  readonly openFolders: Set<ByteString>
+}
+
+/** A folder that is the only entry of its level expands automatically, down to this depth. */
+const AUTO_EXPAND_DEPTH_MAX = 12
+
+const rowAttributes = (depth: number): Attributes => ({
+  'data-row': true,
+  role: 'treeitem',
+  'aria-level': depth + 1,
+  tabindex: -1,
+})
+
+/** Keys as a tree that loads each folder when it is opened, page by page. */
+export class KeyTree {
+  readonly element = h('div', { class: 'tree' })
+  readonly #options: KeyTreeOptions
+  readonly #links = new Map<ByteString, HTMLAnchorElement>()
+  readonly #navigation = new TreeNavigation(this.element)
+  #selected: ByteString | undefined
+
+  constructor(options: KeyTreeOptions) {
+    this.#options = options
+    this.#fillLevel(this.element, options.level, 0)
+  }
+
+  /** Highlights the key whose details are shown. */
+  select(key: ByteString | undefined): void {
+    this.#links.get(this.#selected ?? '')?.setAttribute('aria-selected', 'false')
+    this.#selected = key
+    const anchor = key === undefined ? undefined : this.#links.get(key)
+    anchor?.setAttribute('aria-selected', 'true')
+    if (anchor !== undefined) this.#navigation.stopAt(anchor)
+  }
+
+  #fillLevel(region: HTMLElement, level: Level, depth: number): void {
+    const { reader } = this.#options
+    const load = async (): Promise<HTMLElement[]> => {
+      const page = await reader.page(level).catch((error: unknown) => {
+        const isExplained = error instanceof CallFailure && /^(?:denied|late)$/.test(error.kind)
+        if (depth > 0 || !isExplained) throw error
+        return error
+      })
+      if (page instanceof CallFailure) {
+        if (page.kind === 'denied') return [await ownPermissionsBox(this.#options.page.calls)]
+        return [
+          failureBox(page, () => this.#fillLevel(region, level, depth)),
+          this.#localKeysLink(),
+        ]
+      }
+      if (page.entries.length === 0) {
+        const isAll = level.prefix === ''
+        return [
+          emptyBox(h('p', {}, isAll ? 'There are no keys yet.' : 'No keys have this prefix.')),
+        ]
+      }
+      const list = h('ul', depth === 0 ? { role: 'tree', 'aria-label': 'Keys' } : { role: 'group' })
+      const [first] = page.entries
+      if (page.entries.length === 1 && first?.kind === 'folder' && depth < AUTO_EXPAND_DEPTH_MAX) {
+        this.#options.openFolders.add(first.prefix)
+      }
+      this.#append(list, { level, depth, ...page })
+      return [list]
+    }
+    void fill({ ...this.#options, region, load }).then(() => this.#navigation.ensureStop())
+  }
+
+  #localKeysLink(): HTMLElement {
+    const { level, linkParameters: kept } = this.#options
+    const address = writeAddress('keys', { ...kept, prefix: level.prefix, own: '1' })
+    return link('Show the keys that this member has', address, { class: 'button' })
+  }
+
+  #append(
+    list: HTMLElement,
+    page: Readonly<{
+      level: Level
+      depth: number
+      entries: readonly Entry[]
+      next: ByteString | undefined
+    }>,
+  ): void {
+    const { level, depth, entries, next } = page
+    const counts = new Map<ByteString, HTMLElement>()
+    for (const entry of entries) {
+      list.append(
+        entry.kind === 'key' ? this.#keyRow(entry, depth) : this.#folderRow(entry, depth, counts),
+      )
+    }
+    void this.#showCounts(counts)
+    if (next === undefined) return
+    const more = h('li', { class: 'more', role: 'none' })
+    const load = (): void => {
+      more.replaceChildren('Loading…')
+      this.#options.reader.page(level, next).then(
+        (rest) => {
+          more.remove()
+          const before = list.lastElementChild
+          this.#append(list, { level, depth, ...rest })
+          before?.nextElementSibling?.querySelector<HTMLElement>('[data-row]')?.focus()
+        },
+        (error: unknown) => {
+          if (!isAborted(error)) more.replaceChildren(failureBox(error, load))
+        },
+      )
+    }
+    more.append(button('Show more', load, rowAttributes(depth)))
+    list.append(more)
+  }
+
+  #keyRow({ key, name }: Entry & { kind: 'key' }, depth: number): HTMLElement {
+    const { level, linkParameters: kept } = this.#options
+    const text = name === '' ? '(the key of this name itself)' : nameOfKey(name)
+    const href = writeAddress('keys', { ...kept, prefix: level.prefix, key })
+    const isSelected = key === this.#selected
+    const anchor = link(text, href, {
+      title: nameOfKey(key),
+      'aria-selected': String(isSelected),
+      ...rowAttributes(depth),
+    })
+    this.#links.set(key, anchor)
+    if (isSelected) this.#navigation.stopAt(anchor)
+    return h('li', { role: 'none' }, anchor)
+  }
+
+  #folderRow(
+    { prefix, name }: Entry & { kind: 'folder' },
+    depth: number,
+    counts: Map<ByteString, HTMLElement>,
+  ): HTMLElement {
+    const { level, linkParameters: kept, openFolders } = this.#options
+    const inside = h('div', { hidden: true })
+    const toggle = button(nameOfKey(name), () => setOpen(inside.hidden === true), {
+      'aria-expanded': 'false',
+      ...rowAttributes(depth),
+    })
+    const setOpen = (isOpen: boolean): void => {
+      toggle.setAttribute('aria-expanded', String(isOpen))
+      inside.hidden = !isOpen
+      if (isOpen) openFolders.add(prefix)
+      else openFolders.delete(prefix)
+      this.#navigation.ensureStop()
+      if (isOpen && inside.childElementCount === 0) {
+        this.#fillLevel(inside, { ...level, prefix }, depth + 1)
+      }
+    }
+    toggle.addEventListener('keydown', (event) => {
+      if (event.key !== 'Enter' || !event.shiftKey) return
+      event.preventDefault()
+      only.click()
+    })
+    const only = link('', writeAddress('keys', { ...kept, prefix }), {
+      class: 'count',
+      title: `Show only what begins with ${nameOfKey(prefix)}`,
+      // For mouse users only: Shift+Enter does the same, and the folder's row announces the count.
+      tabindex: -1,
+      'aria-hidden': 'true',
+    })
+    counts.set(prefix, only)
+    if (openFolders.has(prefix)) setOpen(true)
+    return h('li', { role: 'none' }, h('div', { class: 'folder' }, toggle, only), inside)
+  }
+
+  /** Counts load after the names. The tree works without them. */
+  async #showCounts(counts: ReadonlyMap<ByteString, HTMLElement>): Promise<void> {
+    try {
+      for (const [prefix, count] of await this.#options.reader.counts([...counts.keys()])) {
+        const only = counts.get(prefix)
+        only?.replaceChildren(countText(count))
+        only?.previousElementSibling?.setAttribute('aria-description', countOf(count, 'key'))
+      }
+    } catch {
+      for (const element of counts.values()) element.replaceChildren('only')
+    }
+  }
+}

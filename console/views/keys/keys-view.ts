@@ -1,0 +1,237 @@
+import { writeAddress } from '../../data/address.js'
+import { type ByteString, fromText, toText } from '../../data/byte-string.js'
+import { ORDERS, SEARCH_SCOPES } from '../../data/keys/key-match.js'
+import { nameOfKey } from '../../data/keys/key-name.js'
+import { KeyReader } from '../../member/key-reader.js'
+import { button, h, link } from '../../page/elements.js'
+import type { Parameters, View, ViewOptions } from '../../page/view.js'
+import { keyDetail } from '../key-detail/key-detail.js'
+import { bookmarksBox, keyBookmarks } from './bookmarks-box.js'
+import { createKey } from './key-dialogs.js'
+import {
+  addressOfLocation,
+  NO_SEPARATOR,
+  revisionOfTime,
+  SEPARATOR,
+  type TimedRevision,
+} from './key-location.js'
+import { KeyResults } from './key-results.js'
+import { type KeyLocation, type KeySearch, locationForm, searchForm } from './key-search.js'
+import { KeyTree } from './key-tree.js'
+import { prefixActions } from './prefix-actions.js'
+
+const SUGGESTIONS = 20
+
+/** The search in the URL parameters; undefined = show the keys as a tree. */
+function searchIn({ find, in: scope, sort }: Parameters): KeySearch | undefined {
+  if (find === undefined && sort === undefined) return undefined
+  return {
+    text: toText(find ?? '') ?? '',
+    searched: SEARCH_SCOPES.find((one) => one === scope) ?? 'names',
+    order: ORDERS.find((one) => one === sort) ?? 'name',
+  }
+}
+
+/** The key tree, next to the details of the selected key. */
+export function createKeysView(options: ViewOptions): View {
+  const { page, signal } = options
+  let shown: Parameters = {}
+  let tree: KeyTree | KeyResults | undefined
+  let searching = new AbortController()
+  signal.addEventListener('abort', () => searching.abort())
+  /** The parameters for which the tree was built. */
+  let treeOf = ''
+  let openFolders = new Set<ByteString>()
+  /** The revision to which the last typed time resolved. */
+  let timed: TimedRevision | undefined
+  const timeNote = h('div', { role: 'status' })
+  const left = h('div')
+  const detail = h('div', { class: 'detail' })
+
+  const reader = (): KeyReader =>
+    new KeyReader({
+      calls: page.calls,
+      signal,
+      revision: shown.rev,
+      isSerializable: shown.own !== undefined,
+    })
+  const separator = (): ByteString => {
+    const { by = SEPARATOR } = shown
+    return by === NO_SEPARATOR ? '' : by
+  }
+  const showTree = (): void => {
+    const { prefix = '', by, rev, key, own } = shown
+    const level = { prefix, separator: separator() }
+    const search = searchIn(shown)
+    searching.abort()
+    searching = new AbortController()
+    tree =
+      search === undefined
+        ? new KeyTree({
+            ...options,
+            reader: reader(),
+            level,
+            linkParameters: { by, rev, own },
+            openFolders,
+          })
+        : new KeyResults({
+            page,
+            signal: searching.signal,
+            search,
+            prefix,
+            revision: rev,
+            addressOf: (found) => writeAddress('keys', { ...shown, key: found }),
+          })
+    tree.select(key)
+    left.replaceChildren(...staleNotice(), ...crumbs(), tree.element)
+  }
+  /**
+   * Without a quorum, a member can still serve its local keys, and an operator may need them most
+   * then.
+   */
+  const staleNotice = (): HTMLElement[] => {
+    if (shown.own === undefined) return []
+    const address = writeAddress('keys', { ...shown, own: undefined })
+    const text = 'These are the keys that this member has. They may be old. '
+    return [h('p', { class: 'state weak' }, text, link('Ask the cluster', address))]
+  }
+  /** Breadcrumbs, shown when a prefix is selected. */
+  const crumbs = (): HTMLElement[] => {
+    const { prefix = '', by, rev } = shown
+    if (prefix === '') return []
+    const folders = foldersAbove(prefix, separator())
+    const links = folders.map((folder, at) =>
+      link(
+        nameOfKey(folder.slice(folders[at - 1]?.length ?? 0)),
+        writeAddress('keys', { prefix: folder, by, rev }),
+      ),
+    )
+    const all = link('All keys', writeAddress('keys', { by, rev }))
+    return [h('nav', { class: 'crumbs', 'aria-label': 'Folders above' }, all, ...links)]
+  }
+  /** Expands the folders that contain a key, so that it is visible in the tree. */
+  const reveal = (key: ByteString): boolean => {
+    const { prefix = '' } = shown
+    const closed = foldersAbove(key, separator()).filter(
+      (folder) => folder.length > prefix.length && !openFolders.has(folder),
+    )
+    for (const folder of closed) openFolders.add(folder)
+    return closed.length > 0
+  }
+  const showKey = (): void => {
+    const { key, rev } = shown
+    element.classList.toggle('has-key', key !== undefined)
+    tree?.select(key)
+    if (key === undefined) {
+      detail.replaceChildren(h('p', { class: 'state' }, 'Choose a key to see its value.'))
+      return
+    }
+    keyBookmarks.visit(key)
+    bookmarks.refresh()
+    const onCopy = (value: ByteString): void => void create({ key, value })
+    detail.replaceChildren(
+      link('← Back to the keys', writeAddress('keys', { ...shown, key: undefined }), {
+        class: 'back',
+      }),
+      keyDetail({
+        ...options,
+        reader: reader(),
+        key,
+        revision: rev,
+        onTreeChanged: showTree,
+        onPin: bookmarks.refresh,
+        onCopy,
+      }),
+    )
+  }
+  const create = async (from: Parameters & { readonly key: ByteString }): Promise<void> => {
+    const key = await createKey(options, from)
+    if (key === undefined) return
+    reveal(key)
+    showTree()
+    page.go(writeAddress('keys', { ...shown, rev: undefined, key }))
+  }
+  const exactness = (): string | undefined =>
+    timed?.revision === shown.rev ? timed?.exactness : undefined
+  const goTo = async (wanted: KeyLocation): Promise<void> => {
+    timed = await revisionOfTime(options, wanted.rev)
+    page.go(await addressOfLocation(options, { ...wanted, rev: timed?.revision ?? wanted.rev }))
+  }
+  const locationBar = locationForm({
+    onShow: (wanted) => void goTo(wanted),
+    suggest: async (typed) => {
+      const { entries } = await reader().page({ prefix: typed, separator: separator() })
+      return entries
+        .slice(0, SUGGESTIONS)
+        .map((entry) => (entry.kind === 'key' ? entry.key : entry.prefix))
+    },
+  })
+  const search = searchForm(({ text, searched, order }) => {
+    const { prefix, by, rev } = shown
+    const sort = order === 'name' ? undefined : order
+    const within = searched === 'names' ? undefined : searched
+    page.go(writeAddress('keys', { prefix, by, rev, find: fromText(text), in: within, sort }))
+  })
+  const bookmarks = bookmarksBox()
+  const newKey = button('New key…', () => create({ key: shown.prefix ?? '' }), {
+    class: 'primary',
+    'aria-keyshortcuts': 'n',
+  })
+  const actions = prefixActions({
+    ...options,
+    shown: () => shown,
+    exactness,
+    onChanged: () => {
+      showTree()
+      showKey()
+    },
+  })
+  const element = h(
+    'div',
+    { class: 'keys' },
+    h('h1', { class: 'unseen' }, 'Keys'),
+    locationBar.form,
+    search.form,
+    h('div', { class: 'bar' }, newKey, ...actions.buttons),
+    timeNote,
+    actions.undo,
+    h(
+      'div',
+      { class: 'panes' },
+      h('section', { class: 'list', 'aria-label': 'Keys' }, bookmarks.element, left),
+      detail,
+    ),
+  )
+  return {
+    element,
+    show(parameters) {
+      // Navigating to the same parameters again means refresh.
+      const isAgain = JSON.stringify(parameters) === JSON.stringify(shown)
+      shown = parameters
+      const { prefix = '', rev = '', key, own } = shown
+      const wantedSearch = searchIn(parameters)
+      locationBar.fill({ prefix, separator: separator(), rev })
+      search.fill(wantedSearch ?? { text: '', searched: 'names', order: 'name' })
+      const note = exactness()
+      timeNote.replaceChildren(note === undefined ? '' : h('p', { class: 'state weak' }, note))
+      newKey.disabled = rev !== ''
+      const wanted = JSON.stringify([prefix, separator(), rev, own, wantedSearch])
+      const isNew = wanted !== treeOf
+      if (isNew) {
+        openFolders = new Set()
+        actions.refresh()
+      }
+      treeOf = wanted
+      const isRevealed = wantedSearch === undefined && key !== undefined && reveal(key)
+      if (isNew || isRevealed || isAgain) showTree()
+      showKey()
+    },
+  }
+}
+
+/** All prefixes of the key that end with the separator, shortest first. */
+function foldersAbove(key: ByteString, separator: ByteString): ByteString[] {
+  if (separator === '') return []
+  const parts = key.split(separator).slice(0, -1)
+  return parts.map((_, at) => `${parts.slice(0, at + 1).join(separator)}${separator}`)
+}

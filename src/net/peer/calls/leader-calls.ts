@@ -1,0 +1,224 @@
+/** HTTP requests that a follower sends to the leader on behalf of its clients. */
+import { DaemonError, type ErrorCode } from '../../../base/errors.js'
+import type { LeaseId, MemberId } from '../../../base/ids.js'
+import { parseSilenceReport, type SilenceReport } from '../../../core/membership/dead-members.js'
+import { define, message } from '../../../wire/codec.js'
+import { WireError } from '../../../wire/reader.js'
+import {
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from '../../../wire/rpc.js'
+import { callPeer, type PeerResponse } from '../http/peer-request.js'
+import type { CallOptions } from './cluster-discovery.js'
+
+/** The endpoint where a member reports the peers it has not heard from recently. Not in etcd. */
+export const SILENCES_PATH = '/members/silences'
+/** The largest response is the key list of a lease, which may have many keys. */
+const RESPONSE_BYTES_MAX = 512 * 1024 * 1024
+
+/** leasepb: the request and response bodies of `/leases/internal`. */
+export const LeaseInternalRequest = define('leasepb.LeaseInternalRequest', {
+  request: message(1, () => LeaseTimeToLiveRequest),
+})
+export const LeaseInternalResponse = define('leasepb.LeaseInternalResponse', {
+  response: message(1, () => LeaseTimeToLiveResponse),
+})
+
+export interface RemoteHash {
+  readonly hash: number
+  readonly revision: number
+  readonly compactRevision: number
+  /** 0 when the member is older than etcd 3.5. */
+  readonly hashRevision: number
+}
+
+interface LeaderRequest {
+  readonly method: 'GET' | 'POST'
+  readonly path: string
+  readonly contentType?: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: Uint8Array
+}
+
+/** Maps a response other than 200 to an error code; undefined = unrecognized error. */
+type ErrorOf = (status: number, text: string) => ErrorCode | undefined
+
+/**
+ * Tries the URLs in order until one responds with 200. A recognized error is thrown immediately,
+ * because every URL would return it. If all URLs fail, throws the last error: TIMEOUT, or INTERNAL
+ * with the cause.
+ */
+async function requestFromAny(
+  urls: readonly string[],
+  request: LeaderRequest,
+  options: CallOptions,
+  errorOf: ErrorOf,
+): Promise<Buffer> {
+  let last: DaemonError = new DaemonError('NO_LEADER')
+  for (const url of urls) {
+    let reply: PeerResponse
+    try {
+      reply = await callPeer({
+        url: new URL(url),
+        method: request.method,
+        path: request.path,
+        headers: {
+          ...(request.contentType === undefined ? {} : { 'Content-Type': request.contentType }),
+          ...request.headers,
+        },
+        body: request.body,
+        agent: options,
+        timeoutMs: options.timeoutMs,
+        responseBytesMax: RESPONSE_BYTES_MAX,
+      })
+    } catch (error) {
+      const isTimeout = error instanceof Error && error.message.endsWith('i/o timeout')
+      last = new DaemonError(isTimeout ? 'TIMEOUT' : 'INTERNAL', { cause: error })
+      continue
+    }
+    if (reply.status === 200) return reply.body
+    const text = reply.body.toString('utf8').replace(/\n$/, '')
+    const code = reply.status === 408 ? 'TIMEOUT' : errorOf(reply.status, text)
+    if (code !== undefined && code !== 'TIMEOUT') throw new DaemonError(code)
+    const cause = new Error(`${request.path}: unknown error(${text})`)
+    last = new DaemonError(code ?? 'INTERNAL', { cause })
+  }
+  throw last
+}
+
+/** Decodes a response body. Throws INTERNAL if it is malformed. */
+function decodeResponse<Value>(
+  codec: { readonly decode: (bytes: Uint8Array) => Value },
+  bytes: Uint8Array,
+): Value {
+  try {
+    return codec.decode(bytes)
+  } catch (error) {
+    if (error instanceof WireError) throw new DaemonError('INTERNAL', { cause: error })
+    throw error
+  }
+}
+
+const leaseError: ErrorOf = (status) => (status === 404 ? 'LEASE_NOT_FOUND' : undefined)
+
+/**
+ * Renews a lease at the leader and returns the new TTL in seconds. Throws LEASE_NOT_FOUND, TIMEOUT,
+ * INTERNAL.
+ */
+export async function postLeaseKeepAlive(
+  urls: readonly string[],
+  id: LeaseId,
+  options: CallOptions,
+): Promise<number> {
+  const contentType = 'application/protobuf'
+  const body = LeaseKeepAliveRequest.encode({ ID: id })
+  const request = { method: 'POST', path: '/leases', contentType, body } as const
+  const reply = decodeResponse(
+    LeaseKeepAliveResponse,
+    await requestFromAny(urls, request, options, leaseError),
+  )
+  if (reply.ID === id) return reply.TTL
+  throw new DaemonError('INTERNAL', { cause: new Error('lease: renew id mismatch') })
+}
+
+/** Asks the leader for the remaining TTL of a lease. Throws LEASE_NOT_FOUND, TIMEOUT, INTERNAL. */
+export async function postLeaseTimeToLive(
+  urls: readonly string[],
+  timeToLive: LeaseTimeToLiveRequest,
+  options: CallOptions,
+): Promise<LeaseTimeToLiveResponse> {
+  const contentType = 'application/protobuf'
+  const body = LeaseInternalRequest.encode({ request: timeToLive })
+  const request = { method: 'POST', path: '/leases/internal', contentType, body } as const
+  const bytes = await requestFromAny(urls, request, options, leaseError)
+  const { response } = decodeResponse(LeaseInternalResponse, bytes)
+  if (response !== undefined && response.ID === timeToLive.ID) return response
+  throw new DaemonError('INTERNAL', { cause: new Error('lease: TTL id mismatch') })
+}
+
+/**
+ * Asks the leader to promote a learner. Returns the new member list as a JSON string (member ids
+ * exceed the precision of a number). With authentication enabled, an etcd leader requires the
+ * caller's `token`. Throws MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, LEARNER_NOT_READY, TIMEOUT,
+ * INTERNAL.
+ */
+export async function postPromote(
+  urls: readonly string[],
+  id: MemberId,
+  options: CallOptions & { readonly token?: string | undefined },
+): Promise<string> {
+  const errorOf: ErrorOf = (status, text) => {
+    if (status === 404) return 'MEMBER_NOT_FOUND'
+    if (status !== 412) return undefined
+    if (text.includes('can only promote a learner member which is in sync with leader')) {
+      return 'LEARNER_NOT_READY'
+    }
+    return text.includes('can only promote a learner member') ? 'MEMBER_NOT_LEARNER' : undefined
+  }
+  const headers = options.token === undefined ? {} : { Authorization: options.token }
+  const request = { method: 'POST', path: `/members/promote/${id}`, headers } as const
+  return (await requestFromAny(urls, request, options, errorOf)).toString('utf8')
+}
+
+/**
+ * The hash of another member's keys at a revision; 0 = its latest. `clusterIdText` guards against
+ * asking a member of another cluster. Throws COMPACTED, FUTURE_REVISION, CLUSTER_ID_MISMATCH,
+ * TIMEOUT, INTERNAL.
+ */
+export async function getHashKV(
+  urls: readonly string[],
+  revision: number,
+  options: CallOptions & { readonly clusterIdText: string },
+): Promise<RemoteHash> {
+  const errorOf: ErrorOf = (status, text) => {
+    if (text.includes('required revision has been compacted')) return 'COMPACTED'
+    if (text.includes('required revision is a future revision')) return 'FUTURE_REVISION'
+    return status === 412 && text.includes('cluster ID mismatch')
+      ? 'CLUSTER_ID_MISMATCH'
+      : undefined
+  }
+  const request = {
+    method: 'GET',
+    path: '/members/hashkv',
+    contentType: 'application/json',
+    headers: { 'X-Etcd-Cluster-ID': options.clusterIdText },
+    body: Buffer.from(JSON.stringify({ revision })),
+  } as const
+  const text = (await requestFromAny(urls, request, options, errorOf)).toString('utf8')
+  return parseHash(text)
+}
+
+/** Fetches the peers that another member has not heard from recently. Never rejects. */
+export async function getSilences(
+  urls: readonly string[],
+  options: CallOptions,
+): Promise<SilenceReport | 'silent' | 'unable'> {
+  try {
+    const request = { method: 'GET', path: SILENCES_PATH } as const
+    const reply = await requestFromAny(urls, request, options, (status) =>
+      status === 404 ? 'MEMBER_NOT_FOUND' : undefined,
+    )
+    return parseSilenceReport(reply.toString('utf8')) ?? 'unable'
+  } catch (error) {
+    return DaemonError.from(error).code === 'MEMBER_NOT_FOUND' ? 'unable' : 'silent'
+  }
+}
+
+/** Ids in the header lose precision here, but they are not used. */
+function parseHash(text: string): RemoteHash {
+  try {
+    const reply = JSON.parse(text) as Record<string, unknown>
+    const header = (reply.header ?? {}) as Record<string, unknown>
+    const count = (value: unknown): number => (typeof value === 'number' ? value : 0)
+    return {
+      hash: count(reply.hash),
+      revision: count(header.revision),
+      compactRevision: count(reply.compact_revision),
+      hashRevision: count(reply.hash_revision),
+    }
+  } catch (error) {
+    throw new DaemonError('INTERNAL', { cause: error })
+  }
+}

@@ -1,0 +1,72 @@
+import { idToHex, type MemberId } from '../../../base/ids.js'
+import type { PeerContext } from './peer-context.js'
+
+/** What failed, in etcd's words: `failed to <action> <id> on <source> (<reason>)`. */
+export interface PeerFailure {
+  readonly source: string
+  readonly action: 'dial' | 'read' | 'write' | 'heartbeat' | 'post'
+  readonly reason: string
+}
+
+/**
+ * Whether a peer is reachable, and since when. A success on any channel activates the peer, and a
+ * failure on any channel deactivates it.
+ */
+export class PeerStatus {
+  readonly #context: PeerContext
+  readonly #id: MemberId
+  #activeSinceMs: number | undefined
+  /** The server implementation that the peer's last stream came from. */
+  program: 'unknown' | 'etcd' | 'this' = 'unknown'
+  /**
+   * The version that the peer reported on a stream that is still open; undefined = it must be
+   * fetched.
+   */
+  version: string | undefined
+  /** Whether the peer reported a cluster id mismatch. */
+  isForeign = false
+
+  constructor(context: PeerContext, id: MemberId) {
+    this.#context = context
+    this.#id = id
+  }
+
+  get activeSinceMs(): number | undefined {
+    return this.#activeSinceMs
+  }
+
+  get isActive(): boolean {
+    return this.#activeSinceMs !== undefined
+  }
+
+  activate(): void {
+    if (this.isActive) return
+    this.#activeSinceMs = this.#context.clock.monotonicMs()
+    this.#context.log.info('peer became active', { 'peer-id': idToHex(this.#id) })
+    this.#context.observer?.activeChanged(this.#id, true)
+  }
+
+  deactivate({ source, action, reason }: PeerFailure): void {
+    const { log, observer } = this.#context
+    const peer = idToHex(this.#id)
+    if (!this.isActive) {
+      if (!log.isDebugEnabled) return
+      const error = `failed to ${action} ${peer} on ${source} (${reason})`
+      log.debug('peer deactivated again', { 'peer-id': peer, error })
+      return
+    }
+    this.#activeSinceMs = undefined
+    log.warn('peer became inactive (message send to peer failed)', {
+      'peer-id': peer,
+      error: `failed to ${action} ${peer} on ${source} (${reason})`,
+    })
+    observer?.activeChanged(this.#id, false)
+  }
+
+  /** The peer was removed: stops counting it as active. */
+  retire(): void {
+    if (!this.isActive) return
+    this.#activeSinceMs = undefined
+    this.#context.observer?.activeChanged(this.#id, false)
+  }
+}

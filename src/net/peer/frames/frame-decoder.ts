@@ -1,0 +1,127 @@
+/**
+ * Splits a stream that arrives in arbitrary chunks into frames, without scanning any byte twice.
+ */
+import { invariant } from '../../../base/invariant.js'
+import type { Message } from '../../../wire/raftpb.js'
+
+/** The peer sent malformed stream data. The connection is closed. */
+export class StreamFormatError extends Error {
+  override readonly name = 'StreamFormatError'
+}
+
+/** Initial size of the buffer for incomplete frames. Complete frames do not need that buffer. */
+const PENDING_BYTES_MIN = 4096
+/** A buffer up to this size is kept for the next incomplete frame. */
+const PENDING_KEPT_BYTES_MAX = 256 * 1024
+/**
+ * Frames between these sizes share slabs. glibc returns freed slabs to the OS, as it does larger
+ * frames. A smaller frame may be the only one for hours, and would pin a whole slab.
+ */
+const SHARED_BYTES_MIN = 4096
+const SHARED_BYTES_MAX = 128 * 1024
+const SLAB_BYTES = 4 * SHARED_BYTES_MAX
+
+/** Reads an unsigned big-endian 64-bit number; throws if it is not a safe integer. */
+export function readU64(bytes: Uint8Array, at: number): number {
+  // Creating a DataView would cost several times as much as the read itself.
+  let high = 0
+  let low = 0
+  for (let next = at; next < at + 4; next++) {
+    high = high * 256 + (bytes[next] ?? 0)
+    low = low * 256 + (bytes[next + 4] ?? 0)
+  }
+  if (high > 0x1fffff) throw new StreamFormatError('rafthttp: error limit exceeded')
+  return high * 0x1_0000_0000 + low
+}
+
+export interface FrameSink {
+  /** `bytes` is the size of the message's frame. For a link heartbeat, `message` is undefined. */
+  onFrame(message: Message | undefined, bytes: number): void
+}
+
+/**
+ * States: between frames (nothing pending) or inside a frame (its bytes so far are pending). Memory
+ * is allocated for bytes that have arrived, never for a declared length.
+ */
+export abstract class FrameDecoder {
+  readonly #sink: FrameSink
+  #pending = new Uint8Array(0)
+  #pendingBytes = 0
+  #slab = new ArrayBuffer(0)
+  #slabUsedBytes = 0
+  #isStopped = false
+
+  constructor(sink: FrameSink) {
+    this.#sink = sink
+  }
+
+  /**
+   * The end offset of the frame that begins at `start`, or -1 if more input is needed. An
+   * implementation may remember how far it has scanned: the next call is for the same frame.
+   */
+  protected abstract frameEnd(bytes: Uint8Array, start: number, end: number): number
+
+  /** Decodes one complete frame. The message takes ownership of the bytes. */
+  protected abstract decode(frame: Uint8Array): Message | undefined
+
+  /** Stops decoding and ignores the remaining input. May be called from `onFrame`. */
+  stop(): void {
+    this.#isStopped = true
+    this.#pending = new Uint8Array(0)
+    this.#pendingBytes = 0
+  }
+
+  /** Consumes the next chunk; the caller may reuse it afterwards. Throws StreamFormatError. */
+  feed(input: Uint8Array): void {
+    if (this.#pendingBytes === 0) {
+      const used = this.#decodeFrames(input, input.length)
+      if (used < input.length && !this.#isStopped) this.#appendPending(input.subarray(used))
+      return
+    }
+    this.#appendPending(input)
+    const used = this.#decodeFrames(this.#pending, this.#pendingBytes)
+    if (used === 0 || this.#isStopped) return
+    this.#pending.copyWithin(0, used, this.#pendingBytes)
+    this.#pendingBytes -= used
+    if (this.#pendingBytes > 0 || this.#pending.length <= PENDING_KEPT_BYTES_MAX) return
+    this.#pending = new Uint8Array(0)
+  }
+
+  #decodeFrames(bytes: Uint8Array, end: number): number {
+    let start = 0
+    while (start < end && !this.#isStopped) {
+      const frameEnd = this.frameEnd(bytes, start, end)
+      if (frameEnd < 0) break
+      invariant(frameEnd > start && frameEnd <= end, 'a frame lies within the input')
+      const size = frameEnd - start
+      const isShared = size >= SHARED_BYTES_MIN && size < SHARED_BYTES_MAX
+      const frame = isShared ? this.#allocateInSlab(size) : new Uint8Array(size)
+      frame.set(bytes.subarray(start, frameEnd))
+      const message = this.decode(frame)
+      start = frameEnd
+      this.#sink.onFrame(message, size)
+    }
+    return start
+  }
+
+  #allocateInSlab(bytes: number): Uint8Array {
+    if (this.#slabUsedBytes + bytes > this.#slab.byteLength) {
+      this.#slab = new ArrayBuffer(SLAB_BYTES)
+      this.#slabUsedBytes = 0
+    }
+    const view = new Uint8Array(this.#slab, this.#slabUsedBytes, bytes)
+    this.#slabUsedBytes += bytes
+    return view
+  }
+
+  #appendPending(input: Uint8Array): void {
+    const needed = this.#pendingBytes + input.length
+    if (needed > this.#pending.length) {
+      const grown = new Uint8Array(Math.max(PENDING_BYTES_MIN, needed, this.#pending.length * 2))
+      grown.set(this.#pending.subarray(0, this.#pendingBytes))
+      this.#pending = grown
+    }
+    this.#pending.set(input, this.#pendingBytes)
+    this.#pendingBytes = needed
+  }
+}

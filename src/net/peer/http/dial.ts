@@ -1,0 +1,146 @@
+/** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
+import { Agent, type ClientRequestArgs } from 'node:http'
+import { connect, isIP, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
+import { invariant } from '../../../base/invariant.js'
+import { DIAL_ERROR_MESSAGES } from './dial-errors.js'
+
+/**
+ * Read buffer shared by all plaintext connections; its content is consumed before the next read. It
+ * bypasses Node's streams, which cost 25 function calls per read.
+ */
+const READ_BUFFER = new Uint8Array(64 * 1024)
+/** Interval of TCP keep-alive probes. */
+const KEEP_ALIVE_MS = 30_000
+
+export interface DialOptions {
+  readonly dialTimeoutMs: number
+  /** Source IP address of outgoing connections. Default: chosen by the OS. */
+  readonly localAddress?: string | undefined
+  readonly tlsClientOptions?: () => ConnectionOptions | undefined
+  /** Makes the TLS connection. Default: Node's own `tls.connect`. */
+  readonly connectTls?: ((options: ConnectionOptions) => TLSSocket) | undefined
+}
+
+const isTls = (url: URL): boolean => url.protocol === 'https:' || url.protocol === 'unixs:'
+const isUnix = (url: URL): boolean => url.protocol === 'unix:' || url.protocol === 'unixs:'
+
+type Target = { path: string } | { host: string; port: number; localAddress?: string }
+
+/** The address to connect to. `unix://host:port` names a socket file `host:port`, as in etcd. */
+function targetOf(url: URL, localAddress: string | undefined): Target {
+  if (isUnix(url)) return { path: url.host + url.pathname.replace(/\/$/, '') }
+  const port = url.port === '' ? (isTls(url) ? 443 : 80) : Number(url.port)
+  const target = { host: url.hostname.replace(/^\[|\]$/g, ''), port }
+  return localAddress === undefined ? target : { ...target, localAddress }
+}
+
+/**
+ * Opens a connection. The socket may be written to immediately; it is destroyed with an error if it
+ * does not connect in time. Throws if the TLS options cannot be loaded. `onBytes` receives incoming
+ * data, which is valid only during the call; without it, the caller reads the socket.
+ */
+export function dial(
+  url: URL,
+  options: DialOptions,
+  onBytes?: (bytes: Uint8Array) => void,
+): Socket {
+  const target = targetOf(url, options.localAddress)
+  const socket = isTls(url) ? dialTls(url, target, options) : dialPlain(target, onBytes)
+  if (isTls(url) && onBytes !== undefined) socket.on('data', onBytes)
+  // A request listens for errors only until it has its response, but a reset may come later.
+  socket.on('error', () => undefined)
+  socket.setNoDelay(true)
+  socket.setKeepAlive(true, KEEP_ALIVE_MS)
+  const timer = setTimeout(
+    () => socket.destroy(new Error(`dial tcp ${url.host}: i/o timeout`)),
+    options.dialTimeoutMs,
+  )
+  const settle = (): void => clearTimeout(timer)
+  socket.once(isTls(url) ? 'secureConnect' : 'connect', settle)
+  socket.once('close', settle)
+  return socket
+}
+
+function dialPlain(target: Target, onBytes: ((bytes: Uint8Array) => void) | undefined): Socket {
+  if (onBytes === undefined) return connect(target)
+  const callback = (count: number): boolean => {
+    onBytes(READ_BUFFER.subarray(0, count))
+    return true
+  }
+  return connect({ ...target, onread: { buffer: READ_BUFFER, callback } })
+}
+
+function dialTls(url: URL, target: Target, options: DialOptions): Socket {
+  const name = url.hostname.replace(/^\[|\]$/g, '')
+  return (options.connectTls ?? connectTls)({
+    ...target,
+    ALPNProtocols: ['http/1.1'],
+    ...(isIP(name) === 0 && !isUnix(url) ? { servername: name } : {}),
+    // Spread last, because these options may override the server name.
+    ...options.tlsClientOptions?.(),
+  })
+}
+
+/** Formats a network error as Go does, so that the same searches work in our logs and etcd's. */
+export function networkErrorText(error: Error): string {
+  const { code, address, port, syscall, hostname } = error as NodeJS.ErrnoException & {
+    address?: string
+    port?: number
+    hostname?: string
+  }
+  const where = address === undefined ? '' : ` ${address}${port === undefined ? '' : `:${port}`}`
+  const isDial = syscall === 'connect' || code === 'ECONNREFUSED'
+  const dialText = isDial ? DIAL_ERROR_MESSAGES[code ?? ''] : undefined
+  if (dialText !== undefined) return `dial tcp${where}: ${dialText}`
+  switch (code) {
+    case 'ECONNRESET':
+      return 'read: connection reset by peer'
+    case 'EPIPE':
+      return 'write: broken pipe'
+    case 'ENOTFOUND':
+      return `dial tcp: lookup ${hostname ?? ''}: no such host`
+    case 'ETIMEDOUT':
+      return 'i/o timeout'
+    default:
+      return error.message === '' ? (code ?? 'unknown error') : error.message
+  }
+}
+
+interface PeerRequestArgs extends ClientRequestArgs {
+  /** The URL that the agent dials for this request. */
+  readonly peerUrl?: URL
+}
+
+/** Keep-alive connection pool for pipelined messages and probes. */
+export class PeerAgent extends Agent {
+  readonly #options: DialOptions
+
+  constructor(options: DialOptions) {
+    super({ keepAlive: true, maxFreeSockets: 8 })
+    this.#options = options
+  }
+
+  /**
+   * Reports errors through the callback, because Node's agent does not catch exceptions thrown
+   * here.
+   */
+  override createConnection(
+    args: PeerRequestArgs,
+    callback?: (error: Error | null, stream: Duplex) => void,
+  ): Duplex | undefined {
+    const fail = callback as ((error: unknown) => void) | undefined
+    invariant(args.peerUrl !== undefined, 'requests of this agent name their peer')
+    try {
+      return dial(args.peerUrl, this.#options)
+    } catch (error) {
+      fail?.(error)
+      return undefined
+    }
+  }
+
+  override getName(args?: PeerRequestArgs): string {
+    return args?.peerUrl?.href ?? ''
+  }
+}

@@ -1,0 +1,200 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { failureText } from '../../../base/failure-text.js'
+import { goDuration } from '../../../base/format/go-duration.js'
+import { humanSize } from '../../../base/format/human-size.js'
+import { idToHex } from '../../../base/ids.js'
+import { unmapIpv4 } from '../../../base/net/unmap-ipv4.js'
+import type { Message } from '../../../wire/raftpb.js'
+import { sendPeerMessage, sendPeerText } from '../../http1/response/peer-response.js'
+import { sendEmptyResponse } from '../../http1/response/send.js'
+import type { PeerContext } from '../context/peer-context.js'
+import { FRAME_BYTES_MAX, SNAPSHOTS_MAX } from '../context/peer-limits.js'
+import { readU64, StreamFormatError } from '../frames/frame-decoder.js'
+import { decodeMessage } from '../frames/message-frames.js'
+import { admit } from '../protocol/message-gate.js'
+
+const LENGTH_BYTES = 8
+const STOPPED = 'failed to process raft message (raft: stopped)'
+
+/** The status and body of the response to a rejected upload. */
+class Rejection extends Error {
+  override readonly name = 'Rejection'
+  readonly status: 400 | 403 | 500
+
+  constructor(status: 400 | 403 | 500, text: string) {
+    super(text)
+    this.status = status
+  }
+}
+
+/** Receives the snapshots that peers post. */
+export class SnapshotReceiver {
+  readonly #context: PeerContext
+  #running = 0
+
+  constructor(context: PeerContext) {
+    this.#context = context
+  }
+
+  /**
+   * Handles one upload from a sender that was already checked. Settles after the response is sent.
+   */
+  async receive(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { log, idText } = this.#context
+    // Reading may stop early, and the response still needs the connection.
+    const chunks = this.#withIdleTimeout(request, request.iterator({ destroyOnReturn: false }))
+    const reject = (status: number, text: string): void => {
+      log.warn('rejected an incoming snapshot', { 'local-member-id': idText, error: text })
+      if (!response.destroyed) {
+        if (status === 403) sendPeerMessage(response, status, text)
+        else sendPeerText(response, status, text)
+      }
+      this.#discardRest(request)
+    }
+    if (this.#running >= SNAPSHOTS_MAX) {
+      reject(500, 'failed to save KV snapshot (too many snapshots at once)')
+      return
+    }
+    this.#running++
+    try {
+      const { message, rest } = await this.#readMessage(chunks, request)
+      await this.#saveAndDeliver(message, rest, chunks)
+      sendEmptyResponse(response, 204)
+      this.#discardRest(request)
+    } catch (error) {
+      if (!(error instanceof Rejection)) throw error
+      reject(error.status, error.message)
+    } finally {
+      this.#running--
+    }
+  }
+
+  /**
+   * Adds an idle timeout. Otherwise a sender whose machine died would block the next sender for as
+   * long as the OS keeps its connection open.
+   */
+  #withIdleTimeout(
+    request: IncomingMessage,
+    chunks: AsyncIterator<Uint8Array>,
+  ): Pick<AsyncIterator<Uint8Array>, 'next'> {
+    const { snapshotIdleMs } = this.#context.timings
+    const next = async (): Promise<IteratorResult<Uint8Array>> => {
+      const giveUp = (): unknown => request.destroy(new Error('i/o timeout'))
+      const timer = setTimeout(giveUp, snapshotIdleMs)
+      try {
+        return await chunks.next()
+      } finally {
+        clearTimeout(timer)
+      }
+    }
+    return { next }
+  }
+
+  async #readMessage(
+    chunks: AsyncIterator<Uint8Array>,
+    request: IncomingMessage,
+  ): Promise<{ message: Message; rest: Uint8Array }> {
+    try {
+      let bytes = Buffer.alloc(0)
+      const gathered: Uint8Array[] = []
+      let gatheredBytes = 0
+      const gather = async (count: number): Promise<void> => {
+        while (gatheredBytes < count) {
+          const next = await chunks.next()
+          if (next.done === true) throw new StreamFormatError('unexpected EOF')
+          gathered.push(next.value)
+          gatheredBytes += next.value.length
+        }
+        bytes = Buffer.concat(gathered)
+        gathered.splice(0, gathered.length, bytes)
+      }
+      await gather(LENGTH_BYTES)
+      const length = readU64(bytes, 0)
+      if (length > FRAME_BYTES_MAX) throw new StreamFormatError('rafthttp: error limit exceeded')
+      await gather(LENGTH_BYTES + length)
+      const message = decodeMessage(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length))
+      this.#context.observer?.received(message.from, length)
+      return { message, rest: bytes.subarray(LENGTH_BYTES + length) }
+    } catch (error) {
+      this.#context.observer?.receiveFailed(unmapIpv4(request.socket.remoteAddress ?? ''))
+      const text = failureText(error)
+      throw new Rejection(400, `failed to decode raft message (${text})`)
+    }
+  }
+
+  async #saveAndDeliver(
+    message: Message,
+    rest: Uint8Array,
+    chunks: AsyncIterator<Uint8Array>,
+  ): Promise<void> {
+    const { log, idText, clock, observer, events } = this.#context
+    if (message.type !== 'MsgSnap') throw new Rejection(400, 'wrong raft message type')
+    // etcd checks after the body. Checking first avoids storing the data of a rejected sender.
+    this.#check(message)
+    const startMs = clock.monotonicMs()
+    const fields = {
+      'local-member-id': idText,
+      'remote-snapshot-sender-id': idToHex(message.from),
+      'incoming-snapshot-index': message.snapshot?.metadata.index ?? 0,
+    }
+    log.info('receiving database snapshot', fields)
+    observer?.snapshotReceiveStarted(message.from)
+    let bytes = 0
+    async function* body(): AsyncGenerator<Uint8Array> {
+      if (rest.length > 0) yield rest
+      bytes += rest.length
+      for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
+        bytes += next.value.length
+        yield next.value
+      }
+    }
+    const ended = (outcome: 'finish' | 'failure'): void => {
+      const seconds = (clock.monotonicMs() - startMs) / 1000
+      observer?.snapshotReceiveEnded(message.from, outcome, seconds)
+    }
+    try {
+      await events.receiveSnapshot(message, body())
+      observer?.received(message.from, bytes)
+      log.info('received and saved database snapshot', {
+        ...fields,
+        'incoming-snapshot-size-bytes': bytes,
+        'incoming-snapshot-size': humanSize(bytes),
+        'download-took': goDuration(clock.monotonicMs() - startMs),
+      })
+      // Meanwhile the sender may have been removed, or the transport stopped.
+      this.#check(message)
+      if (this.#context.isStopped()) throw new Rejection(500, STOPPED)
+    } catch (error) {
+      ended('failure')
+      if (error instanceof Rejection) throw error
+      const text = failureText(error)
+      log.warn('failed to save incoming database snapshot', { ...fields, error: text })
+      throw new Rejection(500, `failed to save KV snapshot (${text})`)
+    }
+    this.#context.deliver(message)
+    ended('finish')
+  }
+
+  #check(message: Message): void {
+    const admission = admit(this.#context, message)
+    if (admission === 'removed-sender') {
+      throw new Rejection(403, 'cannot process message from removed member')
+    }
+    if (admission === 'other-target') {
+      throw new Rejection(403, 'cannot process message to mismatch member')
+    }
+  }
+
+  /**
+   * Discards the rest of the body for at most `lingerMs`, then closes the connection, so that the
+   * sender sees our response instead of a reset.
+   */
+  #discardRest(request: IncomingMessage): void {
+    if (request.complete || request.destroyed) return
+    request.resume()
+    const timer = setTimeout(() => request.socket.destroy(), this.#context.timings.lingerMs)
+    const settle = (): void => clearTimeout(timer)
+    request.once('end', settle)
+    request.once('close', settle)
+  }
+}

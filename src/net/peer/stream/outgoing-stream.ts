@@ -1,0 +1,216 @@
+import type { ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { invariant } from '../../../base/invariant.js'
+import type { Message } from '../../../wire/raftpb.js'
+import { Writer } from '../../../wire/writer.js'
+import type { PeerContext } from '../context/peer-context.js'
+import { STREAM_BYTES_MAX, STREAM_MESSAGES_MAX } from '../context/peer-limits.js'
+import type { FrameEncoder } from '../frames/frame-encoder.js'
+import { networkErrorText } from '../http/dial.js'
+
+/**
+ * `XXXXXXXX\r\n`: the size line of a chunk, written when its content is known. Leading zeros are
+ * legal.
+ */
+const CHUNK_HEADER_BYTES = 10
+/** Tells the reader that the stream was closed deliberately. */
+const LAST_CHUNK = '0\r\n\r\n'
+const OUTPUT_BYTES = 16 * 1024
+/**
+ * Size of the next buffer after a chunk larger than a quarter of this: each chunk queued for a slow
+ * peer pins its whole buffer. glibc returns a buffer of this size to the OS, but not the smaller
+ * ones that a growing buffer would leave behind.
+ */
+const LARGE_OUTPUT_BYTES = 256 * 1024
+/**
+ * Bytes that a slow peer must accept per `streamStuckMs`. Node reports only the completion of a
+ * write, not its progress, so the timeout grows with the size of the write.
+ */
+const SLOW_PEER_BYTES = 4 * 1024 * 1024
+const CR = 13
+const LF = 10
+const HEX = '0123456789abcdef'
+
+export interface OutgoingStreamEvents {
+  /** Bytes were handed to the kernel. */
+  onSent(bytes: number): void
+  /** The connection was lost; `lostMessages` were not handed to the kernel. */
+  onLost(action: 'write' | 'heartbeat', reason: string, lostMessages: number): void
+}
+
+/**
+ * A long-lived HTTP response that frames are written to. Messages queued by one synchronous run of
+ * code go into one chunk and one socket write as soon as that code has returned; no timer is
+ * involved. States: open → closed.
+ */
+export class OutgoingStream {
+  readonly #context: PeerContext
+  readonly #socket: Socket
+  readonly #encoder: FrameEncoder
+  readonly #events: OutgoingStreamEvents
+  readonly #stopHeartbeats: () => void
+  readonly #onClose = (): void => this.#lose('write', 'EOF')
+  readonly #onError = (error: Error): void => this.#lose('write', networkErrorText(error))
+  #out = new Writer(OUTPUT_BYTES)
+  #isFlushQueued = false
+  #isOpen = true
+  /** Messages in `#out`, then running totals: written to the socket, and accepted by the kernel. */
+  #queuedMessages = 0
+  #writtenMessages = 0
+  #acceptedMessages = 0
+  /** The same totals in bytes; `#acceptedBytes` is as of the last check. */
+  #writtenBytes = 0
+  #acceptedBytes = 0
+  /** At the last check, the socket still held bytes that the kernel had not accepted. */
+  #hasBacklog = false
+  /** The time of the last check that found that the kernel had accepted bytes. */
+  #lastProgressMs: number
+
+  constructor(
+    context: PeerContext,
+    response: ServerResponse,
+    encoder: FrameEncoder,
+    events: OutgoingStreamEvents,
+  ) {
+    const socket = response.socket
+    invariant(socket !== null && response.headersSent, 'a stream is attached to an open response')
+    this.#context = context
+    this.#socket = socket
+    this.#encoder = encoder
+    this.#events = events
+    this.#lastProgressMs = context.clock.monotonicMs()
+    this.#out.position = CHUNK_HEADER_BYTES
+    socket.setNoDelay(true)
+    // #beat detects a stalled stream. The server's socket timeout would be reset on every write.
+    socket.setTimeout(0)
+    socket.on('close', this.#onClose)
+    socket.on('error', this.#onError)
+    this.#stopHeartbeats = context.linkHeartbeats.add(() => this.#beat())
+  }
+
+  get pendingMessages(): number {
+    return this.#queuedMessages + this.#writtenMessages - this.#acceptedMessages
+  }
+
+  /** Queues one message. Returns false, without queuing it, if the send buffer is full. */
+  send(message: Message): boolean {
+    invariant(this.#isOpen, 'a closed stream takes no messages')
+    const messages = this.#queuedMessages + this.#writtenMessages - this.#acceptedMessages
+    if (messages >= STREAM_MESSAGES_MAX) return false
+    const waitingBytes = this.#hasBacklog ? this.#socket.writableLength : 0
+    if (waitingBytes + this.#out.position > STREAM_BYTES_MAX) return false
+    this.#encoder.message(message, this.#out)
+    this.#queuedMessages++
+    if (!this.#isFlushQueued) {
+      this.#isFlushQueued = true
+      this.#context.unsent.add(this)
+    }
+    return true
+  }
+
+  /**
+   * Closes the connection. A graceful close first sends the queued data, for at most `lingerMs`.
+   */
+  close(isGraceful: boolean): void {
+    if (!this.#isOpen) return
+    if (isGraceful) this.flush()
+    this.#detach()
+    const socket = this.#socket
+    if (!isGraceful || socket.destroyed) {
+      socket.destroy()
+      return
+    }
+    const timer = setTimeout(() => socket.destroy(), this.#context.timings.lingerMs)
+    socket.once('close', () => clearTimeout(timer))
+    socket.end(LAST_CHUNK, () => socket.destroySoon())
+  }
+
+  /** Writes the queued frames to the socket now. */
+  flush(): void {
+    this.#isFlushQueued = false
+    if (!this.#isOpen) return
+    const out = this.#out
+    const contentBytes = out.position - CHUNK_HEADER_BYTES
+    if (contentBytes === 0) return
+    writeChunkHeader(out.buffer, contentBytes)
+    if (out.position + 2 > out.buffer.length) out.reserve(2)
+    out.buffer[out.position++] = CR
+    out.buffer[out.position++] = LF
+    this.#writtenMessages += this.#queuedMessages
+    this.#writtenBytes += out.position
+    this.#queuedMessages = 0
+    const written = this.#writtenMessages
+    // Usually the kernel accepts everything at once, so a callback is used only under backpressure.
+    if (this.#hasBacklog) {
+      this.#socket.write(out.view(), () => {
+        if (written > this.#acceptedMessages) this.#acceptedMessages = written
+      })
+    } else this.#socket.write(out.view())
+    const waitingBytes = this.#socket.writableLength
+    if (waitingBytes === 0) this.#acceptedMessages = written
+    else if (!this.#hasBacklog) this.#noteProgress(waitingBytes)
+    this.#hasBacklog = waitingBytes > 0
+    // The socket owns the buffer until it has drained.
+    if (this.#hasBacklog || out.buffer.length > LARGE_OUTPUT_BYTES) {
+      const isLarge = contentBytes > LARGE_OUTPUT_BYTES / 4
+      this.#out = new Writer(isLarge ? LARGE_OUTPUT_BYTES : OUTPUT_BYTES)
+    }
+    this.#out.position = CHUNK_HEADER_BYTES
+    this.#events.onSent(contentBytes)
+  }
+
+  /** Records that the kernel has accepted all but `waitingBytes`. */
+  #noteProgress(waitingBytes: number): void {
+    const acceptedBytes = this.#writtenBytes - waitingBytes
+    const isProgress = acceptedBytes > this.#acceptedBytes || waitingBytes === 0
+    this.#acceptedBytes = acceptedBytes
+    if (isProgress) this.#lastProgressMs = this.#context.clock.monotonicMs()
+  }
+
+  #beat(): void {
+    const waitingBytes = this.#socket.writableLength
+    const isStuck = waitingBytes > 0
+    if (!isStuck) {
+      this.#hasBacklog = false
+      this.#acceptedMessages = this.#writtenMessages
+    }
+    this.#noteProgress(waitingBytes)
+    const now = this.#context.clock.monotonicMs()
+    const allowedMs = this.#context.timings.streamStuckMs * (1 + waitingBytes / SLOW_PEER_BYTES)
+    if (now - this.#lastProgressMs > allowedMs) {
+      this.#lose('heartbeat', 'i/o timeout')
+      return
+    }
+    // On a stalled connection, heartbeats would only pile up after the queued data.
+    if (isStuck) return
+    this.#encoder.linkHeartbeat(this.#out)
+    this.flush()
+  }
+
+  #lose(action: 'write' | 'heartbeat', reason: string): void {
+    if (!this.#isOpen) return
+    const lost = this.pendingMessages
+    this.#detach()
+    this.#socket.destroy()
+    this.#events.onLost(action, reason, lost)
+  }
+
+  #detach(): void {
+    this.#isOpen = false
+    this.#stopHeartbeats()
+    this.#socket.off('close', this.#onClose)
+    this.#socket.off('error', this.#onError)
+    // Ignore a late reset of the abandoned connection.
+    this.#socket.on('error', () => undefined)
+  }
+}
+
+function writeChunkHeader(buffer: Uint8Array, contentBytes: number): void {
+  let rest = contentBytes
+  for (let at = 7; at >= 0; at--) {
+    buffer[at] = HEX.charCodeAt(rest & 15)
+    rest >>>= 4
+  }
+  buffer[8] = CR
+  buffer[9] = LF
+}

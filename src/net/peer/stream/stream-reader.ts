@@ -1,0 +1,324 @@
+import type { Socket } from 'node:net'
+import { failureText } from '../../../base/failure-text.js'
+import { failpoint } from '../../../base/fault-injection/failpoints.js'
+import { idToHex, type MemberId } from '../../../base/ids.js'
+import type { LogFields } from '../../../ports/log.js'
+import type { Message } from '../../../wire/raftpb.js'
+import { HISTORY_MISMATCH } from '../context/history-id.js'
+import type { PeerContext } from '../context/peer-context.js'
+import { ERROR_BODY_BYTES_MAX, IDLE_CHECKS } from '../context/peer-limits.js'
+import type { PeerStatus } from '../context/peer-status.js'
+import type { UrlPicker } from '../context/url-picker.js'
+import { AppendFrameDecoder } from '../frames/append-frames.js'
+import type { FrameDecoder, FrameSink } from '../frames/frame-decoder.js'
+import { MessageFrameDecoder } from '../frames/message-frames.js'
+import { dial, networkErrorText } from '../http/dial.js'
+import {
+  CLUSTER_ID_MISMATCH,
+  INCOMPATIBLE_VERSION,
+  isOfEtcd,
+  supportsStreams,
+} from '../protocol/compatibility.js'
+import { admit } from '../protocol/message-gate.js'
+import { peerHeaders } from '../protocol/peer-headers.js'
+import { ResponseParser, type ResponseSink } from './response-parser.js'
+import { STREAM_NAMES, STREAM_PATHS, type StreamKind } from './stream-kind.js'
+
+export interface StreamReaderOptions {
+  readonly context: PeerContext
+  readonly kind: StreamKind
+  readonly peerId: MemberId
+  readonly status: PeerStatus
+  readonly picker: UrlPicker
+}
+
+/**
+ * Keeps one incoming stream from a peer connected and delivers its messages. States: waiting (for
+ * the next dial) → dialling → reading → waiting …; stopped is final.
+ */
+export class StreamReader {
+  readonly #options: StreamReaderOptions
+  #attempt: StreamAttempt | undefined
+  #timer: NodeJS.Timeout | undefined
+  #lastDialMs = Number.NEGATIVE_INFINITY
+  #isStopped = false
+
+  constructor(options: StreamReaderOptions) {
+    this.#options = options
+    options.context.log.info('started stream reader with remote peer', this.#fields())
+    this.#dial()
+  }
+
+  /** Whether the stream is established. */
+  get isReading(): boolean {
+    return this.#attempt?.isReading ?? false
+  }
+
+  /** Drops the connection and dials again. */
+  redial(): void {
+    if (this.#attempt === undefined) return
+    this.#attempt.abort()
+    this.#onAttemptEnded()
+  }
+
+  stop(): void {
+    if (this.#isStopped) return
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    this.#attempt?.abort()
+    this.#options.context.log.info('stopped stream reader with remote peer', this.#fields())
+  }
+
+  #dial(): void {
+    this.#lastDialMs = this.#options.context.clock.monotonicMs()
+    this.#attempt = new StreamAttempt(this.#options, () => this.#onAttemptEnded())
+  }
+
+  #onAttemptEnded(): void {
+    this.#attempt = undefined
+    if (this.#isStopped) return
+    const { clock, timings } = this.#options.context
+    const sinceDial = clock.monotonicMs() - this.#lastDialMs
+    this.#timer = setTimeout(() => this.#dial(), Math.max(0, timings.dialRetryMs - sinceDial))
+  }
+
+  #fields(): LogFields {
+    return {
+      'stream-reader-type': STREAM_NAMES[this.#options.kind],
+      'local-member-id': this.#options.context.idText,
+      'remote-peer-id': idToHex(this.#options.peerId),
+    }
+  }
+}
+
+/** One dial and its stream. Calls `onEnded` once when it ends, unless `abort` ended it. */
+class StreamAttempt implements FrameSink, ResponseSink {
+  readonly #options: StreamReaderOptions
+  readonly #onEnded: () => void
+  readonly #url: URL
+  readonly #parser: ResponseParser
+  #socket: Socket | undefined
+  #decoder: FrameDecoder | undefined
+  #rejection: { readonly status: number; readonly clusterId: string; body: string } | undefined
+  #hasEnded = false
+  #receivedBytes = 0
+  #heartbeatBytes = 0
+  #stopIdleChecks: (() => void) | undefined
+  /** Consecutive idle checks that found no new data. */
+  #idleCheckCount = 0
+
+  constructor(options: StreamReaderOptions, onEnded: () => void) {
+    this.#options = options
+    this.#onEnded = onEnded
+    this.#url = options.picker.pick()
+    this.#parser = new ResponseParser(this)
+    // Deferred, so that the caller has this object before anything can fail.
+    queueMicrotask(() => {
+      if (!this.#hasEnded) this.#start()
+    })
+  }
+
+  get isReading(): boolean {
+    return this.#decoder !== undefined && !this.#hasEnded
+  }
+
+  abort(): void {
+    this.#hasEnded = true
+    this.#stopIdleChecks?.()
+    // The next server at this address may run another version.
+    if (this.#decoder !== undefined) this.#options.status.version = undefined
+    this.#decoder?.stop()
+    this.#socket?.destroy()
+  }
+
+  #start(): void {
+    const { context, kind } = this.#options
+    context.log.debug('dial stream reader', {
+      from: context.idText,
+      to: idToHex(this.#options.peerId),
+      address: `${this.#url.protocol}//${this.#url.host}${STREAM_PATHS[kind]}/${context.idText}`,
+    })
+    let socket: Socket
+    try {
+      socket = dial(this.#url, context, this.#onData)
+    } catch (error) {
+      this.#fail(failureText(error))
+      return
+    }
+    this.#socket = socket
+    this.#stopIdleChecks = context.idleChecks.add(() => this.#checkIdle(socket))
+    let failure = 'EOF'
+    socket.on('error', (error) => {
+      failure = networkErrorText(error)
+    })
+    socket.on('close', () => {
+      this.#fail(this.#rejection === undefined ? failure : this.#rejectionText())
+    })
+    socket.write(this.#requestText())
+  }
+
+  /** Replaces the socket's own timeout, which would be reset for every message. */
+  #checkIdle(socket: Socket): void {
+    if (socket.connecting) return
+    this.#idleCheckCount++
+    if (this.#idleCheckCount > IDLE_CHECKS) socket.destroy(new Error('i/o timeout'))
+  }
+
+  #requestText(): string {
+    const { context, kind, peerId } = this.#options
+    const headers = { ...peerHeaders(context), 'X-Raft-To': idToHex(peerId) }
+    const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`)
+    const path = `${STREAM_PATHS[kind]}/${context.idText}`
+    return `GET ${path} HTTP/1.1\r\nHost: ${this.#url.host}\r\n${lines.join('')}\r\n`
+  }
+
+  readonly #onData = (bytes: Uint8Array): void => {
+    this.#idleCheckCount = 0
+    if (this.#hasEnded) return
+    try {
+      this.#parser.feed(bytes)
+    } catch (error) {
+      this.#fail(failureText(error))
+    }
+    const { observer } = this.#options.context
+    if (this.#receivedBytes > 0) observer?.received(this.#options.peerId, this.#receivedBytes)
+    if (this.#heartbeatBytes > 0) observer?.received(0n as MemberId, this.#heartbeatBytes)
+    this.#receivedBytes = 0
+    this.#heartbeatBytes = 0
+  }
+
+  onHeaders(status: number, headers: ReadonlyMap<string, string>): void {
+    if (!supportsStreams(headers.get('x-server-version'))) {
+      this.#options.picker.unreachable(this.#url)
+      this.#end()
+      return
+    }
+    if (status !== 200) {
+      const clusterId = headers.get('x-etcd-cluster-id') ?? ''
+      this.#rejection = { status, clusterId, body: '' }
+      return
+    }
+    const { context, kind, peerId, status: peerStatus } = this.#options
+    this.#decoder =
+      kind === 'append'
+        ? new AppendFrameDecoder({ remoteId: peerId, localId: context.id }, this)
+        : new MessageFrameDecoder(this)
+    peerStatus.program = isOfEtcd(headers) ? 'etcd' : 'this'
+    peerStatus.version = headers.get('x-server-version')
+    peerStatus.activate()
+    context.log.info('established TCP streaming connection with remote peer', this.#fields())
+  }
+
+  onBody(bytes: Uint8Array): void {
+    if (this.#decoder !== undefined) {
+      this.#decoder.feed(bytes)
+      return
+    }
+    const rejection = this.#rejection
+    if (rejection === undefined || rejection.body.length >= ERROR_BODY_BYTES_MAX) return
+    rejection.body += Buffer.from(bytes).toString('latin1', 0, ERROR_BODY_BYTES_MAX)
+  }
+
+  onEnd(): void {
+    this.#fail(this.#rejection === undefined ? 'EOF' : this.#rejectionText())
+  }
+
+  onFrame(message: Message | undefined, size: number): void {
+    if (message === undefined) {
+      this.#heartbeatBytes += size
+      return
+    }
+    if (failpoint('raftDropHeartbeat')) return
+    const { context, peerId } = this.#options
+    this.#receivedBytes += size
+    if (admit(context, message, peerId) !== 'admitted') return
+    if (message.type === 'MsgApp') context.observer?.appendReceived(message.from, size)
+    context.deliver(message)
+  }
+
+  /** The error message for a stream request that got a status other than 200. */
+  #rejectionText(): string {
+    const { context, peerId } = this.#options
+    const rejection = this.#rejection ?? { status: 0, clusterId: '', body: '' }
+    const peer = idToHex(peerId)
+    const ids = { 'local-member-id': context.idText, 'remote-peer-id': peer }
+    switch (rejection.status) {
+      case 410:
+        context.reportRemoved()
+        return 'the member has been permanently removed from the cluster'
+      case 404:
+        return `peer ${peer} failed to find local node ${context.idText}`
+      case 412:
+        break
+      default:
+        return `unhandled http status ${rejection.status}`
+    }
+    const body = rejection.body.replace(/\n$/, '')
+    if (body === INCOMPATIBLE_VERSION) {
+      const line = 'request sent was ignored by remote peer due to server version incompatibility'
+      context.log.warn(line, { ...ids, error: body })
+      return body
+    }
+    if (body === HISTORY_MISMATCH) {
+      context.history?.reportMismatch(peer)
+      return body
+    }
+    if (body === CLUSTER_ID_MISMATCH) {
+      context.log.warn('request sent was ignored by remote peer due to cluster ID mismatch', {
+        ...ids,
+        'remote-peer-cluster-id': rejection.clusterId,
+        'local-member-cluster-id': context.clusterIdText,
+        error: body,
+      })
+      this.#logMismatchHint(ids)
+      return body
+    }
+    return `unhandled error ${JSON.stringify(rejection.body)} when precondition failed`
+  }
+
+  /** Logs, once per peer, how to fix a cluster ID mismatch. */
+  #logMismatchHint(ids: LogFields): void {
+    const { context, status } = this.#options
+    if (status.isForeign) return
+    status.isForeign = true
+    context.log.warn(
+      'the peer belongs to a different cluster: use the same --initial-cluster and ' +
+        '--initial-cluster-token on both, then remove the data directory of the ' +
+        'misconfigured member and restart it',
+      ids,
+    )
+  }
+
+  /** Ends the attempt with an error. EOF on an established stream does not deactivate the peer. */
+  #fail(reason: string): void {
+    if (this.#hasEnded) return
+    this.#hasEnded = true
+    const { status, kind, context, picker } = this.#options
+    const source = STREAM_NAMES[kind]
+    if (this.#decoder === undefined) {
+      picker.unreachable(this.#url)
+      status.deactivate({ source, action: 'dial', reason })
+    } else {
+      const error = reason
+      context.log.warn('lost TCP streaming connection with remote peer', {
+        ...this.#fields(),
+        error,
+      })
+      if (reason !== 'EOF') status.deactivate({ source, action: 'read', reason })
+    }
+    this.#end()
+  }
+
+  #end(): void {
+    this.abort()
+    this.#onEnded()
+  }
+
+  #fields(): LogFields {
+    return {
+      'stream-reader-type': STREAM_NAMES[this.#options.kind],
+      'local-member-id': this.#options.context.idText,
+      'remote-peer-id': idToHex(this.#options.peerId),
+    }
+  }
+}

@@ -1,0 +1,99 @@
+import type { ServerResponse } from 'node:http'
+import { idToHex, type MemberId } from '../../../base/ids.js'
+import type { LogFields } from '../../../ports/log.js'
+import type { PeerContext } from '../context/peer-context.js'
+import type { PeerStatus } from '../context/peer-status.js'
+import { AppendFrameEncoder } from '../frames/append-frames.js'
+import type { SharedEntries } from '../frames/frame-encoder.js'
+import { MessageFrameEncoder } from '../frames/message-frames.js'
+import { OutgoingStream } from './outgoing-stream.js'
+import { STREAM_NAMES, type StreamKind } from './stream-kind.js'
+
+export interface StreamWriterOptions {
+  readonly context: PeerContext
+  readonly kind: StreamKind
+  readonly peerId: MemberId
+  readonly status: PeerStatus
+  readonly shared: SharedEntries
+}
+
+/**
+ * Holds the outgoing stream of one kind to a peer. States: idle ↔ attached; a new connection
+ * replaces the previous one.
+ */
+export class StreamWriter {
+  readonly #options: StreamWriterOptions
+  /** The attached stream, if any. Only this class assigns it. */
+  stream: OutgoingStream | undefined
+
+  constructor(options: StreamWriterOptions) {
+    this.#options = options
+    this.#options.context.log.info('started stream writer with remote peer', {
+      'local-member-id': options.context.idText,
+      'remote-peer-id': idToHex(options.peerId),
+    })
+  }
+
+  /** Attaches a response whose headers have been sent. */
+  attach(response: ServerResponse): void {
+    const { context, kind, status, shared, peerId } = this.#options
+    if (this.stream !== undefined) {
+      this.#closeStream(false)
+      context.log.warn('closed TCP streaming connection with remote peer', this.#fields())
+    }
+    const encoder = kind === 'append' ? new AppendFrameEncoder(shared) : new MessageFrameEncoder()
+    context.log.info('set message encoder', {
+      from: context.idText,
+      to: idToHex(peerId),
+      'stream-type': STREAM_NAMES[kind],
+    })
+    status.activate()
+    const stream = new OutgoingStream(context, response, encoder, {
+      onSent: (bytes) => context.observer?.sent(peerId, bytes),
+      onLost: (action, reason, lostMessages) => {
+        if (this.stream !== stream) return
+        this.stream = undefined
+        status.deactivate({ source: STREAM_NAMES[kind], action, reason })
+        context.observer?.sendFailed(peerId)
+        context.log.warn('lost TCP streaming connection with remote peer', this.#fields())
+        if (lostMessages > 0) context.events.unreachable(peerId)
+      },
+    })
+    this.stream = stream
+    context.log.info('established TCP streaming connection with remote peer', this.#fields())
+  }
+
+  /** Drops the connection. The peer dials again. */
+  disconnect(): void {
+    const { stream } = this
+    this.stream = undefined
+    stream?.close(false)
+  }
+
+  /** With `isGraceful`, queued data is still sent. */
+  stop(isGraceful: boolean): void {
+    const { log } = this.#options.context
+    if (this.stream !== undefined) {
+      this.#closeStream(isGraceful)
+      log.warn('closed TCP streaming connection with remote peer', this.#fields())
+    }
+    log.info('stopped TCP streaming connection with remote peer', this.#fields())
+  }
+
+  #closeStream(isGraceful: boolean): void {
+    const stream = this.stream
+    if (stream === undefined) return
+    const { context, peerId } = this.#options
+    this.stream = undefined
+    if (!isGraceful && stream.pendingMessages > 0) context.events.unreachable(peerId)
+    stream.close(isGraceful)
+  }
+
+  #fields(): LogFields {
+    return {
+      'stream-writer-type': STREAM_NAMES[this.#options.kind],
+      'local-member-id': this.#options.context.idText,
+      'remote-peer-id': idToHex(this.#options.peerId),
+    }
+  }
+}

@@ -1,0 +1,269 @@
+import {
+  closeSync,
+  constants,
+  fdatasync,
+  fdatasyncSync,
+  fstatSync,
+  fsyncSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  rmSync,
+  unlinkSync,
+  write,
+  writeSync,
+} from 'node:fs'
+import { dirname } from 'node:path'
+import { failureText } from '../../base/failure-text.js'
+import { failpoint } from '../../base/fault-injection/failpoints.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  DiskError,
+  DiskErrorCode,
+  DiskFile,
+  LockOutcome,
+  OpenOptions,
+} from '../../ports/disk.js'
+import { lockDescriptor } from './file-lock.js'
+import { statPath } from './stat-path.js'
+
+const FILE_MODE = 0o600
+const DIRECTORY_MODE = 0o700
+/** Zeros are written in chunks, so that other writes can run in between. */
+const ZEROS_BYTES = 1024 * 1024
+let zeros: Uint8Array | undefined
+
+class FileError extends Error implements DiskError {
+  override readonly name = 'DiskError'
+  readonly code: DiskErrorCode
+  readonly path: string
+
+  constructor(operation: string, path: string, cause: unknown) {
+    const text = failureText(cause)
+    // Node.js appends the operation and path to the reason; do not repeat them.
+    const reason = text.replace(/, [a-z]+( '.*')?$/s, '')
+    super(`${operation} ${path}: ${reason}`, { cause })
+    this.code = codeOf(cause)
+    this.path = path
+  }
+}
+
+/** The system's error for a full disk. */
+const noSpace = (): Error =>
+  Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
+
+function codeOf(cause: unknown): DiskErrorCode {
+  switch ((cause as NodeJS.ErrnoException | undefined)?.code) {
+    case 'ENOENT':
+    case 'ENOTDIR':
+      return 'NOT_FOUND'
+    case 'EEXIST':
+    case 'ENOTEMPTY':
+      return 'EXISTS'
+    case 'ENOSPC':
+    case 'EDQUOT':
+    case 'EFBIG':
+      return 'NO_SPACE'
+    case 'EACCES':
+    case 'EPERM':
+    case 'EROFS':
+      return 'DENIED'
+    default:
+      return 'IO'
+  }
+}
+
+function attempt<Result>(operation: string, path: string, work: () => Result): Result {
+  try {
+    return work()
+  } catch (error) {
+    throw new FileError(operation, path, error)
+  }
+}
+
+/** Makes what was written to a descriptor durable, in the way of `fdatasync`. */
+export type SyncDescriptor = (
+  descriptor: number,
+  done: (error: NodeJS.ErrnoException | null) => void,
+) => void
+
+interface OpenFile {
+  readonly path: string
+  readonly descriptor: number
+  readonly bytes: number
+  /** Runs after each write; undefined where the write itself is durable, or need not be. */
+  readonly syncWrite: SyncDescriptor | undefined
+}
+
+class NodeDiskFile implements DiskFile {
+  readonly path: string
+  readonly #descriptor: number
+  readonly #syncWrite: SyncDescriptor | undefined
+  #bytes: number
+
+  constructor({ path, descriptor, bytes, syncWrite }: OpenFile) {
+    this.path = path
+    this.#descriptor = descriptor
+    this.#syncWrite = syncWrite
+    this.#bytes = bytes
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  write(bytes: Uint8Array, offset: number, done: DiskDone): void {
+    if (failpoint('diskNoSpace')) {
+      setImmediate(() => done(new FileError('write', this.path, noSpace())))
+      return
+    }
+    write(this.#descriptor, bytes, 0, bytes.length, offset, (error, written) => {
+      if (error !== null) {
+        done(new FileError('write', this.path, error))
+        return
+      }
+      this.#bytes = Math.max(this.#bytes, offset + written)
+      if (written === bytes.length) this.#finish(done)
+      else if (written === 0) done(new FileError('write', this.path, 'nothing was written'))
+      else this.write(bytes.subarray(written), offset + written, done)
+    })
+  }
+
+  #finish(done: DiskDone): void {
+    if (this.#syncWrite === undefined) {
+      done(undefined)
+      return
+    }
+    this.#syncWrite(this.#descriptor, (error) =>
+      done(error === null ? undefined : new FileError('fdatasync', this.path, error)),
+    )
+  }
+
+  writeSync(bytes: Uint8Array, offset: number): void {
+    attempt('write', this.path, () => {
+      if (failpoint('diskNoSpace')) throw noSpace()
+      for (let at = 0; at < bytes.length; ) {
+        const written = writeSync(this.#descriptor, bytes, at, bytes.length - at, offset + at)
+        if (written === 0) throw new Error('nothing was written')
+        at += written
+      }
+      if (this.#syncWrite !== undefined) fdatasyncSync(this.#descriptor)
+    })
+    this.#bytes = Math.max(this.#bytes, offset + bytes.length)
+  }
+
+  fillZeros(start: number, end: number, done: DiskDone): void {
+    zeros ??= new Uint8Array(ZEROS_BYTES)
+    const bytes = Math.min(ZEROS_BYTES, end - start)
+    this.write(zeros.subarray(0, bytes), start, (error) => {
+      if (error !== undefined || start + bytes >= end) done(error)
+      else this.fillZeros(start + bytes, end, done)
+    })
+  }
+
+  truncate(bytes: number): void {
+    attempt('truncate', this.path, () => ftruncateSync(this.#descriptor, bytes))
+    this.#bytes = bytes
+  }
+
+  sync(): void {
+    attempt('fdatasync', this.path, () => fdatasyncSync(this.#descriptor))
+  }
+
+  tryLock(): LockOutcome {
+    return lockDescriptor(this.#descriptor)
+  }
+
+  close(): void {
+    attempt('close', this.path, () => closeSync(this.#descriptor))
+  }
+}
+
+/**
+ * The real file system, through node:fs. `syncWrite` runs after each write to a durable file, on
+ * systems where O_DSYNC leaves the data in the drive's cache.
+ */
+export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => ({
+  stat(path: string): DiskEntry | undefined {
+    const found = attempt('stat', path, () => statPath(path))
+    if (found === undefined) return undefined
+    return { kind: found.isDirectory() ? 'directory' : 'file', bytes: found.size }
+  },
+
+  list(directory: string): readonly string[] {
+    return attempt('readdir', directory, () => readdirSync(directory)).sort()
+  },
+
+  makeDirectory(path: string): void {
+    attempt('mkdir', path, () => {
+      // A recursive mkdir never returns if the parent allows no new directories, as in /proc.
+      const hasParent = statPath(dirname(path)) !== undefined
+      if (statPath(path)?.isDirectory() === true) return
+      mkdirSync(path, { recursive: !hasParent, mode: DIRECTORY_MODE })
+    })
+  },
+
+  rename(from: string, to: string): void {
+    attempt('rename', from, () => renameSync(from, to))
+  },
+
+  remove(path: string): void {
+    attempt('unlink', path, () => unlinkSync(path))
+  },
+
+  removeTree(path: string): void {
+    attempt('rm', path, () => rmSync(path, { recursive: true, force: true }))
+  },
+
+  syncDirectory(path: string): void {
+    attempt('fsync', path, () => {
+      const descriptor = openSync(path, constants.O_RDONLY | constants.O_DIRECTORY)
+      try {
+        fsyncSync(descriptor)
+      } finally {
+        closeSync(descriptor)
+      }
+    })
+  },
+
+  read(path: string): Uint8Array {
+    const { buffer, byteOffset, length } = attempt('read', path, () => readFileSync(path))
+    return new Uint8Array(buffer, byteOffset, length)
+  },
+
+  readInto(path: string, offset: number, target: Uint8Array): number {
+    return attempt('read', path, () => {
+      const descriptor = openSync(path, 'r')
+      try {
+        let at = 0
+        for (let read = -1; read !== 0 && at < target.length; at += read) {
+          read = readSync(descriptor, target, at, target.length - at, offset + at)
+        }
+        return at
+      } finally {
+        closeSync(descriptor)
+      }
+    })
+  },
+
+  open(path: string, { create, isDurable }: OpenOptions): DiskFile {
+    const { O_RDWR, O_CREAT, O_TRUNC, O_DSYNC } = constants
+    const flags = O_RDWR | (create ? O_CREAT | O_TRUNC : 0) | (isDurable ? O_DSYNC : 0)
+    const descriptor = attempt('open', path, () => openSync(path, flags, FILE_MODE))
+    return new NodeDiskFile({
+      path,
+      descriptor,
+      bytes: fstatSync(descriptor).size,
+      syncWrite: isDurable ? syncWrite : undefined,
+    })
+  },
+})
+
+/** On macOS only F_FULLFSYNC flushes the drive's cache, and Node.js uses it for fdatasync. */
+export const nodeDisk: Disk = createNodeDisk(process.platform === 'darwin' ? fdatasync : undefined)

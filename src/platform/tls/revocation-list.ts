@@ -1,0 +1,124 @@
+import type { X509Certificate } from 'node:crypto'
+import { failureText } from '../../base/failure-text.js'
+import type { Log } from '../../ports/log.js'
+import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
+import { fileStamp, readPath } from './pem-files.js'
+
+/** Maximum number of certificates checked per chain. */
+const CHAIN_LENGTH_MAX = 10
+const PEM_START = '-----BEGIN X509 CRL-----'
+const PEM_END = '-----END X509 CRL-----'
+
+/** Formats a serial number as Go prints its bytes: lower case, without leading zero bytes. */
+function serialText(hex: string): string {
+  const digits = hex.toLowerCase().replace(/^(?:00)+/, '')
+  return digits.length % 2 === 0 ? digits : `0${digits}`
+}
+
+/** The serial numbers of a certificate and the rest of its presented chain. */
+function sentSerials(own: X509Certificate): readonly string[] {
+  const serials: string[] = []
+  let certificate: X509Certificate | undefined = own
+  while (certificate !== undefined && serials.length < CHAIN_LENGTH_MAX) {
+    serials.push(serialText(certificate.serialNumber))
+    certificate = certificate.issuerCertificate
+  }
+  return serials
+}
+
+/**
+ * A CRL file in DER or PEM, reloaded for a new connection if it has changed. As in etcd, only
+ * serial numbers count: the list's signature and expiry are not checked.
+ */
+export class RevocationList {
+  readonly #file: string
+  readonly #log: Log | undefined
+  #stamp = ''
+  #revoked: ReadonlySet<string> | undefined
+  #isReported = false
+
+  constructor(file: string, log?: Log) {
+    this.#file = file
+    this.#log = log
+  }
+
+  /**
+   * Why this certificate is rejected, or `undefined`. If the file is unreadable or partly written,
+   * the last good list stays in force. Without one, every certificate is rejected, as in etcd.
+   * Cost: constant, unless the file has changed and must be parsed.
+   */
+  problem(certificate: X509Certificate): string | undefined {
+    const unreadable = this.#refresh()
+    const revoked = this.#revoked
+    if (revoked === undefined) return unreadable
+    const serial = sentSerials(certificate).find((one) => revoked.has(one))
+    return serial === undefined ? undefined : `transport: certificate serial ${serial} revoked`
+  }
+
+  #refresh(): string | undefined {
+    try {
+      const stamp = fileStamp(this.#file)
+      if (stamp === this.#stamp) return undefined
+      this.#revoked = revokedSerials(readPath(this.#file))
+      this.#stamp = stamp
+      this.#isReported = false
+      return undefined
+    } catch (error) {
+      const text = failureText(error)
+      if (!this.#isReported)
+        this.#log?.warn(
+          this.#revoked === undefined
+            ? 'revocation list cannot be read; every certificate is rejected'
+            : 'revocation list cannot be read; the last good one stays in force',
+          { 'crl-file': this.#file, error: text },
+        )
+      this.#isReported = true
+      return text
+    }
+  }
+}
+
+/**
+ * The serial numbers in a CRL, in lower-case hex. Throws if it is truncated. Time and memory grow
+ * with the list: 100,000 entries take less than 0.1 s.
+ */
+export function revokedSerials(bytes: Buffer): ReadonlySet<string> {
+  const der = bytes.subarray(0, PEM_START.length).equals(Buffer.from(PEM_START))
+    ? fromPem(bytes.toString('latin1'))
+    : bytes
+  const list = derElement(der, 0, der.length)
+  if (list.tag !== DER.sequence) throw new Error('x509: malformed crl')
+  if (list.end !== der.length) throw new Error('x509: trailing data after CRL')
+  const serials = new Set<string>()
+  const entries = entriesOf(der, list)
+  if (entries === undefined) return serials
+  for (let at = entries.start; at < entries.end; ) {
+    const entry = derElement(der, at, entries.end)
+    const serial = derElement(der, entry.start, entry.end)
+    if (serial.tag !== DER.integer) throw new Error('x509: malformed crl')
+    let { start } = serial
+    while (start < serial.end && der[start] === 0) start++
+    serials.add(der.toString('hex', start, serial.end))
+    at = entry.end
+  }
+  return serials
+}
+
+function fromPem(text: string): Buffer {
+  const end = text.indexOf(PEM_END)
+  if (end < 0) throw new Error('x509: crl is cut off')
+  return Buffer.from(text.slice(PEM_START.length, end), 'base64')
+}
+
+/** The `revokedCertificates` field (RFC 5280 5.1); `undefined` if there is none. */
+function entriesOf(der: Uint8Array, list: DerElement): DerElement | undefined {
+  const fields = derChildren(der, derNext(derChildren(der, list), DER.sequence))
+  // Version, algorithm, issuer and one or two times come before them, extensions after.
+  let sequences = 0
+  for (const field of fields) {
+    if (field.tag !== DER.sequence) continue
+    sequences++
+    if (sequences === 3) return field
+  }
+  return undefined
+}

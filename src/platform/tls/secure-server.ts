@@ -1,0 +1,103 @@
+import type { Socket } from 'node:net'
+import { createServer, type Server, type TLSSocket } from 'node:tls'
+import { failureText } from '../../base/failure-text.js'
+import { setServerContext, underlyingSocket } from '../../runtime/tls-internals.js'
+import { ConnectionRechecker } from './connection-rechecker.js'
+import { HandshakeAlerts } from './handshake-alert.js'
+import { handshakeErrorText } from './handshake-error.js'
+import type { TlsIdentity } from './tls.js'
+
+/** A rejected connection. The server closes the socket. */
+export interface Rejection {
+  readonly socket: TLSSocket
+  /** '' = not known, as over a unix socket. */
+  readonly address: string
+  readonly port: number
+  /** The reason as etcd logs it. */
+  readonly reason: string
+}
+
+export interface SecureServerOptions {
+  readonly identity: TlsIdentity
+  readonly alpnProtocols: readonly string[]
+  readonly handshakeTimeoutMs: number
+  /** An extra check after certificate verification. Resolving with a reason rejects the client. */
+  readonly admit: ((socket: TLSSocket) => Promise<string | undefined>) | undefined
+  /** A handshake is complete; `onSecure` or `onRejected` follows. */
+  readonly onOpen: (socket: TLSSocket) => void
+  readonly onSecure: (socket: TLSSocket) => void
+  readonly onRejected: (rejection: Rejection) => void
+}
+
+function rejectionOf(socket: TLSSocket, reason: string): Rejection {
+  // After a reset, only the underlying socket still has the cached address.
+  const { remoteAddress, remotePort } =
+    socket.remoteAddress === undefined ? (underlyingSocket(socket) ?? socket) : socket
+  return { socket, reason, address: remoteAddress ?? '', port: remotePort ?? 0 }
+}
+
+/** Periodically re-verifies the certificates of open connections, if configured. */
+function createRechecker(options: SecureServerOptions): ConnectionRechecker | undefined {
+  const { identity, onRejected } = options
+  const { recheckIntervalMs: intervalMs = 0 } = identity.options
+  if (intervalMs === 0 || !identity.asksForClientCertificate) return undefined
+  return new ConnectionRechecker(intervalMs, (socket, sinceMs) => {
+    const reason = identity.reverifyClient(socket, sinceMs)
+    if (reason === undefined) return
+    onRejected(rejectionOf(socket, reason))
+    socket.destroy()
+  })
+}
+
+/**
+ * A TLS server that verifies clients as Go does, during the handshake. A certificate that is
+ * replaced on disk is used from the next connection on.
+ */
+export function createSecureServer(options: SecureServerOptions): Server {
+  const { identity, admit, onOpen, onSecure, onRejected } = options
+  const server = createServer({
+    ALPNProtocols: [...options.alpnProtocols],
+    requestCert: identity.asksForClientCertificate,
+    // Node.js would close without an alert, and reject certificates that Go accepts.
+    rejectUnauthorized: false,
+    handshakeTimeout: options.handshakeTimeoutMs,
+    noDelay: true,
+  })
+  server.prependListener('connection', (socket: Socket) => {
+    // Reading the address makes Node.js cache it.
+    void socket.remoteAddress
+    setServerContext(server, identity.serverContext())
+  })
+  const alerts = identity.asksForClientCertificate ? new HandshakeAlerts(server) : undefined
+  const rechecker = createRechecker(options)
+  server.on('tlsClientError', (error, socket) => {
+    onRejected(rejectionOf(socket, handshakeErrorText(error)))
+    socket.destroy()
+  })
+  const settle = (socket: TLSSocket, reason: string | undefined): void => {
+    if (reason !== undefined) {
+      onRejected(rejectionOf(socket, reason))
+      socket.destroy()
+      // The client may have disconnected during the DNS lookups.
+    } else if (!socket.destroyed) onSecure(socket)
+  }
+  server.on('secureConnection', (socket) => {
+    const refusal = identity.verifyClient(socket)
+    if (refusal !== undefined) {
+      onRejected(rejectionOf(socket, refusal.reason))
+      if (alerts === undefined) socket.destroy()
+      else alerts.reject(socket, refusal.alert)
+      return
+    }
+    alerts?.accept(socket)
+    rechecker?.add(socket)
+    onOpen(socket)
+    if (admit === undefined) onSecure(socket)
+    else
+      admit(socket).then(
+        (reason) => settle(socket, reason),
+        (error: unknown) => settle(socket, failureText(error)),
+      )
+  })
+  return server
+}

@@ -1,0 +1,232 @@
+import { constants } from 'node:crypto'
+import {
+  type ConnectionOptions,
+  checkServerIdentity,
+  connect,
+  createSecureContext,
+  type SecureContext,
+  type SecureContextOptions,
+  type SecureVersion,
+  type TLSSocket,
+} from 'node:tls'
+
+import { opensslCipherName } from '../../base/net/cipher-suites.js'
+import type { Log } from '../../ports/log.js'
+import { expiryOf } from './certificate-expiry.js'
+import { nameProblem, namesOf } from './certificate-names.js'
+import { ClientVerifier, type VerificationFailure } from './client-verifier.js'
+import { connectTls } from './connect-tls.js'
+import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
+import { RevocationList } from './revocation-list.js'
+import { systemCas } from './system-cas.js'
+import { type Trust, trustIn } from './trusted-cas.js'
+
+export type TlsVersion = 'TLS1.2' | 'TLS1.3'
+
+/**
+ * TLS options of one side: its own certificate, trusted CAs and allowed clients. Files are paths;
+ * '' = not given.
+ */
+export interface TlsOptions {
+  readonly certFile: string
+  readonly keyFile: string
+  /** Identity used when we dial; the server's own when ''. */
+  readonly clientCertFile: string
+  readonly clientKeyFile: string
+  readonly trustedCaFile: string
+  /** Whether clients must present a certificate from a trusted CA. `trustedCaFile` implies it. */
+  readonly clientCertAuth: boolean
+  readonly minVersion: TlsVersion
+  /** undefined = the newest. */
+  readonly maxVersion: TlsVersion | undefined
+  /** Go names of TLS 1.2 suites; empty = the default list. */
+  readonly cipherSuites: readonly string[]
+  /** Skips verification of the servers that we dial, for self-signed peers (auto TLS). */
+  readonly skipServerVerification: boolean
+  /** The remote certificate must carry one of these names; default: any name. */
+  readonly allowedCommonNames?: readonly string[]
+  readonly allowedHostnames?: readonly string[]
+  /** A CRL file, reloaded when it changes; default: none. */
+  readonly revocationListFile?: string
+  /**
+   * How often the certificates of open connections are re-verified, ms. Connections with an expired
+   * or revoked certificate are closed. Default 0: never, as in etcd.
+   */
+  readonly recheckIntervalMs?: number
+  /** Receives a warning when changed files cannot be loaded. */
+  readonly log?: Log | undefined
+}
+
+/** TLS 1.3 chooses among its own suites; etcd's flag is about the older ones. */
+const isBefore13 = (name: string): boolean => !name.startsWith('TLS_')
+const TLS13_SUITES = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256'
+
+export const secureVersion = (version: TlsVersion): SecureVersion =>
+  version.replace('TLS', 'TLSv') as SecureVersion
+
+/** Go's default suites, without the CBC ones. */
+const DEFAULT_SUITES = [
+  'ECDHE-ECDSA-AES128-GCM-SHA256',
+  'ECDHE-RSA-AES128-GCM-SHA256',
+  'ECDHE-ECDSA-AES256-GCM-SHA384',
+  'ECDHE-RSA-AES256-GCM-SHA384',
+  'ECDHE-ECDSA-CHACHA20-POLY1305',
+  'ECDHE-RSA-CHACHA20-POLY1305',
+]
+
+/** OpenSSL's cipher list for Go's suite names; none = the default list. */
+export function opensslCiphers(goNames: readonly string[]): string {
+  const known = goNames.flatMap((name) => opensslCipherName(name) ?? []).filter(isBefore13)
+  return [TLS13_SUITES, ...(goNames.length === 0 ? DEFAULT_SUITES : known)].join(':')
+}
+
+/**
+ * As in Go. A client could present another certificate in a renegotiation, and it would not be
+ * verified.
+ */
+const NO_RENEGOTIATION = constants.SSL_OP_NO_RENEGOTIATION
+/** A resumed session would admit a certificate that has since expired or been revoked. */
+const NO_TICKETS = constants.SSL_OP_NO_TICKET
+/** OpenSSL requires a session id context, to separate listeners. Any string will do. */
+const SESSION_CONTEXT = 'etcd'
+
+/** A secure context with the certificate pair and CAs that it was built from. */
+interface CachedContext {
+  readonly pair: CertificatePair
+  readonly trust: Trust
+  readonly context: SecureContext
+}
+
+/**
+ * The certificates of one listener and of its outgoing connections. Certificate, key and trusted
+ * CAs are reloaded when their files change.
+ */
+export class TlsIdentity {
+  readonly options: TlsOptions
+  readonly #pair: ReloadedPair
+  readonly #clientPair: ReloadedPair
+  readonly #trust: () => Trust
+  #server: CachedContext | undefined
+  #client: CachedContext | undefined
+  readonly #verifier: ClientVerifier
+
+  /** Throws if a file cannot be read, or if certificate and key do not match. */
+  constructor(options: TlsOptions) {
+    const { certFile, keyFile, clientCertFile, clientKeyFile, log } = options
+    this.options = options
+    this.#pair = new ReloadedPair(certFile, keyFile, log)
+    this.#clientPair =
+      clientCertFile === ''
+        ? this.#pair
+        : new ReloadedPair(clientCertFile, clientKeyFile || keyFile, log)
+    const { revocationListFile: list = '' } = options
+    const needsSystemCas = options.clientCertAuth || !options.skipServerVerification
+    const fallback = needsSystemCas ? systemCas : () => undefined
+    this.#trust = trustIn(options.trustedCaFile, fallback, log)
+    this.#verifier = new ClientVerifier({
+      trust: this.#trust,
+      allowedCommonNames: options.allowedCommonNames ?? [],
+      allowedHostnames: options.allowedHostnames ?? [],
+      revocationList: list === '' ? undefined : new RevocationList(list, log),
+    })
+    this.serverContext()
+    this.#clientPair.current()
+  }
+
+  get asksForClientCertificate(): boolean {
+    return this.options.clientCertAuth || this.options.trustedCaFile !== ''
+  }
+
+  /**
+   * The context for the next handshake: the same object until files are reloaded. If they are
+   * incomplete or do not match, the last good ones stay in use.
+   */
+  serverContext(): SecureContext {
+    const pair = this.#pair.current()
+    const trust = this.#trust()
+    if (this.#server?.pair !== pair || this.#server.trust !== trust) {
+      const ca = this.asksForClientCertificate ? trust.pem : undefined
+      const options: SecureContextOptions = {
+        ...pair,
+        ...this.#common(),
+        ...(ca === undefined ? {} : { ca }),
+        sessionIdContext: SESSION_CONTEXT,
+        secureOptions: this.asksForClientCertificate
+          ? NO_RENEGOTIATION | NO_TICKETS
+          : NO_RENEGOTIATION,
+      }
+      this.#server = { pair, trust, context: createSecureContext(options) }
+    }
+    return this.#server.context
+  }
+
+  /**
+   * Why a client that completed its handshake is rejected, or `undefined`. If no client certificate
+   * is required, every client is accepted.
+   */
+  verifyClient(socket: TLSSocket): VerificationFailure | undefined {
+    return this.asksForClientCertificate ? this.#verifier.verify(socket) : undefined
+  }
+
+  /** Why a client that connected at `sinceMs` must be disconnected, or `undefined`. */
+  reverifyClient(socket: TLSSocket, sinceMs: number): string | undefined {
+    return this.#verifier.reverify(socket, sinceMs)
+  }
+
+  /** Options for one connection that we dial, with the newest good pair of files. */
+  clientOptions(): ConnectionOptions {
+    const { skipServerVerification } = this.options
+    const pair = this.#clientPair.current()
+    const options = {
+      ...pair,
+      ...this.#common(),
+      rejectUnauthorized: !skipServerVerification,
+      checkServerIdentity: this.#checkServer,
+    }
+    const trust = this.#trust()
+    if (this.#client?.pair !== pair || this.#client.trust !== trust) {
+      const ca = trust.pem
+      const context = createSecureContext({ ...options, ...(ca === undefined ? {} : { ca }) })
+      this.#client = { pair, trust, context }
+    }
+    return { ...options, secureContext: this.#client.context }
+  }
+
+  /** Connects with `clientOptions`. Also accepts servers with the extended key usage `any`. */
+  readonly connect = (options: ConnectionOptions): TLSSocket => {
+    if (this.options.skipServerVerification) return connect(options)
+    return connectTls(options, () => this.#trust().anchors)
+  }
+
+  /** The earliest expiry among our own certificates, ms since 1970, and its file. */
+  earliestExpiry(): { readonly file: string; readonly endMs: number } {
+    const { certFile, clientCertFile } = this.options
+    const server = { file: certFile, endMs: expiryOf(this.#pair.current()) }
+    const client = { file: clientCertFile, endMs: expiryOf(this.#clientPair.current()) }
+    return client.endMs < server.endMs ? client : server
+  }
+
+  /** As in etcd, the name allowlist also applies to the servers that we dial. */
+  readonly #checkServer: NonNullable<ConnectionOptions['checkServerIdentity']> = (
+    host,
+    certificate,
+  ) => {
+    const { allowedCommonNames = [], allowedHostnames = [] } = this.options
+    const wrongHost = checkServerIdentity(host, certificate)
+    const names = namesOf(certificate)
+    if (wrongHost !== undefined || names === undefined) return wrongHost
+    const problem = nameProblem(names, { allowedCommonNames, allowedHostnames })
+    return problem === undefined ? undefined : new Error(problem)
+  }
+
+  #common(): SecureContextOptions {
+    const { minVersion, maxVersion, cipherSuites } = this.options
+    return {
+      minVersion: secureVersion(minVersion),
+      ...(maxVersion === undefined ? {} : { maxVersion: secureVersion(maxVersion) }),
+      ciphers: opensslCiphers(cipherSuites),
+      // As in Go, every certificate in the file is a trust anchor, even an intermediate CA.
+      allowPartialTrustChain: true,
+    }
+  }
+}

@@ -1,0 +1,126 @@
+import {
+  createServer,
+  type IncomingMessage,
+  request as openRequest,
+  type Server,
+  type ServerResponse,
+} from 'node:http'
+import { isProfilePath, serveProfile, startProfiling } from '../../api/ops/pprof-routes.js'
+import { failureText } from '../../base/failure-text.js'
+import { allowHalfClose } from '../../net/http1/go-http-server.js'
+import { readWhole } from '../../net/http1/request/read-body.js'
+import {
+  sendMethodNotAllowed,
+  sendResponse,
+  sendTextResponse,
+  TEXT_TYPE,
+} from '../../net/http1/response/send.js'
+import { type DialOptions, dial } from '../../net/peer/http/dial.js'
+import type { Log } from '../../ports/log.js'
+import type { ProxyMetrics } from './proxy-metrics.js'
+
+/** Limits for fetching a member's `/metrics`. */
+const METRICS_BYTES_MAX = 16 * 1024 * 1024
+const METRICS_TIMEOUT_MS = 10_000
+
+export interface HttpEndpointsOptions {
+  readonly metrics: ProxyMetrics
+  /** Base URL of the member whose metrics are served. */
+  readonly memberUrl: () => string
+  readonly dial: DialOptions
+  /** Why the cluster is unhealthy, or `undefined`. */
+  readonly clusterProblem: () => Promise<string | undefined>
+  /** Why this proxy cannot serve clients, or `undefined`. */
+  readonly proxyProblem: () => Promise<string | undefined>
+  /** Whether /debug/pprof is enabled. */
+  readonly hasProfiles: boolean
+  readonly log: Log
+}
+
+/**
+ * The HTTP endpoints of a gRPC proxy: metrics and health, of the cluster and of the proxy itself.
+ */
+export class HttpEndpoints {
+  readonly server: Server
+  readonly #options: HttpEndpointsOptions
+
+  constructor(options: HttpEndpointsOptions) {
+    this.#options = options
+    if (options.hasProfiles) startProfiling()
+    this.server = createServer((request, response) => {
+      this.#handle(request, response).catch((error: unknown) => {
+        options.log.error('failed to respond to a request', { error: failureText(error) })
+        response.destroy()
+      })
+    })
+    allowHalfClose(this.server)
+  }
+
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { metrics, clusterProblem, proxyProblem } = this.#options
+    const [path = ''] = (request.url ?? '').split('?')
+    request.resume()
+    if (this.#options.hasProfiles && isProfilePath(path)) {
+      await serveProfile(request, response)
+      return
+    }
+    switch (path) {
+      case '/metrics':
+        await this.#serveMemberMetrics(response)
+        return
+      case '/proxy/metrics':
+        sendResponse(response, 200, ['Content-Type', metrics.contentType], await metrics.text())
+        return
+      case '/health':
+        await serveHealth(request, response, clusterProblem)
+        return
+      case '/proxy/health':
+        await serveHealth(request, response, proxyProblem)
+        return
+      default:
+        sendTextResponse(response, 404, [], '404 page not found')
+    }
+  }
+
+  async #serveMemberMetrics(response: ServerResponse): Promise<void> {
+    try {
+      const text = await this.#fetch(new URL('/metrics', this.#options.memberUrl()))
+      sendResponse(response, 200, ['Content-Type', 'text/plain; version=0.0.4'], text)
+    } catch {
+      sendTextResponse(response, 500, [], 'Internal server error')
+    }
+  }
+
+  #fetch(url: URL): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const outgoing = openRequest({
+        path: url.pathname,
+        headers: { Host: url.host },
+        createConnection: () => dial(url, this.#options.dial),
+      })
+      outgoing.setTimeout(METRICS_TIMEOUT_MS, () => outgoing.destroy(new Error('i/o timeout')))
+      outgoing.on('error', reject)
+      outgoing.once('response', (incoming) => {
+        readWhole(incoming, METRICS_BYTES_MAX).then(
+          (body) => resolve(body.toString('utf8')),
+          reject,
+        )
+      })
+      outgoing.end()
+    })
+  }
+}
+
+async function serveHealth(
+  request: IncomingMessage,
+  response: ServerResponse,
+  findProblem: () => Promise<string | undefined>,
+): Promise<void> {
+  if (request.method !== 'GET') {
+    sendMethodNotAllowed(response, [], 'GET')
+    return
+  }
+  const reason = await findProblem()
+  const body = JSON.stringify({ health: String(reason === undefined), reason: reason ?? '' })
+  sendResponse(response, reason === undefined ? 200 : 503, ['Content-Type', TEXT_TYPE], body)
+}

@@ -1,0 +1,79 @@
+import type { CallOptions } from '../../../client/calls.js'
+import { type ClientOptions, EtcdClient } from '../../../client/client.js'
+import { ClientError } from '../../../client/client-error.js'
+import type { CalledMethod } from '../../../net/grpc/client-channel.js'
+import type { CallContext, GrpcStatus } from '../../../ports/rpc.js'
+import { rawMessage } from './raw-message.js'
+
+/** Client metadata that is forwarded to members: auth token, leader requirement and API version. */
+const PASSED_METADATA = ['token', 'hasleader', 'client-api-version'] as const
+
+export const callFailure = (status: GrpcStatus, message: string): ClientError =>
+  new ClientError({ status, message })
+
+/**
+ * The client for which a request is made; `undefined` = the proxy itself. Without `onCancel` a
+ * request outlives its client: a stream's call has one listener, which the stream needs itself.
+ */
+export type Caller =
+  | (Pick<CallContext, 'metadata' | 'deadlineMs' | 'isCancelled'> &
+      Partial<Pick<CallContext, 'onCancel'>>)
+  | undefined
+
+/** The client of a stream, as the caller of unary requests. */
+export const callerOfStream = (call: CallContext): NonNullable<Caller> => ({
+  metadata: (key) => call.metadata(key),
+  deadlineMs: call.deadlineMs,
+  get isCancelled() {
+    return call.isCancelled
+  },
+})
+
+/** The proxy itself as a caller, with a timeout. */
+export const proxyCaller = (timeoutMs: number): NonNullable<Caller> => ({
+  metadata: () => undefined,
+  deadlineMs: performance.now() + timeoutMs,
+  isCancelled: false,
+})
+
+/** Only the caller's auth token, for upstream streams that all calls of this user share. */
+export function userOf(caller: Caller): Pick<CallOptions, 'metadata'> {
+  const token = caller?.metadata('token')
+  return token === undefined ? {} : { metadata: { token } }
+}
+
+/** The caller's metadata and deadline. The request is cancelled when the caller cancels. */
+export function optionsOf(caller: Caller): CallOptions {
+  const metadata: Record<string, string> = {}
+  for (const key of PASSED_METADATA) {
+    const value = caller?.metadata(key)
+    if (value !== undefined) metadata[key] = value
+  }
+  const ending = new AbortController()
+  caller?.onCancel?.(() => ending.abort())
+  const deadlineMs = caller?.deadlineMs ?? Number.POSITIVE_INFINITY
+  const options = { metadata, signal: ending.signal }
+  if (deadlineMs === Number.POSITIVE_INFINITY) return options
+  return { ...options, timeoutMs: deadlineMs - performance.now() }
+}
+
+export const rawMethod = (path: string): CalledMethod<Uint8Array, Uint8Array> => ({
+  path,
+  request: rawMessage,
+  response: rawMessage,
+})
+
+/** The proxy's client of the cluster: calls methods by path, with messages as bytes. */
+export class Upstream {
+  readonly client: EtcdClient
+
+  /** Throws if an endpoint is malformed. */
+  constructor(options: ClientOptions) {
+    this.client = new EtcdClient(options)
+  }
+
+  /** Resolves to the encoded response. Rejects with a ClientError; is cancelled with its caller. */
+  unary(path: string, request: Uint8Array, caller: Caller): Promise<Uint8Array> {
+    return this.client.call(rawMethod(path), request, optionsOf(caller))
+  }
+}

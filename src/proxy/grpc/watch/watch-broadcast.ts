@@ -1,0 +1,116 @@
+import { revision } from '../../../base/ids.js'
+import type { EtcdClient } from '../../../client/client.js'
+import { ClientError } from '../../../client/client-error.js'
+import type { Watch } from '../../../client/watch/watch.js'
+import type { Event } from '../../../wire/mvccpb.js'
+import * as rpc from '../../../wire/rpc.js'
+import type { KeyNamespace } from '../upstream/key-namespace.js'
+import { type Caller, userOf } from '../upstream/upstream.js'
+
+/** One watch of a client. */
+export interface Receiver {
+  /** The minimum revision of the next event; 0 = events after the watch is created. */
+  readonly nextRevision: number
+  receive(response: rpc.WatchResponse): void
+}
+
+export interface BroadcastOptions {
+  readonly client: EtcdClient
+  readonly namespace: KeyNamespace
+  readonly key: Uint8Array
+  readonly rangeEnd: Uint8Array
+  readonly nextRevision: number
+  /** Its user must have permission to read the keys. */
+  readonly caller: Caller
+  /** Called after a response was delivered to all receivers. */
+  readonly onResponse: (broadcast: WatchBroadcast) => void
+  /** The watch has ended. */
+  readonly onEnd: (broadcast: WatchBroadcast) => void
+}
+
+/**
+ * One upstream watch whose responses are fanned out to many client watches. It resumes from its
+ * revision when a connection breaks.
+ */
+export class WatchBroadcast {
+  readonly receivers = new Set<Receiver>()
+  readonly #options: BroadcastOptions
+  #nextRevision: number
+  #created: rpc.WatchResponse | undefined
+  #watch: Watch | undefined
+  #isStopped = false
+
+  constructor(options: BroadcastOptions) {
+    this.#options = options
+    this.#nextRevision = options.nextRevision
+  }
+
+  get nextRevision(): number {
+    return this.#nextRevision
+  }
+
+  /** Whether a member has confirmed the watch. */
+  get isCreated(): boolean {
+    return this.#created !== undefined
+  }
+
+  /**
+   * Adds a receiver, unless it needs events that this watch has already passed. If the watch is
+   * already created, the receiver gets the stored creation response immediately.
+   */
+  maybeAdd(receiver: Receiver): boolean {
+    const { nextRevision } = receiver
+    const isBehind = this.#nextRevision > nextRevision
+    if (isBehind || (this.#nextRevision === 0 && nextRevision !== 0)) return false
+    this.receivers.add(receiver)
+    if (this.#created !== undefined) receiver.receive(this.#created)
+    return true
+  }
+
+  start(): void {
+    const { client, namespace, key, rangeEnd, caller } = this.#options
+    const range = namespace.outerRange({ key, rangeEnd })
+    const startRevision = revision(this.#nextRevision)
+    const wanted = { ...range, startRevision, progressNotify: true, prevKv: true }
+    this.#watch = client.watch(wanted, userOf(caller))
+    void this.#follow(this.#watch)
+  }
+
+  /** Ends the watch; receivers get nothing more. */
+  stop(): void {
+    this.#isStopped = true
+    this.#watch?.cancel()
+  }
+
+  async #follow(watch: Watch): Promise<void> {
+    try {
+      const created = await watch.created()
+      if (!created.canceled) this.#receive(created)
+      for await (const response of watch) this.#receive(response)
+    } catch (error) {
+      const cancelReason = ClientError.from(error).message
+      this.#receive(rpc.WatchResponse.create({ canceled: true, cancelReason }))
+    }
+  }
+
+  #receive(outer: rpc.WatchResponse): void {
+    if (this.#isStopped) return
+    const { namespace, onResponse, onEnd } = this.#options
+    const events: readonly Event[] = namespace.isEmpty
+      ? outer.events
+      : outer.events.map((event) => namespace.innerEvent(event))
+    const response = { ...outer, events }
+    const at = outer.header?.revision ?? 0
+    // A watch that starts in the past keeps its start until the first event. While it catches up,
+    // the revision in a response's header is ahead of its events.
+    const last = events.at(-1)?.kv?.modRevision
+    if (last !== undefined) this.#nextRevision = last + 1
+    else if (!outer.created || this.#nextRevision === 0) this.#nextRevision = at + 1
+    if (outer.created) this.#created = response
+    for (const receiver of this.receivers) receiver.receive(response)
+    if (outer.canceled) {
+      this.stop()
+      onEnd(this)
+    } else onResponse(this)
+  }
+}

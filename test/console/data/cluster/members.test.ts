@@ -1,0 +1,47 @@
+// Goal: an operator reads how the cluster is, what a change of members means for the votes, and how to start a new one.
+// Method: fixed cases.
+import { expect, test } from 'vitest'
+import { clusterHealth } from '../../../../console/data/cluster/cluster-health.js'
+import { quorumOf, votesText } from '../../../../console/data/cluster/quorum.js'
+import { shellWord } from '../../../../console/data/shell-word.js'
+
+test('more than half of the voters are a quorum', () => {
+  expect([1, 2, 3, 4, 5].map(quorumOf)).toEqual([1, 2, 2, 3, 3])
+})
+
+test.each([
+  [{ count: 1, connected: 1 }, /^one member votes alone/],
+  [{ count: 2, connected: 2 }, /^2 members vote, and both must run\.$/],
+  [{ count: 2, connected: 1 }, /both must run\. Only 1 would: the cluster stops\.$/],
+  [{ count: 3, connected: 3 }, /^3 members vote, and 2 of them must run\.$/],
+  [{ count: 3, connected: 2 }, /No more are connected: one more failure stops the cluster\.$/],
+  [{ count: 4, connected: 2 }, /^4 members vote, and 3 of them must run\. Only 2 would/],
+])('%j: %s', (voters, text) => {
+  expect(votesText(voters)).toMatch(text)
+})
+
+test('a name is one word of a command, whatever is in it', () => {
+  expect(shellWord('m1=http://10.0.0.1:2380')).toBe('m1=http://10.0.0.1:2380')
+  expect(shellWord("a'; rm -rf $HOME")).toBe(`'a'\\''; rm -rf $HOME'`)
+  expect(shellWord('')).toBe("''")
+})
+
+const three = { voters: { count: 3, connected: 3 }, missing: [], memberCount: 3 }
+const well = { ...three, hasLeader: true, health: 'ok' }
+
+test('a cluster is healthy only with all of its members', () => {
+  expect(clusterHealth(well)).toEqual({ kind: 'good', text: 'healthy' })
+  const oneDown = { ...well, voters: { count: 3, connected: 2 }, missing: ['m3'] }
+  expect(clusterHealth(oneDown)).toMatchObject({ kind: 'weak', text: '1 of 3 members down' })
+  expect(clusterHealth(oneDown).advice).toMatch(/^m3 is not connected\. The cluster works: 3 /)
+  expect(clusterHealth({ ...well, health: 'NOSPACE' })).toMatchObject({ kind: 'bad' })
+  expect(clusterHealth({ ...well, hasLeader: false })).toMatchObject({ text: 'no leader' })
+})
+
+test('without a quorum it says what is missing and what to do', () => {
+  const voters = { count: 3, connected: 1 }
+  const alone = { ...well, voters, missing: ['m2', 'm3'], hasLeader: false }
+  const { kind, text, advice } = clusterHealth(alone)
+  expect([kind, text]).toEqual(['bad', 'no quorum'])
+  expect(advice).toMatch(/3 members vote, 2 of them must run.*Start m2 or m3 again/)
+})

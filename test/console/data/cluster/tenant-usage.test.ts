@@ -1,0 +1,40 @@
+// Goal: the overview shows tenants as `/metrics` has them, and who is close to a limit.
+import { expect, test } from 'vitest'
+import { readSamples, Scrape } from '../../../../console/data/cluster/metric-samples.js'
+import { TENANT_METRICS, tenantsOf } from '../../../../console/data/cluster/tenant-usage.js'
+
+test('reads what each tenant uses and may use', () => {
+  const page = [
+    'etcd_server_tenant_bytes{tenant="b"} 1048576',
+    'etcd_server_tenant_bytes{tenant="a"} 95',
+    'etcd_server_tenant_keys{tenant="b"} 1234',
+    'etcd_server_tenant_keys{tenant="a"} 1',
+    'etcd_server_tenant_watches{tenant="a"} 2',
+    'etcd_server_tenant_limit{tenant="a",of="bytes"} 100',
+    'etcd_server_tenant_limit{tenant="b",of="keys"} 100000',
+    'etcd_server_tenant_refusals_total{tenant="a"} 3',
+  ].join('\n')
+  const scrape = new Scrape(
+    0,
+    readSamples(page, (name) => TENANT_METRICS.includes(name)),
+  )
+  expect(tenantsOf(scrape)).toEqual([
+    {
+      name: 'a',
+      bytes: '95 B of 100 B',
+      keys: '1',
+      watches: '2',
+      refusals: '3',
+      isNearLimit: true,
+    },
+    {
+      name: 'b',
+      bytes: '1.0 MiB',
+      keys: '1,234 of 100,000',
+      watches: '0',
+      refusals: '0',
+      isNearLimit: false,
+    },
+  ])
+  expect(tenantsOf(new Scrape(0, []))).toEqual([])
+})

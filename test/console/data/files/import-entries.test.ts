@@ -1,0 +1,112 @@
+// Goal: a file of keys is read as what was meant, however it was saved, or refused with the line that is wrong. Method: files as
+// people, editors and spreadsheets save them.
+import { describe, expect, test } from 'vitest'
+import { fromText } from '../../../../console/data/byte-string.js'
+import { decodeTextFile } from '../../../../console/data/files/file-text.js'
+import {
+  type JsonEncoding,
+  movedEntries,
+  readImport,
+} from '../../../../console/data/files/import-entries.js'
+
+const entriesOf = (file: string | Uint8Array, encoding: JsonEncoding = 'file') => {
+  const text = decodeTextFile(Uint8Array.from(Buffer.from(file)))
+  const { entries } = readImport(text, encoding)
+  return Object.fromEntries(entries.map(({ key, value }) => [key, value]))
+}
+const TABLE = 'key,value\r\napp/a,one\r\napp/ü,"two\nlines, ""quoted"""\r\n'
+const READ = { 'app/a': 'one', [fromText('app/ü')]: 'two\nlines, "quoted"' }
+const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le')
+
+describe('a CSV file', () => {
+  test.each<[string, string | Uint8Array]>([
+    ['as the console writes it', TABLE],
+    ['with a byte order mark', `\ufeff${TABLE}`],
+    ['in UTF-16', utf16(`\ufeff${TABLE}`)],
+    ['in UTF-16 without its mark', utf16(TABLE)],
+    ['in UTF-16 with the other order', utf16(`\ufeff${TABLE}`).swap16()],
+    ['with line breaks of Unix', TABLE.replaceAll('\r\n', '\n')],
+    ['with line breaks of Windows, in values too', TABLE.replace(/\r?\n/g, '\r\n')],
+    ['with mixed line breaks', 'key,value\r\napp/a,one\napp/ü,"two\nlines, ""quoted"""\r\n'],
+    ['with CR line breaks', 'key,value\rapp/a,one\rapp/ü,"two\nlines, ""quoted"""\r'],
+    ['without its last line break', TABLE.trimEnd()],
+    ['with empty lines at its end', `${TABLE}\r\n,\r\n  \r\n`],
+    ['with semicolons', 'key;value\napp/a;one\napp/ü;"two\nlines, ""quoted"""\n'],
+    ['with tabs', 'key\tvalue\napp/a\tone\napp/ü\t"two\nlines, ""quoted"""\n'],
+    [
+      'that names its separator',
+      'sep=;\r\nkey;value\r\napp/a;one\r\napp/ü;"two\nlines, ""quoted"""',
+    ],
+    ['with other columns', 'Value, Key \none,app/a\n"two\nlines, ""quoted""",app/ü\n'],
+    ['with all cells quoted', '"key","value"\n"app/a","one"\n"app/ü","two\nlines, ""quoted"""'],
+  ])('%s', (_form, file) => {
+    expect(entriesOf(file)).toEqual(READ)
+  })
+
+  test('has its values in base64 where it says so, and no mark of a formula', () => {
+    const file = "key,value,encoding,lease\na\\xff,/wA=,base64,\n'=1,'=2,text,7\nb,/wA=,,\n"
+    expect(entriesOf(file)).toEqual({ 'a\xff': '\xff\0', '=1': '=2', b: '/wA=' })
+  })
+
+  test.each<[string | Uint8Array, string]>([
+    [
+      Buffer.from('key,value\na,1\nb,caf\u00e9,\n', 'latin1'),
+      'Line 3 is not UTF-8. In Windows-1252 it has “é” there',
+    ],
+    [
+      Buffer.concat([Buffer.from('key,value\nü,'), Buffer.from([0xfc])]),
+      'Line 2 is not UTF-8. In Windows-1252 it has “ü”',
+    ],
+    ['name,value\na,1\n', 'Line 1 has no column “key”'],
+    ['All keys of staging\nkey,value\na,1\n', 'Line 1 has no column “key”'],
+    ['key,name\na,1\n', 'no column “value”'],
+    ['key,value\na,1\n\nb,Hello, world\n', 'Line 4 has more cells'],
+    ['key,value\nb,{"x":1,"y":2}\n', 'Line 2 has text after a closing quote'],
+    ['key,value\na, "1"\n', 'Line 2 has a space between “,” and a quote'],
+    ['key,value\na\n', 'Line 2 has no value'],
+    ['key,value\n,1\n', 'Line 2 has no key'],
+    ['key,value\na,"1\n2\n\nb,3\n', 'The quote that begins in line 2 does not end'],
+    ['key,value\n"a" b,1\n', 'Line 2 has text after a closing quote'],
+    ['key,value,encoding\na,*,base64\n', 'Line 2 is not base64'],
+    ['key,value,encoding\na,ff,hex\n', 'Line 2 has the encoding “hex”'],
+    [
+      'key,value\na,1\n"x\ny",2\na,3\n',
+      'Line 5 has the key a again, with another value than Line 2',
+    ],
+    ['\ufeff \r\n', 'The file is empty'],
+  ])('is refused with the line: %j', (file, message) => {
+    expect(() => entriesOf(file)).toThrow(message)
+  })
+})
+
+describe('a JSON file', () => {
+  test('of etcdctl is base64, all others are text unless the user says otherwise', () => {
+    const etcdctl =
+      '{"header":{"revision":9},"kvs":[{"key":"YQ==","value":"Yg=="},{"key":"Yw=="}]}\n'
+    expect(entriesOf(etcdctl)).toEqual({ a: 'b', c: '' })
+    expect(entriesOf('{"a":"Yg==","ü":""}')).toEqual({ a: 'Yg==', [fromText('ü')]: '' })
+    expect(entriesOf('[{"key":"YQ==","value":"Yg=="}]')).toEqual({ 'YQ==': 'Yg==' })
+    expect(entriesOf('[{"key":"YQ==","value":"Yg=="}]', 'base64')).toEqual({ a: 'b' })
+    expect(entriesOf('{"kvs":[{"key":"a","value":"b"}]}', 'text')).toEqual({ a: 'b' })
+  })
+
+  test.each([
+    ['{\n"a": "1",\n"b": x\n}', 'Line 3 is no JSON'],
+    ['{\n"a": "1",\n', 'Line 2 is no JSON'],
+    ['{\n"a": [1, {}, [], true],\n\n}\n', 'Line 4 is no JSON'],
+    ['{"a":\n"b\nc"}', 'Line 2 is no JSON'],
+    ['{"port": 8080}', 'Key 1 of the file, port, has a value that is no text'],
+    ['[{"value":"1"}]', 'Key 1 of the file has no key'],
+    ['["a"]', 'Key 1 of the file'],
+    ['{"kvs":[{"key":"YQ=="}]}', '--keys-only'],
+    ['{"kvs":[{"key":"a b","value":"*"}]}', 'Key 1 of the file is not base64'],
+  ])('is refused with the place: %s', (file, message) => {
+    expect(() => entriesOf(file)).toThrow(message)
+  })
+})
+
+test('the keys below a prefix can go elsewhere', () => {
+  const entries = ['a/1', 'a/2', 'b/1'].map((key) => ({ key, value: key }))
+  const moved = movedEntries(entries, { prefix: 'a/', target: 'new/a/' })
+  expect(moved.map(({ key }) => key)).toEqual(['new/a/1', 'new/a/2'])
+})

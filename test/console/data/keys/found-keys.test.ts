@@ -1,0 +1,78 @@
+// Goal: keys are found again: by a part of their name or value, by what changed last, and because they were looked at or pinned.
+// Method: fixed cases, and a storage that refuses, as that of a browser may.
+import { describe, expect, test } from 'vitest'
+import { fromText } from '../../../../console/data/byte-string.js'
+import { KeyBookmarks } from '../../../../console/data/keys/key-bookmarks.js'
+import { excerptAt, matcher, sortedKeys } from '../../../../console/data/keys/key-match.js'
+
+describe('a search', () => {
+  test('finds a text in capitals or not, in bytes that are no text too', () => {
+    const find = matcher('Größe')
+    expect(find(fromText('die größe'))).toBe(4)
+    expect(find(`\xff\0${fromText('GRößE')}`)).toBe(2)
+    expect(find(fromText('grosse'))).toBe(-1)
+    expect(matcher('')('')).toBe(0)
+  })
+
+  test('shows what is around it, with a sign where that is cut', () => {
+    const value = `${'a'.repeat(50)}needle${'b'.repeat(100)}`
+    expect(excerptAt(value, 50, 6)).toBe(`…${'a'.repeat(30)}needle${'b'.repeat(60)}…`)
+    expect(excerptAt('a needle', 2, 6)).toBe('a needle')
+  })
+
+  test('sorts what it has found', () => {
+    const keys = [
+      { key: 'a', createRevision: 2, modRevision: 9, version: 1 },
+      { key: 'b', createRevision: 3, modRevision: 3, version: 5 },
+    ]
+    const names = (order: Parameters<typeof sortedKeys>[1]) =>
+      sortedKeys(keys, order).map(({ key }) => key)
+    expect(
+      ['name', 'changed', 'created', 'versions'].map((order) => names(order as 'name')),
+    ).toEqual([
+      ['a', 'b'],
+      ['a', 'b'],
+      ['b', 'a'],
+      ['b', 'a'],
+    ])
+  })
+})
+
+describe('the keys that a browser keeps', () => {
+  const storage = () => {
+    const stored = new Map<string, string>()
+    return {
+      getItem: (name: string) => stored.get(name) ?? null,
+      setItem: (name: string, value: string) => void stored.set(name, value),
+    }
+  }
+
+  test('are the last ones and those that are pinned, each once', () => {
+    const shared = storage()
+    const kept = new KeyBookmarks(shared, '/console/')
+    for (let at = 0; at < 20; at++) kept.visit(`\xff${at % 12}`)
+    kept.togglePin('p')
+    kept.togglePin('q')
+    kept.togglePin('p')
+    const { recent, pinned } = new KeyBookmarks(shared, '/console/').read()
+    expect(recent).toEqual(Array.from({ length: 10 }, (_, at) => `\xff${(19 - at) % 12}`))
+    expect(pinned).toEqual(['q'])
+    expect(new KeyBookmarks(shared, '/other/').read().pinned).toEqual([])
+    kept.clearRecent()
+    expect(kept.read()).toEqual({ recent: [], pinned: ['q'] })
+  })
+
+  test('are those of this page where the browser stores nothing', () => {
+    const refuse = () => {
+      throw new Error('refused')
+    }
+    const kept = new KeyBookmarks({ getItem: refuse, setItem: refuse }, '/')
+    kept.visit('a')
+    kept.togglePin('b')
+    expect(kept.read()).toEqual({ recent: ['a'], pinned: ['b'] })
+    for (const text of ['null', '7', '{"recent":[1,null,"a"],"pinned":{}}', '{']) {
+      const damaged = new KeyBookmarks({ getItem: () => text, setItem: refuse }, '/')
+      expect(damaged.read().pinned).toEqual([])
+    }
+  })
+})

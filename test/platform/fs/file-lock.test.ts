@@ -1,0 +1,79 @@
+// Goal: whatever flock a machine has, or none, a free file can be locked and a held one is recognised. Method: the
+// programs that PATH leads to are small scripts that answer as BusyBox's flock, as a broken one, or are missing; another
+// process holds the file.
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+
+const FLOCK = spawnSync('sh', ['-c', 'command -v flock'], { encoding: 'utf8' }).stdout.trim()
+const { PATH } = process.env
+
+/** As the applet: no long options, no -E, and status 1 for a usage error as for a held lock. */
+const BUSYBOX = `#!/bin/sh
+for given in "$@"; do case "$given" in --*|-E) echo "Usage: flock [-sxun] FD" >&2; exit 1;; esac; done
+exec ${FLOCK} "$@"
+`
+
+let root: string
+let holder: ChildProcess | undefined
+beforeEach(() => {
+  mkdirSync('.tmp', { recursive: true })
+  root = resolve(mkdtempSync(join('.tmp', 'lock-')))
+  mkdirSync(join(root, 'bin'))
+  writeFileSync(join(root, 'wal'), '')
+})
+afterEach(() => {
+  process.env.PATH = PATH
+  holder?.kill('SIGKILL')
+  holder = undefined
+  rmSync(root, { recursive: true })
+})
+
+/** Locks with a module that has not learned yet what this machine has. */
+async function lockWith(flock: string | undefined): Promise<string> {
+  if (flock !== undefined) writeFileSync(join(root, 'bin', 'flock'), flock, { mode: 0o755 })
+  vi.resetModules()
+  const { lockDescriptor } = await import('../../../src/platform/fs/file-lock.js')
+  const descriptor = openSync(join(root, 'wal'), 'r+')
+  process.env.PATH = join(root, 'bin')
+  try {
+    return lockDescriptor(descriptor)
+  } finally {
+    process.env.PATH = PATH
+    closeSync(descriptor)
+  }
+}
+
+/** Another process has the file open, and locked where there is a flock. */
+async function hold(): Promise<void> {
+  const script = `exec 3<>"${join(root, 'wal')}"; ${FLOCK === '' ? '' : `${FLOCK} -n 3;`} echo held; exec sleep 60`
+  const child = spawn('sh', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore'] })
+  holder = child
+  await new Promise((done) => child.stdout.once('data', done))
+}
+
+const FLOCKS = [
+  ['of BusyBox', BUSYBOX],
+  ['that ends with 1 whatever it is asked', '#!/bin/sh\nexit 1\n'],
+  ['that ends with 2', '#!/bin/sh\nexit 2\n'],
+  ['that is missing', undefined],
+] as const
+
+test.skipIf(process.platform !== 'linux' || FLOCK === '').each(FLOCKS)(
+  'a flock %s: a free file is locked, a held one is not',
+  async (_title, flock) => {
+    expect(await lockWith(flock)).toBe('locked')
+    await hold()
+    expect(await lockWith(flock)).toBe('held')
+  },
+)
+
+test.skipIf(process.platform !== 'linux')('who only reads a file holds nobody up', async () => {
+  const child = spawn('sh', ['-c', `exec 3<"${join(root, 'wal')}"; echo open; exec sleep 60`], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  })
+  holder = child
+  await new Promise((done) => child.stdout.once('data', done))
+  expect(await lockWith(undefined)).toBe('locked')
+})

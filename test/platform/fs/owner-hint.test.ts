@@ -1,0 +1,33 @@
+// Goal: who may not use a folder learns whose it is. Method: a folder of another user, and the system's own errors.
+import { chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { failureWithOwner, ownerHint } from '../../../src/platform/fs/owner-hint.js'
+
+mkdirSync('.tmp', { recursive: true })
+const folder = mkdtempSync('.tmp/folder-owner-')
+afterAll(() => rmSync(folder, { recursive: true }))
+
+/** As the disk's own: it has a code of ours, and the system's error as its cause. */
+class DiskFailure extends Error {
+  readonly code = 'DENIED'
+  readonly path = folder
+}
+
+test('a folder of another user is named with both numbers', () => {
+  const me = process.getuid?.() ?? 0
+  // Only root can give a folder away; others find that / is not theirs.
+  const theirs = me === 0 ? join(folder, 'theirs') : '/'
+  mkdirSync(theirs, { recursive: true })
+  if (me === 0) chownSync(theirs, 12345, 12345)
+  const path = join(theirs, 'not', 'there')
+  const hint = ownerHint(path, 'EACCES')
+  const owner = me === 0 ? 12345 : 0
+  expect(hint).toContain(`${theirs} belongs to user ${owner}, group ${owner}`)
+  expect(hint).toContain(`this process runs as user ${me}`)
+  expect(ownerHint(theirs, 'ENOSPC')).toBe('')
+  expect(ownerHint(folder, 'EACCES')).toBe('')
+  const cause = Object.assign(new Error('no'), { code: 'EACCES', path })
+  expect(failureWithOwner(new DiskFailure('cannot begin', { cause }))).toBe(`cannot begin${hint}`)
+  expect(failureWithOwner(new Error('cannot begin'))).toBe('cannot begin')
+})

@@ -1,0 +1,47 @@
+// Goal: pieces of a file are what is there, however they are asked for. Method: random reads, many of them in a row,
+// against the file in memory; and reads beyond its end.
+import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { afterAll, expect, test } from 'vitest'
+import { readAhead } from '../../../src/platform/fs/read-ahead.js'
+
+const TMP = join(import.meta.dirname, '../../../.tmp')
+mkdirSync(TMP, { recursive: true })
+const folder = mkdtempSync(join(TMP, 'read-ahead-'))
+const path = join(folder, 'file')
+const content = Uint8Array.from({ length: 700_000 }, (_, at) => (at * 7 + (at >>> 8)) & 0xff)
+writeFileSync(path, content)
+const descriptor = openSync(path, 'r')
+afterAll(() => {
+  closeSync(descriptor)
+  rmSync(folder, { recursive: true })
+})
+const open = () => readAhead(descriptor, { path, bytes: content.length })
+
+test('any reads, in a row or not', () => {
+  const step = fc.tuple(fc.boolean(), fc.nat(content.length - 1), fc.nat(9000))
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+      const read = open()
+      let end = 0
+      const pieces = steps.map(([isNext, place, length]) => {
+        const offset = isNext ? end : place
+        end = Math.min(offset + length, content.length)
+        return { offset, end, bytes: read(offset, end - offset) }
+      })
+      // Pieces from before must not change with later reads.
+      return pieces.every(
+        ({ offset, end: to, bytes }) => Buffer.compare(bytes, content.subarray(offset, to)) === 0,
+      )
+    }),
+    { numRuns: 200 },
+  )
+})
+
+test('a read beyond the end fails, also behind others', () => {
+  const read = open()
+  expect(() => read(content.length - 5, 10)).toThrow('is cut off')
+  read(content.length - 200, 100)
+  expect(() => read(content.length - 100, 101)).toThrow('is cut off')
+})

@@ -1,0 +1,141 @@
+// Goal: a deleted row does not come back from LevelDB, whatever is read beside its deletion. Method: a store whose tables are
+// cut between the deletion of a key and its value, when a compaction keeps both; then a compaction of the first table alone.
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { Level } from 'level'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { LevelIterator } from '../../../../src/platform/leveldb/binding/level-iterator.js'
+import {
+  type FilesOfLevel,
+  freezeFiles,
+} from '../../../../src/platform/leveldb/frozen/frozen-files.js'
+import { FrozenLevel } from '../../../../src/platform/leveldb/frozen/frozen-level.js'
+import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
+import type { EngineEntry, EngineIterator } from '../../../../src/ports/key-value-engine.js'
+import { completed, given, openNamed } from '../../../contract/key-value-engine.contract.js'
+
+const TMP = join(import.meta.dirname, '../../../../.tmp')
+const TABLE_BYTES = 1024 * 1024
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
+/** Its deletion fills a block, and with that the table. */
+const LOST = bytes('k'.repeat(5000))
+const WHOLE = { start: bytes('!'), end: bytes('~~') }
+
+interface NodeLevel extends FilesOfLevel {
+  compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
+}
+
+let folder = ''
+let database: NodeLevel
+
+async function open(): Promise<void> {
+  const opened = new Level<Uint8Array, Uint8Array>(folder, {
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    compression: false,
+    maxFileSize: TABLE_BYTES,
+  })
+  await opened.open()
+  database = opened as unknown as NodeLevel
+}
+
+beforeEach(async () => {
+  mkdirSync(TMP, { recursive: true })
+  folder = mkdtempSync(join(TMP, 'level-iterator-'))
+  await open()
+})
+afterEach(async () => {
+  await database.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+/** Writes a table of its own. */
+async function writeTable(changes: Readonly<Record<string, Uint8Array | undefined>>) {
+  for (const [key, value] of Object.entries(changes)) {
+    if (value === undefined) await database.del(bytes(key))
+    else await database.put(bytes(key), value)
+  }
+  await database.compactRange(bytes('~~'), bytes('~~~'))
+}
+
+const tables = (): string => database.getProperty('leveldb.sstables')
+
+async function until(isSo: () => boolean): Promise<void> {
+  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 5))
+}
+
+/** Deletes the key while what `read` began is open, and has the deletion compacted into level 1. */
+async function deleteBeside(read: () => () => Promise<unknown>): Promise<void> {
+  const small = bytes('1')
+  await writeTable({ '!': small, b: small })
+  await writeTable({ m: small, '~': small })
+  await writeTable({ '!': small, '~': small })
+  const lost = new TextDecoder().decode(LOST)
+  await writeTable({ a: new Uint8Array(TABLE_BYTES - 2000), [lost]: bytes('old') })
+  const close = read()
+  await writeTable({ [lost]: undefined, z: small })
+  await writeTable({ '!': small })
+  // The fourth table of level 0 begins a compaction into level 1.
+  await writeTable({ '!': small })
+  await until(() => !/level 0 ---\n /.test(tables()))
+  await close()
+}
+
+/** What the key has once the first table of level 1 was compacted. */
+async function valueAfterCompaction(): Promise<string | undefined> {
+  const before = tables()
+  // LevelDB compacts a table that was looked into in vain a hundred times.
+  for (let count = 0; count < 200; count++) database.getSync(bytes('b'))
+  await until(() => tables() !== before)
+  const value = database.getSync(LOST)
+  return value && new TextDecoder().decode(value)
+}
+
+async function keysOf(iterator: EngineIterator): Promise<string> {
+  const keys: string[] = []
+  for (;;) {
+    const entries = await given<readonly EngineEntry[]>((done) => iterator.next(2, done))
+    if (entries.length === 0) break
+    for (const { key } of entries) keys.push(new TextDecoder().decode(key.subarray(0, 1)))
+  }
+  iterator.close()
+  return keys.join('')
+}
+
+const iteratorOfLevel = (): (() => Promise<void>) => {
+  const iterator = database.iterator()
+  return () => iterator.close()
+}
+
+test('LevelDB brings a row back that was deleted beside an iterator of `level`', async () => {
+  // When this fails, LevelDB has the fix of its issue 320, and openIterator is needed no longer.
+  await deleteBeside(iteratorOfLevel)
+  expect(await valueAfterCompaction()).toBe('old')
+})
+
+test('a row that an earlier version left beside its deletion does not come back', async () => {
+  await deleteBeside(iteratorOfLevel)
+  await database.close()
+  const engines = new LevelEngines(TMP)
+  const engine = await openNamed(engines, basename(folder))
+  await completed((done) => engine.close(done))
+  await open()
+  expect(await valueAfterCompaction()).toBeUndefined()
+})
+
+test('a row that was deleted beside iterators of the engine stays deleted', async () => {
+  const seen: string[] = []
+  await deleteBeside(() => {
+    const range = new LevelIterator(database, WHOLE, false)
+    const frozen = new FrozenLevel(database)
+    const files = freezeFiles(database)
+    return async () => {
+      seen.push(await keysOf(range), await keysOf(frozen.iterator(WHOLE)))
+      frozen.close()
+      files.close()
+    }
+  })
+  expect(await valueAfterCompaction()).toBeUndefined()
+  // They still read the state at their creation.
+  expect(seen).toEqual(['!abkm~', '!abkm~'])
+})

@@ -1,0 +1,121 @@
+// Goal: a LevelDB directory that is listed first and copied later is complete, and opens. Method: a real database whose
+// retention is switched by the test, with forced flushes.
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { promised, promisedVoid } from '../../../../src/member/compose/promised.js'
+import { RetentionPolicy } from '../../../../src/platform/fs/retention-policy.js'
+import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
+import type { KeyValueEngine } from '../../../../src/ports/key-value-engine.js'
+import { UNUSED_RANGE, WHOLE_RANGE } from '../../../../src/store/backend/buckets.js'
+
+const KEY = Uint8Array.of(0x15, 1)
+const PATIENT = { timeout: 30_000 }
+let root: string
+let engine: KeyValueEngine
+let isCopying: boolean
+const live = (...names: string[]): string => join(root, 'live', 'leveldb', ...names)
+const tables = (): string[] => readdirSync(live()).filter((name) => name.endsWith('.ldb'))
+const extras = (): string[] =>
+  readdirSync(live(), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() || entry.name.endsWith('.link'))
+    .map(({ name }) => name)
+
+const open = (parent: string, policy?: RetentionPolicy): Promise<KeyValueEngine> =>
+  promised((done) =>
+    new LevelEngines(join(root, parent), undefined, undefined, undefined, policy).open(
+      'leveldb',
+      done,
+    ),
+  )
+
+async function put(value: number): Promise<void> {
+  const batch = engine.batch()
+  batch.put(KEY, Uint8Array.of(value))
+  await promisedVoid((done) => batch.write({ sync: false }, done))
+}
+
+async function putAndFlush(from: number, to: number): Promise<void> {
+  for (let value = from; value <= to; value++) {
+    await put(value)
+    await promisedVoid((done) => engine.compactRange(UNUSED_RANGE, done))
+  }
+}
+
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), 'obsolete-'))
+  isCopying = false
+  const detector = { poll: () => isCopying, listingCount: 1 }
+  const options = { detector, nowMs: () => 0, freeBytes: () => 2 ** 40 }
+  engine = await open('live', new RetentionPolicy(root, options))
+  await putAndFlush(1, 4)
+  await put(5)
+})
+afterEach(async () => {
+  await promisedVoid((done) => engine.close(done))
+  rmSync(root, { recursive: true })
+})
+
+/** Lists the directory, then flushes until LevelDB has compacted level 0. */
+async function listThenWrite(): Promise<readonly string[]> {
+  const listed = readdirSync(live())
+  isCopying = true
+  await putAndFlush(6, 10)
+  await vi.waitFor(
+    () => expect(readFileSync(live('LOG'), 'utf8')).toContain('compacted to'),
+    PATIENT,
+  )
+  await put(11)
+  return listed
+}
+
+test('a copy of the listed names opens with all that was written before the listing', async () => {
+  for (const name of await listThenWrite())
+    cpSync(live(name), join(root, 'copy', 'leveldb', name), { recursive: true })
+  const copy = await open('copy')
+  expect([...(copy.get(KEY) ?? [])]).toEqual([6])
+  await promisedVoid((done) => copy.close(done))
+})
+
+test('the files that a crash leaves open with everything, and are cleaned up', async () => {
+  await listThenWrite()
+  cpSync(live(), join(root, 'crashed', 'leveldb'), { recursive: true })
+  await promisedVoid((done) => engine.close(done))
+  rmSync(live(), { recursive: true })
+  cpSync(join(root, 'crashed', 'leveldb'), live(), { recursive: true })
+  expect(extras()).not.toEqual([])
+  engine = await open('live')
+  expect([...(engine.get(KEY) ?? [])]).toEqual([11])
+  expect(extras()).toEqual([])
+})
+
+test('a second opener changes nothing', async () => {
+  await listThenWrite()
+  const before = extras()
+  await expect(open('live')).rejects.toThrow('LOCK')
+  expect(extras()).toEqual(before)
+})
+
+test('the rows are read from the files in spite of placeholders', async () => {
+  await listThenWrite()
+  const scan = engine.scan(0x15)
+  expect([...(scan.next()?.value ?? [])]).toEqual([11])
+  scan.close()
+})
+
+test('the end of the copy frees the space without another write', async () => {
+  const listed = await listThenWrite()
+  const retained = tables().length
+  isCopying = false
+  await vi.waitFor(() => expect(tables().length).toBeLessThan(retained), PATIENT)
+  expect(extras()).toEqual([])
+  expect(listed.filter((name) => name.endsWith('.log') && existsSync(live(name)))).toEqual([])
+})
+
+test('so does a defragmentation', async () => {
+  await listThenWrite()
+  await promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
+  expect(tables()).toHaveLength(1)
+  expect(extras()).toEqual([])
+})

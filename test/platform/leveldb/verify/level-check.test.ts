@@ -1,0 +1,385 @@
+// Goal: damage to a store's files is found before LevelDB opens them, or costs no more than the newest batches. Method:
+// a small real store with tables and a log; bytes of every file are changed, or the file is cut or removed.
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { crc32c } from '../../../../src/base/bytes/crc32c.js'
+import { nodeDisk } from '../../../../src/platform/fs/disk.js'
+import {
+  checkTable,
+  masked,
+  scanLog,
+} from '../../../../src/platform/leveldb/format/level-format.js'
+import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
+import {
+  BackendCorrupt,
+  checkLevelDirectory,
+  type TableFile,
+} from '../../../../src/platform/leveldb/verify/level-check.js'
+import {
+  type TableCheckOptions,
+  TableChecks,
+  threadsAhead,
+} from '../../../../src/platform/leveldb/verify/table-checks.js'
+import {
+  createTableQueue,
+  verifyQueued,
+} from '../../../../src/platform/leveldb/verify/table-queue.js'
+import type { EngineEntry, KeyValueEngine } from '../../../../src/ports/key-value-engine.js'
+import {
+  type Changes,
+  readLevelFiles,
+  writeLevelFiles,
+} from '../../../simulation/world/level-files.js'
+
+const BATCHES = 24
+const base = join(import.meta.dirname, '../../../.tmp/level-check')
+let parent: string
+let pristine: string
+
+const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
+const promised = (run: (done: (failure: Error | undefined) => void) => void): Promise<void> =>
+  new Promise((resolve, reject) => {
+    run((failure) => (failure === undefined ? resolve() : reject(failure)))
+  })
+
+function open(name: string): Promise<KeyValueEngine> {
+  return new Promise((resolve, reject) => {
+    new LevelEngines(parent).open(name, (failure, engine) =>
+      engine === undefined ? reject(failure) : resolve(engine),
+    )
+  })
+}
+
+/** Batch `n` puts a row of its own and the number n under `last`. */
+async function writeBatch(engine: KeyValueEngine, n: number): Promise<void> {
+  const batch = engine.batch()
+  batch.put(bytesOf(`row${String(n).padStart(3, '0')}`), bytesOf(`${n}`.repeat(400)))
+  batch.put(bytesOf('last'), bytesOf(String(n)))
+  await promised((done) => batch.write({ sync: false }, done))
+}
+
+/** The number of the last batch; throws when the content is not that of all batches up to it. */
+async function lastBatch(name: string): Promise<number> {
+  const engine = await open(name)
+  const iterator = engine.iterator({ start: bytesOf('a'), end: bytesOf('z') })
+  const entries = await new Promise<readonly EngineEntry[]>((resolve, reject) => {
+    iterator.next(1000, (failure, found) =>
+      failure === undefined ? resolve(found) : reject(failure),
+    )
+  })
+  iterator.close()
+  await promised((done) => engine.close(done))
+  const text = new TextDecoder()
+  const found = new Map(entries.map(({ key, value }) => [text.decode(key), text.decode(value)]))
+  const last = Number(found.get('last') ?? 0)
+  expect(found.size).toBe(last === 0 ? 0 : last + 1)
+  for (let n = 1; n <= last; n++) {
+    expect(found.get(`row${String(n).padStart(3, '0')}`)).toBe(`${n}`.repeat(400))
+  }
+  return last
+}
+
+beforeAll(async () => {
+  mkdirSync(base, { recursive: true })
+  parent = mkdtempSync(join(base, 'run-'))
+  pristine = join(parent, 'pristine')
+  for (let n = 1; n <= BATCHES; n++) {
+    const engine = await open('pristine')
+    await writeBatch(engine, n)
+    // Opening again turns the log into a table; the last batches stay in a log.
+    if (n >= BATCHES - 5) for (n++; n <= BATCHES; n++) await writeBatch(engine, n)
+    await promised((done) => engine.close(done))
+  }
+})
+afterAll(() => rmSync(parent, { recursive: true, force: true }))
+
+let copies = 0
+function damaged(damage: (folder: string) => void): string {
+  const name = `copy${copies++}`
+  cpSync(pristine, join(parent, name), { recursive: true })
+  damage(join(parent, name))
+  return name
+}
+
+/** Opens a copy: the number of the last batch, or the file that is complained of. */
+async function outcomeOf(damage: (folder: string) => void): Promise<number | string> {
+  const name = damaged(damage)
+  try {
+    return await lastBatch(name)
+  } catch (error) {
+    if (!(error instanceof BackendCorrupt)) throw error
+    return error.message.replace(/^store: .*\//, '')
+  }
+}
+
+const LIVE_FILE = /^(\d+\.(ldb|log)|CURRENT|MANIFEST-\d+)$/
+const filesOf = (): readonly string[] =>
+  readdirSync(pristine).filter((name) => LIVE_FILE.test(name))
+
+test('a whole store passes, and so do a new one and none', async () => {
+  expect(await outcomeOf(() => undefined)).toBe(BATCHES)
+  expect(filesOf().some((name) => name.endsWith('.ldb'))).toBe(true)
+  expect(filesOf().some((name) => name.endsWith('.log'))).toBe(true)
+  checkLevelDirectory(nodeDisk, join(parent, 'nowhere'))
+  mkdirSync(join(parent, 'empty'))
+  checkLevelDirectory(nodeDisk, join(parent, 'empty'))
+})
+
+test('a changed byte anywhere is refused with file and offset, or costs the newest batches', async () => {
+  const seen = new Set<string>()
+  for (const file of filesOf()) {
+    const { length } = readFileSync(join(pristine, file))
+    for (let at = 0; at < length; at += Math.max(1, Math.floor(length / 12))) {
+      const outcome = await outcomeOf((folder) => {
+        const bytes = readFileSync(join(folder, file))
+        bytes[at] = (bytes[at] as number) ^ 0x41
+        writeFileSync(join(folder, file), bytes)
+      })
+      if (typeof outcome === 'string') expect(outcome).toMatch(/^\S+ at offset \d+: .+/)
+      // A footer has a few bytes that LevelDB does not read.
+      else if (!file.endsWith('.ldb')) expect(outcome).toBeLessThan(BATCHES)
+      else expect(outcome).toBe(BATCHES)
+      seen.add(`${file.replace(/.*\.|-.*/, '')} ${typeof outcome}`)
+    }
+  }
+  expect(seen).toEqual(
+    new Set(['ldb string', 'log number', 'CURRENT string', 'MANIFEST string', ...seenFooter(seen)]),
+  )
+})
+
+/** Whether a byte was changed that LevelDB does not read depends on where the steps fall. */
+const seenFooter = (seen: ReadonlySet<string>): string[] =>
+  seen.has('ldb number') ? ['ldb number'] : []
+
+test('a file that is cut or missing is refused, or costs the newest batches', async () => {
+  for (const file of filesOf()) {
+    const cut = await outcomeOf((folder) => {
+      const bytes = readFileSync(join(folder, file))
+      writeFileSync(join(folder, file), bytes.subarray(0, bytes.length >> 1))
+    })
+    const removed = await outcomeOf((folder) => rmSync(join(folder, file)))
+    for (const outcome of [cut, removed]) {
+      if (typeof outcome === 'string') expect(outcome).toContain(' at offset ')
+      else expect(file).toMatch(/\.log$|MANIFEST/)
+    }
+  }
+})
+
+test('what comes behind a damaged record of a log is cut off and kept', () => {
+  const name = damaged((folder) => {
+    const file = filesOf().find((one) => one.endsWith('.log')) ?? ''
+    const bytes = readFileSync(join(folder, file))
+    bytes[Math.floor(bytes.length / 2)] = 0xee
+    writeFileSync(join(folder, file), bytes)
+    writeFileSync(join(folder, '999999.log'), bytes)
+  })
+  checkLevelDirectory(nodeDisk, join(parent, name))
+  const kept = readdirSync(join(parent, name)).filter((one) => one.endsWith('.broken'))
+  expect(kept).toHaveLength(2)
+  expect(kept).toContain('999999.log.broken')
+  checkLevelDirectory(nodeDisk, join(parent, name))
+  expect(readdirSync(join(parent, name))).toContain(kept[0])
+})
+
+test('a log is set aside when the one before, or the list of files, lacks its end', () => {
+  const changes = (...keys: string[]): Changes => keys.map((key) => [key, bytesOf(key)])
+  const whole = {
+    layers: [changes('a', 'b'), changes('c')],
+    logs: [[changes('d'), changes('e')], [changes('f')]],
+  }
+  const rowsAfter = (damage: (folder: string) => void): string => {
+    const folder = join(parent, `logs${copies++}`)
+    writeLevelFiles(nodeDisk, folder, whole)
+    damage(folder)
+    checkLevelDirectory(nodeDisk, folder)
+    return [...readLevelFiles(nodeDisk, folder).keys()].join('')
+  }
+  const cutInHalf = (path: string): void => {
+    const bytes = readFileSync(path)
+    writeFileSync(path, bytes.subarray(0, bytes.length / 2))
+  }
+  expect(rowsAfter(() => undefined)).toBe('abcdef')
+  // Both records are of one size: the log ends where a record does.
+  expect(rowsAfter((folder) => cutInHalf(join(folder, '000006.log')))).toBe('abcd')
+  expect(rowsAfter((folder) => writeFileSync(join(folder, '000006.log'), ''))).toBe('abc')
+  expect(rowsAfter((folder) => cutInHalf(join(folder, 'MANIFEST-000002')))).toBe('ab')
+})
+
+test('zeros at the end of a log or a manifest are a write that was cut off', async () => {
+  for (const file of filesOf().filter((name) => /\.log$|^MANIFEST/.test(name))) {
+    const outcome = await outcomeOf((folder) => {
+      const bytes = readFileSync(join(folder, file))
+      writeFileSync(join(folder, file), Buffer.concat([bytes, Buffer.alloc(5000)]))
+    })
+    expect(outcome).toBe(BATCHES)
+  }
+})
+
+describe('a large store', () => {
+  const worker = new URL(
+    '../../../../dist/platform/leveldb/verify/level-check-worker.js',
+    import.meta.url,
+  )
+  const program = () => worker
+  const BESIDE = { inlineBytesMax: 0, firstBytesMax: 0 }
+  const FIRST = { inlineBytesMax: 0 }
+  const INLINE = {}
+  const checksOf = (name: string, sizes: Partial<TableCheckOptions>): TableChecks =>
+    new TableChecks({ mark: join(parent, `${name}.mark`), program, ...sizes })
+  const tablesOf = (name: string): readonly TableFile[] =>
+    checkLevelDirectory(nodeDisk, join(parent, name)).tables
+  const flipFirst = (name: string): string => {
+    const path = tablesOf(name)[0]?.path ?? ''
+    const bytes = readFileSync(path)
+    bytes[10] = (bytes[10] as number) ^ 1
+    writeFileSync(path, bytes)
+    return path
+  }
+  const check = async (name: string, sizes: Partial<TableCheckOptions>): Promise<void> => {
+    const checks = checksOf(name, sizes)
+    await checks.begin(join(parent, name), tablesOf(name))
+    await checks.finish()
+  }
+  const DAMAGE = /^store: .*\d+\.ldb at offset 0: block checksum mismatch; replace this member/
+
+  test.each([
+    ['before it is opened', FIRST],
+    ['beside its use when it is very large', BESIDE],
+    [
+      'by the main thread when the threads fail',
+      { ...FIRST, program: () => new URL('file:///none.js') },
+    ],
+  ])('is verified %s', async (_when, sizes) => {
+    const name = damaged(() => undefined)
+    await check(name, sizes)
+    expect(existsSync(join(parent, name, 'unchecked'))).toBe(false)
+    flipFirst(name)
+    await expect(check(name, sizes)).rejects.toThrow(DAMAGE)
+  })
+
+  test('is verified while the log is read, and a table that is not in use does not count', async () => {
+    const name = damaged(() => undefined)
+    const directory = join(parent, name)
+    writeFileSync(join(directory, '999999.ldb'), 'of no use')
+    const checks = checksOf(name, FIRST)
+    checks.ahead(directory)
+    await checks.begin(directory, tablesOf(name))
+    flipFirst(name)
+    const again = checksOf(name, FIRST)
+    again.ahead(directory)
+    await expect(again.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
+    const closed = checksOf(name, FIRST)
+    closed.ahead(directory)
+    await closed.close()
+    await expect(closed.begin(directory, tablesOf(name))).rejects.toThrow('store: closed')
+  })
+
+  test('is verified by threads that began before there was anything else', async () => {
+    const name = damaged(() => undefined)
+    const directory = join(parent, name)
+    const sizes = { program, inlineBytesMax: 0, firstBytesMax: 2 ** 30 }
+    expect(threadsAhead(directory)).toBeUndefined()
+    expect(threadsAhead(directory, { ...sizes, firstBytesMax: 1 })).toBeUndefined()
+    const path = flipFirst(name)
+    const begun = threadsAhead(directory, sizes)
+    const others = tablesOf(name).flatMap((table) => (table.path === path ? [] : [table.path]))
+    expect([...((await begun?.intact) ?? ['none'])].sort()).toEqual(others.sort())
+    const checks = checksOf(name, INLINE)
+    checks.ahead(directory, begun)
+    await expect(checks.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
+  })
+
+  test('has each table verified once by those that share it, whatever was in their buffer', () => {
+    const name = damaged(() => undefined)
+    const sound = tablesOf(name)[0]?.path ?? ''
+    const bytes = readFileSync(sound)
+    const paths = ['a', 'cut', 'missing', 'b', 'c'].map((file) => join(parent, name, file))
+    for (const at of [0, 3, 4]) writeFileSync(paths[at] as string, bytes)
+    writeFileSync(paths[1] as string, bytes.subarray(0, -1))
+    const queue = createTableQueue(paths, false)
+    const [one, other] = [verifyQueued(queue), verifyQueued(queue)]
+    expect([one.next().value, one.next().value, ...other, ...one]).toEqual(
+      [0, 3, 4].map((at) => paths[at]),
+    )
+  })
+
+  test('whose check was cut off is verified as it was before it is opened again', async () => {
+    for (const sizes of [BESIDE, FIRST, INLINE]) {
+      const name = damaged(() => undefined)
+      const directory = join(parent, name)
+      const path = flipFirst(name)
+      const killed = checksOf(name, BESIDE)
+      await killed.begin(directory, tablesOf(name))
+      await killed.close()
+      // LevelDB has written the damaged content anew, with a checksum that is right.
+      rmSync(path)
+      cpSync(join(pristine, basename(path)), path)
+      const next = checksOf(name, sizes)
+      await expect(next.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
+    }
+  })
+
+  test('is verified first where nothing can be linked', async () => {
+    const name = damaged((folder) => writeFileSync(join(folder, 'unchecked'), 'in the way'))
+    flipFirst(name)
+    const checks = checksOf(name, BESIDE)
+    await expect(checks.begin(join(parent, name), tablesOf(name))).rejects.toThrow(DAMAGE)
+  })
+
+  test('that is removed while it is verified ends its check', async () => {
+    const name = damaged(() => undefined)
+    const directory = join(parent, name)
+    const checks = checksOf(name, BESIDE)
+    await checks.begin(directory, tablesOf(name))
+    await checks.cancel(directory)
+    rmSync(directory, { recursive: true })
+    await checks.finish()
+  })
+
+  test('that 0.2.0 found damaged stays refused until it was moved away', async () => {
+    const name = damaged(() => undefined)
+    const mark = join(parent, `${name}.mark`)
+    // A crash may have cut the note off.
+    for (const note of ['', 'store: x.ldb at offset 0: block checksum mismatch\n']) {
+      writeFileSync(mark, note)
+      await expect(check(name, INLINE)).rejects.toThrow(
+        /^store: .*(is damaged|checksum mismatch); replace this member/,
+      )
+    }
+    await checksOf(name, INLINE).begin(join(parent, 'nowhere'), [])
+    await check(name, INLINE)
+  })
+})
+
+test('what only LevelDB finds wrong is refused with what to do', async () => {
+  const folder = join(parent, 'without-next-file')
+  mkdirSync(folder)
+  // The numbers of the log and of the last change, and no number for the next file.
+  const record = Buffer.from([0, 0, 0, 0, 6, 0, 1, 2, 0, 9, 0, 4, 0])
+  record.writeUInt32LE(masked(crc32c(record, 6)), 0)
+  writeFileSync(join(folder, 'MANIFEST-000001'), record)
+  writeFileSync(join(folder, 'CURRENT'), 'MANIFEST-000001\n')
+  await expect(open('without-next-file')).rejects.toThrow(
+    /^store: cannot open .*without-next-file: Corruption: .*; replace this member/,
+  )
+})
+
+test('neither scan throws over garbage', () => {
+  for (const length of [0, 3, 7, 47, 48, 200, 40_000]) {
+    for (const fill of [0, 1, 0xff]) {
+      const bytes = new Uint8Array(length).fill(fill)
+      expect(scanLog(bytes).goodEnd).toBe(0)
+      expect(checkTable(bytes)).toBeDefined()
+    }
+  }
+})

@@ -1,0 +1,97 @@
+// Goal: whatever happens to an output of the log, its writer goes on, and no line is lost without being counted.
+// Method: an output whose disk or reader is played by the test, under fake timers.
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { LogOutput } from '../../../src/platform/log/log-output.js'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const failure = (code: string): Error => Object.assign(new Error(`${code}: it failed`), { code })
+
+/** An output with `room` bytes; beyond them it fails with `code`. */
+function limited(room: number, code: string) {
+  const world = { room, code, text: '', reports: [] as unknown[] }
+  const sink = {
+    isStderr: false,
+    write(bytes: Uint8Array): number {
+      if (world.room === 0) throw failure(world.code)
+      const taken = Math.min(world.room, bytes.length)
+      world.room -= taken
+      world.text += Buffer.from(bytes.subarray(0, taken)).toString()
+      return taken
+    },
+  }
+  const output = new LogOutput(sink, {
+    onStalled: (error) => world.reports.push(error),
+    onResumed: (lines) => world.reports.push(lines),
+  })
+  return { world, output }
+}
+
+test('a full disk is reported once, and all is written when there is room', () => {
+  const { world, output } = limited(6, 'ENOSPC')
+  for (const line of ['one\n', 'two\n', 'three\n']) output.write(line)
+  vi.advanceTimersByTime(10_000)
+  expect(world.text).toBe('one\ntw')
+  expect(world.reports).toEqual(['ENOSPC: it failed'])
+  world.room = 1000
+  vi.advanceTimersByTime(1000)
+  output.write('four\n')
+  expect(world.text).toBe('one\ntwo\nthree\nfour\n')
+  expect(world.reports).toEqual(['ENOSPC: it failed', 0])
+  expect(output.lostLines).toBe(0)
+})
+
+test('lines beyond what may wait are lost, in one gap, and counted', () => {
+  const { world, output } = limited(0, 'EAGAIN')
+  const line = `${'x'.repeat(1023)}\n`
+  for (let n = 0; n < 1024; n++) output.write(line)
+  expect(world.reports).toEqual([])
+  for (let n = 0; n < 5; n++) output.write(line)
+  output.write('short\n')
+  expect(output.lostLines).toBe(6)
+  expect(world.reports).toEqual(['the reader is not keeping up'])
+  world.room = 2 ** 30
+  vi.advanceTimersByTime(100)
+  output.write('after\n')
+  expect(world.reports).toEqual(['the reader is not keeping up', 6])
+  expect(world.text).toBe(`${line.repeat(1024)}after\n`)
+  expect(output.lostLines).toBe(6)
+})
+
+test('a closed pipe never fails the writer', () => {
+  const { world, output } = limited(0, 'EPIPE')
+  output.write('one\n')
+  output.flush()
+  vi.advanceTimersByTime(100_000)
+  output.write('two\n')
+  expect(world.reports).toEqual(['EPIPE: it failed'])
+})
+
+test('a disk that is full on and off is reported once a minute', () => {
+  const { world, output } = limited(0, 'ENOSPC')
+  const stalls = () => world.reports.filter((report) => typeof report === 'string').length
+  for (let second = 0; second < 50; second++) {
+    world.room = second % 2 === 0 ? 0 : 100
+    output.write('line\n')
+    world.room = second % 2 === 0 ? 0 : 100
+    vi.advanceTimersByTime(1000)
+  }
+  expect(stalls()).toBe(1)
+  vi.advanceTimersByTime(60_000)
+  world.room = 0
+  output.write('line\n')
+  expect(stalls()).toBe(2)
+})
+
+test('the end of the process waits for a reader that reads', () => {
+  const { world, output } = limited(0, 'EAGAIN')
+  output.write('last words\n')
+  const wait = vi.spyOn(Atomics, 'wait').mockImplementation(() => {
+    world.room = 100
+    return 'timed-out'
+  })
+  output.flush()
+  expect(world.text).toBe('last words\n')
+  expect(wait).toHaveBeenCalledOnce()
+})

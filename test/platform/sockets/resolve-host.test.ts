@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest'
+import { preferredAddress, resolveHost } from '../../../src/platform/sockets/resolve-host.js'
+
+test('a name with addresses of both families stands for that of IPv4, as to Go', () => {
+  const [first, second] = [
+    { address: '::1', family: 6 },
+    { address: '127.0.0.1', family: 4 },
+  ]
+  expect(preferredAddress([first, second])).toBe('127.0.0.1')
+  expect(preferredAddress([first])).toBe('::1')
+  expect(preferredAddress([])).toBeUndefined()
+})
+
+test('an address stands for itself, localhost for a loopback address', async () => {
+  expect(await resolveHost('fe80::1%lo')).toBe('fe80::1%lo')
+  expect(await resolveHost('localhost')).toMatch(/^(127\.0\.0\.1|::1)$/)
+})

@@ -1,0 +1,90 @@
+// Goal: lists of revoked certificates are read whole, long ones too, and a list that is being written does not count.
+// Method: lists in DER made here, of up to 100,000 entries, in PEM, cut off at each byte, deleted; a certificate beside.
+import { X509Certificate } from 'node:crypto'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { RevocationList, revokedSerials } from '../../../src/platform/tls/revocation-list.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { issue } from './issuer.js'
+
+const base = new URL('../../../.tmp/', import.meta.url).pathname
+let folder = ''
+beforeAll(() => {
+  mkdirSync(base, { recursive: true })
+  folder = mkdtempSync(join(base, 'revoked-'))
+})
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+function element(tag: number, ...parts: readonly Uint8Array[]): Buffer {
+  const content = Buffer.concat(parts)
+  const { length } = content
+  const bytes = [24, 16, 8, 0].map((shift) => (length >>> shift) & 0xff)
+  const head = length < 0x80 ? [tag, length] : [tag, 0x84, ...bytes]
+  return Buffer.concat([Buffer.from(head), content])
+}
+
+const time = element(0x17, Buffer.from('260101000000Z'))
+const algorithm = element(0x30, element(0x06, Buffer.from('2a8648ce3d040302', 'hex')))
+
+const entryOf = (serial: Uint8Array): Buffer => element(0x30, element(2, serial), time)
+
+/** A list of these serial numbers (RFC 5280 5.1); no one looks at its signature. */
+const listOf = (serials: readonly string[]): Buffer =>
+  listWith(Buffer.concat(serials.map((hex) => entryOf(Buffer.from(hex, 'hex')))))
+
+function listWith(entries: Uint8Array): Buffer {
+  const revoked = entries.length === 0 ? [] : [element(0x30, entries)]
+  const issuer = element(0x30)
+  const version = element(2, Buffer.from([1]))
+  const signed = element(0x30, version, algorithm, issuer, time, time, ...revoked, element(0xa0))
+  return element(0x30, signed, algorithm, element(3, Buffer.from([0])))
+}
+
+test('a list of 100,000 is read whole', () => {
+  const first = entryOf(Buffer.from('00100000', 'hex'))
+  const entries = Buffer.alloc(100_000 * first.length, first)
+  const serialAt = first.indexOf('00100000', 0, 'hex')
+  for (let at = 0; at < 100_000; at++)
+    entries.writeUInt32BE(0x100000 + at, at * first.length + serialAt)
+  const revoked = revokedSerials(listWith(entries))
+  expect(revoked.size).toBe(100_000)
+  expect(revoked.has('100000')).toBe(true)
+  expect(revoked.has('1186a0')).toBe(false)
+})
+
+test('a list without entries, and one in PEM', () => {
+  expect(revokedSerials(listOf([])).size).toBe(0)
+  const text = listOf(['01', '00ff']).toString('base64')
+  const pem = `-----BEGIN X509 CRL-----\n${text}\n-----END X509 CRL-----\n`
+  expect([...revokedSerials(Buffer.from(pem))]).toEqual(['01', 'ff'])
+})
+
+test('a list that is cut off is none', () => {
+  const whole = listOf(['0102', '0304'])
+  for (let bytes = 0; bytes < whole.length; bytes++)
+    expect(() => revokedSerials(whole.subarray(0, bytes))).toThrow(Error)
+  expect(() => revokedSerials(Buffer.concat([whole, Buffer.from([0])]))).toThrow('trailing data')
+})
+
+test('the last good list stays in force, and without one every client is refused', async () => {
+  const file = join(folder, 'list')
+  const log = new MemoryLog()
+  const list = new RevocationList(file, log)
+  const one = new X509Certificate((await issue('one', { serial: '0a01' })).cert)
+  const two = new X509Certificate((await issue('two', { serial: '0a02' })).cert)
+  const who = () => [list.problem(one), list.problem(two)]
+  const missing = `open ${file}: no such file or directory`
+  expect(who()).toEqual([missing, missing])
+  expect(log.lines).toHaveLength(1)
+  const revoked = 'transport: certificate serial 0a01 revoked'
+  writeFileSync(file, listOf(['0a01']))
+  expect(who()).toEqual([revoked, undefined])
+  writeFileSync(file, listOf(['0a02', '0a01']).subarray(0, 30))
+  expect(who()).toEqual([revoked, undefined])
+  rmSync(file)
+  expect(who()).toEqual([revoked, undefined])
+  expect(log.lines).toHaveLength(2)
+  writeFileSync(file, listOf([]))
+  expect(who()).toEqual([undefined, undefined])
+})

@@ -1,0 +1,452 @@
+// Goal: a TLS server accepts the clients that Go accepts, and sends the others its alert. Method: an authority with an
+// intermediate one, certificates of many kinds, real handshakes by both versions; the reason in the log and the alert.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { type ConnectionOptions, connect, type Server, type TLSSocket } from 'node:tls'
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
+import { createSecureServer, type Rejection } from '../../../src/platform/tls/secure-server.js'
+import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { type Issued, issue, type Wish } from './issuer.js'
+
+const ANY_USAGE = '2.5.29.37.0'
+const SERVER_USAGE = '1.3.6.1.5.5.7.3.1'
+const CLIENT_USAGE = '1.3.6.1.5.5.7.3.2'
+const KEY_ENCIPHERMENT = 4
+const base = new URL('../../../.tmp/', import.meta.url).pathname
+let folder = ''
+let root: Issued
+let intermediate: Issued
+let certificates: readonly Row[]
+let server: Server | undefined
+const rejections: Rejection[] = []
+
+beforeAll(async () => {
+  mkdirSync(base, { recursive: true })
+  folder = mkdtempSync(join(base, 'secure-server-'))
+  root = await issue('root', { authority: true })
+  intermediate = await issue('intermediate', { authority: true }, root)
+  const own = await issue('server', {}, intermediate)
+  writeFileSync(join(folder, 'server.pem'), own.cert + intermediate.cert)
+  writeFileSync(join(folder, 'server-key.pem'), own.key)
+  writeFileSync(join(folder, 'root.pem'), root.cert)
+  writeFileSync(join(folder, 'intermediate.pem'), intermediate.cert)
+  certificates = await issueRows()
+})
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => {
+  server?.close()
+  rejections.length = 0
+})
+
+const identityWith = (options: Partial<TlsOptions>): TlsIdentity =>
+  new TlsIdentity({
+    certFile: join(folder, 'server.pem'),
+    keyFile: join(folder, 'server-key.pem'),
+    clientCertFile: '',
+    clientKeyFile: '',
+    trustedCaFile: join(folder, 'root.pem'),
+    clientCertAuth: true,
+    minVersion: 'TLS1.2',
+    maxVersion: undefined,
+    cipherSuites: [],
+    skipServerVerification: false,
+    ...options,
+  })
+
+/** Starts a server that greets whom it lets in; returns its port. */
+async function listen(
+  options: Partial<TlsOptions> = {},
+  onSecure = (socket: TLSSocket): unknown => socket.end('hello'),
+): Promise<number> {
+  const started = createSecureServer({
+    identity: identityWith(options),
+    alpnProtocols: ['h2'],
+    handshakeTimeoutMs: 10_000,
+    admit: undefined,
+    onOpen: (socket) => socket.on('error', () => socket.destroy()),
+    onSecure,
+    onRejected: (rejection) => rejections.push(rejection),
+  })
+  server = started
+  await new Promise<void>((resolve) => started.listen(0, '127.0.0.1', resolve))
+  return (started.address() as AddressInfo).port
+}
+
+/** What the client reads, or the number of the alert that it gets instead. */
+function greeted(port: number, options: ConnectionOptions): Promise<string> {
+  return new Promise((resolve) => {
+    let text = ''
+    const socket = connect({
+      port,
+      host: '127.0.0.1',
+      ca: root.cert,
+      ALPNProtocols: ['h2'],
+      ...options,
+    })
+    socket.on('data', (data) => {
+      text += data.toString()
+    })
+    socket.on('error', ({ message }) => {
+      text = /SSL alert number \d+/.exec(message)?.[0] ?? message
+    })
+    // Sent with the handshake's end, as clients of HTTP/2 do.
+    socket.write('PRI')
+    socket.on('close', () => resolve(text))
+  })
+}
+
+const shown = ({ cert, key }: Issued, ...along: readonly Issued[]): ConnectionOptions => ({
+  cert: cert + along.map((one) => one.cert).join(''),
+  key,
+})
+
+type Row = readonly [name: string, answer: string, reason: string, options: ConnectionOptions]
+
+/** What clients show, and `hello` or the alert that they get. */
+async function issueRows(): Promise<readonly Row[]> {
+  const other = await issue('other', { authority: true })
+  const narrow = await issue('narrow', { authority: 0 }, root)
+  const below = await issue('below', { authority: true }, narrow)
+  const bound = await issue('bound', { authority: true, domain: 'example.com' }, root)
+  const plain = await issue('plain', {}, root)
+  const local = { names: [{ type: 'dns', value: 'localhost' }] } as const
+  return [
+    ['plain', 'hello', '', shown(plain)],
+    [
+      'under an authority that is sent along',
+      'hello',
+      '',
+      shown(await issue('a', {}, intermediate), intermediate),
+    ],
+    ['any usage', 'hello', '', shown(await issue('a', { usages: [ANY_USAGE] }, root))],
+    [
+      'any usage under another',
+      'hello',
+      '',
+      shown(await issue('a', { usages: [ANY_USAGE] }, intermediate), intermediate),
+    ],
+    ['usage of clients', 'hello', '', shown(await issue('a', { usages: [CLIENT_USAGE] }, root))],
+    [
+      'for encipherment only',
+      'hello',
+      '',
+      shown(await issue('a', { keyUsage: KEY_ENCIPHERMENT }, root)),
+    ],
+    [
+      'usage of servers',
+      '42',
+      'x509: certificate specifies an incompatible key usage',
+      shown(await issue('a', { usages: [SERVER_USAGE] }, root)),
+    ],
+    [
+      'any usage of a stranger',
+      '48',
+      'x509: certificate signed by unknown authority',
+      shown(await issue('a', { usages: [ANY_USAGE] }, other), other),
+    ],
+    [
+      'any usage, expired',
+      '45',
+      'is after',
+      shown(await issue('a', { usages: [ANY_USAGE], days: [-3, -2] }, root)),
+    ],
+    [
+      'any usage, strange',
+      '42',
+      'x509: unhandled critical extension',
+      shown(await issue('a', { usages: [ANY_USAGE], strange: true }, root)),
+    ],
+    [
+      'any usage, too far below',
+      '42',
+      'x509: too many intermediates',
+      shown(await issue('a', { usages: [ANY_USAGE] }, below), below, narrow),
+    ],
+    [
+      'expired',
+      '45',
+      'x509: certificate has expired or is not yet valid: current time',
+      shown(await issue('a', { days: [-3, -2] }, root)),
+    ],
+    ['not yet valid', '45', 'is before', shown(await issue('a', { days: [2, 3] }, root))],
+    [
+      'a stranger',
+      '48',
+      'x509: certificate signed by unknown authority',
+      shown(await issue('a', {}, other), other),
+    ],
+    [
+      'signed by itself',
+      '48',
+      'x509: certificate signed by unknown authority',
+      shown(await issue('a', {})),
+    ],
+    [
+      'its authority not sent along',
+      '48',
+      'x509: certificate signed by unknown authority',
+      shown(await issue('a', {}, intermediate)),
+    ],
+    [
+      'signed by no authority',
+      '48',
+      'x509: certificate signed by unknown authority',
+      shown(await issue('a', {}, plain), plain),
+    ],
+    [
+      'too far below',
+      '42',
+      'x509: too many intermediates',
+      shown(await issue('a', {}, below), below, narrow),
+    ],
+    [
+      'a name out of bounds',
+      '42',
+      'x509: permitted subtree violation',
+      shown(await issue('a', local, bound), bound),
+    ],
+    [
+      'an extension that no one knows',
+      '42',
+      'x509: unhandled critical extension',
+      shown(await issue('a', { strange: true }, root)),
+    ],
+  ]
+}
+
+const noCertificate = (version: 'TLSv1.2' | 'TLSv1.3'): Row => [
+  'none',
+  version === 'TLSv1.3' ? '116' : '40',
+  "tls: client didn't provide a certificate",
+  {},
+]
+
+describe.each(['TLSv1.2', 'TLSv1.3'] as const)('by %s', (version) => {
+  const by = { minVersion: version, maxVersion: version }
+
+  test('certificates of every kind get in, or their reason', async () => {
+    const port = await listen()
+    const rows = [...certificates, noCertificate(version)]
+    for (const [name, answer, reason, options] of rows) {
+      rejections.length = 0
+      const wanted = answer === 'hello' ? answer : `SSL alert number ${answer}`
+      expect([name, await greeted(port, { ...by, ...options })]).toEqual([name, wanted])
+      expect([name, rejections.length]).toEqual([name, answer === 'hello' ? 0 : 1])
+      if (reason !== '') {
+        expect(rejections[0]).toMatchObject({ address: '127.0.0.1' })
+        expect(rejections[0]?.port).toBeGreaterThan(0)
+        expect(`${name}: ${rejections[0]?.reason}`).toContain(reason)
+      }
+    }
+  })
+
+  test('an intermediate authority is an anchor by itself', async () => {
+    const port = await listen({ trustedCaFile: join(folder, 'intermediate.pem') })
+    const under = await issue('under', {}, intermediate)
+    expect(await greeted(port, { ...by, ...shown(under) })).toBe('hello')
+    const beside = await issue('beside', {}, root)
+    expect(await greeted(port, { ...by, ...shown(beside) })).toBe('SSL alert number 48')
+    const dials = identityWith({ trustedCaFile: join(folder, 'intermediate.pem') }).clientOptions()
+    expect(await greeted(port, { ...dials, ...by, ...shown(under) })).toBe('hello')
+  })
+
+  test('a name that is not allowed is refused', async () => {
+    const port = await listen({ allowedCommonNames: ['one'] })
+    const [one, two] = [await issue('one', {}, root), await issue('two', {}, root)]
+    expect(await greeted(port, { ...by, ...shown(one) })).toBe('hello')
+    expect(await greeted(port, { ...by, ...shown(two) })).toBe('SSL alert number 42')
+    expect(rejections[0]?.reason).toBe('client certificate authentication failed')
+  })
+
+  test('no session is resumed where a certificate is asked for', async () => {
+    const port = await listen()
+    const options = { ...by, ...shown(await issue('one', {}, root)) }
+    const sessions: Buffer[] = []
+    const reused = (session?: Buffer): Promise<boolean> =>
+      new Promise((resolve, reject) => {
+        const socket = connect({
+          port,
+          host: '127.0.0.1',
+          ca: root.cert,
+          ALPNProtocols: ['h2'],
+          ...options,
+          ...(session === undefined ? {} : { session }),
+        })
+        socket.on('session', (given) => sessions.push(given))
+        socket.on('error', reject)
+        let isReused = true
+        socket.on('secureConnect', () => {
+          isReused = socket.isSessionReused()
+        })
+        socket.on('close', () => resolve(isReused))
+        socket.resume()
+      })
+    expect(await reused()).toBe(false)
+    for (const session of [...sessions]) expect(await reused(session)).toBe(false)
+  })
+})
+
+test('no client gets a second handshake, where it could show another certificate', async () => {
+  const port = await listen({}, (socket) => socket.on('data', () => socket.end('hello')))
+  const options = shown(await issue('one', {}, root))
+  const socket = connect({
+    port,
+    host: '127.0.0.1',
+    ca: root.cert,
+    ...options,
+    maxVersion: 'TLSv1.2',
+  })
+  const outcome = await new Promise<string>((resolve) => {
+    socket.on('error', () => resolve('ended'))
+    socket.on('close', () => resolve('ended'))
+    socket.on('secureConnect', () => {
+      socket.renegotiate({}, (error) => resolve(error === null ? 'renegotiated' : 'refused'))
+      socket.write('?')
+    })
+    socket.on('data', () => resolve('refused'))
+  })
+  socket.destroy()
+  expect(outcome).not.toBe('renegotiated')
+})
+
+describe('a server that is dialled', () => {
+  /** What the client reads, or why it went away; and whether its own text arrived. */
+  async function dialled(own: Issued, host = '127.0.0.1'): Promise<readonly [string, boolean]> {
+    writeFileSync(join(folder, 'dialled.pem'), own.cert)
+    writeFileSync(join(folder, 'dialled-key.pem'), own.key)
+    let hasArrived = false
+    const files = {
+      certFile: join(folder, 'dialled.pem'),
+      keyFile: join(folder, 'dialled-key.pem'),
+    }
+    const port = await listen({ ...files, trustedCaFile: '', clientCertAuth: false }, (socket) => {
+      socket.once('data', () => {
+        hasArrived = true
+        socket.end('hello')
+      })
+    })
+    const client = identityWith({})
+    const text = await new Promise<string>((resolve) => {
+      const where = {
+        port,
+        host: '127.0.0.1',
+        ...(host === '127.0.0.1' ? {} : { servername: host }),
+      }
+      const socket = client.connect({ ...where, ...client.clientOptions() })
+      socket.write('secret')
+      socket.once('data', (data) => resolve(data.toString()))
+      socket.once('error', ({ message }) => resolve(message))
+    })
+    server?.close()
+    return [text, hasArrived]
+  }
+
+  test('may have a certificate for any use, and no other fault', async () => {
+    const any = { usages: [ANY_USAGE] }
+    const names = [{ type: 'dns', value: 'a.test' }] as const
+    expect(await dialled(await issue('a', {}, root))).toEqual(['hello', true])
+    expect(await dialled(await issue('a', any, root))).toEqual(['hello', true])
+    expect(await dialled(await issue('a', { ...any, names }, root), 'a.test')).toEqual([
+      ...['hello', true],
+    ])
+    const refused = async (wish: Wish, issuer: Issued | undefined, text: string): Promise<void> => {
+      const [answer, hasArrived] = await dialled(await issue('a', wish, issuer))
+      expect(answer).toContain(text)
+      expect(hasArrived).toBe(false)
+    }
+    await refused({ usages: [CLIENT_USAGE] }, root, 'unsuitable certificate purpose')
+    await refused({ ...any, names }, root, "does not match certificate's altnames")
+    await refused({ names }, root, "does not match certificate's altnames")
+    await refused({ ...any, days: [-3, -2] }, root, 'certificate has expired')
+    await refused(any, undefined, 'certificate')
+    await refused({}, undefined, 'self-signed certificate')
+  })
+})
+
+test('who lasts is closed when its certificate ends (--certificate-recheck-interval)', async () => {
+  const port = await listen({ recheckIntervalMs: 20 }, (socket) => {
+    // Two days later: by then it has ended.
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 2 * 24 * 3_600_000 })
+    socket.write('hello')
+  })
+  try {
+    expect(await greeted(port, shown(await issue('short', {}, root)))).toBe('hello')
+  } finally {
+    vi.useRealTimers()
+  }
+  const reasons = rejections.map(({ reason }) => reason)
+  expect(reasons.join()).toContain('x509: certificate has expired')
+})
+
+test('everybody is welcome where no certificate is asked for', async () => {
+  const port = await listen({ trustedCaFile: '', clientCertAuth: false })
+  expect(await greeted(port, {})).toBe('hello')
+  expect(await greeted(port, shown(await issue('stranger', {})))).toBe('hello')
+})
+
+test('what is no TLS, and who hangs up, has its reason', async () => {
+  const port = await listen()
+  const { connect: connectPlain } = await import('node:net')
+  const ended = (text: string): Promise<void> =>
+    new Promise((resolve) => {
+      const socket = connectPlain(port, '127.0.0.1', () => socket.end(text))
+      socket.on('error', () => undefined)
+      socket.on('close', () => resolve())
+      socket.resume()
+    })
+  await ended('GET / HTTP/1.1\r\n\r\n')
+  await ended('')
+  const wanted = ['tls: first record does not look like a TLS handshake', 'EOF']
+  await expect
+    .poll(() => rejections.map(({ reason }) => reason), { timeout: 15_000 })
+    .toEqual(expect.arrayContaining(wanted))
+})
+
+test('authorities that replace others in their file count for new connections', async () => {
+  const trustedCaFile = join(folder, 'changing.pem')
+  writeFileSync(trustedCaFile, root.cert)
+  const log = new MemoryLog()
+  const port = await listen({ trustedCaFile, log })
+  const next = await issue('next', { authority: true })
+  const [before, after] = [await issue('before', {}, root), await issue('after', {}, next)]
+  const greetings = async () => [
+    await greeted(port, shown(before)),
+    await greeted(port, shown(after)),
+  ]
+  const onlyBefore = ['hello', 'SSL alert number 48']
+  expect(await greetings()).toEqual(onlyBefore)
+  for (const broken of ['', next.cert.slice(0, -40), 'no certificate\n']) {
+    writeFileSync(trustedCaFile, broken)
+    expect(await greetings(), broken).toEqual(onlyBefore)
+  }
+  rmSync(trustedCaFile)
+  expect(await greetings()).toEqual(onlyBefore)
+  expect(log.lines).toHaveLength(1)
+  writeFileSync(trustedCaFile, root.cert + next.cert)
+  expect(await greetings()).toEqual(['hello', 'hello'])
+  writeFileSync(trustedCaFile, next.cert)
+  expect(await greetings()).toEqual(['SSL alert number 48', 'hello'])
+})
+
+test('a client whose authority is not trusted any more may be sent away', async () => {
+  const trustedCaFile = join(folder, 'leaving.pem')
+  writeFileSync(trustedCaFile, root.cert)
+  let onInside = (): void => undefined
+  const inside = new Promise<void>((resolve) => {
+    onInside = resolve
+  })
+  const port = await listen({ trustedCaFile, recheckIntervalMs: 20 }, (socket) => {
+    socket.write('hello')
+    onInside()
+  })
+  const staying = greeted(port, shown(await issue('client', {}, root)))
+  await inside
+  const next = await issue('next', { authority: true })
+  writeFileSync(trustedCaFile, next.cert)
+  expect(await staying).toBe('hello')
+  expect(rejections.map(({ reason }) => reason)).toEqual([
+    'tls: failed to verify certificate: x509: certificate signed by unknown authority',
+  ])
+})

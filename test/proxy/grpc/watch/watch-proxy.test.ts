@@ -1,0 +1,92 @@
+// Goal: watches through the proxy go on after the client has sent its last request, as they do at a member. Method: the
+// proxy's method between a client and a cluster that the test plays.
+import { expect, test } from 'vitest'
+import { revision } from '../../../../src/base/ids.js'
+import type { EtcdClient } from '../../../../src/client/client.js'
+import { Feed } from '../../../../src/client/lease/feed.js'
+import type { RequestListener } from '../../../../src/ports/rpc.js'
+import { KeyNamespace } from '../../../../src/proxy/grpc/upstream/key-namespace.js'
+import { WatchBroadcasts } from '../../../../src/proxy/grpc/watch/watch-broadcasts.js'
+import {
+  type WatchProxyOptions,
+  watchProxyMethod,
+} from '../../../../src/proxy/grpc/watch/watch-proxy.js'
+import { Event, KeyValue } from '../../../../src/wire/mvccpb.js'
+import * as rpc from '../../../../src/wire/rpc.js'
+import { PlayedCall } from '../../../api/v3/played-call.js'
+
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
+/** A watch of the client, whose responses the test makes up. */
+class PlayedWatch {
+  isCancelled = false
+  readonly #responses = new Feed<rpc.WatchResponse>(100)
+  readonly #created: Promise<rpc.WatchResponse>
+  #onCreated: (response: rpc.WatchResponse) => void = () => undefined
+
+  constructor() {
+    this.#created = new Promise((resolve) => {
+      this.#onCreated = resolve
+    })
+  }
+
+  created(): Promise<rpc.WatchResponse> {
+    return this.#created
+  }
+  cancel(): void {
+    this.isCancelled = true
+    this.#responses.end()
+  }
+  [Symbol.asyncIterator](): AsyncIterator<rpc.WatchResponse> {
+    return this.#responses[Symbol.asyncIterator]()
+  }
+  async respond(at: number, init: Parameters<typeof rpc.WatchResponse.create>[0]): Promise<void> {
+    const header = rpc.ResponseHeader.create({ revision: revision(at) })
+    const response = rpc.WatchResponse.create({ ...init, header })
+    if (response.created) this.#onCreated(response)
+    else this.#responses.push(response)
+    await turn()
+  }
+}
+
+/** A watch of `a` through the proxy; the cluster says that it is there, at revision 5. */
+async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] = {}) {
+  const stream = new PlayedWatch()
+  const options = {
+    broadcasts: new WatchBroadcasts({
+      client: { watch: () => stream } as unknown as EtcdClient,
+      namespace: new KeyNamespace(new Uint8Array(0)),
+      metrics: { watchersShared: () => undefined, responsesShared: () => undefined } as never,
+    }),
+    members: { mayRead: () => Promise.resolve() },
+    leader: { guard: () => () => undefined },
+  } as unknown as WatchProxyOptions
+  const method = watchProxyMethod(options) as unknown as {
+    handle: (call: unknown) => RequestListener<rpc.WatchRequest>
+  }
+  const call = new PlayedCall(rpc.WatchResponse)
+  const listener = method.handle(call)
+  const createRequest = rpc.WatchCreateRequest.create({ ...init, key: Buffer.from('a') })
+  listener.onRequest(rpc.WatchRequest.create({ createRequest }))
+  await turn()
+  await stream.respond(5, { created: true })
+  return { call, listener, stream }
+}
+
+test('events go on after the end of the requests, and the member is let go at the cancellation', async () => {
+  const { call, listener, stream } = await watch()
+  listener.onRequestsEnd()
+  await turn()
+  const kv = KeyValue.create({ key: Buffer.from('a'), modRevision: revision(6) })
+  await stream.respond(6, { events: [Event.create({ kv })] })
+  expect([call.ending, call.responses.map(({ events }) => events.length)]).toEqual(['', [0, 1]])
+  expect(stream.isCancelled).toBe(false)
+  call.cancel()
+  expect(stream.isCancelled).toBe(true)
+})
+
+test('a watch that begins later gets no progress before its start', async () => {
+  const { call, stream } = await watch({ startRevision: revision(8), progressNotify: true })
+  for (const at of [6, 7, 8]) await stream.respond(at, {})
+  expect(call.responses.map(({ header }) => header?.revision)).toEqual([5, 8])
+})
