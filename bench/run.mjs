@@ -1,6 +1,6 @@
 /**
  * Benchmarks this server and the newest etcd built by test/external/etcd.sh with the same load
- * generators, and prints the rows of docs/performance.md. Needs h2load, wrk and, for the v2 API,
+ * generators, and prints the rows of docs/reference/benchmarks.md. Needs h2load, wrk and, for the v2 API,
  * /usr/bin/etcd.
  */
 import { existsSync } from 'node:fs'

@@ -1,6 +1,6 @@
 # As kubernetes.yaml, with TLS on both ports: clients use https://etcd-client:2379 and show a certificate of the authority.
 # The secret `etcd-tls` has ca.crt, tls.crt and tls.key. The certificate is for all members, with both extended usages and
-# the names etcd-0.etcd to etcd-4.etcd, etcd-client and localhost: docs/deployment.md has the commands, or cert-manager makes it.
+# the names etcd-0.etcd to etcd-4.etcd, etcd-client and localhost: docs/operate/install.md has the commands, or cert-manager makes it.
 apiVersion: v1
 kind: Service
 metadata:

@@ -119,7 +119,12 @@ test('there are documents', () => {
   expect(documents.map(({ name }) => name)).toEqual(
     expect.arrayContaining([
       ...['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md'],
-      ...['docs/deployment.md', 'docs/configuration.md', 'docs/errors.md', 'docs/performance.md'],
+      ...[
+        'docs/operate/install.md',
+        'docs/reference/configuration.md',
+        'docs/reference/errors.md',
+        'docs/reference/benchmarks.md',
+      ],
     ]),
   )
 })

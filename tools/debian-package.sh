@@ -73,7 +73,7 @@ install -D -m 644 -t "$place/tools/build" "$root/tools/build/code-cache.mjs"
 # The unit uses Debian's names, so that existing settings and data are found. Each start saves a copy of the settings, because
 # purging etcd-server deletes them; postinst then restores them.
 sed -e '1d' \
-  -e 's|^Documentation=.*|Documentation=file:///usr/share/doc/etcd-server-node/docs/deployment.md|' \
+  -e 's|^Documentation=.*|Documentation=file:///usr/share/doc/etcd-server-node/docs/operate/install.md|' \
   -e 's|^Environment=ETCD_DATA_DIR=.*|Environment=DAEMON_ARGS=\nEnvironment=ETCD_NAME=%H\nEnvironment=ETCD_DATA_DIR=/var/lib/etcd-server-node/etcd/default|' \
   -e 's|^ExecStart=.*|ExecStartPre=-+/bin/sh -c "test ! -e /etc/default/etcd \|\| cp -p /etc/default/etcd /var/lib/etcd-server-node/settings"\nExecStart=/usr/bin/etcd $DAEMON_ARGS|' \
   -e '/^StateDirectory/d' \

@@ -1,6 +1,6 @@
 /**
  * File names of backups. The names alone show which files belong together and which are missing, so
- * a directory listing is enough to plan a restore (docs/formats/backups.md).
+ * a directory listing is enough to plan a restore (docs/internals/formats/backups.md).
  */
 
 /** `etcd-MEMBER-TIME.db`: a backend snapshot, in the format of `etcdctl snapshot save`. */

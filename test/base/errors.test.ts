@@ -1,5 +1,5 @@
 // Goal: clients match on our texts and codes, so they are etcd's. Method: the catalogue is held beside the table of
-// the fact sheets when those lie beside this repository, and beside docs/errors.md always.
+// the fact sheets when those lie beside this repository, and beside docs/reference/errors.md always.
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { DaemonError, type ErrorCode, type ErrorDefinition, errors } from '../../src/base/errors.js'
@@ -20,9 +20,9 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
 ]
 
 describe('the catalogue', () => {
-  test('is what docs/errors.md says', () => {
+  test('is what docs/reference/errors.md says', () => {
     const page = errorsPage()
-    expect(golden('docs/errors.md', page)).toBe(page)
+    expect(golden('docs/reference/errors.md', page)).toBe(page)
   })
 
   test('has one code a text, and statuses that gRPC knows', () => {

@@ -21,7 +21,10 @@ test("this project's version is that of its package", () => {
   expect(PROJECT_VERSION).toBe((JSON.parse(manifest) as { version: string }).version)
 })
 
-test.each(['README.md', 'docs/compatibility.md'])('%s names the version of etcd', (page) => {
+test.each([
+  'README.md',
+  'docs/reference/compatibility.md',
+])('%s names the version of etcd', (page) => {
   const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8')
   expect(text).toMatch(/answers as \**etcd \d/)
   const expected = text.replace(/(answers as \**etcd )[\d.]*\d/, `$1${SERVER_VERSION}`)

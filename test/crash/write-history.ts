@@ -4,7 +4,7 @@ import { asLines } from '../simulation/linearizability/as-lines.js'
 import type { HistoryLine } from '../simulation/linearizability/history-file.js'
 import type { ResumingWatcher } from './resuming-watcher.js'
 
-/** Writes what clients did and watchers of a prefix saw from revision 1 on (docs/formats/history.md). */
+/** Writes what clients did and watchers of a prefix saw from revision 1 on (docs/internals/formats/history.md). */
 export function writeHistory(
   path: string,
   seen: {

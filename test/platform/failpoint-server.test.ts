@@ -135,7 +135,7 @@ test('every name stands somewhere in the source, and in the docs', () => {
     .filter((name) => name.endsWith('.ts') && !name.endsWith('base/fault-injection/failpoints.ts'))
     .map((name) => readFileSync(join(root, 'src', name), 'utf8'))
     .join('\n')
-  const docs = readFileSync(join(root, 'docs/testing.md'), 'utf8')
+  const docs = readFileSync(join(root, 'docs/internals/testing.md'), 'utf8')
   for (const name of FAILPOINT_NAMES) {
     expect(source, name).toContain(`'${name}'`)
     expect(docs, name).toContain(`\`${name}\``)

@@ -14,7 +14,7 @@ import { describeWith } from '../interop/support/requirements.js'
 import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
 import { apiVersionOf, downgradeTo, restartAs, untilClusterVersion } from './support/versions.js'
 
-/** The engine keys of the persisted key index start with 0x0e, or 0x0f up to 0.4.0 (docs/formats/backend.md). */
+/** The engine keys of the persisted key index start with 0x0e, or 0x0f up to 0.4.0 (docs/internals/formats/backend.md). */
 const INDEX_KEYS = { gte: Buffer.of(0x0e), lt: Buffer.of(0x10), limit: 1 }
 
 /** Reads a copy, because opening LevelDB would change the directory under test. */

@@ -1,13 +1,15 @@
 /**
  * Runs the commands of the manual as written, in a clean clone, and compares their output with the
- * page. Blocks marked `sh` run; blocks marked `sh example` use addresses that do not exist here. A
- * `text` block after a block is the expected end of its output. Needs git, the npm registry,
- * /usr/bin/etcd, etcdctl, curl, openssl and the default ports. Exits with 1 if a command fails or
- * prints something else.
+ * page. Exits with 1 if a command fails or prints something else.
+ *
+ * A page takes part if it has the line `<!-- run -->`, or `<!-- run with: COMMAND -->` to start a
+ * member on the default ports first. Each page runs in one shell and an empty directory. Blocks
+ * marked `sh` run; blocks marked `sh example` do not. A `text` block right after a block is the
+ * expected end of its output. Needs git, the npm registry, /usr/bin/etcd, curl and openssl.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseCommandLine } from '../lib/command-line.mjs'
@@ -17,17 +19,17 @@ const LIMIT_MS = 240_000
 /** Lines printed from each log of a failed session. They show why a member did not respond. */
 const LOG_LINES = 15
 
-/** Pages that build on each other run in one shell. */
-const SESSIONS = [
-  { pages: ['README.md'], server: 'npm start' },
-  { pages: ['docs/users.md'], server: 'bin/etcd --data-dir users.etcd' },
-  { pages: ['docs/uses.md'], server: 'bin/etcd --data-dir uses.etcd' },
-  { pages: ['docs/deployment.md', 'docs/recovery.md'] },
-  { pages: ['docs/upgrade-from-etcd.md'] },
-]
+const MARKER = /^<!-- run(?: with: (.+))? -->$/m
+const manual = readdirSync(join(root, 'docs'), { recursive: true })
+  .filter((name) => name.endsWith('.md'))
+  .map((name) => `docs/${name}`)
+const SESSIONS = ['README.md', ...manual.sort()].flatMap((page) => {
+  const marker = MARKER.exec(readFileSync(join(root, page), 'utf8'))
+  return marker === null ? [] : [{ page, server: marker[1] }]
+})
 /** The README's block that installs, starts the server and runs the tests. It is skipped. */
 const SET_UP = /^npm ci /
-/** The environment that docs/deployment.md sets up once for all pages. */
+/** The environment that docs/operate/install.md sets up once for all pages. */
 const ENVIRONMENT = 'export PATH=$PWD/bin:$PATH ETCDCTL_API=3'
 const UNTIL_SERVED = 'until curl -sf http://localhost:2379/health > health.log; do sleep 0.5; done'
 
@@ -37,7 +39,7 @@ function blocksOf(page) {
   return fences.flatMap(([, kind, code], at) => {
     if (kind !== 'sh' || SET_UP.test(code)) return []
     const [, nextKind, expected] = fences[at + 1] ?? []
-    return [{ page, code, expected: nextKind === 'text' ? expected : undefined }]
+    return [{ code, expected: nextKind === 'text' ? expected : undefined }]
   })
 }
 
@@ -50,8 +52,8 @@ function logsOf(folder) {
 }
 
 /** Runs one session and returns its failures. */
-async function run({ pages, server }, folder) {
-  const blocks = pages.flatMap(blocksOf)
+async function run({ page, server }, folder) {
+  const blocks = blocksOf(page)
   const script = [
     'set -e',
     ENVIRONMENT,
@@ -78,23 +80,39 @@ async function run({ pages, server }, folder) {
   }
   const read = (name) => readFileSync(join(folder, name), 'utf8')
   if (code !== 0) {
-    const { page, code: commands } = blocks[Number(read('block'))]
+    const { code: commands } = blocks[Number(read('block'))]
     return [`${page}: exited with ${code ?? signal} in\n${commands}${logsOf(folder)}`]
   }
-  return blocks.flatMap(({ page, expected }, at) =>
+  return blocks.flatMap(({ expected }, at) =>
     expected === undefined || read(`printed.${at}`).endsWith(expected)
       ? []
       : [`${page}: printed\n${read(`printed.${at}`)}instead of\n${expected}`],
   )
 }
 
-const { pages: wanted = [] } = parseCommandLine({
+function buildCleanClone(folder) {
+  spawnSync('git', ['clone', '-q', root, folder], { stdio: 'inherit' })
+  const setUp = 'npm ci --ignore-scripts --silent && npm run --silent build'
+  if (spawnSync('bash', ['-c', setUp], { cwd: folder, stdio: 'inherit' }).status !== 0) {
+    throw new Error('the clean clone could not be built')
+  }
+}
+
+function linkCheckout(folder) {
+  const names = ['bin', 'dist', 'examples', 'node_modules', 'tools', 'package.json', 'Procfile']
+  for (const name of names) symlinkSync(join(root, name), join(folder, name))
+}
+
+const { pages: wanted = [], local } = parseCommandLine({
   description:
     'Runs the commands of the manual in a clean clone and compares their output with the pages.',
   usage: '[pages..]',
+  options: {
+    local: { type: 'boolean', describe: 'use the build of this checkout instead of a clean clone' },
+  },
   positionals: {
     pages: {
-      choices: SESSIONS.flatMap(({ pages }) => pages),
+      choices: SESSIONS.map(({ page }) => page),
       describe: 'pages to run; all by default',
     },
   },
@@ -102,11 +120,8 @@ const { pages: wanted = [] } = parseCommandLine({
 const folder = mkdtempSync(join(tmpdir(), 'etcd-docs-'))
 const failures = []
 try {
-  spawnSync('git', ['clone', '-q', root, folder], { stdio: 'inherit' })
-  const setUp = 'npm ci --ignore-scripts --silent && npm run --silent build'
-  if (spawnSync('bash', ['-c', setUp], { cwd: folder, stdio: 'inherit' }).status !== 0) {
-    throw new Error('the clean clone could not be built')
-  }
+  if (local) linkCheckout(folder)
+  else buildCleanClone(folder)
   const built = new Set(readdirSync(folder))
   const runInCleanClone = (session) => {
     for (const name of readdirSync(folder)) {
@@ -115,11 +130,9 @@ try {
     return run(session, folder)
   }
   for (const session of SESSIONS) {
-    if (wanted.length > 0 && !session.pages.some((page) => wanted.includes(page))) continue
+    if (wanted.length > 0 && !wanted.includes(session.page)) continue
     const found = await runInCleanClone(session)
-    process.stdout.write(
-      `${session.pages.join(', ')}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`,
-    )
+    process.stdout.write(`${session.page}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`)
     failures.push(...found)
   }
 } finally {

@@ -67,7 +67,7 @@ const gateRows: readonly string[] = gateEntries.map(([name, gate]) => {
 })
 
 /**
- * Generates docs/configuration.md from the flag table. The table's test checks that the file is up
+ * Generates docs/reference/configuration.md from the flag table. The table's test checks that the file is up
  * to date.
  */
 export function configurationDocument(): string {

@@ -1,4 +1,4 @@
-/** Generates docs/errors.md from the error catalogues. */
+/** Generates docs/reference/errors.md from the error catalogues. */
 import { type ErrorDefinition, errors } from '../../src/base/errors.js'
 import { GRPC_CODES } from '../../src/base/net/grpc-codes.js'
 import { v2AuthErrors } from '../../src/base/v2/auth-errors.js'

@@ -1,4 +1,4 @@
-/** Generates docs/etcdctl.md from the command definitions. */
+/** Generates docs/reference/etcdctl.md from the command definitions. */
 
 import { type Command, type CommandPath, nameOf } from '../../src/cli/command.js'
 import type { Flag } from '../../src/cli/flag.js'

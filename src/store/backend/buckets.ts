@@ -1,7 +1,7 @@
 /**
  * etcd's buckets. An engine key is a one-byte bucket prefix followed by etcd's key. The prefixes
  * are in name order, so a scan of the engine visits the buckets in the order of etcd's Hash.
- * Format: docs/formats/backend.md.
+ * Format: docs/internals/formats/backend.md.
  */
 export const BUCKETS = [
   'alarm',

@@ -1,5 +1,5 @@
 // Goal: what published advisories of etcd let through is refused here. Method: one test for each that is about the rights of
-// users, on a whole member in memory; docs/security.md lists them all, with the tests of the others.
+// users, on a whole member in memory; docs/operate/security.md lists them all, with the tests of the others.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { CalledMethod } from '../../../src/net/grpc/memory-channel.js'
 import * as rpc from '../../../src/wire/rpc.js'

@@ -1,6 +1,6 @@
 // Goal: the table is one truth. Method: every flag is given a second value on the command line, in the
 // environment and in a YAML file, and must mean the same; flags of missing features warn or are refused by name;
-// docs/configuration.md is what tools/generate/config-docs.ts writes.
+// docs/reference/configuration.md is what tools/generate/config-docs.ts writes.
 import { describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
 import { limitationOf } from '../../../src/config/flags/availability.js'
@@ -120,7 +120,7 @@ test('one warning names all settings without effect, one message all that are re
   ).toEqual([])
 })
 
-test('docs/configuration.md is generated from the table', () => {
+test('docs/reference/configuration.md is generated from the table', () => {
   const text = configurationDocument()
-  expect(text).toBe(golden('docs/configuration.md', text))
+  expect(text).toBe(golden('docs/reference/configuration.md', text))
 })

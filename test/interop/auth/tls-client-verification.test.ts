@@ -1,6 +1,6 @@
 // Goal: the same callers get in as with etcd 3.5, but for differences that are meant. Method: members of both kinds with the
 // same settings; certificates of every kind, hosts, users and paths at each of their ports. What differs must be in
-// docs/security.md with its reason, and what is there must differ.
+// docs/operate/security.md with its reason, and what is there must differ.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -14,7 +14,7 @@ import { inviteVisitors, type Visitors } from '../support/scenarios/tls-clients.
 import { until, untilReady } from '../support/until.js'
 
 const KINDS = ['etcd-3.5', 'ours'] as const
-/** What is meant to differ, and its reason in docs/security.md. */
+/** What is meant to differ, and its reason in docs/operate/security.md. */
 const MEANT: readonly Readonly<{ what: RegExp; reason: string }>[] = [
   {
     what: /: cipher ECDHE-ECDSA-AES(128|256)-SHA: etcd 200, here refused$/,
@@ -214,7 +214,7 @@ describeWith(['daemon', 'etcd-3.5'], 'who gets in', () => {
     return given
   }
 
-  test('as on etcd 3.5, but for what docs/security.md says', async () => {
+  test('as on etcd 3.5, but for what docs/operate/security.md says', async () => {
     const all = cases()
     expect(all.length).toBeGreaterThan(200)
     const [theirs, ours] = [await answers('etcd-3.5', all), await answers('ours', all)]
@@ -224,7 +224,7 @@ describeWith(['daemon', 'etcd-3.5'], 'who gets in', () => {
         : [`${setting}, ${side}: ${name}: etcd ${theirs[at]}, here ${ours[at]}`],
     )
     expect(differences.filter((one) => !MEANT.some(({ what }) => what.test(one)))).toEqual([])
-    const page = readFileSync(join(ROOT, 'docs/security.md'), 'utf8')
+    const page = readFileSync(join(ROOT, 'docs/operate/security.md'), 'utf8')
     for (const { what, reason } of MEANT) {
       expect(differences.some((one) => what.test(one)) ? [] : [what, ...differences]).toEqual([])
       expect(page).toContain(reason)

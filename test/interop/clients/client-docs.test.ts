@@ -1,4 +1,4 @@
-// Goal: the examples of docs/client.md are right. Method: they run as they stand there, but for the address of the member,
+// Goal: the examples of docs/develop/client.md are right. Method: they run as they stand there, but for the address of the member,
 // from files inside the package, where Node.js finds the package by its own name.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -37,7 +37,7 @@ describeWith(['daemon'], 'the manual on the client', () => {
       return out
     }
     try {
-      for (const { line, code, printed } of examplesOf('docs/client.md'))
+      for (const { line, code, printed } of examplesOf('docs/develop/client.md'))
         expect([line, await run(code)]).toEqual([line, printed])
     } finally {
       rmSync(folder, { recursive: true, force: true })

@@ -1,4 +1,4 @@
-// Goal: the example of docs/embedding.md is right. Method: it runs as it stands there, from a file inside the package, where
+// Goal: the example of docs/develop/embedding.md is right. Method: it runs as it stands there, from a file inside the package, where
 // Node.js finds the package by its own name.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { describeWith } from '../support/requirements.js'
 
 describeWith(['daemon'], 'the manual on embedding', () => {
   test('has an example that runs', () => {
-    const manual = readFileSync(join(ROOT, 'docs/embedding.md'), 'utf8')
+    const manual = readFileSync(join(ROOT, 'docs/develop/embedding.md'), 'utf8')
     const [, example = ''] = /```js\n(.*?)```/s.exec(manual) ?? []
     mkdirSync(join(ROOT, '.tmp'), { recursive: true })
     const folder = mkdtempSync(join(ROOT, '.tmp', 'embedding-'))

@@ -1,5 +1,5 @@
 // Goal: the console works where members stand: over TLS with a certificate that the member made, and below a path of a proxy;
-// and that certificate is taken by other clients too. Method: one member with --auto-tls, nginx with the lines of docs/console.md
+// and that certificate is taken by other clients too. Method: one member with --auto-tls, nginx with the lines of docs/operate/console.md
 // in front of it, and Chromium, curl, etcdctl and Node.js.
 import type { ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
 // Goal: the console works behind a proxy that asks for a password of its own, while the cluster has users, and the browser never
-// has to ask for the proxy's again. Method: nginx with the lines of docs/console.md and auth_basic. Chromium gets the password
+// has to ask for the proxy's again. Method: nginx with the lines of docs/operate/console.md and auth_basic. Chromium gets the password
 // with the first address only: it has no one to ask when it forgets it.
 import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

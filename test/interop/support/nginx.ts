@@ -5,9 +5,9 @@ import { spawnLogged } from './member-process.js'
 import { freePort } from './ports.js'
 import { placeOf } from './requirements.js'
 
-const DOCS = new URL('../../../docs/console.md', import.meta.url)
+const DOCS = new URL('../../../docs/operate/console.md', import.meta.url)
 
-/** What docs/console.md says to put into nginx's configuration, for the member at `url`. */
+/** What docs/operate/console.md says to put into nginx's configuration, for the member at `url`. */
 export function docsLocation(url: string): string {
   const [, location = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(DOCS, 'utf8')) ?? []
   return location.replace('http://127.0.0.1:2379', url)

@@ -4,7 +4,7 @@ import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 
-/** The first bytes of a body (docs/formats/backend.md). */
+/** The first bytes of a body (docs/internals/formats/backend.md). */
 const MAGIC_BYTES = 8
 /** In front of a record: length of its key and of its value. */
 const HEAD_BYTES = 8

@@ -78,7 +78,7 @@ export class HistoryFileError extends Error {
   override readonly name = 'HistoryFileError'
 }
 
-/** Reads JSON lines (docs/formats/history.md); empty lines are left out. */
+/** Reads JSON lines (docs/internals/formats/history.md); empty lines are left out. */
 export function readHistory(path: string): HistoryLine[] {
   return parseHistory(readFileSync(path, 'utf8'))
 }

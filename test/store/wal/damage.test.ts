@@ -154,7 +154,7 @@ describe('a log with damage', () => {
 
   test('a flipped bit is refused, or no entry and no order of entries changes', async () => {
     const answers = new Map<string, number>()
-    // The format's checksum does not cover a record's type: docs/formats/wal.md says what that can do.
+    // The format's checksum does not cover a record's type: docs/internals/formats/wal.md says what that can do.
     const types = new Set(borders.map((border) => border + 9))
     /** The frame and the fields in front of the data: each of their bits means something else. */
     const isHead = (at: number): boolean =>

@@ -15,7 +15,7 @@ const MARK_MAX = 0xffff_ffff
  * Serializes the key index in key order, with prefix compression within each part. Each key has the
  * length of the shared prefix, its remaining bytes, the number of revisions, the metadata of the
  * newest revision, and the revisions from oldest to newest, with delta-encoded main revisions. A
- * key with many revisions continues in the next parts. Format: docs/formats/backend.md.
+ * key with many revisions continues in the next parts. Format: docs/internals/formats/backend.md.
  *
  * The store may change between two parts; each part has its keys as of the time it is created. The
  * revisions written for one key must have no gap. Revisions that a compaction removes afterwards do
