@@ -1,8 +1,8 @@
 /** Starts and stops the servers under test, ours and etcd, in the same way. */
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { join, resolve } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 
 const root = resolve(import.meta.dirname, '../..')
 const scratch = join(root, '.tmp', 'bench')
@@ -10,9 +10,14 @@ const scratch = join(root, '.tmp', 'bench')
 /** Debian's etcd 3.4, which still has the v2 API. */
 const V2_PROGRAM = '/usr/bin/etcd'
 
-/** The newest etcd that test/external/etcd.sh built. BENCH_PEER names another program, such as an earlier version of ours. */
+const directories = [join(root, '.tmp', 'gobin'), ...(process.env.PATH ?? '').split(delimiter)]
+
+/**
+ * The newest etcd that test/external/etcd.sh built, in .tmp/gobin or on the PATH. BENCH_PEER names
+ * another program, such as an earlier version of ours.
+ */
 const newest = ['3.7', '3.6', '3.5']
-  .map((version) => join(root, '.tmp', 'gobin', `etcd-${version}`))
+  .flatMap((version) => directories.map((directory) => resolve(directory, `etcd-${version}`)))
   .find(existsSync)
 
 function peer(program) {
@@ -83,7 +88,7 @@ export async function startCluster(
   const cluster = names.map((name, at) => `${name}=${peerUrl(at)}`).join(',')
   const startedMs = performance.now()
   const members = names.map((name, at) => {
-    const directory = data ?? join(scratch, `${kind.name}-${process.pid}-${ports[at].client}`)
+    const directory = data ?? join(scratch, `${kind.name}-${process.pid}-port${ports[at].client}`)
     if (!keepData) rmSync(directory, { recursive: true, force: true })
     mkdirSync(scratch, { recursive: true })
     const client = `http://127.0.0.1:${ports[at].client}`
@@ -156,4 +161,11 @@ export function cpuSeconds(pid) {
 export const scratchFile = (name) => {
   mkdirSync(scratch, { recursive: true })
   return join(scratch, name)
+}
+
+/** Removes the data directories and files that the benchmark process `pid` left behind. */
+export function removeScratchOf(pid) {
+  for (const name of readdirSync(scratchFile('')))
+    if (name.split(/[-.]/).includes(String(pid)))
+      rmSync(join(scratch, name), { recursive: true, force: true, maxRetries: 3 })
 }
