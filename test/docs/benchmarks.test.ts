@@ -1,0 +1,73 @@
+// Goal: every published benchmark result comes from bench/results/latest.json. Method: the documents
+// are what tools/generate/benchmarks writes; UPDATE_GOLDEN=1 rewrites them.
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { benchmarkChart } from '../../tools/generate/benchmarks/chart.js'
+import { benchmarksPage, readmeWithBenchmarks } from '../../tools/generate/benchmarks/markdown.js'
+import type { BenchmarkResult, Measurement, Row } from '../../tools/generate/benchmarks/result.js'
+import { golden } from '../config/golden.js'
+
+const read = (path: string): string =>
+  readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
+
+describe('the published result', () => {
+  const published = (): BenchmarkResult => JSON.parse(read('bench/results/latest.json'))
+
+  test.each([
+    ['docs/reference/benchmarks.md', benchmarksPage],
+    ['README.md', readmeWithBenchmarks],
+  ])('is in %s', (path, generate) => {
+    const text = generate(read(path), published())
+    expect(golden(path, text)).toBe(text)
+  })
+
+  test('is in the chart', () => {
+    const chart = benchmarkChart(published())
+    expect(golden('docs/images/benchmarks.svg', chart)).toBe(chart)
+  })
+})
+
+describe('the generator', () => {
+  const row = (name: string, ...measurements: Measurement[]): Row => ({
+    group: 'Group',
+    name,
+    etcdVersion: '3.7.0',
+    durationSeconds: 1,
+    measurements,
+  })
+  const throughput = { name: 'throughput', unit: 'requests/s', better: 'higher' } as const
+  const latency = { name: 'p99 latency', unit: 'ms', better: 'lower' } as const
+  const result: BenchmarkResult = {
+    versions: { product: '1.0.0', etcd: '3.7.0', node: '24.0.0' },
+    machine: { cpu: 'CPU', cores: 2, memoryGiB: 4, os: 'Linux' },
+    date: '2000-01-01T00:00:00.000Z',
+    durationSeconds: 60,
+    rows: [
+      row('Fast', { ...throughput, etcd: 1000, ours: 4000 }, { ...latency, etcd: 2, ours: 1 }),
+      { ...row('Slow', { ...latency, etcd: 1, ours: 4 }), etcdVersion: '3.4.0' },
+      { ...row('Broken'), failure: 'timed out' },
+    ],
+  }
+  const sections = (...names: string[]): string =>
+    names.map((name) => `<!-- ${name} -->\n<!-- /${name} -->\n`).join('')
+  const slowLine = '| Slow (etcd 3.4.0) | p99 latency (ms) | 1 | 4 | 0.25 |'
+
+  test('reports failed rows, and lists exactly the slower cases', () => {
+    const page = benchmarksPage(sections('summary', 'results', 'slower'), result)
+    const [results, slower] = page.split('<!-- slower -->')
+    expect(results).toContain('| Fast | throughput (requests/s) | 1,000 | 4,000 | 4.00 |')
+    expect(results).toContain('"Broken" failed in this run: `timed out`')
+    expect(slower).toContain(slowLine)
+    expect(slower).not.toContain('Fast')
+  })
+
+  test('shows the worst case in the README, and rejects a README without markers', () => {
+    expect(readmeWithBenchmarks(sections('benchmarks'), result)).toContain(slowLine)
+    expect(() => readmeWithBenchmarks('# Title\n', result)).toThrow('<!-- benchmarks -->')
+  })
+
+  test('draws reciprocal ratios as bars of equal length', () => {
+    const bars = [...benchmarkChart(result).matchAll(/<rect x="\d+" y="\d+" width="(\d+)"/g)]
+    expect(bars.map(([, width]) => width)).toEqual(['160', '160'])
+  })
+})
