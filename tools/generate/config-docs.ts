@@ -6,34 +6,34 @@ import {
   yamlPath,
 } from '../../src/config/flags/flag-definition.js'
 import { flagGroups } from '../../src/config/flags/flag-table.js'
-
-const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
+import { cell, generatedNotice, paragraphs, table } from './markdown.js'
 
 const code = (text: string): string => (text === '' ? '' : `\`${cell(text)}\``)
 
 /** Describes what happens when an unsupported setting is used. */
-function lack(shortfall: Limitation | undefined): string {
-  if (shortfall === undefined) return ''
-  const why = shortfall.why.replace(/^./, (first) => first.toUpperCase())
-  return `**${shortfall.effect === 'warns' ? 'Warns' : 'Refuses'}**: ${why}.`
+function limitationText(limitation: Limitation | undefined): string {
+  if (limitation === undefined) return ''
+  const label = limitation.effect === 'warns' ? 'Ignored with a warning' : 'Fails to start'
+  return `**${label}**: ${limitation.why}.`
 }
 
 function effect(flag: FlagDefinition): string {
-  if (flag.kind === 'ignored') return 'Accepted in silence, as by etcd.'
-  return flag.kind === 'removed' ? '**Refuses**, as etcd.' : lack(limitationOf(flag.feature))
+  if (flag.kind === 'ignored') return 'Accepted and ignored, as in etcd.'
+  if (flag.kind === 'removed') return '**Fails to start**, as in etcd.'
+  return limitationText(limitationOf(flag.feature))
 }
 
 /** The versions of etcd that have a flag. */
 function versions({ since, until, own }: FlagDefinition): string {
-  if (since === undefined) return `only here, since ${own}`
-  if (until === undefined) return since === '3.7' ? since : `${since} on`
+  if (since === undefined) return `none (added in ${own})`
+  if (until === undefined) return `${since}+`
   return since === until ? since : `${since} to ${until}`
 }
 
 /** Descriptions of the flags that have no help text in the flag table. */
 const SPECIAL: Readonly<Record<string, string>> = {
   'config-file': 'YAML file to read all settings from.',
-  version: 'Print the version and end.',
+  version: 'Print the version and exit.',
 }
 
 const olderText = (names: readonly string[]): string =>
@@ -45,9 +45,9 @@ const sentences = (...texts: readonly string[]): string =>
     .filter((text) => text !== '')
     .join(' ')
 
-function flagRow(flag: FlagDefinition): string {
+function flagRow(flag: FlagDefinition): readonly string[] {
   const { name, help, differs = '', older = [] } = flag
-  const cells = [
+  return [
     `\`--${name}\``,
     code(flag.shown ?? flag.default),
     flag.variable === 'unread' ? '' : code(environmentName(name)),
@@ -57,71 +57,66 @@ function flagRow(flag: FlagDefinition): string {
     // that use it.
     sentences(help || SPECIAL[name] || '', differs, effect(flag), olderText(older.slice(0, 1))),
   ]
-  return `| ${cells.join(' | ')} |`
 }
 
-const gateRows: readonly string[] = gateEntries.map(([name, gate]) => {
+const gateRows = gateEntries.map(([name, gate]) => {
   const older = gate.older === undefined ? [] : [gate.older]
-  const meaning = sentences(gate.help, lack(limitationOf(gate.feature)), olderText(older))
-  return `| \`${name}\` | ${gate.stage} | ${gate.stage === 'beta'} | ${gate.since} on | ${meaning} |`
+  const about = sentences(gate.help, limitationText(limitationOf(gate.feature)), olderText(older))
+  return [`\`${name}\``, gate.stage, String(gate.stage === 'beta'), `${gate.since}+`, about]
 })
 
-/**
- * Generates docs/reference/configuration.md from the flag table. The table's test checks that the file is up
- * to date.
- */
-export function configurationDocument(): string {
-  const lines = [
+const INTRODUCTION = `This page lists every setting of the \`etcd\` server: its flag, environment variable, configuration file key and default. It covers all server flags of etcd 2.3 and 3.4 to 3.7, and the flags that this server adds.
+
+## Flags, environment variables and the configuration file
+
+You can give a setting in three ways:
+
+- As a flag: \`--name value\` or \`-name=value\`.
+- As an environment variable, such as \`ETCD_NAME\`. It is an error if a flag and its variable have different values.
+- As a key in the YAML file named by \`--config-file\`. With a configuration file, all other flags and variables are ignored.
+
+In the tables below, a file key with a dot stands for nested maps: \`socket-options.reuse-port\` is the key \`reuse-port\` under \`socket-options\`. An empty cell means that the setting has no such variable or key.
+
+Quotes around the value of an environment variable are removed, because \`docker run --env-file\` passes them through. Data, WAL and backup directories and passwords keep their quotes.
+
+Variables that only etcd 2 read, such as \`ETCD_ADDR\`, are ignored with a warning, as in etcd 3, because other programs use the same names. The corresponding flags still work.
+
+## Sizes and durations
+
+Flags and variables accept units and other notations where the meaning is unambiguous. A size in bytes can be written as \`8GiB\` or \`8.589934592e+09\`, and a setting in milliseconds as \`1s\`. If a value is rejected, the error message says what to write instead.
+
+In the configuration file, a duration is either an integer number of nanoseconds, as in etcd, or a string such as \`5s\`.
+
+## Unsupported flags
+
+A few etcd flags request features that this server does not have. The tables mark them in one of two ways:
+
+- **Ignored with a warning**: the member starts without the feature. One line in the server log names all such settings and the reasons. These settings affect neither responses to clients nor stored data.
+- **Fails to start**: the member exits with one message that names all such settings and the reasons.
+
+Both apply only if you set the flag to a value that requests the feature. For example, \`--memory-mlock=false\` causes no warning.
+
+## Older names
+
+etcd 3.6 removed the prefix from most \`--experimental-*\` flags and turned others into [feature gates](#feature-gates). etcd 3.7 accepts only the new names. This server accepts both, as flags, variables, file keys and settings of an [embedded member](../develop/embedding.md). One warning in the server log lists the old names in use and their replacements.
+
+Passing both the old and the new flag for one setting is an error, as in etcd 3.6. If both environment variables are set, the new one takes precedence.`
+
+const FEATURE_GATES = `Enable or disable gates with \`--feature-gates=Name=true,Other=false\`. If you repeat the flag, the lists are combined. \`AllAlpha\` and \`AllBeta\` set all gates of that stage that you do not name individually. The metric \`etcd_server_feature_enabled\` reports the state of every gate.`
+
+const FLAG_COLUMNS = ['Flag', 'Default', 'Variable', 'File key', 'etcd versions', 'Description']
+
+/** Generates docs/reference/configuration.md from the flag table. */
+export const configurationDocument = (): string =>
+  `${paragraphs([
     '# Configuration',
-    '',
-    'Made from the flag table in `src/config`; do not edit. To rewrite it:',
-    '`UPDATE_GOLDEN=1 npx vitest run --project unit test/config/flags/flag-table.test.ts`.',
-    '',
-    'Each setting is a flag (`--name value`, `-name=value`), an environment variable, or a key of the',
-    'YAML file named by `--config-file`; with a file, flags and variables are ignored. A flag and a',
-    'variable that say different things are an error. In the file, durations are whole nanoseconds, as in',
-    'etcd, or texts such as `5s`, and keys with a dot below are nested maps.',
-    '',
-    'Variables that only etcd 2 read, such as `ETCD_ADDR`, are passed over with a warning, as by etcd 3:',
-    'other programs use these names. Their flags work. Quotes around the value of a variable, which',
-    '`docker run --env-file` keeps, are no part of it, except of folders and passwords.',
-    '',
-    'Flags and variables also take numbers that can mean one thing only: `8GiB` and `8.589934592e+09` for',
-    'bytes, `1s` where milliseconds are counted. What is refused is followed by what to write.',
-    '',
-    'The tables have every server flag of etcd 2.3, 3.4, 3.5, 3.6 and 3.7; "in etcd" says which of these have',
-    'it. Where a flag cannot do here what it says:',
-    '',
-    '- **Warns**: the daemon starts and goes on without it. One line of the log names all such settings',
-    '  and the reasons. No answer to a client and no stored byte depends on them.',
-    '- **Refuses**: the daemon does not start. One message names all such settings and the reasons.',
-    '',
-    'It does so only when the flag is given and asks for what is not here: `--memory-mlock=false` does neither.',
-    '',
-    '## Older names',
-    '',
-    'etcd 3.6 gave most `--experimental-*` flags a name without that prefix, and made others',
-    '[feature gates](#feature-gates); etcd 3.7 knows the new names only. Here the old ones work on, as flags,',
-    'variables, keys of the file and settings of an [embedded member](embedding.md). One warning in the log',
-    'names those in use and what to write. An old and a new flag for one setting are refused, as by etcd 3.6;',
-    'of two variables the new one counts.',
-  ]
-  for (const [heading, flags] of flagGroups) {
-    lines.push('', `## ${heading}`, '')
-    lines.push(
-      '| flag | default | environment | file | in etcd | meaning |',
-      '|---|---|---|---|---|---|',
-      ...flags.map(flagRow),
-    )
-  }
-  lines.push('', '## Feature gates', '')
-  lines.push(
-    '`--feature-gates=Name=true,Other=false`; a repeated flag adds to the first. `AllAlpha` and `AllBeta`',
-    'switch all gates of that stage that are not named. The metric `etcd_server_feature_enabled` has them all.',
-    '',
-    '| gate | stage | default | in etcd | meaning |',
-    '|---|---|---|---|---|',
-    ...gateRows,
-  )
-  return `${lines.join('\n')}\n`
-}
+    generatedNotice('config-docs.ts', 'test/config/flags/flag-table.test.ts'),
+    INTRODUCTION,
+    ...flagGroups.flatMap(([heading, flags]) => [
+      `## ${heading}`,
+      table(FLAG_COLUMNS, flags.map(flagRow)),
+    ]),
+    '## Feature gates',
+    FEATURE_GATES,
+    table(['Gate', 'Stage', 'Default', 'etcd versions', 'Description'], gateRows),
+  ])}\n`

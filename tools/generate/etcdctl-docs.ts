@@ -5,50 +5,79 @@ import type { Flag } from '../../src/cli/flag.js'
 import { defaultText, isListed, sortedCommands } from '../../src/cli/usage.js'
 import { etcdctl } from '../../src/cmd/etcdctl/program.js'
 import { GLOBAL_FLAGS } from '../../src/cmd/etcdctl/session/global-flags.js'
+import { cell, generatedNotice, table } from './markdown.js'
+
+/** The exit codes, for this page and the man page. */
+export const EXIT_CODES: readonly (readonly [code: string, meaning: string])[] = [
+  ['0', 'Success.'],
+  ['1', 'The server rejected the request, or a command or flag is unknown.'],
+  ['2', 'The connection or the login failed.'],
+  ['3', 'Standard input could not be parsed.'],
+  ['4', 'The output format or the value of a flag is not supported.'],
+  ['5', 'The server interrupted a watch or a snapshot.'],
+  ['6', 'The doctor command found a current or imminent failure.'],
+  ['128', 'Arguments are missing or conflict with each other.'],
+]
 
 const HEAD = `# etcdctl
 
-Made from the commands in \`src/cmd/etcdctl\`; do not edit. To rewrite it:
-\`UPDATE_GOLDEN=1 npx vitest run --project unit test/cmd/etcdctl/docs.test.ts\`.
+${generatedNotice('etcdctl-docs.ts', 'test/cmd/etcdctl/docs.test.ts')}
 
-Commands, flags, variables, texts and exit codes are those of etcdctl 3.7. It works with members of this project and of etcd 3.4 or later.
-What etcdctl had until 3.5 and \`etcdutl\` has now still works, with a line about that: \`snapshot restore\`, \`snapshot status\` and \`defrag --data-dir\`.
-\`del KEY END\` deletes all keys between the two, and waits two seconds before unless \`--range\` is given.
-\`ETCDCTL_API=2 etcdctl help\` shows the commands of the v2 API, which are those of etcdctl 3.4. Those that only the v2 API has, such as
-\`set\`, \`ls\` and \`cluster-health\`, run without the variable too, also with the global flags and variables of the v3 API.
+\`etcdctl\` is the command-line client. This page lists its commands, flags, environment variables and exit codes.
 
-\`\`\`sh
+It has the commands, flags, variables, output and exit codes of etcd 3.7's \`etcdctl\`, and adds commands such as \`doctor\`, \`top\` and \`shell\`. It works with this server and with etcd 3.4 or later.
+
+## Examples
+
+\`\`\`sh example
 etcdctl put greeting hello
 etcdctl get greeting --print-value-only
 etcdctl --endpoints=host1:2379,host2:2379 endpoint status -w table
 etcdctl watch greeting -- sh -c 'echo $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY'
 etcdctl lock nightly-job ./run-it.sh
-etcdctl top --cluster                    # leader, rates, latencies, sizes, most written prefixes; q quits
-etcdctl shell                            # commands over one connection; Tab completes keys
-source <(etcdctl completion bash)        # also zsh and fish: offers commands, flags and keys
+etcdctl top --cluster    # live leader, rates, latencies, sizes and busiest prefixes; q quits
+etcdctl shell            # runs commands over one connection; Tab completes keys
 \`\`\`
 
-| exit code | meaning |
-|---|---|
-| 0 | done |
-| 1 | a server refused, or a command or flag is unknown; \`lock\` gives the code of its command |
-| 2 | no connection, or the login failed |
-| 3 | standard input was not understood |
-| 4 | the output cannot have this form, or a flag this value |
-| 5 | the server ended a watch, or a snapshot |
-| 6 | \`doctor\` found something that does not work, or soon will not |
-| 128 | arguments are missing or do not go together |
+You can abbreviate a command to any unambiguous prefix: \`etcdctl mem l\` runs \`member list\`.
 
-Each global flag has a variable: \`ETCDCTL_ENDPOINTS\` is \`--endpoints\`. One that says something else than its flag is refused.
-Behind an error of the connection or the login stands what helps. At a terminal, and never in what scripts read, long output goes to
-\`$PAGER\`, other errors name what helps too, and an empty answer names the other API if that has the key.
-A command may be shortened while it stays the only one: \`etcdctl mem l\`. \`HTTPS_PROXY\` and \`NO_PROXY\` count as for
-[programs](client.md#connecting); with the v2 API \`HTTP_PROXY\` counts too, for \`http\` endpoints.
+\`etcdctl del KEY END\` deletes the whole range from \`KEY\` up to \`END\`. As a safeguard, it waits two seconds first unless you pass \`--range\`.
 
-## Global flags
-`
+## Shell completion
 
-const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
+Completion covers commands, flags and keys. Replace \`bash\` with \`zsh\` or \`fish\` for the script of those shells.
+
+\`\`\`sh example
+source <(etcdctl completion bash)
+\`\`\`
+
+## Environment variables
+
+Every global flag has an environment variable, such as \`ETCDCTL_ENDPOINTS\` for \`--endpoints\`. It is an error if a flag and its variable have different values.
+
+\`HTTPS_PROXY\` and \`NO_PROXY\` work as they do for the [Node.js client](../develop/client.md). The v2 commands also use \`HTTP_PROXY\` for \`http\` endpoints.
+
+## Hints and paging
+
+Connection and login errors are followed by a hint on how to fix them. On a terminal, \`etcdctl\` also adds hints to other errors and sends long output to \`$PAGER\`. If a read finds nothing but the key exists in the other API (v2 or v3), it says so. These terminal features never affect the output that scripts read.
+
+## v2 commands
+
+Set \`ETCDCTL_API=2\` to use the [v2 API](v2-api.md). \`ETCDCTL_API=2 etcdctl help\` lists its commands, which are those of \`etcdctl\` 3.4.
+
+Commands that exist only for the v2 API, such as \`set\`, \`ls\` and \`cluster-health\`, also run without the variable. They then accept the global flags and variables of the v3 commands too.
+
+## Commands that moved to etcdutl
+
+\`snapshot restore\`, \`snapshot status\` and \`defrag --data-dir\` were part of \`etcdctl\` up to etcd 3.5. They still work, and print a notice that refers to [etcdutl](etcdutl.md).
+
+## Exit codes
+
+${table(['Code', 'Meaning'], EXIT_CODES)}
+
+\`etcdctl lock\` with a command exits with the exit code of that command.
+
+## Global flags`
 
 function flagTable(flags: readonly Flag[]): string {
   const rows = flags
@@ -58,9 +87,9 @@ function flagTable(flags: readonly Flag[]): string {
       const letter = flag.letter === undefined ? '' : `, \`-${flag.letter}\``
       const preset = defaultText(flag)
       const shown = ['', 'false', '0', '[]'].includes(preset) ? '' : `\`${preset}\``
-      return `| \`--${flag.name}\`${letter} | ${shown} | ${cell(flag.help)} |`
+      return [`\`--${flag.name}\`${letter}`, shown, cell(flag.help)]
     })
-  return ['| flag | default | what it does |', '|---|---|---|', ...rows, ''].join('\n')
+  return `${table(['Flag', 'Default', 'Description'], rows)}\n`
 }
 
 /** The runnable commands, each with its parent commands. */
@@ -80,10 +109,10 @@ function section(place: CommandPath<unknown>): string {
   const path = [...above.map(nameOf), command.use].join(' ')
   const flags = [...(command.flags ?? []), ...above.flatMap(({ sharedFlags = [] }) => sharedFlags)]
   const title = [...above, command].map(nameOf).join(' ')
-  const table = flags.length === 0 ? '' : `\n${flagTable(flags)}`
-  return `\n### ${title}\n\n\`etcdctl ${path}\`\n\n${cell(command.short).replace(/\.?$/, '.')}\n${table}`
+  const flagList = flags.length === 0 ? '' : `\n${flagTable(flags)}`
+  return `\n### ${title}\n\n\`etcdctl ${path}\`\n\n${cell(command.short).replace(/\.?$/, '.')}\n${flagList}`
 }
 
 /** The whole page. */
 export const etcdctlPage = (): string =>
-  `${HEAD}\n${flagTable(GLOBAL_FLAGS)}\n## Commands\n${leaves([etcdctl]).map(section).join('')}`
+  `${HEAD}\n\n${flagTable(GLOBAL_FLAGS)}\n## Commands\n${leaves([etcdctl]).map(section).join('')}`
