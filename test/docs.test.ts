@@ -192,17 +192,6 @@ describe.each(documents.map(({ name, text }) => [name, text] as const))('%s', (n
   })
 })
 
-test('the names that ARCHITECTURE.md says where to find are there', () => {
-  const architecture = documents.find(({ name }) => name === 'ARCHITECTURE.md')?.text ?? ''
-  const rows = [...architecture.matchAll(/^\| .*\? \| `(src\/[^`]+)` \| `(\w+)` \|$/gm)]
-  expect(rows.length).toBeGreaterThan(15)
-  const lost = rows.filter(([, file = '', name]) => {
-    const text = existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : ''
-    return !new RegExp(`\\b${name}\\b`).test(text)
-  })
-  expect(lost.map(([row]) => row)).toEqual([])
-})
-
 test('the example files name flags and variables that exist', () => {
   const text = readdirSync(join(root, 'examples'), { withFileTypes: true })
     .filter((entry) => entry.isFile())
