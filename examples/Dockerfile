@@ -4,9 +4,9 @@ WORKDIR /opt/etcd-server
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
-# Further packages of package.json: @aws-sdk/client-s3 for backups in S3.
+# Optional packages from package.json, such as @aws-sdk/client-s3 for backups to S3.
 ARG PACKAGES=
-# Each program runs once, so that its compiled form is there.
+# Run each program once to generate its V8 code cache.
 RUN npm run build && tools/package/name-node.sh . /usr/local/bin/node \
   && bin/etcdctl version && bin/etcdutl version && chmod -R a+rX dist \
   && node tools/package/program-packages.mjs image/node_modules ${PACKAGES} \
@@ -19,10 +19,10 @@ LABEL org.opencontainers.image.title="etcd-server" \
   org.opencontainers.image.version="0.9.0" \
   org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /opt/etcd-server/image /opt/etcd-server
-# A container that runs as another number, with no name, is in the group root.
+# /data belongs to group 0, which is the group of a container that runs as an arbitrary UID.
 RUN ln -s /opt/etcd-server/bin/etcd /opt/etcd-server/bin/etcdctl /opt/etcd-server/bin/etcdutl /usr/local/bin/ \
   && mkdir -m 770 /data && chown 1000:0 /data
-# The user node, as a number: Kubernetes cannot tell from a name that it is not root.
+# The user node. Kubernetes needs a numeric UID to verify runAsNonRoot.
 USER 1000:1000
 VOLUME /data
 EXPOSE 2379 2380

@@ -1,5 +1,5 @@
 # Three members: docker compose -f examples/docker-compose.yml up
-# One that loses its volume joins again by itself.
+# A member that loses its volume rejoins automatically.
 x-member: &member
   image: etcd-server:0.9.0
   build:

@@ -1,13 +1,13 @@
-# As kubernetes.yaml, with TLS on both ports: clients use https://etcd-client:2379 and show a certificate of the authority.
-# The secret `etcd-tls` has ca.crt, tls.crt and tls.key. The certificate is for all members, with both extended usages and
-# the names etcd-0.etcd to etcd-4.etcd, etcd-client and localhost: docs/operate/install.md has the commands, or cert-manager makes it.
+# Like kubernetes.yaml, with mTLS on both ports. Clients connect to https://etcd-client:2379 with a certificate signed by the CA.
+# The secret `etcd-tls` contains ca.crt, tls.crt and tls.key. All members share the certificate, which needs serverAuth, clientAuth
+# and the names etcd-0.etcd to etcd-4.etcd, etcd-client and localhost. Issue it with cert-manager, or see docs/operate/tls.md.
 apiVersion: v1
 kind: Service
 metadata:
   name: etcd
   labels: { app: etcd }
 spec:
-  # For the members: each has a name, also before it is ready.
+  # Headless service for peers: each pod gets a DNS name, even before it is ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app: etcd }
@@ -21,7 +21,7 @@ metadata:
   name: etcd-client
   labels: { app: etcd }
 spec:
-  # For clients: members that are ready.
+  # Service for clients: routes only to members that are ready.
   selector: { app: etcd }
   ports:
     - { name: client, port: 2379 }
@@ -31,7 +31,7 @@ kind: PodDisruptionBudget
 metadata:
   name: etcd
 spec:
-  # Nodes are drained one after the other.
+  # Node drains evict one member at a time.
   maxUnavailable: 1
   selector:
     matchLabels: { app: etcd }
@@ -44,7 +44,7 @@ metadata:
 spec:
   serviceName: etcd
   replicas: 3
-  # The members found the cluster together.
+  # The initial members must start together to bootstrap the cluster.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: etcd }
@@ -62,7 +62,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
-          # A node that fails takes one member with it.
+          # Spread the members across nodes, so that a node failure affects only one.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
@@ -109,7 +109,7 @@ spec:
           resources:
             requests: { cpu: 200m, memory: 512Mi }
             limits: { memory: 1Gi }
-          # A member that waits for the others lives: it says so on the port for metrics, and gives up by itself after ten minutes.
+          # While it waits for its peers, a member passes /livez on the metrics port. It exits after ten minutes of waiting.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 5

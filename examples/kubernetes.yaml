@@ -1,13 +1,13 @@
-# Three members with a volume each: kubectl apply -f examples/kubernetes.yaml (put the image where your nodes find it).
-# Clients use http://etcd-client:2379. A member that loses its volume joins again by itself; `kubectl scale statefulset etcd
-# --replicas=5` adds members. With TLS: kubernetes-tls.yaml.
+# Three members with a volume each: kubectl apply -f examples/kubernetes.yaml (your nodes must be able to pull the image).
+# Clients connect to http://etcd-client:2379. A member that loses its volume rejoins automatically. To add members, run
+# `kubectl scale statefulset etcd --replicas=5`. For TLS, see kubernetes-tls.yaml.
 apiVersion: v1
 kind: Service
 metadata:
   name: etcd
   labels: { app: etcd }
 spec:
-  # For the members: each has a name, also before it is ready.
+  # Headless service for peers: each pod gets a DNS name, even before it is ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app: etcd }
@@ -21,7 +21,7 @@ metadata:
   name: etcd-client
   labels: { app: etcd }
 spec:
-  # For clients: members that are ready.
+  # Service for clients: routes only to members that are ready.
   selector: { app: etcd }
   ports:
     - { name: client, port: 2379 }
@@ -31,7 +31,7 @@ kind: PodDisruptionBudget
 metadata:
   name: etcd
 spec:
-  # Nodes are drained one after the other.
+  # Node drains evict one member at a time.
   maxUnavailable: 1
   selector:
     matchLabels: { app: etcd }
@@ -44,7 +44,7 @@ metadata:
 spec:
   serviceName: etcd
   replicas: 3
-  # The members found the cluster together.
+  # The initial members must start together to bootstrap the cluster.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: etcd }
@@ -62,7 +62,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
-          # A node that fails takes one member with it.
+          # Spread the members across nodes, so that a node failure affects only one.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
@@ -101,7 +101,7 @@ spec:
           resources:
             requests: { cpu: 200m, memory: 512Mi }
             limits: { memory: 1Gi }
-          # A member that waits for the others lives: it says so on the port for metrics, and gives up by itself after ten minutes.
+          # While it waits for its peers, a member passes /livez on the metrics port. It exits after ten minutes of waiting.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 5

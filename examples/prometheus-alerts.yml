@@ -1,5 +1,5 @@
-# Alerts for a cluster that Prometheus scrapes as job "etcd". They use the series that etcd's own alerts use, so they
-# serve members of etcd too. Thresholds are for disks and networks of one site.
+# Alerts for a cluster that Prometheus scrapes as job "etcd". They use the same metrics as etcd's own alerts, so
+# they also work for members that run etcd. The thresholds assume that all members are in one data center.
 groups:
   - name: etcd
     rules:
