@@ -13,15 +13,14 @@ const DELAYS = ['min', 'max', 'mean', 'p50', 'p90', 'p99']
  */
 export function collectProcessMetrics(register: Registry): void {
   collectDefaultMetrics({ register, eventLoopMonitoringPrecision: SAMPLE_INTERVAL_MS })
-  const lag = register.getSingleMetric('nodejs_eventloop_lag_seconds')
-  const collect: unknown = lag === undefined ? undefined : Reflect.get(lag, 'collect')
-  if (lag === undefined || typeof collect !== 'function') return
-  // This metric's collector updates all the lag gauges.
-  Reflect.set(lag, 'collect', () => {
-    collect.call(lag)
-    for (const name of DELAYS) {
-      const delay = register.getSingleMetric(`nodejs_eventloop_lag_${name}_seconds`)
-      if (delay instanceof Gauge) delay.dec((SAMPLE_INTERVAL_MS - DEFAULT_INTERVAL_MS) / 1000)
-    }
-  })
+  const offsetSeconds = (SAMPLE_INTERVAL_MS - DEFAULT_INTERVAL_MS) / 1000
+  for (const name of DELAYS) {
+    const delay = register.getSingleMetric(`nodejs_eventloop_lag_${name}_seconds`)
+    if (!(delay instanceof Gauge)) continue
+    const set = delay.set.bind(delay)
+    // Without a sample since the last scrape, the collector reports about zero.
+    Reflect.set(delay, 'set', (labels: Record<string, string>, seconds: number) =>
+      set(labels, Math.max(0, seconds - offsetSeconds)),
+    )
+  }
 }

@@ -31,3 +31,9 @@ test('delays of the event loop are those of a process that looks every 10 ms', a
     p99: 0.0199,
   })
 })
+
+test('the event-loop lag is not negative before the first sample', async () => {
+  const registry = new Registry()
+  collectProcessMetrics(registry)
+  expect(await registry.metrics()).not.toMatch(/^nodejs_eventloop_lag_\w+ -/m)
+})
