@@ -40,6 +40,8 @@ const OF_OTHER_PROGRAMS = new Set([
     'interrupt-budget',
     'omit',
     'project',
+    'full',
+    'local',
     'quick',
     'only',
     'short',

@@ -1,6 +1,6 @@
 /**
  * The `go_*` metrics of Go's Prometheus client, filled with the closest Node.js equivalents so that
- * generic Go dashboards work. docs/operate/monitoring.md defines each one.
+ * generic Go dashboards work. docs/reference/metrics.md defines each one.
  */
 import { PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'

@@ -75,7 +75,7 @@ export class KeyHashList {
   #hashes = new Int32Array(HASHES_MIN)
   #count = 0
 
-  /** `start` is from `startOf`. */
+  /** `start` is from `initialHashState`. */
   constructor(start: Int32Array) {
     this.#states.set(start)
   }
