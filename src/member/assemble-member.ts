@@ -19,7 +19,7 @@ import { LinearizableReads } from './linearizable-reads.js'
 import { MemberLifecycle } from './member-lifecycle.js'
 import type { MemberOptions } from './member-options.js'
 import { LatencyRecorder } from './observe/latency-recorder.js'
-import { MemberEvents } from './observe/member-events.js'
+import { LogMessages } from './observe/log-messages.js'
 import type { OnFatal } from './ports.js'
 import { LateHeartbeats } from './raft/late-heartbeats.js'
 import { Leadership } from './raft/leadership.js'
@@ -84,7 +84,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const runState = new RunState()
   const current = new CurrentState(options.state, storage.initialState().confState)
   const leadership = new Leadership(node.basicStatus().softState)
-  const events = new MemberEvents(log, id, settings)
+  const events = new LogMessages(log, id, settings)
   const authEvents = new AuthEvents(log, authObserver)
   const lateHeartbeats = new LateHeartbeats({ tickMs: settings.tickMs, log })
   const times = new LatencyRecorder({ clock, observer, settings, events })

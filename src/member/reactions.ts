@@ -16,7 +16,7 @@ import type { CurrentState } from './current-state.js'
 import type { LeaseKeeper } from './lease/lease-keeper.js'
 import type { LinearizableReads } from './linearizable-reads.js'
 import type { MemberOptions } from './member-options.js'
-import type { MemberEvents } from './observe/member-events.js'
+import type { LogMessages } from './observe/log-messages.js'
 import type { LateHeartbeats } from './raft/late-heartbeats.js'
 import type { Leadership } from './raft/leadership.js'
 import type { RaftLoop } from './raft/raft-loop.js'
@@ -32,7 +32,7 @@ export interface ReactionsOptions
   > {
   readonly current: Pick<CurrentState, 'replace' | 'state'>
   readonly runState: Pick<RunState, 'stop'>
-  readonly events: MemberEvents
+  readonly events: LogMessages
   readonly authEvents: Pick<AuthEvents, 'replaced'>
   readonly leadership: Pick<Leadership, 'expire' | 'isLeader' | 'leaderId' | 'onSoftState'>
   readonly lateHeartbeats: Pick<LateHeartbeats, 'reset'>

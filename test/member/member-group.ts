@@ -10,7 +10,7 @@ import type {
 } from '../../src/member/compose/member-composition.js'
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
-import type { MemberObserver } from '../../src/member/observe/member-observer.js'
+import type { MemberObserver } from '../../src/member/observe/metrics-observer.js'
 import type { LeaderCalls } from '../../src/member/ports.js'
 import type { ProposalOutcome } from '../../src/member/raft/pending-proposals.js'
 import type { PeerEvents, PeerNetwork, SnapshotBody } from '../../src/ports/peer-network.js'

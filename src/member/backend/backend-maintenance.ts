@@ -1,6 +1,6 @@
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
-import type { MemberEvents } from '../observe/member-events.js'
+import type { LogMessages } from '../observe/log-messages.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
@@ -9,7 +9,7 @@ export interface BackendMaintenanceOptions
   extends Pick<MemberOptions, 'clock' | 'every' | 'observer' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
-  readonly events: Pick<MemberEvents, 'defragmented' | 'defragmenting'>
+  readonly events: Pick<LogMessages, 'defragmented' | 'defragmenting'>
   readonly loop: Pick<RaftLoop, 'writeDeferred'>
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
 }

@@ -3,7 +3,7 @@ import type { Revision } from '../../base/ids.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
-import type { MemberEvents } from '../observe/member-events.js'
+import type { LogMessages } from '../observe/log-messages.js'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
 
 interface Waiter {
@@ -14,7 +14,7 @@ interface Waiter {
 export interface CompactorOptions
   extends Pick<MemberOptions, 'clock' | 'observer' | 'scheduler' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
-  readonly events: Pick<MemberEvents, 'compacted'>
+  readonly events: Pick<LogMessages, 'compacted'>
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
 }
 

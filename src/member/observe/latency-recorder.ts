@@ -5,13 +5,13 @@ import { openEntry, type V3Request } from '../../wire/raft-envelope.js'
 import type { TxnRequest } from '../../wire/rpc.js'
 import type { MemberOptions } from '../member-options.js'
 import type { Proposal, ProposalOutcome } from '../raft/pending-proposals.js'
-import type { MemberEvents } from './member-events.js'
-import type { LongWork } from './member-observer.js'
+import type { LogMessages } from './log-messages.js'
+import type { LongWork } from './metrics-observer.js'
 import { rangeResponseText, type ServedRange } from './response-text.js'
 
 export interface LatencyRecorderOptions
   extends Pick<MemberOptions, 'clock' | 'observer' | 'settings'> {
-  readonly events: Pick<MemberEvents, 'failedApply' | 'slowApply' | 'slowRange'>
+  readonly events: Pick<LogMessages, 'failedApply' | 'slowApply' | 'slowRange'>
 }
 
 /** Records latencies for metrics, and logs slow and failed requests. */

@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path'
 import type { Disk, DiskEntry, DiskFile, OpenOptions } from '../../ports/disk.js'
-import type { RetentionPolicy } from './retention-policy.js'
+import type { RetentionPolicy } from './copy-grace-period.js'
 
 /** An empty file still takes a directory entry and an inode. */
 const FILE_BYTES_MIN = 4096

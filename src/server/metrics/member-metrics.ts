@@ -1,7 +1,7 @@
 import type { MetricName } from '../../api/ops/metric-families.js'
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { PlainHistogram } from '../../api/ops/plain-histogram.js'
-import type { LongWork, MemberObserver } from '../../member/observe/member-observer.js'
+import type { LongWork, MemberObserver } from '../../member/observe/metrics-observer.js'
 import type { WatchObserver } from '../../member/watch/watch-observer.js'
 import type { Clock } from '../../ports/clock.js'
 import type { SnapshotFileObserver } from '../../store/snapshot/snapshot-files.js'

@@ -3,7 +3,6 @@ import { logIndex } from '../../base/ids.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
 import { WalSnapshot } from '../../wire/disk-messages.js'
 import { Writer } from '../../wire/writer.js'
-import { LockedSegments } from './locked-segments.js'
 import { alignPreallocation, PREALLOCATION_STEPS_BYTES } from './preallocator.js'
 import { SEGMENT_BYTES } from './record.js'
 import { RecordEncoder } from './record-encoder.js'
@@ -16,6 +15,7 @@ import {
   type WalPosition,
 } from './replay.js'
 import { type SegmentName, segmentName, segmentsAmong, segmentsFrom } from './segment-name.js'
+import { LockedSegments } from './segment-retention.js'
 import { WalError } from './wal-error.js'
 import type { WalOptions } from './wal-options.js'
 

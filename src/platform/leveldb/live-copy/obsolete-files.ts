@@ -1,7 +1,7 @@
 import { linkSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
-import type { RetentionPolicy } from '../../fs/retention-policy.js'
+import type { RetentionPolicy } from '../../fs/copy-grace-period.js'
 import { statPath } from '../../fs/stat-path.js'
 import { setTimeout } from '../../timers.js'
 import { type OpenIterator, openIterator } from '../binding/level-iterator.js'

@@ -28,7 +28,7 @@ const sizeFields = ({ sizeBytes, inUseBytes }: StoreSize): LogFields => ({
 })
 
 /** Logs operational events with etcd's messages, which alerts and runbooks match on. */
-export class MemberEvents {
+export class LogMessages {
   readonly #log: Log
   readonly #id: string
   readonly #warningApplyMs: number

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER, requestId, revision, term } from '../../../src/base/ids.js'
 import type { MemberSettings } from '../../../src/member/member-settings.js'
-import { MemberEvents } from '../../../src/member/observe/member-events.js'
+import { MemberEvents } from '../../../src/member/observe/log-messages.js'
 import type { LogFields } from '../../../src/ports/log.js'
 import { PutRequest, RangeRequest } from '../../../src/wire/rpc.js'
 

@@ -1,8 +1,8 @@
 // Goal: segments that are needed stay locked, and only the others are removed. Method: five empty segments on a disk in memory.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
-import { LockedSegments } from '../../../src/store/wal/locked-segments.js'
 import { segmentName } from '../../../src/store/wal/segment-name.js'
+import { LockedSegments } from '../../../src/store/wal/segment-retention.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { MemoryDisk } from './memory-disk.js'
 
