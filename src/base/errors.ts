@@ -1,7 +1,7 @@
 /**
- * The catalogue of operating errors. The codes are this project's and are stable. Where etcd has the
- * same error, the message is etcd's byte for byte, because official clients match on it. Our own
- * code matches on `code`.
+ * The catalogue of operating errors. The codes are this project's and are stable. Where etcd has
+ * the same error, the message is etcd's byte for byte, because official clients match on it. Our
+ * own code matches on `code`.
  */
 
 /** One kind of failure that an operator or client can encounter. */

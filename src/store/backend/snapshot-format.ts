@@ -1,8 +1,8 @@
 import { WireError } from '../../wire/reader.js'
 
 /**
- * The format in which members send each other the backend (docs/internals/formats/backend.md): a header,
- * records and a trailer. All numbers are little-endian.
+ * The format in which members send each other the backend (docs/internals/formats/backend.md): a
+ * header, records and a trailer. All numbers are little-endian.
  */
 export const SNAPSHOT_MAGIC = new Uint8Array([0x65, 0x74, 0x63, 0x64, 0x6c, 0x76, 0x6c, 0x01])
 /** Each record starts with the key length (u32) and the value length (u32). */

@@ -1,7 +1,8 @@
 /**
- * Framing of WAL records (docs/internals/formats/wal.md). A frame is an 8-byte little-endian length, the
- * record, and zero padding up to a multiple of 8. The low 56 bits of the length hold the record's
- * size. If there is padding, the top byte is 0x80 plus the padding size in its low 3 bits.
+ * Framing of WAL records (docs/internals/formats/wal.md). A frame is an 8-byte little-endian
+ * length, the record, and zero padding up to a multiple of 8. The low 56 bits of the length hold
+ * the record's size. If there is padding, the top byte is 0x80 plus the padding size in its low 3
+ * bits.
  */
 
 /** walpb.Record.type. */

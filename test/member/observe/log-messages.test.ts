@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER, requestId, revision, term } from '../../../src/base/ids.js'
 import type { MemberSettings } from '../../../src/member/member-settings.js'
-import { MemberEvents } from '../../../src/member/observe/log-messages.js'
+import { LogMessages } from '../../../src/member/observe/log-messages.js'
 import type { LogFields } from '../../../src/ports/log.js'
 import { PutRequest, RangeRequest } from '../../../src/wire/rpc.js'
 
@@ -19,7 +19,7 @@ function setup(settings: Partial<MemberSettings> = {}) {
     error: write('error'),
   }
   const given = { quotaBytes: 1_000_000, warningApplyMs: 100, ...settings } as MemberSettings
-  return { lines, events: new MemberEvents(log, memberId(0xabcn), given) }
+  return { lines, events: new LogMessages(log, memberId(0xabcn), given) }
 }
 
 test('the quota in force, or that there is none', () => {
