@@ -33,12 +33,10 @@ describeWith(['daemon'], 'a flood of large puts', () => {
     if (member === undefined) throw new Error('no member')
     const noisy = new V3Client(member.clientUrl)
     // Through the gateway: clients of grpc-js would share one connection, and count as one.
-    const quiet = { count: 0 }
-    const body = JSON.stringify({ key: btoa('quiet') })
-    const put = (): Promise<Response> => {
-      quiet.count++
-      return fetch(`${member.clientUrl}/v3/kv/put`, { method: 'POST', body })
-    }
+    // As transactions, so that the metric of received puts counts only the large ones.
+    const body = JSON.stringify({ success: [{ request_put: { key: btoa('quiet') } }] })
+    const put = (): Promise<Response> =>
+      fetch(`${member.clientUrl}/v3/kv/txn`, { method: 'POST', body })
     await (await put()).text()
     const timer = setInterval(() => put().then((answer) => answer.text(), String), 50)
     end = () => {
@@ -57,23 +55,25 @@ describeWith(['daemon'], 'a flood of large puts', () => {
       const all = { key: 'noisy/', range_end: prefixEnd('noisy/'), count_only: true }
       return Number((await reader.range(all).finally(() => reader.close())).count)
     }
-    return { member, outcomes: Promise.all(puts), count, quiet }
+    return { member, outcomes: Promise.all(puts), count }
   }
 
   test.each([0, 2])('is written whole, with %i client threads', async (threads) => {
-    const { outcomes, count } = await begin([`--client-threads=${threads}`])
+    // The election timeout extends the request timeout, which a busy machine would reach.
+    const flags = [`--client-threads=${threads}`, '--election-timeout=10000']
+    const { outcomes, count } = await begin(flags)
     expect(new Set(await outcomes)).toEqual(new Set(['written']))
     expect(await count()).toBe(PUTS)
   })
 
   test('gets an answer to each put when the member stops', async () => {
-    const { member, outcomes, count, quiet } = await begin([])
+    const { member, outcomes, count } = await begin([])
     // A put that has not arrived is ended by its connection.
     const arrived = async (): Promise<number> => {
       const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text()
       return Number(/^grpc_server_msg_received_total\{.*"Put".*\} (\d+)$/m.exec(metrics)?.[1])
     }
-    await expect.poll(async () => (await arrived()) - quiet.count >= PUTS, WAITING).toBe(true)
+    await expect.poll(arrived, WAITING).toBe(PUTS)
     await member.stop()
     const ended = await outcomes
     expect(ended.filter((outcome) => outcome !== 'written' && outcome !== STOPPED)).toEqual([])
