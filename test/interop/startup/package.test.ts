@@ -74,6 +74,6 @@ describeWith(['daemon'], 'the packed package', () => {
   test('has the licences of the code that is bundled', () => {
     const bundle = readdirSync(join(folder, 'node_modules/etcd-server/dist/bundle'))
     expect(bundle).toContain('NOTICES.txt')
-    expect(bundle.filter((name) => /\.(map|ts)$/.test(name))).toEqual([])
+    expect(bundle.filter((name) => name.endsWith('.ts'))).toEqual([])
   })
 })

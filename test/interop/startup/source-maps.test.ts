@@ -4,9 +4,9 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { temporaryFolder } from './support/cluster.js'
-import { ROOT } from './support/member-process.js'
-import { describeWith } from './support/requirements.js'
+import { temporaryFolder } from '../support/cluster.js'
+import { ROOT } from '../support/member-process.js'
+import { describeWith } from '../support/requirements.js'
 
 /** Prints the stack of each write to standard output. */
 const PRINT_STACK = `const fs = require('node:fs')
@@ -50,6 +50,6 @@ describeWith(['daemon'], 'stack traces with source maps', () => {
       import { builtProgram } from '${ROOT}/dist/platform/built-program.js'
       new Worker(builtProgram('client-thread')).on('error', ({ stack }) => console.error(stack))`
     writeFileSync(join(folder, 'worker.mjs'), script)
-    expect(firstSourceLine(stderrOf(join(folder, 'worker.mjs')))).toContain('toThread')
+    expect(firstSourceLine(stderrOf(join(folder, 'worker.mjs')))).toContain('toWorker')
   })
 })
