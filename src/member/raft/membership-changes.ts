@@ -4,11 +4,11 @@ import { mark } from '../../base/fault-injection/buggify.js'
 import type { MemberId } from '../../base/ids.js'
 import { NO_MEMBER, type RequestId } from '../../base/ids.js'
 import type { ConfChange } from '../../wire/raftpb.js'
+import type { MemberOptions } from '../member-options.js'
+import type { Leadership } from './leadership.js'
 import type { PendingProposals } from './pending-proposals.js'
 import { CANCELLED } from './pending-proposals.js'
-import type { MemberOptions } from '../member-options.js'
 import type { RaftLoop } from './raft-loop.js'
-import type { Leadership } from './leadership.js'
 
 /** Maximum number of pending changes; more are rejected. Raft accepts only one at a time. */
 export const CHANGES_MAX = 100

@@ -4,13 +4,13 @@ import { expect, test } from 'vitest'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { type MemberId, memberId, NO_MEMBER, requestId } from '../../../src/base/ids.js'
 import {
-  PendingProposals,
-  type ProposalOutcome,
-} from '../../../src/member/raft/pending-proposals.js'
-import {
   MembershipChanges,
   type MembershipChangesOptions,
 } from '../../../src/member/raft/membership-changes.js'
+import {
+  PendingProposals,
+  type ProposalOutcome,
+} from '../../../src/member/raft/pending-proposals.js'
 import { optionsWith } from '../options-with.js'
 
 const ID = requestId(1n)
