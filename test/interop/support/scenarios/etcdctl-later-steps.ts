@@ -170,7 +170,12 @@ const later: readonly Step[] = [
     }),
   ),
   ...plain('lock l echo hi', "lock l sh -c 'exit 7'", 'lock l nosuchprogram', 'lock l /no/program'),
-  { line: 'watch -i -w json', stdin: 'watch h\nprogress\n' },
+  {
+    line: 'watch -i -w json',
+    stdin: 'watch h\nprogress\n',
+    // Both programs exit at the end of the input, so the progress response may or may not be printed.
+    mask: [[/^(?:progress notify: \d+|\{"Header":.*)\n/gm, '']],
+  },
   ...['', 'alarm', 'auth', 'check', 'check perf', 'check datascale', 'compaction', 'defrag', 'del']
     .concat(['downgrade', 'downgrade enable', 'elect', 'endpoint', 'endpoint status', 'get'])
     .concat(['lease', 'lease grant', 'lease keep-alive', 'lock', 'make-mirror', 'member'])
