@@ -1,4 +1,5 @@
 import type { ClusterId, LogIndex, MemberId } from '../base/ids.js'
+import type { MemoryBudget } from '../base/scheduling/memory-budget.js'
 import type { AuthObserver } from '../core/auth/v3-auth-state.js'
 import type { MemoryStorage } from '../core/raft/memory-storage.js'
 import type { RawNode } from '../core/raft/raw-node.js'
@@ -62,6 +63,8 @@ export interface MemberOptions {
   readonly onEntryApplied?: ((entry: Entry) => void) | undefined
   /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
+  /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget | undefined
   /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
   readonly collectBeforeAllocating?: ((bytes: number) => void) | undefined
   /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */

@@ -4,6 +4,7 @@ import { startProfiling } from '../api/ops/pprof-routes.js'
 import { LeaderGuard } from '../api/v3/leader-guard.js'
 import { SlowestRequests } from '../api/v3/overview/slowest-requests.js'
 import { invariant } from '../base/invariant.js'
+import { MemoryBudget } from '../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { urlTexts } from '../config/urls/server-url.js'
 import { promoteWhenCaughtUp } from '../join/promotion.js'
@@ -51,7 +52,7 @@ import { allocateDescriptors } from './listeners/descriptor-budget.js'
 import { AutoCompactor } from './maintenance/auto-compactor.js'
 import { CorruptionChecker } from './maintenance/corruption-checker.js'
 import { releaseMemoryWhenIdle } from './memory/idle-release.js'
-import { MemoryGuard, memoryBudget, memoryLimit } from './memory/memory-budget.js'
+import { budgetBytes, cacheSizes, MemoryGuard, memoryLimit } from './memory/memory-limit.js'
 import { AppendTraffic } from './metrics/append-traffic.js'
 import { snapshotFileObserver } from './metrics/member-metrics.js'
 import { MemberOverview } from './overview/member-overview.js'
@@ -125,6 +126,7 @@ export class EtcdServer {
   readonly #closers: Closers
   readonly #clientPort: ClientPort
   readonly #peerPort: PeerPort
+  readonly #memoryBudget: MemoryBudget
   #member: Member | undefined
   /** Undefined if there is no memory limit. */
   #memory: MemoryGuard | undefined
@@ -151,7 +153,17 @@ export class EtcdServer {
       this.#traffic,
       this.#clock,
     ]
-    this.#clientPort = new ClientPort({ config, log, metrics, health, traffic, clock })
+    const memoryBudget = new MemoryBudget(budgetBytes(memoryLimit(config.memoryLimitBytes)))
+    this.#memoryBudget = memoryBudget
+    this.#clientPort = new ClientPort({
+      config,
+      log,
+      metrics,
+      health,
+      traffic,
+      clock,
+      memoryBudget,
+    })
     this.#peerPort = new PeerPort({ config, log, grpc: () => this.#clientPort.grpc })
   }
 
@@ -272,6 +284,7 @@ export class EtcdServer {
       onEnd: (reason, message, cause) => this.#end(reason, message, cause),
       publishBootstrapStatus: (status) => this.#peerPort.publishBootstrapStatus(status),
       peerCallers: () => this.#peerPort.callers.all,
+      memoryBudget: this.#memoryBudget,
       ...this.#watchMemory(),
     }
     const engines = prepareBackend(context, earlyVerification)
@@ -395,7 +408,7 @@ export class EtcdServer {
     this.#memory = guard
     this.#timers.every(MEMORY_SAMPLE_MS, () => guard.sample())
     return {
-      memory: memoryBudget(limitBytes),
+      memory: cacheSizes(limitBytes),
       isShortOfMemory: (bytes) => guard.shouldReject(bytes),
       collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
     }

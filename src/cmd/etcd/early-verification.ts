@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import type { ServerConfig } from '../../config/server-config.js'
 import { threadsAhead } from '../../platform/leveldb/verify/table-checks.js'
 import type { TableThreads } from '../../platform/leveldb/verify/table-threads.js'
-import { memoryBudget, memoryLimit } from '../../server/memory/memory-budget.js'
+import { cacheSizes, memoryLimit } from '../../server/memory/memory-limit.js'
 import { LIVE } from '../../store/backend/engine-names.js'
 
 /**
@@ -14,7 +14,7 @@ export function verifyBackendEarly({
   memoryLimitBytes,
 }: Pick<ServerConfig, 'dataDir' | 'memoryLimitBytes'>): TableThreads | undefined {
   // A thread uses as much memory as a small backend.
-  if (memoryBudget(memoryLimit(memoryLimitBytes)) !== undefined) return undefined
+  if (cacheSizes(memoryLimit(memoryLimitBytes)) !== undefined) return undefined
   try {
     return threadsAhead(join(dataDir, 'member', LIVE))
   } catch {

@@ -1,3 +1,4 @@
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
 import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
@@ -64,6 +65,8 @@ export interface MemberPorts<Network extends PeerNetwork> {
   readonly passwords: Passwords
   /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
+  /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget | undefined
   /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
   readonly collectBeforeAllocating?: ((bytes: number) => void) | undefined
   /** The member failed, or was removed from its cluster. */

@@ -12,6 +12,7 @@ import type { OverviewSource } from '../../api/v3/overview/overview-service.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
 import { DaemonError } from '../../base/errors.js'
 import { goDuration } from '../../base/format/go-duration.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { gateStates } from '../../config/flags/feature-gates.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { isSecure, type ServerUrl, urlTexts } from '../../config/urls/server-url.js'
@@ -33,7 +34,7 @@ import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { warnOfLimits } from '../listeners/limit-warning.js'
 import type { Services } from '../listeners/listener.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
-import { type MemoryGuard, memoryBudget, memoryLimit } from '../memory/memory-budget.js'
+import { cacheSizes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { createOpsSource } from '../metrics/ops-source.js'
 import { feedMetrics, RpcCounts } from '../metrics/server-metrics.js'
@@ -64,6 +65,7 @@ export interface ClientPortOptions {
   readonly health: HealthService
   readonly traffic: AppendTraffic
   readonly clock: Clock
+  readonly memoryBudget: MemoryBudget
 }
 
 /** What the client port needs to serve requests. It exists once the member has started. */
@@ -108,7 +110,7 @@ export class ClientPort {
   constructor(options: ClientPortOptions) {
     this.#options = options
     const { bcryptCost: cost, memoryLimitBytes } = options.config
-    const hasMemory = memoryBudget(memoryLimit(memoryLimitBytes)) === undefined
+    const hasMemory = cacheSizes(memoryLimit(memoryLimitBytes)) === undefined
     this.#passwords = new PasswordThreads({ cost, isKept: () => hasMemory && this.#isAuthEnabled })
     this.#startedMs = options.clock.wallMs()
   }

@@ -1,6 +1,6 @@
 import type { ServerConfig } from '../../config/server-config.js'
 import type { CompositionSettings } from '../../member/compose/member-composition.js'
-import type { MemoryBudget } from '../memory/memory-budget.js'
+import type { CacheSizes } from '../memory/memory-limit.js'
 
 /** Allowance for gRPC overhead on top of the request size limit. */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024
@@ -8,7 +8,7 @@ export const GRPC_OVERHEAD_BYTES = 512 * 1024
 /** Derives the member's settings from the server configuration. */
 export function memberSettingsOf(
   config: ServerConfig,
-  memory: MemoryBudget | undefined,
+  memory: CacheSizes | undefined,
 ): CompositionSettings {
   return {
     logBytesMax: memory?.logBytesMax,

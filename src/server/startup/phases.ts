@@ -1,7 +1,9 @@
 /** The startup phases that create the member: open the WAL, open the backend, restore the state. */
+
 import { join } from 'node:path'
 import type { Metrics } from '../../api/ops/metrics.js'
 import { idToHex, type LogIndex } from '../../base/ids.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { dnsResolver } from '../../config/urls/resolve-host.js'
 import { urlTexts } from '../../config/urls/server-url.js'
@@ -35,7 +37,7 @@ import { type ImportOptions, importEtcdDatabase } from '../datadir/import-databa
 import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
-import type { MemoryBudget } from '../memory/memory-budget.js'
+import type { CacheSizes } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { memberObserver } from '../metrics/member-metrics.js'
 import { peerObserver } from '../metrics/server-metrics.js'
@@ -66,7 +68,8 @@ export interface StartupContext {
   /** Undefined if tracing is disabled. */
   readonly tracer: RequestTracer | undefined
   /** Reduced cache sizes for a small memory limit; undefined means the defaults. */
-  readonly memory: MemoryBudget | undefined
+  readonly memory: CacheSizes | undefined
+  readonly memoryBudget: MemoryBudget
   readonly isShortOfMemory: (bytes: number) => boolean
   readonly collectBeforeAllocating?: (bytes: number) => void
   /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
@@ -226,6 +229,7 @@ export async function restoreMember(
         start,
         settings: memberSettingsOf(config, context.memory),
         ports: {
+          memoryBudget: context.memoryBudget,
           isShortOfMemory: context.isShortOfMemory,
           collectBeforeAllocating: context.collectBeforeAllocating,
           engines,

@@ -1,7 +1,7 @@
 // Goal: what is kept in memory follows the limit, and a member near it takes nothing more. Method: budgets of some limits;
 // the guard with limits far above and below what this process uses.
 import { expect, test } from 'vitest'
-import { MemoryGuard, memoryBudget, memoryLimit } from '../../../src/server/memory/memory-budget.js'
+import { cacheSizes, MemoryGuard, memoryLimit } from '../../../src/server/memory/memory-limit.js'
 
 const MIB = 1024 ** 2
 
@@ -11,12 +11,12 @@ test('a limit that is named counts before that of the container', () => {
 })
 
 test('with a gigabyte or more nothing is smaller than usual', () => {
-  expect(memoryBudget(undefined)).toBeUndefined()
-  expect(memoryBudget(1024 * MIB)).toBeUndefined()
+  expect(cacheSizes(undefined)).toBeUndefined()
+  expect(cacheSizes(1024 * MIB)).toBeUndefined()
 })
 
 test.each([64, 128, 512])('all that is kept fits into %d MiB', (mebibytes) => {
-  const budget = memoryBudget(mebibytes * MIB)
+  const budget = cacheSizes(mebibytes * MIB)
   if (budget === undefined) throw new Error('no budget')
   const { backend, engine, logBytesMax } = budget
   const parts = [...Object.values(backend), engine.cacheBytes, 2 * engine.writeBufferBytes]

@@ -7,6 +7,11 @@ import { collectGarbage } from '../../runtime/garbage-collection.js'
 const MEBIBYTE = 1024 ** 2
 /** From this limit upward, the default cache sizes apply. */
 const ENOUGH_BYTES = 1024 * MEBIBYTE
+/** The anonymous memory of a member without data or clients. */
+const IDLE_PROCESS_BYTES = 48 * MEBIBYTE
+/** The fraction of the remaining memory that the member may hold on behalf of its clients. */
+const BUDGET_SHARE = 1 / 3
+const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 /**
  * Fractions of the limit: writes that add data are rejected above the first, until use falls below
  * the second.
@@ -32,7 +37,7 @@ const REQUEST_MEMORY_FACTOR = 24
 const SAMPLES_BETWEEN_MAJOR = 40
 
 /** The sizes of caches and buffers, bytes. */
-export interface MemoryBudget {
+export interface CacheSizes {
   /** For the backend's rows. */
   readonly backend: {
     readonly batchBytesMax: number
@@ -55,8 +60,14 @@ export function memoryLimit(configuredBytes: number): number | undefined {
   return constrained > 0 && constrained < totalmem() ? constrained : undefined
 }
 
+/** The size of the member's `MemoryBudget`. The remainder is for data, caches and garbage. */
+export function budgetBytes(limitBytes: number | undefined): number {
+  const availableBytes = (limitBytes ?? totalmem()) - IDLE_PROCESS_BYTES
+  return Math.max(BUDGET_BYTES_MIN, Math.floor(availableBytes * BUDGET_SHARE))
+}
+
 /** Scales the cache sizes down to a small limit; undefined means the defaults. */
-export function memoryBudget(limitBytes: number | undefined): MemoryBudget | undefined {
+export function cacheSizes(limitBytes: number | undefined): CacheSizes | undefined {
   if (limitBytes === undefined || limitBytes >= ENOUGH_BYTES) return undefined
   const share = (defaultMebibytes: number): number =>
     Math.max(MEBIBYTE, Math.floor((defaultMebibytes * MEBIBYTE * limitBytes) / ENOUGH_BYTES))
