@@ -3,14 +3,11 @@
 import { createServer } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
-import { findingsOf } from '../../../src/cmd/etcdctl/commands/doctor/doctor.js'
-import type {
-  Examination,
-  Observation,
-} from '../../../src/cmd/etcdctl/commands/doctor/examination.js'
 import { flagsFrom } from '../../../src/cmd/etcdctl/commands/doctor/examine.js'
-import { MemberMetrics } from '../../../src/cmd/etcdctl/commands/doctor/member-metrics.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
+import { findingsOf } from '../../../src/diagnosis/diagnose.js'
+import type { Examination, Observation } from '../../../src/diagnosis/examination.js'
+import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { Member, StatusResponse } from '../../../src/wire/rpc.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
 import { RecordedConsole } from './recorded-console.js'

@@ -1,7 +1,8 @@
 // Goal: `top` says what the metrics say. Method: two pages of a member, a second apart.
 import { expect, test } from 'vitest'
 import { rowOf } from '../../../src/cmd/etcdctl/commands/top/rows.js'
-import { quantileBetween, readMetrics } from '../../../src/cmd/etcdctl/metrics/parse.js'
+import { readMetrics } from '../../../src/cmd/etcdctl/metrics/parse.js'
+import { quantileBetween } from '../../../src/diagnosis/histogram.js'
 import { StatusResponse } from '../../../src/wire/rpc.js'
 
 const page = (puts: number, fast: number, all: number) => `# HELP of something

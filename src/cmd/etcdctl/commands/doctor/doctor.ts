@@ -2,21 +2,11 @@
 import { idToHex } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Printable } from '../../../../cli/printable.js'
+import { findingsOf } from '../../../../diagnosis/diagnose.js'
+import { type Examination, listed, type Observation } from '../../../../diagnosis/examination.js'
+import type { Finding, Severity } from '../../../../diagnosis/finding.js'
 import type { Session } from '../../session/session.js'
-import { checkLatency } from './check-latency.js'
-import { checkMaintenance } from './check-maintenance.js'
-import { checkMembers } from './check-members.js'
-import { checkSpace } from './check-space.js'
-import { type Examination, listed, type Observation } from './examination.js'
 import { examineCluster } from './examine.js'
-import { type Finding, type Severity, worstFirst } from './finding.js'
-
-export const findingsOf = (examination: Examination): readonly Finding[] =>
-  worstFirst(
-    [checkMembers, checkMaintenance, checkSpace, checkLatency].flatMap((check) =>
-      check(examination),
-    ),
-  )
 
 const LABELS: Readonly<Record<Severity, string>> = {
   broken: 'BROKEN',

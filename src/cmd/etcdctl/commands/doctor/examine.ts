@@ -6,12 +6,17 @@ import { splitFlag } from '../../../../cli/flag-parser.js'
 import type { ClientOptions, EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { isSpaceShort } from '../../../../diagnosis/check-space.js'
+import type {
+  Examination,
+  Observation,
+  PrefixSize,
+  ShownFlags,
+} from '../../../../diagnosis/examination.js'
+import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import type { AlarmMember, Member, StatusResponse } from '../../../../wire/rpc.js'
 import { fetchFromMember } from '../../metrics/fetch.js'
 import type { Session } from '../../session/session.js'
-import { isSpaceShort } from './check-space.js'
-import type { Examination, Observation, PrefixSize, ShownFlags } from './examination.js'
-import { MemberMetrics } from './member-metrics.js'
 import { surveyPrefixes } from './prefix-survey.js'
 
 /** A member that does not respond within this time counts as down. */

@@ -4,8 +4,8 @@ import { pathPrefix } from '../../../../base/path-prefix.js'
 import { prefixEnd } from '../../../../base/prefix-end.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { METHODS } from '../../../../client/methods.js'
+import type { PrefixSize } from '../../../../diagnosis/examination.js'
 import { RangeRequest } from '../../../../wire/rpc.js'
-import type { PrefixSize } from './examination.js'
 
 /** Path segments per prefix: `/registry/pods/` has two. */
 const DEPTH = 2

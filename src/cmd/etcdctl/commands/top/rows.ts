@@ -1,7 +1,7 @@
 /** Converts samples to the table cells of `top`. */
 import { humanSize } from '../../../../base/format/human-size.js'
 import { idToHex } from '../../../../base/ids.js'
-import { quantileBetween } from '../../metrics/parse.js'
+import { quantileBetween } from '../../../../diagnosis/histogram.js'
 import type { Sample } from './sample.js'
 
 /** Shown if the member lacks the metric, or if there is only one sample so far. */

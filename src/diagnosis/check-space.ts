@@ -1,5 +1,5 @@
 /** Checks backend size, quota, fragmentation and compaction. */
-import { humanSize } from '../../../../base/format/human-size.js'
+import { humanSize } from '../base/format/human-size.js'
 import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
 

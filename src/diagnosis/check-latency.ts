@@ -1,5 +1,5 @@
 /** Checks disk and network latency, Raft timeouts, leader changes and clock skew. */
-import { goDuration } from '../../../../base/format/go-duration.js'
+import { goDuration } from '../base/format/go-duration.js'
 import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
 

@@ -1,4 +1,4 @@
-import { type Histogram, quantileBetween } from '../../metrics/parse.js'
+import { type Histogram, quantileBetween } from './histogram.js'
 
 interface Sample {
   readonly labels: Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
-import type { MemberId } from '../../../../base/ids.js'
-import type { AlarmMember, Member, StatusResponse } from '../../../../wire/rpc.js'
+import type { MemberId } from '../base/ids.js'
+import type { AlarmMember, Member, StatusResponse } from '../wire/rpc.js'
 import type { MemberMetrics } from './member-metrics.js'
 
 /** The command-line flags of a member by name, as far as it exposes them. */
@@ -33,6 +33,13 @@ export interface PrefixSize {
   readonly bytes: number
 }
 
+/** The global `etcdctl` flags that reach the cluster. */
+export interface Connection {
+  readonly endpoints: readonly string[]
+  /** The TLS flags and the user name, as unquoted words. Never a password or a token. */
+  readonly flags: readonly string[]
+}
+
 /** A cluster at one moment. */
 export interface Examination {
   readonly observations: readonly Observation[]
@@ -42,6 +49,8 @@ export interface Examination {
   /** What could not be checked and why, as full sentences. */
   readonly unseen: readonly string[]
   readonly nowMs: number
+  /** How suggested commands reach the cluster. Default: the members' endpoints, and no flags. */
+  readonly connection?: Connection
 }
 
 export const isVoter = ({ member }: Observation): boolean => !member.isLearner

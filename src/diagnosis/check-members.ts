@@ -1,6 +1,6 @@
 /** Checks membership: reachability, quorum, fault tolerance, replication lag and versions. */
-import { idToHex } from '../../../../base/ids.js'
-import { quorumOf } from '../../../../core/membership/reconfiguration.js'
+import { idToHex } from '../base/ids.js'
+import { quorumOf } from '../core/membership/reconfiguration.js'
 import {
   connectedTo,
   type Examination,

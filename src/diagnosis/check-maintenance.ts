@@ -1,5 +1,5 @@
 /** Checks alarms, certificates, file descriptors, backups and downgrades. */
-import { idToHex } from '../../../../base/ids.js'
+import { idToHex } from '../base/ids.js'
 import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding, Severity } from './finding.js'
 

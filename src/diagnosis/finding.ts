@@ -10,8 +10,10 @@ export interface Finding {
   readonly about: string
   /** The problem and its consequence, as full sentences. */
   readonly what: string
-  /** The command or action that fixes it. */
+  /** The action that fixes it. */
   readonly remedy: string
+  /** Shell commands that carry out the remedy, in order and ready to paste. */
+  readonly commands?: readonly string[]
 }
 
 /** Sorts by severity, most severe first. The sort is stable. */
