@@ -57,6 +57,26 @@ Every global flag has an environment variable, such as \`ETCDCTL_ENDPOINTS\` for
 
 \`HTTPS_PROXY\` and \`NO_PROXY\` work as they do for the [Node.js client](../develop/client.md). The v2 commands also use \`HTTP_PROXY\` for \`http\` endpoints.
 
+## Contexts
+
+A context stores the connection flags of a cluster under a name, so that you do not have to retype them.
+
+\`\`\`sh example
+etcdctl context set prod --endpoints https://m1:2379,https://m2:2379,https://m3:2379 \\
+  --cacert ca.pem --cert client.pem --key client-key.pem --user root
+etcdctl context set dev --endpoints 127.0.0.1:2379
+etcdctl context use dev               # for all later commands; undo with: context use --none
+etcdctl --context prod member list    # for one command; or set ETCDCTL_CONTEXT
+\`\`\`
+
+- Flags and environment variables override the settings of a context.
+- If you pass endpoints that are not in the current context, that context is not applied, so its credentials do not reach another cluster. Add \`--context\` to apply it anyway.
+- A command that can overwrite or delete something first prints the context and its endpoints to standard error, such as \`Using context "dev" (127.0.0.1:2379)\`.
+- A context stores no password. Set \`ETCDCTL_PASSWORD\`, or enter the password at the prompt.
+- \`etcdctl shell\` keeps the context that it started with. The v2 commands use a context's endpoints, TLS files and user.
+
+Contexts are stored in \`etcdctl/contexts.json\` under \`$XDG_CONFIG_HOME\` or \`~/.config\`.
+
 ## Hints and paging
 
 Connection and login errors are followed by a hint on how to fix them. On a terminal, \`etcdctl\` also adds hints to other errors and sends long output to \`$PAGER\`. If a read finds nothing but the key exists in the other API (v2 or v3), it says so. These terminal features never affect the output that scripts read.

@@ -13,6 +13,7 @@ import { moveLeaderCommand } from './commands/cluster/move-leader.js'
 import { completionCommands } from './commands/completion.js'
 import { electCommand } from './commands/concurrency/elect.js'
 import { lockCommand } from './commands/concurrency/lock.js'
+import { contextCommand } from './commands/context.js'
 import { doctorCommand } from './commands/doctor/command.js'
 import { compactionCommand } from './commands/kv/compaction.js'
 import { delCommand } from './commands/kv/del.js'
@@ -43,7 +44,7 @@ const groups = {
   'Concurrency commands': ['elect', 'lock'],
   'Authentication commands': ['auth', 'role', 'user'],
   'Utility commands': ['check', 'completion', 'help', 'make-mirror', 'options', 'version'],
-  [OWN_COMMANDS]: ['capture', 'doctor', 'replay', 'shell', 'tenant', 'top'],
+  [OWN_COMMANDS]: ['capture', 'context', 'doctor', 'replay', 'shell', 'tenant', 'top'],
 }
 
 /** The command tree of `etcdctl`. Suggestions for a mistyped command follow this order. */
@@ -86,6 +87,7 @@ export const etcdctl: Command<Run> = withHelp({
     replayCommand,
     doctorCommand,
     shellCommand,
+    contextCommand,
   ],
 })
 

@@ -7,7 +7,7 @@ import type { Console } from '../../cli/console.js'
 import type { Flag } from '../../cli/flag.js'
 import { splitFlag } from '../../cli/flag-parser.js'
 import { etcdctl } from './program.js'
-import type { Environment } from './session/environment.js'
+import { type Environment, variableOf } from './session/environment.js'
 import { GLOBAL_FLAGS as V3_FLAGS } from './session/global-flags.js'
 import { findFlag, isFlag } from './v2/flag-set.js'
 import { HELP_FLAG } from './v2/help-text.js'
@@ -96,15 +96,18 @@ function v2GlobalArgs(flags: readonly GivenFlag[], environment: Environment): re
   return [
     ...(login === '' ? [] : [`--username=${login}`]),
     ...flags.flatMap(({ name, value }) => {
-      if (name === 'user' || name === 'password') return []
+      if (name === 'user' || name === 'password' || name === 'context') return []
       const renamed = RENAMED.get(name) ?? name
       return [`--${renamed}${value === undefined ? '' : `=${value}`}`]
     }),
   ]
 }
 
-function variablesOf(environment: Environment): Environment {
+function variablesOf(flags: readonly GivenFlag[], environment: Environment): Environment {
   const all: Record<string, string | undefined> = { ...environment }
+  for (const { name, value } of flags) {
+    if (name === 'context' || name === 'password') all[variableOf(name)] = value
+  }
   for (const [newer, older] of VARIABLES) all[older] ??= all[newer]
   return all
 }
@@ -123,5 +126,6 @@ export async function runOnlyV2(
   const isInV2 = etcdctlV2.commands?.some((command) => nameOf(command) === topic) === true
   const isInV3 = etcdctl.commands?.some((command) => nameOf(command) === topic) === true
   if (!isInV2 || isInV3) return undefined
-  return runV2([...v2GlobalArgs(flags, environment), ...words], variablesOf(environment), console)
+  const variables = variablesOf(flags, environment)
+  return runV2([...v2GlobalArgs(flags, environment), ...words], variables, console)
 }

@@ -15,7 +15,7 @@ const NEWEST = ETCDCTL_37
 /** What this program has beside that of etcd: lines of help, and of what helps against an error. */
 const ADDED = [
   /\n\nCommands that etcd's etcdctl does not have(?:\n {2}.*)+/g,
-  /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--timestamps).*\n/gm,
+  /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--timestamps| {6}--context ).*\n/gm,
 ]
 /** Go asks \`stty\` to hide what is typed, which has its own word where no one types. */
 const STTY = /^stty: .*\n/gm

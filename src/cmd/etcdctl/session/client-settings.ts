@@ -85,7 +85,7 @@ async function discoveredEndpoints(
  * templates print around a list. Lists with a unix socket are split at commas only, because a
  * socket path may contain those characters.
  */
-function namedEndpoints(flags: FlagValues): readonly string[] {
+export function namedEndpoints(flags: FlagValues): readonly string[] {
   const all = flags.list('endpoints').join(',')
   if (/(?:^|,)\s*unixs?:/i.test(all)) return flags.list('endpoints').map((one) => one.trim())
   return all

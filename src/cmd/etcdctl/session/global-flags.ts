@@ -52,5 +52,6 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
     'max-recv-bytes',
     'client-side response receive limit in bytes (if 0, it defaults to "math.MaxInt32")',
   ),
+  textFlag('context', 'name of the context to use (see "etcdctl context")'),
   textFlag('discovery-srv-name', 'service name to query when using DNS discovery'),
 ]

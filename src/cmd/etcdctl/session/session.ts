@@ -1,5 +1,11 @@
 import { failureText } from '../../../base/failure-text.js'
-import { type Command, type CommandPath, inheritedFlags } from '../../../cli/command.js'
+import {
+  type Command,
+  type CommandPath,
+  commandAt,
+  inheritedFlags,
+  nameOf,
+} from '../../../cli/command.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import type { Console } from '../../../cli/console.js'
 import type { FlagValues } from '../../../cli/flag.js'
@@ -12,6 +18,7 @@ import type { CalledMethod } from '../../../net/grpc/memory-channel.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import type { Log, LogFields } from '../../../ports/log.js'
 import { clientSettings } from './client-settings.js'
+import { applyContext, contextNotice } from './context.js'
 import { applyVariables, type Environment, variableOf } from './environment.js'
 import type { LastAttempt } from './error-hints.js'
 
@@ -34,7 +41,7 @@ export interface SessionOptions {
   readonly environment: Environment
   /** Creates clients. Default: they connect over the network. */
   readonly connect?: ((options: ClientOptions) => EtcdClient) | undefined
-  /** Sets the global flags that were not given. Default: from the environment. */
+  /** Sets the global flags that were not given. Default: from the environment and context. */
   readonly applyDefaults?: ((flags: FlagValues) => void) | undefined
 }
 
@@ -104,14 +111,19 @@ export class Session {
       this.log(level, message, { 'environment-variable': variable })
       if (level === 'fatal') throw new CommandFailure('')
     }
+    if (applyDefaults === undefined) applyContext(this.flags, this.environment)
+    const context = this.flags.text('context')
     if (this.flags.isOn('debug')) {
       for (const { name, type } of flags) {
+        if (name === 'context' && context === '') continue
         this.console.err(`${variableOf(name)}=${this.flags.shown(name, type)}\n`)
       }
     }
     const settings = await clientSettings(this.flags, this.console)
     this.#lastAttempt = { attempt: '', endpoints: settings.endpoints }
     this.#form = outputFormatOf(this.flags)
+    const command = nameOf(commandAt(this.#commandPath))
+    this.console.err(contextNotice(command, context, settings.endpoints.join(',')))
     return settings
   }
 

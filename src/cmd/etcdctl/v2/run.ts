@@ -1,11 +1,13 @@
 /** `ETCDCTL_API=2 etcdctl`. */
 import { SERVER_VERSION } from '../../../base/version.js'
 import { nameOf } from '../../../cli/command.js'
+import { CommandFailure } from '../../../cli/command-failure.js'
 import { type Console, ProcessConsole } from '../../../cli/console.js'
 import type { Flag, FlagValues } from '../../../cli/flag.js'
 import { UsageError } from '../../../cli/flag-parser.js'
 import type { Environment } from '../session/environment.js'
 import { usageFailure, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
+import { withContext } from './context.js'
 import { DuplicateFlagError, flagsFirst, readFlags } from './flag-set.js'
 import { commandHelp, HELP_FLAG, programHelp } from './help-text.js'
 import { etcdctlV2, GLOBAL_FLAGS } from './program.js'
@@ -65,7 +67,7 @@ class Run {
     })
     if (read.values.isOn('help')) this.#console.out(help)
     else if (isGroup) await this.choose({ path, group: command, help }, read.args)
-    else await command.run?.(this.#session(read))
+    else await command.run?.(withContext(this.#session(read), nameOf(command)))
   }
 
   #session({ values, args }: ReturnType<typeof readFlags>): V2Session {
@@ -123,8 +125,9 @@ export async function runV2(
     }
     return V2_EXIT.ok
   } catch (error) {
-    if (!(error instanceof V2Exit)) throw error
-    console.err(error.message)
-    return error.exitCode
+    const exit = error instanceof CommandFailure ? usageFailure(error.message) : error
+    if (!(exit instanceof V2Exit)) throw error
+    console.err(exit.message)
+    return exit.exitCode
   }
 }

@@ -6,6 +6,7 @@ import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Console } from '../../../../cli/console.js'
 import type { FlagValues } from '../../../../cli/flag.js'
 import { hasOpenQuote, wordsOfLine } from '../../arguments/go-unquote.js'
+import { applyContext } from '../../session/context.js'
 import { GLOBAL_FLAGS } from '../../session/global-flags.js'
 import { runCommandLine } from '../../session/run.js'
 import type { Session, Settings } from '../../session/session.js'
@@ -21,9 +22,16 @@ const EXIT_COMMANDS: ReadonlySet<string | undefined> = new Set(['exit', 'quit'])
 /** The conventional exit code after SIGINT. */
 const INTERRUPTED_CODE = 130
 
-/** Passes the shell's global flags and credentials to a command that does not set its own. */
-function inheritGlobalFlags(shell: FlagValues, { user, password }: Settings) {
+/**
+ * Passes the shell's global flags and credentials to a command that does not set its own. A command
+ * that names another context inherits nothing.
+ */
+function inheritGlobalFlags({ flags: shell, environment }: Session, { user, password }: Settings) {
   return (flags: FlagValues): void => {
+    if (flags.isGiven('context') && flags.text('context') !== shell.text('context')) {
+      applyContext(flags, environment)
+      return
+    }
     if (!flags.isGiven('user') && !flags.isGiven('password') && user !== undefined) {
       flags.give('user', user)
       flags.give('password', password ?? '')
@@ -46,7 +54,7 @@ class Shell {
   constructor(session: Session, settings: Settings) {
     this.#session = session
     this.#settings = settings
-    this.#applyDefaults = inheritGlobalFlags(session.flags, settings)
+    this.#applyDefaults = inheritGlobalFlags(session, settings)
   }
 
   /** Runs one line and returns its exit code, or undefined to exit the shell. */
