@@ -51,6 +51,7 @@ import { withBoundPorts } from './listeners/bound-urls.js'
 import { allocateDescriptors } from './listeners/descriptor-budget.js'
 import { AutoCompactor } from './maintenance/auto-compactor.js'
 import { CorruptionChecker } from './maintenance/corruption-checker.js'
+import { feedBudgetMetrics, warnOfRejections } from './memory/budget-metrics.js'
 import { releaseMemoryWhenIdle } from './memory/idle-release.js'
 import { budgetBytes, cacheSizes, MemoryGuard, memoryLimit } from './memory/memory-limit.js'
 import { AppendTraffic } from './metrics/append-traffic.js'
@@ -155,6 +156,7 @@ export class EtcdServer {
     ]
     const memoryBudget = new MemoryBudget(budgetBytes(memoryLimit(config.memoryLimitBytes)))
     this.#memoryBudget = memoryBudget
+    feedBudgetMetrics(metrics, memoryBudget)
     this.#clientPort = new ClientPort({
       config,
       log,
@@ -402,11 +404,17 @@ export class EtcdServer {
   }
 
   #watchMemory(): Pick<StartupContext, 'memory' | 'isShortOfMemory' | 'collectBeforeAllocating'> {
+    const budget = this.#memoryBudget
+    warnOfRejections(budget, this.#log, this.#timers)
     const limitBytes = memoryLimit(this.#config.memoryLimitBytes)
     if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
     const guard = new MemoryGuard(limitBytes, this.#log)
     this.#memory = guard
-    this.#timers.every(MEMORY_SAMPLE_MS, () => guard.sample())
+    if (guard.isSmall) budget.onGarbage = (bytes) => guard.recordTraffic(bytes)
+    this.#timers.every(MEMORY_SAMPLE_MS, () => {
+      guard.sample()
+      budget.setPressure(guard.isUnderPressure)
+    })
     return {
       memory: cacheSizes(limitBytes),
       isShortOfMemory: (bytes) => guard.shouldReject(bytes),

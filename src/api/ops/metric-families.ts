@@ -67,6 +67,12 @@ export const FAMILIES = {
   etcd_server_authentications_delayed_total: counter(
     'Login attempts that were delayed because of earlier wrong passwords.',
   ),
+  etcd_server_memory_budget_bytes: gauge('Memory that the member may hold for its clients.'),
+  etcd_server_memory_reserved_bytes: gauge('Memory reserved from the memory budget.', ['use']),
+  etcd_server_memory_rejections_total: counter(
+    'Requests and connections that were rejected because the memory budget was exhausted.',
+    ['use'],
+  ),
   etcd_server_audit_lines_lost_total: counter('Audit log lines that could not be written.'),
   etcd_server_trace_spans_total: counter(
     'Spans that were exported, or dropped because the trace collector was unreachable or slow.',

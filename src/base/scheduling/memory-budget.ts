@@ -11,6 +11,8 @@ export const MEMORY_USES = [
   'watches',
   'events',
   'captures',
+  'waiters',
+  'output',
 ] as const
 export type MemoryUse = (typeof MEMORY_USES)[number]
 
@@ -21,39 +23,80 @@ export type MemoryUse = (typeof MEMORY_USES)[number]
  */
 const FREE_BYTES_MULTIPLE = 2
 
-const zeroPerUse = (): Record<MemoryUse, number> =>
-  Object.fromEntries(MEMORY_USES.map((use) => [use, 0])) as Record<MemoryUse, number>
+/** Uses that last as long as a client wants. They get less while the process is short of memory. */
+const LONG_LIVED: ReadonlySet<MemoryUse> = new Set(['connections', 'streams', 'watches', 'waiters'])
+const SHARE_UNDER_PRESSURE = 1 / 8
 
-/** The memory that a member holds on behalf of its clients. Reserve bytes before holding them. */
+// Each thread has a row of counters: the bytes of each use, its rejections, and all bytes.
+const COLUMN_OF = Object.fromEntries(MEMORY_USES.map((use, at) => [use, at])) as Readonly<
+  Record<MemoryUse, number>
+>
+const REJECTIONS = MEMORY_USES.length
+const TOTAL = 2 * MEMORY_USES.length
+/** Used in the first row only. */
+const PRESSURE = TOTAL + 1
+const ROW_LENGTH = PRESSURE + 1
+
+/** What another thread needs to reserve from the same budget. It can be sent in a message. */
+export interface SharedMemoryBudget {
+  readonly bytesMax: number
+  readonly memory: SharedArrayBuffer
+  readonly row: number
+}
+
+/** The error message for a request that is rejected because `use` has no capacity left. */
+export const memoryRejection = (use: MemoryUse): string =>
+  `etcdserver: too many requests: the memory budget for ${use} is exhausted; ` +
+  'retry later or raise --memory-limit'
+
+/**
+ * The memory that a member holds on behalf of its clients. Reserve bytes before holding them.
+ *
+ * Threads share a budget without locks: each writes only its own counters and reads those of all.
+ * Concurrent reservations can therefore exceed the budget by at most one reservation per thread.
+ */
 export class MemoryBudget {
   readonly bytesMax: number
-  readonly #bytesByUse = zeroPerUse()
-  readonly #rejectionsByUse = zeroPerUse()
-  #bytes = 0
+  /** Receives the sizes that are passed to `recordGarbage`. */
+  onGarbage: ((bytes: number) => void) | undefined
+  #counters: Float64Array = new Float64Array(ROW_LENGTH)
+  /** The offset of this thread's row. */
+  #own = 0
+  readonly #freeRows: number[] = []
 
   constructor(bytesMax = Number.POSITIVE_INFINITY) {
     this.bytesMax = bytesMax
   }
 
-  bytesOf(use: MemoryUse): number {
-    return this.#bytesByUse[use]
+  /** The budget of another thread, as returned by its `addThread`. */
+  static join({ bytesMax, memory, row }: SharedMemoryBudget): MemoryBudget {
+    const budget = new MemoryBudget(bytesMax)
+    budget.#counters = new Float64Array(memory)
+    budget.#own = row * ROW_LENGTH
+    return budget
   }
 
-  /** How many calls of `tryReserve` have failed. */
+  bytesOf(use: MemoryUse): number {
+    return this.#sum(COLUMN_OF[use])
+  }
+
+  /** How many requests were rejected for lack of memory. */
   rejectionsOf(use: MemoryUse): number {
-    return this.#rejectionsByUse[use]
+    return this.#sum(REJECTIONS + COLUMN_OF[use])
   }
 
   /** Whether `tryReserve` would succeed. */
   fits(use: MemoryUse, bytes: number): boolean {
-    const freeBytes = this.bytesMax - this.#bytes - bytes
-    return this.#bytesByUse[use] + bytes <= FREE_BYTES_MULTIPLE * freeBytes
+    const usedBytes = this.bytesOf(use) + bytes
+    if (usedBytes > FREE_BYTES_MULTIPLE * (this.bytesMax - this.#sum(TOTAL) - bytes)) return false
+    if (this.#counters[PRESSURE] === 0 || !LONG_LIVED.has(use)) return true
+    return usedBytes <= this.bytesMax * SHARE_UNDER_PRESSURE
   }
 
   /** Reserves the bytes if they fit. Otherwise the caller must reject the request. */
   tryReserve(use: MemoryUse, bytes: number): boolean {
     if (!this.fits(use, bytes)) {
-      this.#rejectionsByUse[use]++
+      this.recordRejection(use)
       return false
     }
     this.reserve(use, bytes)
@@ -62,13 +105,66 @@ export class MemoryBudget {
 
   /** Accounts for bytes that cannot be rejected, even if they exceed the budget. */
   reserve(use: MemoryUse, bytes: number): void {
-    this.#bytesByUse[use] += bytes
-    this.#bytes += bytes
+    this.#add(COLUMN_OF[use], bytes)
+    this.#add(TOTAL, bytes)
   }
 
+  /** Releases bytes that this thread has reserved. */
   release(use: MemoryUse, bytes: number): void {
-    invariant(bytes <= this.#bytesByUse[use], 'released more memory than was reserved')
-    this.#bytesByUse[use] -= bytes
-    this.#bytes -= bytes
+    const reservedBytes = this.#counters[this.#own + COLUMN_OF[use]] ?? 0
+    invariant(bytes <= reservedBytes, 'released more memory than was reserved')
+    this.reserve(use, -bytes)
+  }
+
+  /** Counts a rejection that was decided with `fits`. */
+  recordRejection(use: MemoryUse): void {
+    this.#add(REJECTIONS + COLUMN_OF[use], 1)
+  }
+
+  /** Reports dropped buffers, which occupy memory until the next garbage collection. */
+  recordGarbage(bytes: number): void {
+    this.onGarbage?.(bytes)
+  }
+
+  /** Sets whether the process as a whole is near its memory limit. */
+  setPressure(isUnderPressure: boolean): void {
+    this.#counters[PRESSURE] = isUnderPressure ? 1 : 0
+  }
+
+  /** Moves the counters to shared memory, for up to `count` further threads. Call it once. */
+  allowThreads(count: number): void {
+    invariant(this.#counters.length === ROW_LENGTH, 'a budget is shared once')
+    const bytes = (count + 1) * ROW_LENGTH * Float64Array.BYTES_PER_ELEMENT
+    const counters = new Float64Array(new SharedArrayBuffer(bytes))
+    counters.set(this.#counters)
+    this.#counters = counters
+    for (let row = count; row > 0; row--) this.#freeRows.push(row)
+  }
+
+  /** Admits another thread; undefined if there are as many as `allowThreads` allows. */
+  addThread(): SharedMemoryBudget | undefined {
+    const row = this.#freeRows.pop()
+    if (row === undefined) return undefined
+    return { bytesMax: this.bytesMax, memory: this.#counters.buffer as SharedArrayBuffer, row }
+  }
+
+  /** Releases all reservations of a thread that has exited. Its rejections stay counted. */
+  removeThread({ row }: SharedMemoryBudget): void {
+    const start = row * ROW_LENGTH
+    this.#counters.fill(0, start, start + REJECTIONS)
+    this.#counters[start + TOTAL] = 0
+    this.#freeRows.push(row)
+  }
+
+  #add(column: number, amount: number): void {
+    const at = this.#own + column
+    this.#counters[at] = (this.#counters[at] ?? 0) + amount
+  }
+
+  #sum(column: number): number {
+    const counters = this.#counters
+    let sum = 0
+    for (let at = column; at < counters.length; at += ROW_LENGTH) sum += counters[at] ?? 0
+    return sum
   }
 }

@@ -1,5 +1,7 @@
-/** Failures that the server generates itself, without a handler. The messages are grpc-go's. */
+/** Failures that the server generates itself, without a handler. Most messages are grpc-go's. */
+
 import { InvariantViolation } from '../../base/invariant.js'
+import { type MemoryUse, memoryRejection } from '../../base/scheduling/memory-budget.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import { STATUS } from './status.js'
 
@@ -24,6 +26,12 @@ export const TOO_MANY_UNFINISHED: RpcFailure = {
   status: STATUS.RESOURCE_EXHAUSTED,
   message: 'too many unfinished messages on one connection',
 }
+
+/** The request was rejected before it had any effect, because `use` has no capacity left. */
+export const outOfMemory = (use: MemoryUse): RpcFailure => ({
+  status: STATUS.RESOURCE_EXHAUSTED,
+  message: memoryRejection(use),
+})
 
 export const UNFINISHED_REQUEST: RpcFailure = {
   status: STATUS.INTERNAL,

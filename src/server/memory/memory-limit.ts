@@ -11,6 +11,8 @@ const ENOUGH_BYTES = 1024 * MEBIBYTE
 const IDLE_PROCESS_BYTES = 48 * MEBIBYTE
 /** The fraction of the remaining memory that the member may hold on behalf of its clients. */
 const BUDGET_SHARE = 1 / 3
+/** Watches and streams live on V8's heap, whose limit can be far below the machine's memory. */
+const BUDGET_HEAP_SHARE = 3 / 4
 const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 /**
  * Fractions of the limit: writes that add data are rejected above the first, until use falls below
@@ -63,7 +65,8 @@ export function memoryLimit(configuredBytes: number): number | undefined {
 /** The size of the member's `MemoryBudget`. The remainder is for data, caches and garbage. */
 export function budgetBytes(limitBytes: number | undefined): number {
   const availableBytes = (limitBytes ?? totalmem()) - IDLE_PROCESS_BYTES
-  return Math.max(BUDGET_BYTES_MIN, Math.floor(availableBytes * BUDGET_SHARE))
+  const heapBytes = getHeapStatistics().heap_size_limit * BUDGET_HEAP_SHARE
+  return Math.max(BUDGET_BYTES_MIN, Math.floor(Math.min(availableBytes * BUDGET_SHARE, heapBytes)))
 }
 
 /** Scales the cache sizes down to a small limit; undefined means the defaults. */
