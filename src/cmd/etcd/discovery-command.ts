@@ -8,7 +8,7 @@ import { createDiscoveryService } from '../../discovery/discovery-service.js'
 import { KeysUpstream } from '../../discovery/keys-upstream.js'
 import { parseServiceFlags, type ServiceFlags } from '../../discovery/service-flags.js'
 import { createLog, type ProcessLog } from '../../platform/log/log.js'
-import { readPath } from '../../platform/tls/pem-files.js'
+import { readPem } from '../../platform/tls/pem-files.js'
 import { EtcdServer } from '../../server/etcd-server.js'
 import { bindError } from '../../server/listeners/bind.js'
 import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from './process-exit.js'
@@ -45,8 +45,7 @@ async function startMember(flags: ServiceFlags, log: ProcessLog): Promise<EtcdSe
   })
 }
 
-const given = (file: string): string | undefined =>
-  file === '' ? undefined : readPath(file).toString('utf8')
+const given = (file: string): string | undefined => (file === '' ? undefined : readPem(file))
 
 function upstreamOf(flags: ServiceFlags): KeysUpstream {
   if (flags.members.length === 0) return new KeysUpstream([new URL(flags.listenClientUrl)])

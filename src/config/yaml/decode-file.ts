@@ -1,4 +1,5 @@
 import { type Parsed, refused, value } from '../../cli/go-value.js'
+import { decodeText, encodingOf } from '../../platform/fs/text-file.js'
 
 function utf16(bytes: Buffer, isBigEndian: boolean): string {
   const whole = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
@@ -25,8 +26,7 @@ export function decodeConfigText(file: string | Uint8Array): Parsed<string> {
   if (typeof file === 'string') return value(file)
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength)
   const [first, second] = bytes
-  if (first === 0xff && second === 0xfe) return value(utf16(bytes.subarray(2), false))
-  if (first === 0xfe && second === 0xff) return value(utf16(bytes.subarray(2), true))
+  if (encodingOf(bytes) !== 'utf-8') return value(decodeText(bytes))
   // Without a byte order mark, the zero byte of the first character shows the byte order.
   if (second === 0 && first !== 0 && first !== undefined) return value(utf16(bytes, false))
   if (first === 0 && second !== 0 && second !== undefined) return value(utf16(bytes, true))

@@ -1,4 +1,5 @@
 import { type ConnectionOptions, createSecureContext, type SecureContext } from 'node:tls'
+import { decodePem } from '../fs/text-file.js'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
 import { systemCas } from './system-cas.js'
 import { opensslCiphers, secureVersion, type TlsVersion } from './tls.js'
@@ -20,20 +21,24 @@ export interface OutgoingTlsOptions {
   readonly cipherSuites: readonly string[]
 }
 
+/** JavaScript callers may pass other forms that Node.js accepts, such as an array of CAs. */
+const normalized = (pem: string | Buffer): string =>
+  typeof pem === 'string' || pem instanceof Uint8Array ? decodePem(pem) : pem
+
 /** A gRPC client's TLS context from PEM data. Without `ca`, the system's CAs are trusted. */
 export function outgoingContext(pem: {
   readonly ca: string | Buffer | undefined
   readonly cert: string | Buffer | undefined
   readonly key: string | Buffer | undefined
 }): SecureContext {
-  const ca = pem.ca ?? systemCas()
+  const ca = (pem.ca && normalized(pem.ca)) ?? systemCas()
   return createSecureContext({
     ciphers: opensslCiphers([]),
     // As in Go, every certificate in the file is a trust anchor, even an intermediate CA.
     allowPartialTrustChain: true,
     ...(ca === undefined ? {} : { ca }),
-    ...(pem.cert === undefined ? {} : { cert: pem.cert }),
-    ...(pem.key === undefined ? {} : { key: pem.key }),
+    ...(pem.cert === undefined ? {} : { cert: normalized(pem.cert) }),
+    ...(pem.key === undefined ? {} : { key: normalized(pem.key) }),
   })
 }
 

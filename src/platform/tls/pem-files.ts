@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { systemReason } from '../../base/system-reason.js'
+import { decodePem } from '../fs/text-file.js'
 
 /** The error for a file that cannot be opened, with etcd's message. */
 export function openError(path: string, cause: unknown): Error {
@@ -17,6 +18,9 @@ export function readPath(path: string): Buffer {
     throw openError(path, error)
   }
 }
+
+/** Reads a PEM file and normalizes its encoding and whitespace. Throws as `readPath` does. */
+export const readPem = (path: string): string => decodePem(readPath(path))
 
 /** Changes when the file was written or replaced. Throws as `readPath` does. */
 export function fileStamp(path: string): string {

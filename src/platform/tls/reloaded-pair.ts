@@ -1,7 +1,7 @@
 import { createSecureContext } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
-import { assertCompletePem, assertPair, fileStamp, readPath } from './pem-files.js'
+import { assertCompletePem, assertPair, fileStamp, readPem } from './pem-files.js'
 
 /** A certificate chain and its key, both in PEM. */
 export interface CertificatePair {
@@ -26,7 +26,7 @@ class WatchedFile {
   refresh(): boolean {
     const stamp = fileStamp(this.path)
     if (stamp === this.#stamp) return false
-    this.#content = readPath(this.path).toString('utf8')
+    this.#content = readPem(this.path)
     this.#stamp = stamp
     return true
   }

@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
+import { decodePem } from '../fs/text-file.js'
 import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
 import { fileStamp, readPath } from './pem-files.js'
 
@@ -83,9 +84,8 @@ export class RevocationList {
  * with the list: 100,000 entries take less than 0.1 s.
  */
 export function revokedSerials(bytes: Buffer): ReadonlySet<string> {
-  const der = bytes.subarray(0, PEM_START.length).equals(Buffer.from(PEM_START))
-    ? fromPem(bytes.toString('latin1'))
-    : bytes
+  const text = bytes[0] === DER.sequence ? '' : decodePem(bytes).trimStart()
+  const der = text.startsWith(PEM_START) ? fromPem(text) : bytes
   const list = derElement(der, 0, der.length)
   if (list.tag !== DER.sequence) throw new Error('x509: malformed crl')
   if (list.end !== der.length) throw new Error('x509: trailing data after CRL')

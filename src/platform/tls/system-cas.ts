@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readPem } from './pem-files.js'
 
 /** Where Go looks for the system's CA bundle on Linux. The first readable file is used. */
 const BUNDLES = [
@@ -20,7 +20,7 @@ export function systemCas(
   const given = environment.SSL_CERT_FILE ?? ''
   for (const file of given === '' ? BUNDLES : [given]) {
     try {
-      return readFileSync(file, 'utf8')
+      return readPem(file)
     } catch {
       // Try the next file.
     }

@@ -3,7 +3,7 @@ import { createSecureContext } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
 import { certificatesIn } from './certificate-path.js'
-import { assertCompletePem, fileStamp, readPath } from './pem-files.js'
+import { assertCompletePem, fileStamp, readPem } from './pem-files.js'
 
 /** An immutable set of trusted CAs. A reload creates a new object. */
 export class Trust {
@@ -38,7 +38,7 @@ export class TrustedCaFile {
     this.#file = file
     this.#log = log
     this.#stamp = fileStamp(file)
-    this.#current = new Trust(readPath(file).toString('utf8'), 0)
+    this.#current = new Trust(readPem(file), 0)
   }
 
   /**
@@ -49,7 +49,7 @@ export class TrustedCaFile {
     try {
       const stamp = fileStamp(this.#file)
       if (stamp === this.#stamp) return this.#current
-      const pem = readPath(this.#file).toString('utf8')
+      const pem = readPem(this.#file)
       assertCompletePem(this.#file, pem)
       const next = new Trust(pem, Date.now())
       if (next.anchors.length === 0) throw new Error(`${this.#file} has no certificate`)

@@ -6,7 +6,7 @@ import {
   type SrvLookup,
 } from '../../discovery/client-endpoints.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
-import { readPath } from '../../platform/tls/pem-files.js'
+import { readPem } from '../../platform/tls/pem-files.js'
 import type { Log } from '../../ports/log.js'
 
 /** How long a discovered endpoint may take to accept a connection, ms. */
@@ -68,7 +68,7 @@ export async function discoverEndpoints(
   if (isInsecure) return found
   log.info('validating discovered SRV endpoints', { 'srv-server': domain, endpoints: urls })
   const { trustedCaFile } = options
-  const ca = trustedCaFile === '' ? undefined : readPath(trustedCaFile).toString('utf8')
+  const ca = trustedCaFile === '' ? undefined : readPem(trustedCaFile)
   const problems = await Promise.all(found.map((one) => problemOf(one, { ca, domain })))
   const valid = found.filter((_, at) => problems[at] === undefined)
   const endpoints = valid.map(({ url }) => url)

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs'
 import { METHODS } from '../../client/methods.js'
 import type { ClientChannel } from '../../net/grpc/client-channel.js'
+import { readPasswordFile } from '../../platform/fs/text-file.js'
 import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 
@@ -28,7 +28,7 @@ export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undef
   delete environment[VARIABLE]
   delete environment[FILE_VARIABLE]
   if (given === undefined && file === undefined) return undefined
-  const password = given || (file ? readFileSync(file, 'utf8').replace(/\r?\n$/, '') : '')
+  const password = given || (file ? readPasswordFile(file) : '')
   if (password !== '') return password
   if (YES.test(open)) return undefined
   throw new Error(
@@ -50,11 +50,13 @@ export interface RootAuthOptions {
  * if that fails, so that the member never serves clients unprotected.
  */
 export async function bootstrapRootAuth(options: RootAuthOptions): Promise<void> {
-  const { isEnabled, log } = options
+  const { isEnabled, log, password } = options
   for (let attempt = 1; !isEnabled(); attempt += 1) {
     try {
       await enableAuthentication(options)
       log.info('enabled authentication with the configured root password')
+      if (password !== password.trim())
+        log.warn('the root password begins or ends with whitespace, which is part of the password')
       return
     } catch (error) {
       if (attempt === ATTEMPTS_MAX) throw error

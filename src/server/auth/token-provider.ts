@@ -9,6 +9,7 @@ import { exhaustive } from '../../base/invariant.js'
 import { parseDurationMs } from '../../cli/go-value.js'
 import type { AuthTokenConfig } from '../../config/sections/auth-token.js'
 import type { ServerConfig } from '../../config/server-config.js'
+import { decodePem } from '../../platform/fs/text-file.js'
 import { readPath } from '../../platform/tls/pem-files.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -88,6 +89,7 @@ type Keys = Pick<JwtTokensOptions, 'verifyingKey' | 'signingKey'>
 function keysOf(method: JwtMethod, { publicKey, privateKey }: KeyFiles, log: Log): Keys {
   if (method.keyKind === 'secret') {
     if (privateKey.length === 0) throw new Error(MISSING_KEY)
+    // Every byte is part of a secret, which other members and token issuers use unchanged.
     const secret = createSecretKey(privateKey)
     return { verifyingKey: secret, signingKey: secret }
   }
@@ -107,7 +109,7 @@ function keysOf(method: JwtMethod, { publicKey, privateKey }: KeyFiles, log: Log
 
 /** Throws if the key type does not match the signing method. */
 function keyFrom(
-  read: (pem: Buffer) => KeyObject,
+  read: (pem: string) => KeyObject,
   pem: Buffer,
   { name, keyKind, curve }: JwtMethod,
 ): KeyObject {
@@ -121,9 +123,9 @@ function keyFrom(
   return key
 }
 
-function readKey(read: (pem: Buffer) => KeyObject, pem: Buffer, method: string): KeyObject {
+function readKey(read: (pem: string) => KeyObject, pem: Buffer, method: string): KeyObject {
   try {
-    return read(pem)
+    return read(decodePem(pem))
   } catch (cause) {
     throw new Error(`auth: the key for ${method} is not a PEM key`, { cause })
   }

@@ -1,7 +1,7 @@
 import type { Command } from '../../../cli/command.js'
 import { type FlagValues, switchFlag, textFlag } from '../../../cli/flag.js'
 import { parseSubCommand } from '../../../cli/sub-command.js'
-import { readPath } from '../../../platform/tls/pem-files.js'
+import { readPem } from '../../../platform/tls/pem-files.js'
 
 /** TLS files and user for one of the two clusters. */
 export interface Credentials {
@@ -118,9 +118,9 @@ export function parseMigrateOptions(argv: readonly string[]): MigrateOptions {
     throw new UsageExit('--cert and --key must be given together', USAGE_EXIT_CODE)
   }
   const tls = {
-    ...(cacert === undefined ? {} : { ca: readPath(cacert) }),
-    ...(cert === undefined ? {} : { cert: readPath(cert) }),
-    ...(key === undefined ? {} : { key: readPath(key) }),
+    ...(cacert === undefined ? {} : { ca: readPem(cacert) }),
+    ...(cert === undefined ? {} : { cert: readPem(cert) }),
+    ...(key === undefined ? {} : { key: readPem(key) }),
   }
   return {
     from: urlsOf('from', from),

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../../client/client.js'
-import { readPath } from '../../../platform/tls/pem-files.js'
+import { readPem } from '../../../platform/tls/pem-files.js'
 
 /** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
 const TEXT_MAX = 32 * 1024 * 1024
@@ -34,7 +34,7 @@ export function fetchFromMember(
 ): Promise<MemberHttpResponse> {
   const scheme = tls === undefined ? 'http' : 'https'
   const url = `${/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`}${path}`
-  const read = (file = ''): Buffer | undefined => (file === '' ? undefined : readPath(file))
+  const read = (file = ''): string | undefined => (file === '' ? undefined : readPem(file))
   const files = { ca: read(tls?.caFile), cert: read(tls?.certFile), key: read(tls?.keyFile) }
   const options = { ...files, rejectUnauthorized: tls?.skipVerify !== true, timeout: timeoutMs }
   // Loaded on first use, to keep the start of etcdctl fast.

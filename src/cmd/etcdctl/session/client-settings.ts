@@ -111,7 +111,7 @@ export async function clientSettings(
     endpoints,
     keepAliveTimeMs: flags.number('keepalive-time'),
     keepAliveTimeoutMs: flags.number('keepalive-timeout'),
-    token: flags.text('auth-jwt-token') || undefined,
+    token: flags.text('auth-jwt-token').trim() || undefined,
     requestBytesMax: flags.number('max-request-bytes') || undefined,
     responseBytesMax: flags.number('max-recv-bytes') || undefined,
     tls: tlsOf(flags, endpoints),

@@ -1,6 +1,7 @@
 import { failureText } from '../../../base/failure-text.js'
 import { badArguments, CommandFailure } from '../../../cli/command-failure.js'
 import type { Console } from '../../../cli/console.js'
+import { withoutByteOrderMark } from '../../../platform/fs/text-file.js'
 
 const ENTER = new Set(['\r', '\n'])
 const BACKSPACE = new Set(['\b', '\x7f'])
@@ -14,10 +15,16 @@ export async function askPassword(console: Console, prompt: string): Promise<str
   // Disable echo before the prompt: input may arrive as soon as the prompt appears.
   if (isTyped) process.stdin.setRawMode(true)
   console.out(prompt)
-  const answer = isTyped ? await readWithoutEcho() : await console.readLine()
+  const answer = isTyped ? await readWithoutEcho() : await readPiped(console)
   console.out('\n')
   if (answer === undefined) throw new CommandFailure('EOF')
   return answer.replace(/\r?\n$/, '')
+}
+
+/** The input may be a saved file, with a byte order mark or without a final line end. */
+async function readPiped(console: Console): Promise<string | undefined> {
+  const line = (await console.readLine()) ?? (await console.readAll())
+  return line === '' ? undefined : withoutByteOrderMark(line)
 }
 
 function readWithoutEcho(): Promise<string | undefined> {

@@ -1,6 +1,4 @@
 /** `etcdctl replay`: sends the calls of a capture to another cluster. */
-import { createReadStream } from 'node:fs'
-import { createInterface } from 'node:readline'
 import { failureText } from '../../../../base/failure-text.js'
 import { idToHex } from '../../../../base/ids.js'
 import { badArguments, CommandFailure, goFailure } from '../../../../cli/command-failure.js'
@@ -8,6 +6,7 @@ import type { EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
 import type { CalledMethod, ClientStream } from '../../../../net/grpc/client-channel.js'
+import { readLines, type TextLine } from '../../../../platform/fs/text-file.js'
 import { sleep } from '../../../../platform/timers.js'
 import type { ResponseHeader } from '../../../../wire/rpc.js'
 import type { Session } from '../../session/session.js'
@@ -148,28 +147,38 @@ function parseHeader(path: string, line: string | undefined): CaptureHeader {
   throw new CommandFailure(`${path} is not an \`etcdctl capture\` file`)
 }
 
-async function* textsOf(path: string): AsyncGenerator<string> {
-  const input = createReadStream(path)
+async function* textsOf(path: string): AsyncGenerator<TextLine, undefined> {
   try {
-    yield* createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })
+    yield* readLines(path)
   } catch (error) {
-    throw input.errored === null ? error : goFailure('open', path, error)
+    throw goFailure('open', path, error)
   }
 }
 
-/** The calls in a file. Tolerates a truncated last line, as left by a killed capture. */
-async function* callsOf(path: string, texts: AsyncIterable<string>): AsyncGenerator<NumberedLine> {
-  let number = 1
-  let torn: CommandFailure | undefined
-  for await (const text of texts) {
-    number += 1
-    if (torn !== undefined) throw torn
+function parseCall(text: string): CapturedLine {
+  const line = JSON.parse(text) as Partial<CapturedLine> | null
+  if (typeof line?.call === 'string' && typeof line.atMs === 'number') return line as CapturedLine
+  throw new Error('not a captured call: the line needs the fields "call" and "atMs"')
+}
+
+/** The calls in a file. A killed capture leaves an incomplete last line, which is reported. */
+async function* callsOf(
+  path: string,
+  texts: AsyncIterable<TextLine>,
+  onTruncated: (lineNumber: number) => void,
+): AsyncGenerator<NumberedLine> {
+  let torn: Readonly<{ number: number; failure: CommandFailure }> | undefined
+  for await (const { number, text } of texts) {
+    if (torn !== undefined) throw torn.failure
     try {
-      yield { number, line: JSON.parse(text) as CapturedLine }
+      yield { number, line: parseCall(text) }
     } catch (error) {
-      torn = new CommandFailure(`${path}:${number}: ${failureText(error)}`)
+      const failure = new CommandFailure(`${path}:${number}: ${failureText(error)}`)
+      if (!(error instanceof SyntaxError)) throw failure
+      torn = { number, failure }
     }
   }
+  if (torn !== undefined) onTruncated(torn.number)
 }
 
 /**
@@ -220,11 +229,16 @@ export async function runReplay(session: Session): Promise<void> {
   const speed = speedOf(session)
   const texts = textsOf(path)
   const first = await texts.next()
-  await checkCluster(session, path, parseHeader(path, first.value ?? undefined))
+  await checkCluster(session, path, parseHeader(path, first.value?.text))
   const settings = await session.settings()
   const replay = new Replay(() => session.connectTo(settings))
+  const onTruncated = (number: number): void =>
+    session.console.err(
+      `Warning: ${path} is truncated: line ${number} is incomplete. Only the calls before that ` +
+        'line are replayed.\n',
+    )
   const startedMs = performance.now()
-  for await (const { number, line } of inStartOrder(callsOf(path, texts))) {
+  for await (const { number, line } of inStartOrder(callsOf(path, texts, onTruncated))) {
     const dueMs = startedMs + line.atMs / speed
     const earlyMs = dueMs - performance.now()
     if (earlyMs > 1) await sleep(earlyMs)
