@@ -85,9 +85,9 @@ export interface MemberHooks {
   readonly slowest: MemberObserver['slowest']
 }
 
-function callOptions({ config, identities: { peer } }: StartupContext, servername?: string) {
+function callOptions({ config, identities: { peer }, log }: StartupContext, servername?: string) {
   const named = servername === undefined ? {} : { servername }
-  const dialling = peerDialOptions(config, peer)
+  const dialling = peerDialOptions(config, peer, log)
   return {
     dialTimeoutMs: 1000 + config.electionTimeoutMs,
     timeoutMs: PEER_CALL_TIMEOUT_MS,

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import type { ConnectionOptions, TLSSocket } from 'node:tls'
+import { failureText } from '../../base/failure-text.js'
 import type { ServerConfig, TlsConfig } from '../../config/server-config.js'
 import { isSecure, type ServerUrl } from '../../config/urls/server-url.js'
 import { addressProblem, namesOf } from '../../platform/tls/certificate-names.js'
@@ -102,23 +103,35 @@ export function peerAdmission(
 }
 
 /**
- * The TLS options for connections to peers; undefined if none are configured. A member without a
- * certificate, as behind a TLS-terminating proxy, still trusts `--peer-trusted-ca-file`.
+ * The TLS options for connections to peers; undefined if none are configured. As in etcd, the peer
+ * flags apply to `https` peers even if this member does not serve TLS itself, as during a migration
+ * to TLS or behind a TLS-terminating proxy.
  */
 export function peerDialOptions(
   config: ServerConfig,
   peer: TlsIdentity | undefined,
+  log: Log,
 ): (() => ConnectionOptions) | undefined {
   if (peer !== undefined) return () => peer.clientOptions()
-  const { trustedCaFile } = config.peerTls
-  if (trustedCaFile === '' || !config.initialAdvertisePeerUrls.some(isSecure)) return undefined
-  return outgoingTls({
-    certFile: '',
-    keyFile: '',
-    trustedCaFile,
-    skipVerification: false,
-    minVersion: config.tlsVersionMin,
-    maxVersion: config.tlsVersionMax,
-    cipherSuites: config.cipherSuites,
-  })
+  const { clientCertFile, clientKeyFile, isAuto, trustedCaFile } = config.peerTls
+  const certFile = clientCertFile || config.peerTls.certFile
+  if (certFile === '' && trustedCaFile === '' && !isAuto) return undefined
+  try {
+    return outgoingTls({
+      certFile,
+      keyFile: (clientCertFile && clientKeyFile) || config.peerTls.keyFile,
+      trustedCaFile,
+      skipVerification: isAuto,
+      minVersion: config.tlsVersionMin,
+      maxVersion: config.tlsVersionMax,
+      cipherSuites: config.cipherSuites,
+    })
+  } catch (error) {
+    if (config.initialAdvertisePeerUrls.some(isSecure)) throw error
+    // A cluster without TLS works even if its flags name files that do not exist.
+    log.warn('cannot load the peer TLS files; connections to https peers will not use them', {
+      error: failureText(error),
+    })
+    return undefined
+  }
 }

@@ -38,7 +38,7 @@ test('without a certificate it trusts the authority of its peers, where they spe
     const url = `${urlKind}://127.0.0.1:2`
     const flags = [`--initial-advertise-peer-urls=${url}`, `--initial-cluster=default=${url}`]
     const config = configOf(given([...flags, `--peer-trusted-ca-file=${caFile}`]))
-    const dialling = peerDialOptions(config, undefined)
+    const dialling = peerDialOptions(config, undefined, log)
     if (dialling === undefined) return undefined
     return new Promise((resolve) => {
       const socket = connect({ ...dialling(), host: '127.0.0.1', port }, () => {
@@ -50,6 +50,9 @@ test('without a certificate it trusts the authority of its peers, where they spe
   }
   try {
     expect(await verdictWith('https', certFile)).toBe('trusted')
+    expect(await verdictWith('http', certFile)).toBe('trusted')
+    const plain = configOf(given([`--peer-cert-file=${certFile}`, `--peer-key-file=${keyFile}`]))
+    expect(peerDialOptions(plain, undefined, log)?.().cert).toBe(readFileSync(certFile, 'utf8'))
     expect(verdictWith('http', 'gone')).toBeUndefined()
     expect(verdictWith('https', '')).toBeUndefined()
     expect(() => verdictWith('https', 'gone')).toThrow('gone')
