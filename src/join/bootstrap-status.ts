@@ -83,7 +83,6 @@ export async function probePeerUrl(
   url: string,
   options: CallOptions,
 ): Promise<'has-data' | 'empty' | 'unknown'> {
-  if (!/^(https?|unixs?):/.test(url)) return 'unknown'
   const running = await fetchMembers([url], { ...options, timeoutMs: PROBE_TIMEOUT_MS })
   if (running !== undefined) return 'has-data'
   return (await fetchStatus(url, options)) === undefined ? 'unknown' : 'empty'

@@ -27,7 +27,10 @@ export interface NetworkClusterOptions {
   readonly ownClientUrls: readonly string[]
   readonly proof: CredentialKind
   readonly login: { readonly user: string; readonly password: string } | undefined
-  readonly tls: ClientTls
+  /** An address of `--join`, read as a peer URL. */
+  readonly peerUrlOf: (address: string) => string
+  /** The TLS options for a client endpoint; undefined = plaintext. */
+  readonly tlsOf: (endpoint: string) => ClientTls | undefined
   /** Options for calls to peer URLs. */
   readonly calls: CallOptions
   /** Whether the cluster version of these members is compatible with this one. */
@@ -141,15 +144,15 @@ export class NetworkCluster implements ClusterCalls {
   #clientOf(endpoint: string): EtcdClient {
     const known = this.#clients.get(endpoint)
     if (known !== undefined) return known
-    const { login, tls } = this.#options
-    const client = new EtcdClient({ endpoints: [endpoint], tls, ...login })
+    const { login, tlsOf } = this.#options
+    const client = new EtcdClient({ endpoints: [endpoint], tls: tlsOf(endpoint), ...login })
     this.#clients.set(endpoint, client)
     return client
   }
 
   /** Resolves a peer URL to the client URLs of all members. Any other URL is used as it is. */
   async #endpointsOf(url: string): Promise<readonly string[]> {
-    const found = /^(https?|unixs?):/.test(url) ? await this.viewOfPeers([url]) : undefined
+    const found = await this.viewOfPeers([this.#options.peerUrlOf(url)])
     const clientUrls = found?.members.flatMap((member) => member.clientUrls) ?? []
     // The member that this one replaces is still listed. A call to its URL would only time out.
     const others = clientUrls.filter((one) => !this.#options.ownClientUrls.includes(one))

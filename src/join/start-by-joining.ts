@@ -1,7 +1,7 @@
 /** The first start of a member with `--join`. */
 import { randomBytes } from 'node:crypto'
 import { type ClusterId, clusterId } from '../base/ids.js'
-import type { JoinConfig, ServerConfig, TlsConfig } from '../config/server-config.js'
+import type { JoinConfig, ServerConfig } from '../config/server-config.js'
 import { type ServerUrl, urlTexts } from '../config/urls/server-url.js'
 import { inviteOf, isExpired, readInviteToken } from '../core/auth/invite.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
@@ -19,6 +19,7 @@ import {
 } from './bootstrap-status.js'
 import { joinAsLearner, type MemberSlot } from './join-cluster.js'
 import { type CredentialKind, JoinFailure } from './join-failure.js'
+import { asPeerUrl, clientTlsFor } from './join-urls.js'
 import {
   readBootstrapMarker,
   readJoinMarker,
@@ -71,8 +72,13 @@ export async function startByJoining(start: JoiningStart): Promise<MemberSlot> {
 
 function clusterOf(start: JoiningStart): NetworkCluster {
   const { config, join } = start
-  const options = { urls: join.urls, ...credentialsOf(join, config.name), tls: clientTlsOf(config) }
-  return new NetworkCluster({ ...options, ...partsOf(start) })
+  return new NetworkCluster({
+    urls: join.urls,
+    peerUrlOf: (address) => asPeerUrl(address, config),
+    tlsOf: (endpoint) => clientTlsFor(endpoint, config),
+    ...credentialsOf(join, config.name),
+    ...partsOf(start),
+  })
 }
 
 /** Resolves to the id of the cluster that this member bootstraps; undefined = it joins one. */
@@ -120,7 +126,9 @@ async function probeJoinUrls(
   const urls = without(start.join.urls, initial.peerUrls)
   // A member that restarts without quorum responds on its peer port, but not on its client port.
   const peerUrls = without(urls, initial.clientUrls)
-  const found = await Promise.all(peerUrls.map((url) => probePeerUrl(url, start.calls)))
+  const found = await Promise.all(
+    peerUrls.map((url) => probePeerUrl(asPeerUrl(url, start.config), start.calls)),
+  )
   if (found.includes('has-data')) return { kind: 'cluster' }
   const unreachable = peerUrls.filter((_, at) => found[at] === 'unknown')
   // An advertised client URL may be a load balancer that other members share.
@@ -178,21 +186,6 @@ function rejectLoopbackPeerUrls(own: readonly ServerUrl[], others: readonly Clus
       'set --initial-advertise-peer-urls to an address of this machine',
   )
 }
-
-/** As a client, this member presents the certificate of its client port. */
-function clientTlsOf({ clientTls, peerTls }: ServerConfig): NetworkClusterOptions['tls'] {
-  const { certFile, keyFile } = clientKeyPair(clientTls)
-  return {
-    caFile: clientTls.trustedCaFile || peerTls.trustedCaFile,
-    ...(certFile === '' ? {} : { certFile, keyFile }),
-    skipVerify: clientTls.isAuto,
-  }
-}
-
-const clientKeyPair = (tls: TlsConfig): Pick<TlsConfig, 'certFile' | 'keyFile'> =>
-  tls.clientCertFile === ''
-    ? tls
-    : { certFile: tls.clientCertFile, keyFile: tls.clientKeyFile || tls.keyFile }
 
 function credentialsOf(
   { token, user, password }: JoinConfig,

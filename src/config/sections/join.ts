@@ -1,5 +1,5 @@
 import { failureText } from '../../base/failure-text.js'
-import { parseEndpoint } from '../../client/transport/endpoint.js'
+import { endpointsIn, parseEndpoint } from '../../client/transport/endpoint.js'
 import { readInviteToken } from '../../core/auth/invite.js'
 import type { Settings } from '../sources/settings.js'
 
@@ -14,11 +14,7 @@ export interface JoinConfig {
   readonly hasFounders: boolean
 }
 
-const joinUrls = (settings: Settings): readonly string[] =>
-  settings
-    .get('join')
-    .map((url) => url.trim())
-    .filter((url) => url !== '')
+const joinUrls = (settings: Settings): readonly string[] => endpointsIn(settings.get('join'))
 
 /** The cluster to join; undefined without `--join`. */
 export function joinConfig(settings: Settings): JoinConfig | undefined {
