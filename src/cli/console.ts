@@ -1,6 +1,6 @@
 import { isatty } from 'node:tty'
 import { bytesFromText, textFromBytes } from '../base/bytes/byte-text.js'
-import { ERR, IN, OUT, writeAll } from './standard-output.js'
+import { ERR, IN, OUT, writeAll, writeError } from './standard-output.js'
 
 /** The size of a terminal, in characters. */
 export interface Screen {
@@ -46,7 +46,7 @@ export class ProcessConsole implements Console {
   }
 
   err(text: string): void {
-    writeAll(ERR, bytesFromText(text))
+    writeError(text)
   }
 
   async readAll(): Promise<string> {

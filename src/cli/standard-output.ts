@@ -1,4 +1,6 @@
 import { writeSync } from 'node:fs'
+import { bytesFromText } from '../base/bytes/byte-text.js'
+import { redactUrlPasswords } from '../base/format/redact-url-passwords.js'
 
 /** Descriptors of standard input, output and error. */
 export const IN = 0
@@ -32,4 +34,9 @@ export function writeAll(file: number, bytes: Uint8Array): void {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)
     }
   }
+}
+
+/** Writes to standard error, with the passwords of URLs masked. */
+export function writeError(text: string): void {
+  writeAll(ERR, bytesFromText(redactUrlPasswords(text)))
 }

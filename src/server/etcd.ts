@@ -10,6 +10,7 @@ import { settingsArgv } from '../config/settings-argv.js'
 import { detectDefaultHost } from '../config/sources/default-host.js'
 import type { Notice } from '../config/sources/notice.js'
 import { nodeDisk } from '../platform/fs/disk.js'
+import { redactingLog } from '../platform/log/redacting-log.js'
 import { installNativeLatin1 } from '../platform/native-latin1.js'
 import type { Clock, Entropy } from '../ports/clock.js'
 import type { Log } from '../ports/log.js'
@@ -111,7 +112,8 @@ export class Etcd {
    * nothing stays open, and you can call it again with the same options.
    */
   static async start(options: EtcdOptions = {}): Promise<Etcd> {
-    const { log = SILENT, registry, clock, entropy, onEnd, ...settings } = options
+    const { log: givenLog, registry, clock, entropy, onEnd, ...settings } = options
+    const log = givenLog === undefined ? SILENT : redactingLog(givenLog)
     installNativeLatin1()
     const config = configOf(settings, log)
     if (!config.runtimeTuning) disableRuntimeTuning()

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { writeError } from '../../cli/standard-output.js'
 import { parseServerConfig } from '../../config/parse-config.js'
 import { detectDefaultHost } from '../../config/sources/default-host.js'
 import { installNativeLatin1 } from '../../platform/native-latin1.js'
@@ -40,7 +41,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   }
   logNotices(log, outcome.notices)
   if (outcome.kind === 'refuse') {
-    process.stderr.write(outcome.stderr ?? '')
+    writeError(outcome.stderr ?? '')
     process.exitCode = outcome.exitCode
     return
   }

@@ -2,6 +2,7 @@ import { failureText } from '../../base/failure-text.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import { redactArguments } from '../../base/format/redact-arguments.js'
 import type { FlagValues } from '../../cli/flag.js'
+import { writeError } from '../../cli/standard-output.js'
 import { parseSubCommand } from '../../cli/sub-command.js'
 import { SystemDns } from '../../discovery/dns-lookups.js'
 import { createLog, type ProcessLog } from '../../platform/log/log.js'
@@ -67,7 +68,7 @@ export async function runGateway(argv: readonly string[]): Promise<void> {
   } catch (error) {
     process.exitCode = 1
     if (error instanceof StartupError) process.stdout.write(error.message)
-    else process.stderr.write(`${failureText(error)}\n`)
+    else writeError(`${failureText(error)}\n`)
     return
   }
   notifySystemd(log)

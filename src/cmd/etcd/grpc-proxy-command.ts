@@ -3,6 +3,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import type { FlagValues } from '../../cli/flag.js'
+import { writeError } from '../../cli/standard-output.js'
 import { parseSubCommand } from '../../cli/sub-command.js'
 import type { ClientOptions } from '../../client/client.js'
 import { splitHostPort } from '../../config/urls/server-url.js'
@@ -232,7 +233,7 @@ export async function runGrpcProxy(argv: readonly string[]): Promise<void> {
   const { values } = outcome
   const problem = grpcProxyProblem(values)
   if (problem !== undefined) {
-    process.stderr.write(`${problem}\n`)
+    writeError(`${problem}\n`)
     process.exitCode = 1
     return
   }
@@ -242,7 +243,7 @@ export async function runGrpcProxy(argv: readonly string[]): Promise<void> {
   try {
     stopOnSignals(await start(values, log), log)
   } catch (error) {
-    process.stderr.write(`${failureText(error)}\n`)
+    writeError(`${failureText(error)}\n`)
     process.exit(1)
   }
   log.info('started gRPC proxy', { address: values.text('listen-addr') })

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { failureText } from '../../base/failure-text.js'
+import { writeError } from '../../cli/standard-output.js'
 import type { ProcessLog } from '../../platform/log/log.js'
 
 /** Exit code after an uncaught exception or invariant violation. */
@@ -13,7 +14,7 @@ export function printOutcome(outcome: {
   readonly exitCode: number
 }): void {
   process.stdout.write(outcome.stdout)
-  process.stderr.write(outcome.stderr)
+  writeError(outcome.stderr)
   process.exitCode = outcome.exitCode
 }
 

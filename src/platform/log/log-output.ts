@@ -1,4 +1,5 @@
 import { failureText } from '../../base/failure-text.js'
+import { redactUrlPasswords } from '../../base/format/redact-url-passwords.js'
 import { setTimeout } from '../timers.js'
 import type { LogSink } from './log-sink.js'
 
@@ -57,8 +58,9 @@ export class LogOutput {
     return this.#pendingBytes
   }
 
+  /** Every line of the server log and the audit log passes here, so passwords are masked here. */
   write(line: string): void {
-    const bytes = Buffer.from(line)
+    const bytes = Buffer.from(redactUrlPasswords(line))
     // After one dropped line, drop all until the queue drains: one gap rather than many.
     if (this.#lostNow > 0 || this.#pendingBytes + bytes.length > PENDING_BYTES_MAX) {
       this.#drop()

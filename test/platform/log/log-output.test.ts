@@ -95,3 +95,14 @@ test('the end of the process waits for a reader that reads', () => {
   expect(world.text).toBe('last words\n')
   expect(wait).toHaveBeenCalledOnce()
 })
+
+test('masks the passwords of URLs', () => {
+  let written = ''
+  const write = (bytes: Uint8Array): number => {
+    written += Buffer.from(bytes).toString()
+    return bytes.length
+  }
+  const events = { onStalled: () => undefined, onResumed: () => undefined }
+  new LogOutput({ write, isStderr: false }, events).write('{"proxy":"http://u:sesame@h"}\n')
+  expect(written).toBe('{"proxy":"http://u:***@h"}\n')
+})

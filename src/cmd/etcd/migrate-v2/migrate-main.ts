@@ -1,3 +1,4 @@
+import { writeError } from '../../../cli/standard-output.js'
 import { Journal } from './journal.js'
 import { flattened, Migration, type MigrationParts, type Pass } from './migration.js'
 import { type MigrateOptions, parseMigrateOptions, UsageExit } from './options.js'
@@ -19,8 +20,8 @@ export async function migrateV2(argv: readonly string[]): Promise<void> {
   } catch (thrown) {
     const isUsage = thrown instanceof UsageExit
     const text = thrown instanceof Error ? thrown.message : String(thrown)
-    const stream = isUsage && thrown.exitCode === 0 ? process.stdout : process.stderr
-    stream.write(isUsage ? `${text}\n` : `migrate-v2: ${text}\n`)
+    if (isUsage && thrown.exitCode === 0) process.stdout.write(`${text}\n`)
+    else writeError(isUsage ? `${text}\n` : `migrate-v2: ${text}\n`)
     process.exitCode = isUsage ? thrown.exitCode : FAILED_EXIT_CODE
   }
 }
