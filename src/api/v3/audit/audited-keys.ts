@@ -1,6 +1,8 @@
 /** Extracts the keys and names of a request for the audit log, never values or passwords. */
+
 import { textFromBytes } from '../../../base/bytes/byte-text.js'
 import { idToHex } from '../../../base/ids.js'
+import { prefixEnd } from '../../../base/prefix-end.js'
 import type { AuditedRange } from '../../../ports/audit.js'
 import type * as rpc from '../../../wire/rpc.js'
 
@@ -35,10 +37,11 @@ function* rangesOfTxn({ compare, success, failure }: rpc.TxnRequest): Generator<
   }
 }
 
-/** Lock and election requests name a queue or a queue key; permission requests name a range. */
+/** Other requests name a lock or election, a queue key, a permission's range, or a prefix. */
 function rangeWithin(request: object): KeyRequest {
-  const { name, leader, perm }: Readonly<Record<string, unknown>> = { ...request }
+  const { name, leader, perm, prefix }: Readonly<Record<string, unknown>> = { ...request }
   if (name instanceof Uint8Array) return { key: name }
+  if (prefix instanceof Uint8Array) return { key: prefix, rangeEnd: prefixEnd(prefix) }
   return leader ?? perm ?? request
 }
 

@@ -21,13 +21,15 @@ export interface AuditOptions extends AuditSink {
   readonly access: Pick<Access, 'authenticate'>
 }
 
-const PACKAGE = /^\/(?:etcdserverpb|v3lockpb|v3electionpb|capturepb)\./
-/** Methods that change no persistent state. */
+/** The part of a method's path that the audit log omits. */
+const PACKAGE = /^\/(?:\w+\.)*/
+/** Methods that change no persistent state. Any other method, even a new one, counts as a write. */
 const READS: ReadonlySet<string> = new Set([
   ...['KV/Range', 'KV/RangeStream', 'Watch/Watch', 'Lease/LeaseKeepAlive', 'Lease/LeaseLeases'],
   ...['Lease/LeaseTimeToLive', 'Cluster/MemberList', 'Maintenance/Status', 'Maintenance/Hash'],
   ...['Maintenance/HashKV', 'Auth/AuthStatus', 'Auth/UserGet', 'Auth/UserList', 'Auth/RoleGet'],
   ...['Auth/RoleList', 'Election/Leader', 'Election/Observe'],
+  ...['Overview/History', 'Overview/Revisions', 'Overview/Space', 'Overview/SlowRequests'],
 ])
 /** The error messages of authentication and authorization failures. */
 const DENIALS =
@@ -118,7 +120,7 @@ function auditWatches(
   }
 }
 
-/** Adds audit logging to the v3 methods in the table. */
+/** Adds audit logging to every method in the table. */
 export function auditedMethods(
   methods: readonly RpcMethod[],
   options: AuditOptions & {
@@ -132,7 +134,6 @@ export function auditedMethods(
 ): readonly RpcMethod[] {
   if (options.level === 'none') return methods
   return methods.map((method): RpcMethod => {
-    if (!PACKAGE.test(method.path)) return method
     const name = method.path.replace(PACKAGE, '')
     const begin = (call: CallContext, request: unknown): AuditedCall =>
       new AuditedCall(options, name, call, request)

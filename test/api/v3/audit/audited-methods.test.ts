@@ -25,9 +25,9 @@ const TXN = called('KV/Txn', rpc.TxnRequest, rpc.TxnResponse)
 const LOGIN = called('Auth/Authenticate', rpc.AuthenticateRequest, rpc.AuthenticateResponse)
 const WATCH = called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
 
-function audited(level: AuditLevel, isBlocked = false) {
+function audited(level: AuditLevel, isBlocked = false, table = local.methods) {
   const entries: AuditEntry[] = []
-  const methods = auditedMethods(local.methods, {
+  const methods = auditedMethods(table, {
     level,
     nowMs: () => 0,
     isBlocked: () => isBlocked,
@@ -175,4 +175,18 @@ test('a line is JSON that no name can break out of', () => {
     revision: 2,
     duration_ms: 1.235,
   })
+})
+
+test('a method of any service is recorded, as a write unless it is listed as a read', async () => {
+  const table = local.methods.map((one) => ({
+    ...one,
+    path: one.path.replace(/.*\//, '/a.b.New/'),
+  }))
+  const { entries, channel } = audited(
+    'write',
+    false,
+    table.filter(({ path }) => path.endsWith('/Range')),
+  )
+  await channel.unary({ ...RANGE, path: '/a.b.New/Range' }, { key: bytes('a') })
+  expect(entries).toMatchObject([{ method: 'New/Range', keys: [{ key: 'a' }] }])
 })
