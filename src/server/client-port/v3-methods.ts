@@ -13,6 +13,7 @@ import { type OverviewSource, overviewMethods } from '../../api/v3/overview/over
 import { serviceMethods } from '../../api/v3/services.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
 import { checkWatchPermission } from '../../api/v3/watch/watch-permissions.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import type { Member } from '../../member/member.js'
 import type { HealthService } from '../../net/grpc/health.js'
@@ -35,6 +36,7 @@ export interface V3Parts {
   readonly log: Log
   readonly metrics: Metrics
   readonly overview: OverviewSource
+  readonly memoryBudget: MemoryBudget
   readonly clock: Clock
   /** Undefined if auditing is disabled. */
   readonly audit: AuditLog | undefined
@@ -78,7 +80,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
   const methods = [
     ...serviceMethods(context, guard),
     ...overviewMethods(context, parts.overview),
-    captureMethod(context, tap),
+    captureMethod(context, tap, parts.memoryBudget),
   ]
   return tap.wrap(maybeAudited(methods, context, { ...parts, nowMs }))
 }

@@ -5,6 +5,7 @@ import { LoginThrottle } from '../../../src/api/v3/auth/login-throttle.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
 import { LeaderGuard } from '../../../src/api/v3/leader-guard.js'
+import type { ServiceContext } from '../../../src/api/v3/service-context.js'
 import { serviceMethods } from '../../../src/api/v3/services.js'
 import { SimpleTokens } from '../../../src/api/v3/tokens/simple-tokens.js'
 import type { TokenProvider } from '../../../src/api/v3/tokens/token-provider.js'
@@ -84,6 +85,7 @@ export interface LocalMember {
   readonly passwords: QuickPasswords
   /** Why the member ended by itself. */
   readonly endings: readonly string[]
+  readonly context: ServiceContext
   /** What `channel` calls. */
   readonly methods: readonly RpcMethod[]
   /** Lets time pass for the member: elections, leases, time limits. Real time does not. */
@@ -208,6 +210,7 @@ export async function startLocalMember(
     log,
     passwords,
     endings,
+    context,
     methods,
     advance: (ms) => {
       for (const until = nowMs + ms; nowMs < until; ) {

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import type { ErrorCode } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { storageVersionText } from '../../../core/membership/membership-rows.js'
@@ -7,6 +8,7 @@ import type { RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { Writer } from '../../../wire/writer.js'
+import { adminStreamCheck } from '../auth/admin-stream.js'
 import { failureOf, type ServiceContext, serverStream } from '../method.js'
 
 type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
@@ -28,6 +30,7 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
       const { backend, membership } = member
       // The storage version in the file. There is none before 3.6.
       const version = storageVersionText(membership.version) ?? ''
+      const checkPermission = adminStreamCheck(context, call)
       const fail = (error: unknown): void => {
         // A shutdown, or a snapshot that replaces the backend, aborts its readers.
         const isClosed = !member.isServing || member.backend !== backend
@@ -42,7 +45,7 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
         const size = humanSize(file.bytes)
         const sent = { 'total-bytes': file.bytes, size, 'storage-version': version }
         context.log?.info('sending database snapshot to client', sent)
-        sendFile(file, version, call)
+        sendFile(file, version, call, checkPermission)
           .then((isComplete) => {
             if (isComplete) context.log?.info('successfully sent database snapshot to client', sent)
           })
@@ -59,7 +62,12 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
 }
 
 /** Resolves to whether the whole file was sent. */
-async function sendFile(file: DatabaseFile, version: string, call: Call): Promise<boolean> {
+async function sendFile(
+  file: DatabaseFile,
+  version: string,
+  call: Call,
+  checkPermission: () => ErrorCode | undefined,
+): Promise<boolean> {
   const hash = file.sum === undefined ? createHash('sha256') : undefined
   const drained = (): Promise<void> =>
     new Promise((resolve) => {
@@ -75,6 +83,11 @@ async function sendFile(file: DatabaseFile, version: string, call: Call): Promis
       return true
     }
     for (let at = 0; at < part.length && !call.isCancelled; at += BLOB_BYTES) {
+      const rejection = checkPermission()
+      if (rejection !== undefined) {
+        call.fail(failureOf(rejection))
+        return false
+      }
       const blob = part.subarray(at, at + BLOB_BYTES)
       hash?.update(blob)
       remainingBytes -= blob.length

@@ -37,8 +37,8 @@ export class KeyAnonymizer {
   /** Anonymizes a range end. The end of a prefix maps to the end of the anonymized prefix. */
   anonymizeEnd(end: Uint8Array): Uint8Array {
     const last = end.at(-1) ?? 0
-    // An empty end (single key) and `\0` (unbounded) stay unchanged.
-    if (last === 0) return end
+    // Zero bytes are kept, so an empty end, `\0` (unbounded) and `key\0` keep their meanings.
+    if (last === 0) return this.anonymize(end)
     return prefixEnd(this.anonymize(end.with(-1, last - 1)))
   }
 

@@ -36,3 +36,11 @@ test('a key within a prefix is within the covered range of that prefix', () => {
     }),
   )
 })
+
+test('a range end that ends with a zero byte is anonymized and keeps its meaning', () => {
+  const cover = new KeyAnonymizer(bytes('secret'))
+  const name = '/customers/miller'
+  expect([...cover.anonymizeEnd(bytes(`${name}\0`))]).toEqual([...cover.anonymize(bytes(name)), 0])
+  expect([...cover.anonymizeEnd(bytes('\0'))]).toEqual([0])
+  expect([...cover.anonymizeEnd(bytes(''))]).toEqual([])
+})
