@@ -91,7 +91,8 @@ function urlProblem(text: string): string | undefined {
     return `URL scheme must be http, https, unix, or unixs: ${text}`
   }
   if (scheme.toLowerCase().startsWith('unix')) return undefined
-  const [, port] = /^(?:.*@)?(?:\[[^\]]*\]|[^:[\]]*):([^:]*)$/.exec(host ?? '') ?? []
+  const address = host?.slice(host.lastIndexOf('@') + 1) ?? ''
+  const [, port] = /^(?:\[[^\]]*\]|[^:[\]]*):([^:]*)$/.exec(address) ?? []
   if (port === undefined) return `URL address does not have the form "host:port": ${text}`
   if (!/^\d*$/.test(port)) {
     return `parse ${quoteGo(text)}: invalid port ${quoteGo(`:${port}`)} after host`

@@ -190,3 +190,9 @@ describe('access', () => {
     expect(createHttpAccess({ ...options, corsOrigins: [] })('here', 'http://b')).toContain('*')
   })
 })
+
+test('a peer URL with many @ is checked in linear time', () => {
+  // In quadratic time this would take many minutes.
+  const body = JSON.stringify({ peerURLs: [`http://${'a@'.repeat(500_000)}a`] })
+  expect(JSON.stringify(parsePeerUrls(body))).toContain('does not have the form')
+})

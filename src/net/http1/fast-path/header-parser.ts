@@ -34,7 +34,8 @@ const NAME = /[!#$%&'*+\-.^_`|~0-9A-Za-z]+/.source
 const VALUE = /[\x21-\x7e\x80-\xff](?:[\x20-\x7e\x80-\xff\t]*[\x21-\x7e\x80-\xff])?/.source
 /** Any other host is left to Node. */
 const HOST = /^[\w.:[\]-]+$/
-const FIELD = new RegExp(`^(${NAME}):[ \\t]*(${VALUE})?[ \\t]*$`)
+/** The two runs of blanks must never be adjacent: backtracking would take quadratic time. */
+const FIELD = new RegExp(`^(${NAME}):[ \\t]*(?:(${VALUE})[ \\t]*)?$`)
 
 /**
  * Parses the header lines (latin1, without the final empty line). Returns `undefined` if the
