@@ -78,7 +78,7 @@ async function untilHealthy(port, child) {
 export async function startCluster(
   kind,
   count,
-  { keepData = false, data, flags = [], tls = false, peerTls = false } = {},
+  { keepData = false, data, flags = [], tls = false, peerTls = false, stderr = 'inherit' } = {},
 ) {
   const names = Array.from({ length: count }, (_, at) => `m${at}`)
   const ports = await Promise.all(
@@ -116,7 +116,7 @@ export async function startCluster(
         ...kind.extra,
         ...flags,
       ],
-      { stdio: ['ignore', 'ignore', 'inherit'] },
+      { stdio: ['ignore', 'ignore', stderr] },
     )
     return { name, child, directory, port: ports[at].client }
   })

@@ -1,4 +1,3 @@
-import { LargeWriteThrottle } from './admission/large-write-throttle.js'
 import { ProposalAdmission } from './admission/proposal-admission.js'
 import { NoSpaceAlarm } from './admission/quota.js'
 import { AuthEvents } from './apply/auth-events.js'
@@ -88,9 +87,10 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const authEvents = new AuthEvents(log, authObserver)
   const lateHeartbeats = new LateHeartbeats({ tickMs: settings.tickMs, log })
   const times = new LatencyRecorder({ clock, observer, settings, events })
-  const proposals = new PendingProposals((proposal, outcome, nowMs) =>
-    times.ended(proposal, outcome, nowMs),
-  )
+  const proposals = new PendingProposals((proposal, outcome, nowMs) => {
+    admission.onEnded(proposal, nowMs)
+    times.ended(proposal, outcome, nowMs)
+  })
   const onFatal: OnFatal = (message, cause) => reactions.onFatal(message, cause)
 
   // Raft.
@@ -125,6 +125,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const inbox = new PeerInbox({
     clock,
     log,
+    memoryBudget: options.memoryBudget,
     node,
     onRemoved,
     settings,
@@ -190,11 +191,11 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
 
   // Writes and reads.
-  const throttle = new LargeWriteThrottle({ clock, scheduler, log })
-  const admission = new ProposalAdmission({
+  const admission: ProposalAdmission = new ProposalAdmission({
     clock,
     id,
     isShortOfMemory,
+    memoryBudget: options.memoryBudget,
     network,
     node,
     requestIds,
@@ -205,7 +206,6 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
     proposals,
-    throttle,
   })
   const reads = new LinearizableReads({
     clock,
@@ -388,7 +388,6 @@ export function assembleMember(options: MemberOptions): MemberParts {
     exchange,
     compactor,
     maintenance,
-    throttle,
     admission,
     reads,
     tenants,

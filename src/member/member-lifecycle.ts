@@ -1,5 +1,4 @@
 import { NO_MEMBER } from '../base/ids.js'
-import type { LargeWriteThrottle } from './admission/large-write-throttle.js'
 import type { ProposalAdmission } from './admission/proposal-admission.js'
 import type { BackendMaintenance } from './backend/backend-maintenance.js'
 import type { Compactor } from './backend/compactor.js'
@@ -42,7 +41,6 @@ export interface MemberLifecycleOptions
   readonly exchange: Pick<SnapshotExchange, 'afterReplacement'>
   readonly compactor: Pick<Compactor, 'poke' | 'stop'>
   readonly maintenance: Pick<BackendMaintenance, 'start'>
-  readonly throttle: Pick<LargeWriteThrottle, 'failAll'>
   readonly admission: Pick<ProposalAdmission, 'expire'>
   readonly reads: Pick<LinearizableReads, 'areWaiting' | 'failAll' | 'tick'>
   readonly tenants: Pick<TenantRegistry, 'reload'>
@@ -151,9 +149,8 @@ export class MemberLifecycle {
       return
     }
     this.#options.runState.stop()
-    const { compactor, throttle, leases, log, logWriter, loop, proposals, reads } = this.#options
+    const { compactor, leases, log, logWriter, loop, proposals, reads } = this.#options
     compactor.stop()
-    throttle.failAll('STOPPED')
     proposals.failAll('STOPPED')
     reads.failAll('STOPPED')
     leases.onDemoted()

@@ -65,6 +65,33 @@ export interface MemberSettings {
    * (`--feature-gates=PriorityRequest=true`). Default false.
    */
   readonly hasPriorityRequests?: boolean
+  /** Replaces the default sizes. The simulator uses it to cause backlogs with small writes. */
+  readonly admission?: AdmissionSizes | undefined
+}
+
+/** The thresholds of the fair queue and the in-flight window, bytes. */
+export interface AdmissionSizes {
+  /** What a client may send per round of fair queuing. */
+  readonly quantumBytes: number
+  readonly windowBytesMin: number
+  readonly windowBytesMax: number
+}
+
+const QUANTUM_BYTES = 64 * 1024
+/** Thousands of typical writes fit, so they are never queued. */
+const WINDOW_BYTES_MIN = 1024 * 1024
+/** Limits the delay of a heartbeat after the entries, and fits a peer stream's buffer. */
+const WINDOW_BYTES_MAX = 32 * 1024 * 1024
+/** The window is at most this fraction of `logBytesMax`, as its entries are in the Raft log. */
+const WINDOW_LOG_SHARE = 0.5
+
+/** The sizes that apply to a member with these settings. */
+export function admissionSizes(settings: MemberSettings): AdmissionSizes {
+  const { admission, logBytesMax = Number.POSITIVE_INFINITY } = settings
+  if (admission !== undefined) return admission
+  const windowBytesMax = Math.min(WINDOW_BYTES_MAX, Math.ceil(logBytesMax * WINDOW_LOG_SHARE))
+  const windowBytesMin = Math.min(WINDOW_BYTES_MIN, windowBytesMax)
+  return { quantumBytes: QUANTUM_BYTES, windowBytesMin, windowBytesMax }
 }
 
 /** Proposals are rejected while the applied index lags the commit index by more than this. */

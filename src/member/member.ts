@@ -26,7 +26,7 @@ import type { Operation } from '../wire/raft-envelope.js'
 import type { Snapshot } from '../wire/raftpb.js'
 import type { PutRequest, ResponseHeader, TxnRequest } from '../wire/rpc.js'
 import { type V2Operation, V2Request } from '../wire/v2-request.js'
-import type { ProposalDone } from './admission/proposal-admission.js'
+import type { AdmissionMetrics, ProposalDone } from './admission/proposal-admission.js'
 import { fitsQuota } from './admission/quota.js'
 import { assembleMember, type MemberParts } from './assemble-member.js'
 import { connectedReport } from './cluster/dead-member-removal.js'
@@ -196,6 +196,10 @@ export class Member {
 
   get pendingProposalCount(): number {
     return this.#parts.proposals.count
+  }
+
+  get admissionMetrics(): AdmissionMetrics {
+    return this.#parts.admission.metrics
   }
 
   /** How long this member has not heard from each peer, for the leader's dead-member check. */

@@ -84,7 +84,7 @@ export class Reactions {
     if (change.isOtherLeader) {
       events.leaderChanged(before, soft.lead, node.term)
       reads.onLeaderChange()
-      admission.onLeaderChange(clock.monotonicMs())
+      admission.onLeaderChange()
     }
     if (change.isDemoted) {
       state.lessor.demote()

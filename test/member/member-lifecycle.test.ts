@@ -51,7 +51,6 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
       drain: { finish: note('finish') },
       compactor: { stop: () => undefined },
       leases: { onDemoted: () => undefined },
-      throttle: { failAll: note('refuse held writes') },
       proposals: { failAll: note('refuse proposals') },
       reads: { failAll: note('refuse reads') },
       loop: { writeDeferred: note('write the log'), stop: note('end the loop') },
@@ -64,7 +63,7 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
     }),
   )
   life.stop(note('stopped'))
-  const order = ['hand over', 'finish', 'refuse held writes', 'refuse proposals', 'refuse reads']
+  const order = ['hand over', 'finish', 'refuse proposals', 'refuse reads']
   order.push(
     'write the log',
     'end the loop',

@@ -2,6 +2,7 @@
 // a clock that the test moves.
 import { describe, expect, test } from 'vitest'
 import { idToHex, leaseId, memberId, revision } from '../../src/base/ids.js'
+import { MemoryBudget } from '../../src/base/scheduling/memory-budget.js'
 import { CLUSTER_VERSION_PATH, memberAttributesPath } from '../../src/base/v2/paths.js'
 import type { MembershipOutcome } from '../../src/member/cluster/membership-service.js'
 import type { ProposalOutcome } from '../../src/member/raft/pending-proposals.js'
@@ -101,12 +102,17 @@ describe('a request is refused', () => {
     ])
   })
 
-  test('when more waits than the log may keep in memory', async () => {
-    const group = await MemberGroup.start(1, { settings: { logBytesMax: 2000 } })
-    const value = new Uint8Array(1500)
-    const outcomes = ['a', 'b', 'c'].map((key) => putting(group, key, value))
+  test('when the pending proposals have used up the memory budget', async () => {
+    const memoryBudget = new MemoryBudget(8000)
+    const group = await MemberGroup.start(1, { ports: { memoryBudget } })
+    const put = rpc.PutRequest.encode({ key: Buffer.from('k'), value: new Uint8Array(1500) })
+    const outcomes: string[] = []
+    const done = (outcome: ProposalOutcome) => outcomes.push(wordOf(outcome))
+    for (let count = 0; count < 3; count++)
+      group.seat(0).member.propose('put', put, done, undefined, { remoteAddress: 'client:1' })
     await group.settle()
-    expect(outcomes.flat().sort()).toEqual(['TOO_MANY_REQUESTS', 'applied', 'applied'])
+    expect(outcomes).toEqual(['TOO_MANY_REQUESTS', 'applied', 'applied'])
+    expect(memoryBudget.bytesOf('proposals')).toBe(0)
   })
 
   test('from the byte on that makes its entry too large', async () => {

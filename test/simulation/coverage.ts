@@ -87,6 +87,11 @@ export function everything(seed: number): SimulationOptions {
       quotaBytes: seed % 2 === 0 ? 60_000 : 0,
       compactionMeanMs: seed % 3 === 0 ? 300 : 0,
       previousPerMille: 0,
+      admission: {
+        quantumBytes: 256,
+        windowBytesMin: seed % 2 ? 100 : 4000,
+        windowBytesMax: 32_000,
+      },
     },
   }
 }

@@ -1,5 +1,6 @@
 import { SimpleTokens } from '../../src/api/v3/tokens/simple-tokens.js'
 import type { ClusterId, MemberId } from '../../src/base/ids.js'
+import { MemoryBudget } from '../../src/base/scheduling/memory-budget.js'
 import { memberAttributesPath } from '../../src/base/v2/paths.js'
 import { type ClusterMember, encodeAttributes } from '../../src/core/membership/cluster-member.js'
 import type { Membership } from '../../src/core/membership/membership.js'
@@ -103,6 +104,8 @@ export class SimulatedNode implements Host {
   storage: MemoryStorage | undefined
   /** Of the users who signed in, as the process that is up knows them. */
   tokens: SimpleTokens | undefined
+  /** The memory budget of the current process. */
+  memoryBudget = new MemoryBudget()
   events: PeerEvents | undefined
   /** The core of the process that is up, for looking at only. */
   raft: RawNode | undefined
@@ -371,6 +374,7 @@ export class SimulatedNode implements Host {
       snapshotFilesMax: drawn.walFilesMax,
       progressIntervalMs: 1000,
       fragmentBytes: 2_000_000,
+      admission: options.world.admission,
     }
     const soon = (work: () => void): void => {
       this.defer(TURN_US, work)
@@ -388,12 +392,14 @@ export class SimulatedNode implements Host {
       appliedIndex: () => this.member?.appliedIndex ?? 0,
     })
     this.tokens = tokens
+    this.memoryBudget = new MemoryBudget(options.world.memoryBudgetBytes || undefined)
     const compose = (onEnd: OnEnd) =>
       composeMember({
         start,
         settings,
         ports: {
           authObserver: tokens,
+          memoryBudget: this.memoryBudget,
           engines: this.engines.ofProcess(),
           snapshotFiles: place.snapshots,
           clock: this.clock,

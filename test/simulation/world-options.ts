@@ -1,4 +1,5 @@
 import { BUGGIFY_SITES, type BuggifySite } from '../../src/base/fault-injection/buggify.js'
+import type { AdmissionSizes } from '../../src/member/member-settings.js'
 import type { Prng } from './world/prng.js'
 
 /** How two sides of a partition are chosen. */
@@ -25,6 +26,10 @@ export interface WorldOptions {
   readonly compactionMeanMs: number
   /** Chance that a put or a deletion asks for what was there before. */
   readonly previousPerMille: number
+  /** The thresholds of the fair queue and the in-flight window; absent = the defaults. */
+  readonly admission?: AdmissionSizes
+  /** Size of each member's memory budget; absent or 0 = unlimited. */
+  readonly memoryBudgetBytes?: number
 }
 
 const SITE_PER_MILLE = 250
@@ -39,7 +44,16 @@ export function drawWorld(prng: Prng): WorldOptions {
     quotaBytes: prng.pick([0, 0, 0, 80_000, 160_000]),
     compactionMeanMs: prng.pick([0, 0, 200, 500]),
     previousPerMille: prng.pick([0, 300]),
+    admission: drawAdmission(prng),
+    memoryBudgetBytes: prng.pick([0, 0, 0, 16_000]),
   }
+}
+
+/** Simulated writes have 40 to 3,000 bytes, so most of these sizes cause backlogs. */
+function drawAdmission(prng: Prng): AdmissionSizes {
+  const windowBytesMin = prng.pick([1, 100, 1000, 1_000_000])
+  const windowBytesMax = windowBytesMin * prng.pick([1, 32, 1000])
+  return { quantumBytes: prng.pick([16, 256, 65_536]), windowBytesMin, windowBytesMax }
 }
 
 /** A world in which only what other options say goes wrong. */

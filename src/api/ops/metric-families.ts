@@ -126,6 +126,17 @@ export const FAMILIES = {
   ),
   etcd_server_proposals_applied_total: gauge('The total number of consensus proposals applied.'),
   etcd_server_proposals_pending: gauge('The current number of pending proposals to commit.'),
+  etcd_server_proposals_queued: gauge('Proposals that wait in the fair queue.'),
+  etcd_server_proposals_queued_bytes: gauge('Size of the proposals that wait in the fair queue.'),
+  etcd_server_proposals_queued_seconds_total: counter(
+    'Total time that proposals spent in the fair queue before Raft accepted them.',
+  ),
+  etcd_server_proposals_inflight_bytes: gauge(
+    'Size of the proposals that Raft has accepted and this member has not yet applied.',
+  ),
+  etcd_server_proposals_inflight_limit_bytes: gauge(
+    'The current in-flight window. Further proposals wait in the fair queue.',
+  ),
   etcd_server_proposals_failed_total: counter('The total number of failed proposals seen.'),
   etcd_server_heartbeat_send_failures_total: counter(
     'The total number of leader heartbeat send failures (likely overloaded from slow disk).',

@@ -56,6 +56,7 @@ export const COVERAGE_MARKS = [
   'member/read-asked-again',
   'member/snapshot-installed',
   'member/transfer-at-stop',
+  'member/window-shrinks',
   'snapshot/set-aside',
   'wal/behind-write',
   'wal/segment-begun',

@@ -2,6 +2,7 @@ import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { NO_MEMBER, type RequestId } from '../../base/ids.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
 import { ANONYMOUS, type Caller } from '../../core/auth/authorise.js'
 import type { CallOrigin } from '../../ports/rpc.js'
@@ -12,6 +13,7 @@ import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import {
   APPLY_LAG_ENTRIES_MAX,
+  admissionSizes,
   PRIORITY_LIMIT_FACTOR,
   PROPOSALS_MAX,
   requestTimeoutMs,
@@ -20,22 +22,21 @@ import type { Leadership } from '../raft/leadership.js'
 import type { MembershipDone, ProposedChange } from '../raft/membership-changes.js'
 import { MembershipChanges } from '../raft/membership-changes.js'
 import type { PendingProposals } from '../raft/pending-proposals.js'
-import {
-  CANCELLED,
-  type Proposal,
-  type ProposalOutcome,
-  SMALL_PROPOSAL_BYTES_MAX,
-} from '../raft/pending-proposals.js'
+import { CANCELLED, type Proposal, type ProposalOutcome } from '../raft/pending-proposals.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
-import type { LargeWriteThrottle } from './large-write-throttle.js'
+import { InflightWindow } from './inflight-window.js'
 import { LeaderSuspicion } from './leader-suspicion.js'
-import { clientOf, ProposalQueue } from './proposal-queue.js'
+import { ProposalQueue } from './proposal-queue.js'
 import { WriteFences } from './write-fences.js'
 
 /** Whether the operation's strings survive UTF-8 encoding and decoding unchanged. */
 const isWellFormed = ({ Path, Val, PrevValue }: V2Operation): boolean =>
   Path.isWellFormed() && Val.isWellFormed() && PrevValue.isWellFormed()
+
+const dataOf = ({ data }: Proposal): Uint8Array => data
+
+const isAbandoned = ({ client }: Proposal): boolean => isCallerGone(client)
 
 /** For fair queuing, all v2 requests count as one client. */
 const V2_CLIENTS: CallOrigin = { remoteAddress: 'v2' }
@@ -50,6 +51,24 @@ const ADMINISTRATIVE: ReadonlySet<Operation> = new Set([
 const GROWING: ReadonlySet<Operation> = new Set(['put', 'txn', 'leaseGrant'])
 const GROWING_V2: ReadonlySet<string> = new Set(['PUT', 'POST'])
 
+/** Approximate heap size of a pending proposal without its payload. */
+const PROPOSAL_OVERHEAD_BYTES = 512
+/**
+ * A flow must leave this fraction of its own backlog free in the memory budget. When the budget
+ * runs out, the longest backlog is therefore rejected first, and other writes still fit.
+ */
+const BACKLOG_HEADROOM_SHARE = 1 / 8
+
+/** The state of the fair queue and the in-flight window. */
+export interface AdmissionMetrics {
+  readonly queuedCount: number
+  readonly queuedBytes: number
+  /** Total time that the submitted proposals spent in the queue. */
+  readonly queuedMs: number
+  readonly inflightBytes: number
+  readonly inflightLimitBytes: number
+}
+
 type ProposalOptions = Pick<
   Proposal,
   'done' | 'operation' | 'v2' | 'v3' | 'isLeaderDecision' | 'place' | 'client' | 'username'
@@ -60,17 +79,21 @@ export type ProposalDone = (outcome: ProposalOutcome) => void
 export interface ProposalAdmissionOptions
   extends Pick<
     MemberOptions,
-    'clock' | 'id' | 'isShortOfMemory' | 'network' | 'node' | 'requestIds' | 'settings' | 'tracer'
+    | 'clock'
+    | 'id'
+    | 'isShortOfMemory'
+    | 'memoryBudget'
+    | 'network'
+    | 'node'
+    | 'requestIds'
+    | 'settings'
+    | 'tracer'
   > {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
   readonly leadership: Pick<Leadership, 'electedMs' | 'isLeader' | 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
   readonly proposals: PendingProposals
-  readonly throttle: Pick<
-    LargeWriteThrottle,
-    'add' | 'dropCancelled' | 'heldBytes' | 'onSmallWrite'
-  >
 }
 
 /**
@@ -80,7 +103,7 @@ export interface ProposalAdmissionOptions
  *
  * - Raft does not accept it (no leader, or a leadership transfer);
  * - the leader is suspected to be gone, and would lose it;
- * - too many bytes are in flight.
+ * - the in-flight window is full.
  *
  * A proposal whose caller has left is never submitted.
  */
@@ -90,10 +113,9 @@ export class ProposalAdmission {
   readonly #queue: ProposalQueue
   /** Number of proposals that failed without being known to be applied. */
   failedCount = 0
-  /** Bytes that were in flight when the leader changed. It is unknown which of them were lost. */
-  #formerBytes = 0
-  /** When the last of those proposals times out, monotonic ms. */
-  #formerUntilMs = 0
+  #queuedMs = 0
+  readonly #window: InflightWindow
+  readonly #budget: MemoryBudget
   readonly #suspicion: LeaderSuspicion
   readonly #changes: MembershipChanges
   readonly #fences: WriteFences
@@ -104,7 +126,10 @@ export class ProposalAdmission {
     this.#options = options
     const { clock, current, id, leadership, loop, network, node, proposals, settings } = options
     this.#timeoutMs = requestTimeoutMs(settings)
-    this.#queue = new ProposalQueue(settings.logBytesMax)
+    const { quantumBytes, windowBytesMax, windowBytesMin } = admissionSizes(settings)
+    this.#queue = new ProposalQueue(quantumBytes)
+    this.#window = new InflightWindow({ clock, bytesMin: windowBytesMin, bytesMax: windowBytesMax })
+    this.#budget = options.memoryBudget ?? new MemoryBudget()
     this.#suspicion = new LeaderSuspicion({ id, network, settings, current, leadership })
     this.#changes = new MembershipChanges({ node, settings, leadership, loop, proposals })
     this.#fences = new WriteFences({ clock, node, settings, proposals })
@@ -169,27 +194,7 @@ export class ProposalAdmission {
       return
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
-    const proposal = { done, operation, v3, isLeaderDecision, place, client, username }
-    if (data.length <= SMALL_PROPOSAL_BYTES_MAX || place === undefined) {
-      this.#enqueue(id, data, proposal)
-    } else this.#enqueueLarge(id, data, proposal, place)
-  }
-
-  #enqueueLarge(
-    id: RequestId,
-    data: Uint8Array,
-    options: ProposalOptions,
-    place: CallOrigin,
-  ): void {
-    const { throttle } = this.#options
-    const { done } = options
-    if (!this.#queue.hasCapacityFor(data.length, throttle.heldBytes)) {
-      done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
-      return
-    }
-    const propose = (ended: ProposalDone): void =>
-      this.#enqueue(id, data, { ...options, done: ended })
-    throttle.add({ client: clientOf(options), place, bytes: data.length, done, propose })
+    this.#enqueue(id, data, { done, operation, v3, isLeaderDecision, place, client, username })
   }
 
   /**
@@ -209,9 +214,25 @@ export class ProposalAdmission {
   }
 
   /** Proposals that were lost with the former leader must not count against the in-flight limit. */
-  onLeaderChange(nowMs: number): void {
-    this.#formerBytes = this.#options.proposals.bytes - this.#queue.bytes
-    this.#formerUntilMs = nowMs + this.#timeoutMs
+  onLeaderChange(): void {
+    this.#window.onLeaderChange()
+  }
+
+  /** Releases the memory and the share of the window that a proposal held. */
+  onEnded({ offset, reservedBytes }: Proposal, nowMs?: number): void {
+    if (reservedBytes !== undefined) this.#budget.release('proposals', reservedBytes)
+    if (offset !== undefined) this.#window.onEnded(offset, nowMs)
+  }
+
+  /** Allocates a new object on each access. */
+  get metrics(): AdmissionMetrics {
+    return {
+      queuedCount: this.#queue.count,
+      queuedBytes: this.#queue.bytes,
+      queuedMs: this.#queuedMs,
+      inflightBytes: this.#window.inflightBytes,
+      inflightLimitBytes: this.#window.limitBytes,
+    }
   }
 
   /** Fails the queued proposals from `proposeAsLeader`, because this member lost leadership. */
@@ -266,7 +287,7 @@ export class ProposalAdmission {
     return this.#queue.count > 0 && this.#options.leadership.leaderId !== NO_MEMBER
   }
 
-  /** Submits queued proposals to Raft, up to the in-flight limits. */
+  /** Submits queued proposals to Raft, until the in-flight window is full. */
   submit(): void {
     if (this.#queue.count === 0) return
     this.#liftFences()
@@ -276,8 +297,7 @@ export class ProposalAdmission {
   }
 
   #submitSome(): void {
-    const { leadership, node, proposals } = this.#options
-    const formerBytes = this.#formerBytes
+    const { clock, leadership, node } = this.#options
     if (leadership.leaderId === NO_MEMBER) return
     if (this.#suspicion.isSuspected) {
       mark('member/leader-in-doubt')
@@ -286,21 +306,35 @@ export class ProposalAdmission {
     // Raft is asked because this member may have been deposed in this event-loop iteration.
     const isForwarding = node.basicStatus().softState.role !== 'leader'
     if (this.#hasLeaderProposals && isForwarding) this.onDemoted()
-    for (;;) {
-      const submission = this.#queue.next(
-        proposals.bytes - this.#queue.bytes - formerBytes,
-        // In the worst case, all bytes sent to the former leader belong to large proposals.
-        proposals.largeBytes - formerBytes,
-      )
-      if (submission === undefined) break
-      if (submission.datas.length > 0 && node.propose(submission.datas) !== 'ok') {
+    let nowMs: number | undefined
+    while (this.#queue.count > 0 && this.#window.capacityBytes > 0) {
+      const capacityBytes = buggify('member/small-backlog') ? 1 : this.#window.capacityBytes
+      const taken = this.#queue.take(capacityBytes)
+      if (taken.length === 0) break
+      const batch = this.#withoutCancelled(taken)
+      if (batch.length === 0) continue
+      if (node.propose(batch.map(dataOf)) !== 'ok') {
         mark('member/proposal-waits')
-        return
+        this.#queue.putBack(batch)
+        break
       }
-      submission.taken()
-      if (isForwarding) this.#fences.onForwarded(submission.proposals)
-      for (const proposal of submission.cancelled) this.#cancel(proposal)
+      nowMs ??= clock.monotonicMs()
+      for (const proposal of batch) {
+        proposal.offset = this.#window.onSent(proposal.data.length)
+        this.#queuedMs += nowMs - proposal.startedMs
+      }
+      if (isForwarding) this.#fences.onForwarded(batch)
     }
+    if (nowMs !== undefined) this.#window.onFlushed(nowMs)
+  }
+
+  /** Fails the proposals whose callers have left, and returns the others. */
+  #withoutCancelled(batch: readonly Proposal[]): readonly Proposal[] {
+    if (!batch.some(isAbandoned)) return batch
+    // Failing one proposal runs its callback, which may cancel another.
+    const kept = batch.filter((proposal) => !isAbandoned(proposal))
+    for (const proposal of batch.filter(isAbandoned)) this.#cancel(proposal)
+    return this.#withoutCancelled(kept)
   }
 
   /** Releases everything that a proposal was counted for, unless it has already ended. */
@@ -325,12 +359,10 @@ export class ProposalAdmission {
   /** Fails the proposals that have timed out, and the queued ones whose callers have left. */
   expire(nowMs: number): void {
     this.#suspicion.tick(nowMs)
-    if (nowMs >= this.#formerUntilMs) this.#formerBytes = 0
-    const { throttle, proposals } = this.#options
-    if (proposals.count > 0)
-      proposals.expire(nowMs, ({ startedMs }) => this.#timeoutCode(startedMs))
+    const { proposals } = this.#options
+    if (proposals.count > 0) proposals.expire(nowMs, (proposal) => this.#timeOut(proposal))
+    this.#window.tick()
     if (this.#changes.areOpen) this.#changes.submit(nowMs)
-    if (throttle.heldBytes > 0) throttle.dropCancelled()
     this.#liftFences()
     if (this.#queue.count === 0) return
     const isWanted = ({ id, client }: Proposal): boolean =>
@@ -339,21 +371,35 @@ export class ProposalAdmission {
   }
 
   #enqueue(id: RequestId, data: Uint8Array, options: ProposalOptions): void {
-    if (!this.#queue.hasCapacityFor(data.length)) {
-      options.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
-      return
-    }
-    const { throttle, loop, proposals, tracer } = this.#options
+    const { loop, proposals, tracer } = this.#options
     const traced =
       tracer === undefined ? options : { ...options, done: tracer.proposed(id, options.done) }
     const proposal = this.#proposal(id, data, traced)
-    if (options.place !== undefined && data.length <= SMALL_PROPOSAL_BYTES_MAX)
-      throttle.onSmallWrite(clientOf(proposal), proposal.startedMs)
+    const fencedConnection = this.#fencedConnection(proposal)
+    if (!this.#reserve(proposal, fencedConnection)) {
+      proposal.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
+      return
+    }
     proposals.add(proposal)
-    this.#queue.add(proposal, this.#fencedConnection(proposal))
+    this.#queue.add(proposal, fencedConnection)
     if (options.isLeaderDecision === true) this.#hasLeaderProposals = true
     loop.noteInput()
     loop.poke()
+  }
+
+  /** Reserves the memory of a proposal until it ends. The member's own proposals always fit. */
+  #reserve(proposal: Proposal, fencedConnection: string | undefined): boolean {
+    const bytes = proposal.data.length + PROPOSAL_OVERHEAD_BYTES
+    const isOwn = proposal.place === undefined && proposal.client === undefined
+    if (isOwn) this.#budget.reserve('proposals', bytes)
+    else {
+      const backlogBytes = this.#queue.backlogBytesOf(proposal, fencedConnection)
+      const headroomBytes = Math.floor(backlogBytes * BACKLOG_HEADROOM_SHARE)
+      if (!this.#budget.tryReserve('proposals', bytes + headroomBytes)) return false
+      if (headroomBytes > 0) this.#budget.release('proposals', headroomBytes)
+    }
+    proposal.reservedBytes = bytes
+    return true
   }
 
   #proposal(id: RequestId, data: Uint8Array, options: ProposalOptions): Proposal {
@@ -374,12 +420,20 @@ export class ProposalAdmission {
       startedMs,
       deadlineMs,
       done,
+      reservedBytes: undefined,
+      offset: undefined,
     }
+  }
+
+  /** Records that a proposal has timed out, and returns its error. */
+  #timeOut({ offset, startedMs }: Proposal): ErrorCode {
+    this.failedCount++
+    if (offset !== undefined) this.#window.onTimedOut(offset)
+    return this.#timeoutCode(startedMs)
   }
 
   /** Guesses the cause of a timeout, as etcd does. */
   #timeoutCode(startedMs: number): ErrorCode {
-    this.failedCount++
     const { leadership, network, settings } = this.#options
     const { electedMs, leaderId } = leadership
     const lostMs = electedMs - 2 * settings.electionTimeoutMs

@@ -1,243 +1,164 @@
-import { isCallerGone } from '../../base/caller-gone.js'
 import { buggify, mark } from '../../base/fault-injection/buggify.js'
-import { FairQueue, NO_CLIENT } from '../../base/scheduling/fair-queue.js'
-import { type Proposal, SMALL_PROPOSAL_BYTES_MAX } from '../raft/pending-proposals.js'
+import { DeficitRoundRobin, FifoQueue } from '../../base/scheduling/deficit-round-robin.js'
+import type { Proposal } from '../raft/pending-proposals.js'
 
-/** Maximum payload of one submission, which is one message to the leader. */
-const SUBMIT_BYTES_MAX = 1 << 20
-/**
- * Large proposals wait while this many bytes of this member's proposals are in flight (submitted
- * but not applied here). That limits the delay of a heartbeat behind them, and fits a peer stream's
- * buffer.
- */
-const LARGE_IN_FLIGHT_BYTES_MAX = 32 * 1024 * 1024
-/**
- * While small proposals are arriving too: the in-flight limit for large proposals alone, and their
- * limit per submission. A small proposal waits for the bytes ahead of it; this many take a few
- * milliseconds.
- */
-const MIXED_LARGE_IN_FLIGHT_BYTES_MAX = 512 * 1024
-const MIXED_SUBMIT_BYTES_MAX = 256 * 1024
-/**
- * Small proposals count as arriving if one came within this time before the newest large one, ms.
- */
-const MIXED_WINDOW_MS = 1000
-/** A client's quantum in fair queuing. A client always gets at least one proposal. */
-const QUANTUM_BYTES = 64 * 1024
-/** The in-flight limit for small proposals: the 50% above the large limit is reserved for them. */
-const SMALL_IN_FLIGHT_BYTES_MAX = 48 * 1024 * 1024
-/**
- * Bytes of small proposals that may overtake the oldest queued large one before they wait for it.
- * Otherwise a steady stream of small proposals would starve the large ones.
- */
-const OVERTAKING_BYTES_MAX = 64 * 1024 * 1024
-/** Maximum queued bytes of large proposals; more are rejected. */
-const LARGE_WAITING_BYTES_MAX = 1024 * 1024 * 1024
-/** Maximum queued bytes of small proposals; more are rejected. */
-const SMALL_WAITING_BYTES_MAX = 256 * 1024 * 1024
-
-/** If `logBytesMax` is set, the in-flight and queue limits are capped at these multiples of it. */
-const IN_FLIGHT_SHARE = 0.5
-const WAITING_SHARE = 2
-
-interface Lane {
-  readonly waitingBytesMax: number
-  readonly inFlightBytesMax: number
-  /** The proposals to submit next, in order. */
-  proposals: Proposal[]
-  /** The proposals after those, by client; undefined while fair queuing is not needed. */
-  backlog: FairQueue<Proposal> | undefined
-  bytes: number
-  /** When the newest proposal arrived, monotonic ms. */
-  newestMs: number
-}
+/** Maximum payload of a batch, which is one message to the leader, in quanta: 1 MiB by default. */
+const BATCH_QUANTA_MAX = 16
+/** The sizes of the proposals in one flow differ by at most this factor, except for small ones. */
+const FLOW_SIZE_FACTOR = 4
 
 const bytesOf = ({ data }: Proposal): number => data.length
 
-/** The key for fair queuing: the user name, or else the connection's address. */
-export const clientOf = ({ username, place }: Pick<Proposal, 'username' | 'place'>): string =>
-  username || (place?.remoteAddress ?? NO_CLIENT)
+const createFifo = (): FifoQueue<Proposal> => new FifoQueue(bytesOf)
 
-/** A batch of proposals for one call to Raft. */
-export interface Submission {
-  /** Empty if the callers of all its proposals have left. */
-  readonly datas: readonly Uint8Array[]
-  /** The proposals that `datas` belong to. */
-  readonly proposals: readonly Proposal[]
-  /** Proposals that were skipped because their callers have left. */
-  readonly cancelled: readonly Proposal[]
-  /**
-   * Call this once Raft has accepted the batch: removes `proposals` and `cancelled` from the queue.
-   */
-  readonly taken: () => void
+/** The user name, or else the connection's address. */
+const clientOf = ({ username, place }: Proposal): string => username || (place?.remoteAddress ?? '')
+
+/** The order of magnitude of a proposal's size. All sizes up to `firstBytesMax` have the first. */
+function magnitudeOf({ data }: Proposal, firstBytesMax: number): number {
+  let magnitude = 0
+  for (let bytes = firstBytesMax; bytes < data.length; bytes *= FLOW_SIZE_FACTOR) magnitude++
+  return magnitude
 }
 
 /**
- * Proposals that Raft has not accepted yet. Small and large ones have separate lanes, so that a
- * backlog of large proposals delays or rejects only other large ones. A lane is FIFO while it fits
- * in one submission, and uses fair queuing among clients beyond that.
+ * Proposals that Raft has not accepted yet. They leave in arrival order as long as all of them fit
+ * in the next batch. A backlog is served by fair queuing, by bytes, on two levels:
+ *
+ * - Clients get equal shares, after the member's own proposals.
+ * - A client's share is divided among its flows, one per order of magnitude of size. Kubernetes
+ *   sends everything over one connection, and its lease updates must not wait for its Secrets.
+ *
+ * The proposals of one flow stay in order. The owner bounds the size.
  */
 export class ProposalQueue {
-  readonly #small: Lane
-  readonly #large: Lane
-  /** Proposals that wait for a fence (`WriteFences`), by connection. They count in their lanes. */
-  readonly #fenced = new Map<string, Proposal[]>()
+  readonly #batchBytesMax: number
+  /** A batch that Raft did not accept. It stays first. */
+  readonly #returned = createFifo()
+  /** Proposals in arrival order. Empty while there is a backlog. */
+  readonly #arrivals = createFifo()
+  /** The backlog of the member's own proposals. */
+  readonly #own = createFifo()
+  /** The backlog of the clients. */
+  readonly #clients: DeficitRoundRobin<Proposal, string>
+  /** Proposals that wait for a fence (`WriteFences`), by connection. */
+  readonly #fenced = new Map<string, FifoQueue<Proposal>>()
   /** Number of queued proposals. Read-only for other classes. */
   count = 0
-  /** Bytes of small proposals that have overtaken the oldest queued large one. */
-  #overtakingBytes = 0
+  /** Total queued payload. Read-only for other classes. */
+  bytes = 0
 
-  /** `logBytesMax` is the payload limit of the in-memory Raft log. */
-  constructor(logBytesMax = Number.POSITIVE_INFINITY) {
-    const lane = (waitingBytes: number, inFlightBytes: number): Lane => ({
-      waitingBytesMax: Math.min(waitingBytes, logBytesMax * WAITING_SHARE),
-      inFlightBytesMax: Math.min(inFlightBytes, logBytesMax * IN_FLIGHT_SHARE),
-      proposals: [],
-      backlog: undefined,
-      bytes: 0,
-      newestMs: Number.NEGATIVE_INFINITY,
+  /** `quantumBytes` is what a client or a flow may send per round. */
+  constructor(quantumBytes: number) {
+    this.#batchBytesMax = quantumBytes * BATCH_QUANTA_MAX
+    const keyOf = (proposal: Proposal): number =>
+      magnitudeOf(proposal, quantumBytes / FLOW_SIZE_FACTOR)
+    this.#clients = new DeficitRoundRobin({
+      quantumBytes,
+      bytesOf,
+      keyOf: clientOf,
+      createQueue: () =>
+        new DeficitRoundRobin({ quantumBytes, bytesOf, keyOf, createQueue: createFifo }),
     })
-    this.#small = lane(SMALL_WAITING_BYTES_MAX, SMALL_IN_FLIGHT_BYTES_MAX)
-    this.#large = lane(LARGE_WAITING_BYTES_MAX, LARGE_IN_FLIGHT_BYTES_MAX)
   }
 
-  /** Total queued payload. */
-  get bytes(): number {
-    return this.#small.bytes + this.#large.bytes
+  /** The backlog of the flow or the fence that `proposal` would join, bytes. */
+  backlogBytesOf(proposal: Proposal, fencedConnection?: string): number {
+    if (fencedConnection !== undefined) return this.#fenced.get(fencedConnection)?.bytes ?? 0
+    if (!this.#hasBacklog) return 0
+    return proposal.place === undefined ? this.#own.bytes : this.#clients.bytesBefore(proposal)
   }
 
-  /**
-   * Whether a proposal of `bytes` fits in its lane, counting `heldBytes` that the throttle holds.
-   */
-  hasCapacityFor(bytes: number, heldBytes = 0): boolean {
-    const lane = this.#laneOf(bytes)
-    return lane.bytes + heldBytes + bytes <= lane.waitingBytesMax
-  }
-
-  /** With `fencedConnection`, the proposal is not submitted until `unfence` is called for it. */
+  /** With `fencedConnection`, the proposal is not dequeued until `unfence` is called for it. */
   add(proposal: Proposal, fencedConnection?: string): void {
-    const { length } = proposal.data
-    const lane = this.#laneOf(length)
-    if (fencedConnection === undefined) append(lane, proposal)
-    else if (this.#fenced.get(fencedConnection)?.push(proposal) === undefined)
-      this.#fenced.set(fencedConnection, [proposal])
-    lane.newestMs = proposal.startedMs
     this.count++
-    lane.bytes += length
+    this.bytes += bytesOf(proposal)
+    if (fencedConnection === undefined) {
+      this.#append(proposal)
+      return
+    }
+    const fenced = this.#fenced.get(fencedConnection) ?? createFifo()
+    this.#fenced.set(fencedConnection, fenced)
+    fenced.add(proposal)
   }
 
   /** Queues the fenced proposals of a connection, in their order. */
   unfence(connection: string): void {
-    for (const proposal of this.#fenced.get(connection) ?? [])
-      append(this.#laneOf(proposal.data.length), proposal)
+    for (const proposal of this.#fenced.get(connection)?.takeAll() ?? []) this.#append(proposal)
     this.#fenced.delete(connection)
   }
 
   /**
-   * The next batch that fits the in-flight limits, if any. `largeBytes` is the payload of the large
-   * proposals that are in flight or queued here.
+   * Dequeues the next batch, which is empty if only fenced proposals are left. Its last proposal
+   * may exceed `capacityBytes`, so that a proposal of any size can pass.
    */
-  next(inFlightBytes: number, largeBytes = 0): Submission | undefined {
-    const isLargeWaiting = this.#large.proposals.length > 0
-    const isLargeOverdue = isLargeWaiting && this.#overtakingBytes >= OVERTAKING_BYTES_MAX
-    for (const lane of isLargeOverdue ? [this.#large] : [this.#small, this.#large]) {
-      if (lane.proposals.length === 0) continue
-      const bytesMax = buggify('member/small-backlog') ? 1 : lane.inFlightBytesMax
-      if (inFlightBytes >= bytesMax) continue
-      const isShared = lane === this.#large && this.#isSharedWithSmall
-      if (!isShared) return this.#submissionOf(lane, SUBMIT_BYTES_MAX)
-      if (largeBytes - lane.bytes >= MIXED_LARGE_IN_FLIGHT_BYTES_MAX) continue
-      return this.#submissionOf(lane, MIXED_SUBMIT_BYTES_MAX)
-    }
-    return undefined
+  take(capacityBytes: number): readonly Proposal[] {
+    const batch = this.#nextBatch(capacityBytes)
+    this.count -= batch.length
+    for (const proposal of batch) this.bytes -= bytesOf(proposal)
+    return batch
   }
 
-  /** Removes and returns the proposals for which `isKept` is false. */
+  /** Returns the proposals of the last batch, because Raft did not accept them. */
+  putBack(batch: readonly Proposal[]): void {
+    for (const proposal of batch) this.#returned.add(proposal)
+    this.count += batch.length
+    this.bytes += this.#returned.bytes
+  }
+
+  /** Removes and returns the proposals for which `isKept` is false. Takes linear time. */
   drop(isKept: (proposal: Proposal) => boolean): readonly Proposal[] {
     const dropped: Proposal[] = []
     const keeps = (proposal: Proposal): boolean => {
       if (isKept(proposal)) return true
       dropped.push(proposal)
-      this.#laneOf(proposal.data.length).bytes -= proposal.data.length
+      this.bytes -= bytesOf(proposal)
       return false
     }
-    for (const lane of [this.#small, this.#large]) {
-      lane.proposals = lane.proposals.filter(keeps)
-      lane.backlog?.drop(keeps)
-      refill(lane)
-    }
-    for (const [connection, fenced] of this.#fenced)
-      this.#fenced.set(connection, fenced.filter(keeps))
+    for (const queue of [this.#returned, this.#arrivals, this.#own, this.#clients])
+      queue.retain(keeps)
+    for (const fenced of this.#fenced.values()) fenced.retain(keeps)
     this.count -= dropped.length
     return dropped
   }
 
-  #laneOf(bytes: number): Lane {
-    return bytes <= SMALL_PROPOSAL_BYTES_MAX ? this.#small : this.#large
+  get #hasBacklog(): boolean {
+    return this.#clients.count > 0 || this.#own.count > 0
   }
 
-  /** Whether small proposals are arriving too, which large ones in flight would delay. */
-  get #isSharedWithSmall(): boolean {
-    return this.#large.newestMs - this.#small.newestMs < MIXED_WINDOW_MS
+  #append(proposal: Proposal): void {
+    if (this.#hasBacklog) this.#addToBacklog(proposal)
+    else this.#arrivals.add(proposal)
+    if (this.#arrivals.bytes > this.#batchBytesMax) this.#startBacklog()
   }
 
-  #submissionOf(lane: Lane, bytesMax: number): Submission {
-    const isBacklogged = lane.bytes > SUBMIT_BYTES_MAX || buggify('member/early-turns')
-    if (isBacklogged && lane.backlog === undefined) startFairQueuing(lane)
-    const datas: Uint8Array[] = []
-    const proposals: Proposal[] = []
-    const cancelled: Proposal[] = []
-    let bytes = 0
-    for (const proposal of lane.proposals) {
-      if (isCallerGone(proposal.client)) {
-        cancelled.push(proposal)
-        continue
-      }
-      const { data } = proposal
-      const isFull = bytes + data.length > bytesMax || buggify('member/propose-one')
-      if (datas.length > 0 && isFull) break
-      datas.push(data)
-      proposals.push(proposal)
-      bytes += data.length
+  #addToBacklog(proposal: Proposal): void {
+    if (proposal.place === undefined) this.#own.add(proposal)
+    else this.#clients.add(proposal)
+  }
+
+  #startBacklog(): void {
+    mark('member/clients-take-turns')
+    for (const proposal of this.#arrivals.takeAll()) this.#addToBacklog(proposal)
+  }
+
+  #nextBatch(capacityBytes: number): readonly Proposal[] {
+    if (this.#returned.count > 0) return this.#returned.takeAll()
+    if (this.#arrivals.count > 0) {
+      const fits = this.#arrivals.bytes <= capacityBytes && !buggify('member/early-turns')
+      if (fits) return this.#arrivals.takeAll()
+      this.#startBacklog()
     }
-    const taken = (): void => {
-      const count = proposals.length + cancelled.length
-      lane.proposals = count === lane.proposals.length ? [] : lane.proposals.slice(count)
-      lane.bytes -= bytes
-      for (const proposal of cancelled) lane.bytes -= bytesOf(proposal)
-      if (lane.backlog !== undefined) refill(lane)
-      this.count -= count
-      const hasOvertaken = lane === this.#small && this.#large.proposals.length > 0
-      this.#overtakingBytes = hasOvertaken ? this.#overtakingBytes + bytes : 0
-    }
-    return { datas, proposals, cancelled, taken }
-  }
-}
-
-function append(lane: Lane, proposal: Proposal): void {
-  if (lane.backlog === undefined) lane.proposals.push(proposal)
-  else lane.backlog.add(clientOf(proposal), proposal)
-}
-
-/** Switches a lane to fair queuing until its backlog is gone. */
-function startFairQueuing(lane: Lane): void {
-  mark('member/clients-take-turns')
-  lane.backlog = new FairQueue()
-  for (const proposal of lane.proposals) lane.backlog.add(clientOf(proposal), proposal)
-  lane.proposals = []
-  refill(lane)
-}
-
-/** Once `lane.proposals` is empty, refills it from the clients' queues in round-robin order. */
-function refill(lane: Lane): void {
-  const { backlog } = lane
-  if (backlog === undefined || lane.proposals.length > 0) return
-  let bytes = 0
-  while (bytes < MIXED_SUBMIT_BYTES_MAX && backlog.count > 0) {
-    for (const proposal of backlog.take(bytesOf, QUANTUM_BYTES)) {
-      lane.proposals.push(proposal)
+    const batch: Proposal[] = []
+    for (let bytes = 0; bytes < capacityBytes; ) {
+      const queue = this.#own.count > 0 ? this.#own : this.#clients
+      const proposal = queue.peek()
+      if (proposal === undefined) break
       bytes += bytesOf(proposal)
+      if (batch.length > 0 && (bytes > this.#batchBytesMax || buggify('member/propose-one'))) break
+      queue.shift()
+      batch.push(proposal)
     }
+    return batch
   }
-  if (backlog.count === 0) lane.backlog = undefined
 }

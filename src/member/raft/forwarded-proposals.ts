@@ -1,20 +1,17 @@
 import { mark } from '../../base/fault-injection/buggify.js'
 import { NO_MEMBER } from '../../base/ids.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Message } from '../../wire/raftpb.js'
 import type { MemberOptions } from '../member-options.js'
 import { requestTimeoutMs } from '../member-settings.js'
 import type { Leadership } from './leadership.js'
 import type { RaftLoop } from './raft-loop.js'
 
-/** Maximum queued payload; a message that would exceed it is dropped. */
-const WAITING_BYTES_MAX = 64 * 1024 * 1024
 /**
  * Maximum payload of a merged message. Merging helps because a peer stream limits its message
  * count.
  */
 const JOINED_BYTES_MAX = 1024 * 1024
-/** Maximum queued payload as a fraction of `logBytesMax`, if that is set. */
-const WAITING_SHARE = 0.5
 
 interface Waiting {
   readonly message: Message
@@ -22,7 +19,8 @@ interface Waiting {
   readonly deadlineMs: number
 }
 
-export interface ForwardedProposalsOptions extends Pick<MemberOptions, 'clock' | 'settings'> {
+export interface ForwardedProposalsOptions
+  extends Pick<MemberOptions, 'clock' | 'memoryBudget' | 'settings'> {
   readonly leadership: Pick<Leadership, 'leaderId'>
   readonly loop: Pick<RaftLoop, 'noteInput'>
   /** Passes a message to Raft; returns false if Raft dropped its proposals. */
@@ -38,14 +36,12 @@ export interface ForwardedProposalsOptions extends Pick<MemberOptions, 'clock' |
  */
 export class ForwardedProposals {
   readonly #options: ForwardedProposalsOptions
-  readonly #bytesMax: number
+  readonly #budget: MemoryBudget
   #waiting: Waiting[] = []
-  #bytes = 0
 
   constructor(options: ForwardedProposalsOptions) {
     this.#options = options
-    const { logBytesMax = Number.POSITIVE_INFINITY } = options.settings
-    this.#bytesMax = Math.min(WAITING_BYTES_MAX, logBytesMax * WAITING_SHARE)
+    this.#budget = options.memoryBudget ?? new MemoryBudget()
   }
 
   /** Number of queued messages. */
@@ -53,16 +49,15 @@ export class ForwardedProposals {
     return this.#waiting.length
   }
 
-  /** Queues a message that Raft dropped; returns false if the queue is full. */
+  /** Queues a message that Raft dropped; returns false if the memory budget is used up. */
   add(message: Message): boolean {
     let bytes = 0
     for (const { data } of message.entries) bytes += data.length
-    if (this.#bytes + bytes > this.#bytesMax) return false
+    if (!this.#budget.tryReserve('proposals', bytes)) return false
     mark('member/forwarded-waits')
     const { clock, settings } = this.#options
     const deadlineMs = clock.monotonicMs() + requestTimeoutMs(settings)
     this.#waiting.push({ message, bytes, deadlineMs })
-    this.#bytes += bytes
     this.#options.loop.noteInput()
     return true
   }
@@ -109,6 +104,6 @@ export class ForwardedProposals {
   }
 
   #removeOldest(count: number): void {
-    for (const { bytes } of this.#waiting.splice(0, count)) this.#bytes -= bytes
+    for (const { bytes } of this.#waiting.splice(0, count)) this.#budget.release('proposals', bytes)
   }
 }

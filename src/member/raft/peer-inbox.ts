@@ -13,7 +13,7 @@ import type { RaftLoop } from './raft-loop.js'
 export interface PeerInboxOptions
   extends Pick<
     MemberOptions,
-    'clock' | 'log' | 'node' | 'onRemoved' | 'settings' | 'stageSnapshot' | 'wal'
+    'clock' | 'log' | 'memoryBudget' | 'node' | 'onRemoved' | 'settings' | 'stageSnapshot' | 'wal'
   > {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
@@ -28,9 +28,16 @@ export class PeerInbox implements PeerEvents {
 
   constructor(options: PeerInboxOptions) {
     this.#options = options
-    const { clock, leadership, loop, settings } = options
+    const { clock, leadership, loop, memoryBudget, settings } = options
     const step = (message: Message): boolean => this.step(message)
-    this.#forwarded = new ForwardedProposals({ clock, settings, leadership, loop, step })
+    this.#forwarded = new ForwardedProposals({
+      clock,
+      memoryBudget,
+      settings,
+      leadership,
+      loop,
+      step,
+    })
   }
 
   /** Number of forwarded proposal messages that wait for a leader. */

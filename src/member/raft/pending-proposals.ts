@@ -34,10 +34,11 @@ export interface Proposal {
   readonly startedMs: number
   readonly deadlineMs: number
   readonly done: (outcome: ProposalOutcome) => void
+  /** Its share of the memory budget; undefined for membership changes. */
+  reservedBytes?: number | undefined
+  /** Its position in the `InflightWindow`, once Raft has accepted it. */
+  offset?: number | undefined
 }
-
-/** Proposals up to this many bytes are small, and do not queue behind large ones. */
-export const SMALL_PROPOSAL_BYTES_MAX = 16 * 1024
 
 /** `nowMs` is the current time, if the caller has already read the clock. */
 type OnEnded = (proposal: Proposal, outcome: ProposalOutcome, nowMs: number | undefined) => void
@@ -75,9 +76,6 @@ export class PendingProposals {
   #oldest: Slot | undefined
   #newest: Slot | undefined
   #count = 0
-  #bytes = 0
-  /** Total payload of the large proposals. Read-only for other classes. */
-  largeBytes = 0
   readonly #onEnded: OnEnded
 
   /** `onEnded` is called for each completed proposal, before the proposal's own callback. */
@@ -87,11 +85,6 @@ export class PendingProposals {
 
   get count(): number {
     return this.#count
-  }
-
-  /** Total payload of all proposals. */
-  get bytes(): number {
-    return this.#bytes
   }
 
   add(proposal: Proposal): void {
@@ -105,9 +98,6 @@ export class PendingProposals {
     else this.#newest.newer = slot
     this.#newest = slot
     this.#count++
-    const { length } = proposal.data
-    this.#bytes += length
-    if (length > SMALL_PROPOSAL_BYTES_MAX) this.largeBytes += length
   }
 
   get(id: RequestId): Proposal | undefined {
@@ -184,9 +174,6 @@ export class PendingProposals {
     slot.older = undefined
     slot.newer = undefined
     this.#count--
-    const { length } = slot.proposal.data
-    this.#bytes -= length
-    if (length > SMALL_PROPOSAL_BYTES_MAX) this.largeBytes -= length
   }
 
   #grow(): void {

@@ -239,6 +239,12 @@ export function feedMetrics(
     metrics.set('etcd_server_proposals_committed_total', member.committedIndex)
     metrics.set('etcd_server_proposals_applied_total', member.appliedIndex)
     metrics.set('etcd_server_proposals_pending', member.pendingProposalCount)
+    const admission = member.admissionMetrics
+    metrics.set('etcd_server_proposals_queued', admission.queuedCount)
+    metrics.set('etcd_server_proposals_queued_bytes', admission.queuedBytes)
+    metrics.set('etcd_server_proposals_queued_seconds_total', admission.queuedMs / 1000)
+    metrics.set('etcd_server_proposals_inflight_bytes', admission.inflightBytes)
+    metrics.set('etcd_server_proposals_inflight_limit_bytes', admission.inflightLimitBytes)
     metrics.set('etcd_server_proposals_failed_total', counts.proposalsFailed)
     metrics.set('etcd_server_slow_apply_total', counts.slowApplies)
     metrics.set('etcd_server_heartbeat_send_failures_total', counts.lateHeartbeats)

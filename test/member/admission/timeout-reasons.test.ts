@@ -30,7 +30,6 @@ interface Situation {
 
 function reasonFor({ leaderId, electedMs, activeSince }: Situation): string {
   const options = optionsWith<ProposalAdmissionOptions>({
-    throttle: { heldBytes: 0 },
     id: SELF,
     settings: { electionTimeoutMs: ELECTION_MS, requestBytesMax: 1000 },
     node: {

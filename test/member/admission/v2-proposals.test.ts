@@ -35,7 +35,6 @@ function createIntake(): {
     id: memberId(1n),
     leadership: { leaderId: memberId(1n) },
     proposals,
-    throttle: { onSmallWrite: () => undefined },
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
   })
   return { admission: new ProposalAdmission(options), proposals, datas }

@@ -9,6 +9,7 @@ import {
   ZERO_INDEX,
   ZERO_TERM,
 } from '../../../src/base/ids.js'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { createMessage, type MessageType } from '../../../src/core/raft/message.js'
 import { PeerInbox, type PeerInboxOptions } from '../../../src/member/raft/peer-inbox.js'
 import type { Entry } from '../../../src/wire/raftpb.js'
@@ -23,7 +24,7 @@ const TRANSFER = new TextEncoder().encode('CampaignTransfer')
 const TIMEOUT_MS = 7000
 
 /** A member that is handing leadership over, and the inbox in front of it. */
-function handingOver(logBytesMax?: number) {
+function handingOver(budgetBytes?: number) {
   const member = new LoopMember(1, [1, 2, 3])
   const warnings: string[] = []
   const clock = { ms: 0 }
@@ -32,7 +33,8 @@ function handingOver(logBytesMax?: number) {
     wal: { queuedBytes: 0 },
     log: { warn: (text: string) => void warnings.push(text) },
     clock: { monotonicMs: () => clock.ms },
-    settings: { electionTimeoutMs: 1000, logBytesMax },
+    settings: { electionTimeoutMs: 1000 },
+    memoryBudget: new MemoryBudget(budgetBytes),
     leadership: {
       get leaderId() {
         return member.node.basicStatus().softState.lead
@@ -132,7 +134,7 @@ test('those whose clients have given up are forgotten', () => {
 })
 
 test('what there is no room for is dropped, and logged', () => {
-  const { deliver, propose, submit, passedOn, warnings } = handingOver(10)
+  const { deliver, propose, submit, passedOn, warnings } = handingOver(8)
   propose('1234')
   propose('5678')
   propose('9')

@@ -4,10 +4,17 @@ import type { SimulatedNode } from '../node.js'
  * At quiet nothing is held any more: no proposal, no watcher or stream, no snapshot or iterator of
  * an engine, no change that was not written. Returns what is, or undefined.
  */
-export function findLeak({ place, member, engines }: SimulatedNode): string | undefined {
+export function findLeak({
+  place,
+  member,
+  engines,
+  memoryBudget,
+}: SimulatedNode): string | undefined {
   if (member === undefined) return undefined
   const held: readonly (readonly [string, number])[] = [
     ['proposals', member.pendingProposalCount],
+    ['queued proposals', member.admissionMetrics.queuedCount],
+    ['reserved bytes of proposals', memoryBudget.bytesOf('proposals')],
     ['watchers', member.hub.watcherCount],
     ['v2 watchers', member.state.v2.watcherCount],
     ['watch streams', member.hub.streamCount],

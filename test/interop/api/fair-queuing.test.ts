@@ -1,4 +1,4 @@
-// Goal: a client that is slowed down for its neighbours loses no write, and a stop answers what it has waiting. Method: a
+// Goal: no write is lost in the fair queue, and a shutdown responds to the queued writes. Method: a
 // daemon, one client with 600 puts of 32 KiB at once, and another that writes a little all the time.
 import { afterEach, expect, test } from 'vitest'
 import { prefixEnd, V3Client } from '../support/clients/v3-client.js'
@@ -11,7 +11,6 @@ const PUTS = 600
 const VALUE = 'v'.repeat(32 * 1024)
 const STOPPED = '14 UNAVAILABLE: etcdserver: server stopped'
 const WAITING = { timeout: 20_000 }
-const SLOWED = 'throttling a client with many large writes in flight'
 
 describeWith(['daemon'], 'a flood of large puts', () => {
   let cluster: Cluster | undefined
@@ -26,7 +25,7 @@ describeWith(['daemon'], 'a flood of large puts', () => {
     // A member that keeps up with its client has no flood.
     const environment = { GOFAIL_FAILPOINTS: 'beforeApplyOneEntryNormal=sleep(3)' }
     const adapt = async (plan: MemberOptions) => ({ ...plan, environment })
-    cluster = new Cluster({ name: 'floods', flags, adapt })
+    cluster = new Cluster({ name: 'fair-queuing', flags, adapt })
     await cluster.startAll(['ours'])
     await cluster.healthy()
     const [member] = cluster.members
@@ -49,7 +48,6 @@ describeWith(['daemon'], 'a flood of large puts', () => {
         (error: Error) => error.message,
       ),
     )
-    await expect.poll(() => member.log().includes(SLOWED), WAITING).toBe(true)
     const count = async (): Promise<number> => {
       const reader = new V3Client(member.clientUrl)
       const all = { key: 'noisy/', range_end: prefixEnd('noisy/'), count_only: true }
