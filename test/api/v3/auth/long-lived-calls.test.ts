@@ -133,7 +133,6 @@ test('a snapshot ends before its next message', async () => {
 
 test('an election observer and a lock waiter fail', async () => {
   const name = bytes('queue')
-  const { store } = local.member
   await local.channel.unary(LOCK, { name }, ROOT)
   const observer = local.channel.stream(OBSERVE, OPS)
   await observer.send({ name })
@@ -143,7 +142,7 @@ test('an election observer and a lock waiter fail', async () => {
   const waiter = local.channel
     .unary(LOCK, { name, lease: leaseId(7n) }, OPS)
     .catch((error) => error)
-  await worksUntil('the waiter is queued', () => store.countNow('queue/', 'queue0') === 2)
+  await worksUntil('both calls watch', () => local.member.hub.watcherCount === 2)
   await deleteOps()
   expect((await observed).message).toContain(DENIED)
   expect((await waiter).message).toContain(DENIED)
