@@ -78,7 +78,7 @@ export class MemberLifecycle {
     for (const { id, peerUrls } of state.membership.members()) {
       if (id !== self) network.addPeer(id, peerUrls)
     }
-    tenants.reload(true)
+    tenants.reload()
     compactor.poke()
     maintenance.start()
     loop.poke()

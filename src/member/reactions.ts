@@ -23,7 +23,7 @@ import type { RaftLoop } from './raft/raft-loop.js'
 import type { ReplicatedState } from './replicated-state.js'
 import type { RunState } from './run-state.js'
 import type { Snapshotter } from './snapshot/snapshotter.js'
-import type { TenantRegistry } from './tenants/tenant-registry.js'
+import { changesTenant, type TenantRegistry } from './tenants/tenant-registry.js'
 
 export interface ReactionsOptions
   extends Pick<
@@ -121,11 +121,8 @@ export class Reactions {
     }
     if (entry.operation === 'downgradeInfoSet') supervisor.decideNow()
     if (entry.operation === 'alarm') events.alarmApplied(entry.request)
-    if (mayRevokePermissions(entry.operation)) {
-      hub.recheck()
-      // Tenants are defined by roles.
-      tenants.reload(true)
-    }
+    if (mayRevokePermissions(entry.operation)) hub.recheck()
+    if (changesTenant(entry)) tenants.reload()
     // As in etcd, each member raises its own alarm, leader or not: the others may be within quota.
     if (isOverQuota && !alarms.isActive('NOSPACE')) noSpace.raise()
   }
@@ -169,7 +166,7 @@ export class Reactions {
     for (const { id, peerUrls } of membership.members()) {
       if (id !== self) network.addPeer(id, peerUrls)
     }
-    tenants.reload(false)
+    tenants.reload()
     hub.recheck()
     hub.resync()
     reads.onApplied(snapshot.metadata.index)

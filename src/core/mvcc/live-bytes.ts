@@ -1,3 +1,5 @@
+import type { LeaseId } from '../../base/ids.js'
+import { KeyValue } from '../../wire/mvccpb.js'
 import { NO_SLOT } from './key-index/key-index.js'
 import { endBound } from './range/range-query.js'
 import type { StoreEvent } from './store-event.js'
@@ -10,6 +12,16 @@ export interface LiveRange {
   /** The first key that was not scanned; undefined if the scan is complete. */
   readonly next: string | undefined
 }
+
+/** Sizes of the protobuf fields of a row. A field that is zero or empty is omitted. */
+function numberFieldBytes(value: number): number {
+  let bytes = value === 0 ? 0 : 1
+  for (let rest = value; rest > 0; rest = Math.floor(rest / 128)) bytes++
+  return bytes
+}
+const bytesFieldBytes = (length: number): number => numberFieldBytes(length) + length
+const leaseFieldBytes = (lease: LeaseId): number =>
+  lease === 0n ? 0 : KeyValue.encode({ lease }).length
 
 /**
  * Measures live keys by the size of their rows: key, value and up to 50 more bytes. The index has
@@ -29,10 +41,22 @@ export class LiveBytes {
     return slot === NO_SLOT || !index.isLive(slot) ? 0 : index.chains.rowBytes(index.head(slot))
   }
 
-  /** Like `within`, for a single key. */
-  countOf(key: string): LiveRange {
-    const bytes = this.of(key)
-    return { bytes, keys: bytes === 0 ? 0 : 1, next: undefined }
+  /**
+   * Size of a live key with another value or lease, and with its present revisions and version.
+   * Undefined keeps the value or the lease. 0 if the key is not live.
+   */
+  ifReplaced(key: string, valueBytes: number | undefined, lease: LeaseId | undefined): number {
+    const { index, attachments } = this.#state
+    const slot = index.slotOf(key)
+    if (slot === NO_SLOT || !index.isLive(slot)) return 0
+    const head = index.head(slot)
+    const oldLease = attachments.leaseOf(key)
+    const leaseBytes = leaseFieldBytes(lease ?? oldLease)
+    if (valueBytes === undefined)
+      return index.chains.rowBytes(head) - leaseFieldBytes(oldLease) + leaseBytes
+    const counters = [index.createRevision(slot), index.chains.main(head), index.version(slot)]
+    const counterBytes = counters.reduce((sum, counter) => sum + numberFieldBytes(counter), 0)
+    return bytesFieldBytes(key.length) + counterBytes + bytesFieldBytes(valueBytes) + leaseBytes
   }
 
   /** Size of the event's key before the event; 0 if it was not live. Call right after the event. */

@@ -51,6 +51,7 @@ const isSame = (a: TenantAccount, b: Tenant): boolean =>
 /** All tenants, in the order of their prefixes. */
 export class TenantAccounts {
   readonly all: readonly TenantAccount[]
+  readonly #byUsage: ReadonlyMap<TenantUsage, TenantAccount>
 
   /** Tenants that also exist in `before` keep their usage. */
   constructor(tenants: readonly Tenant[], before: readonly TenantAccount[] = []) {
@@ -66,6 +67,14 @@ export class TenantAccounts {
       accounts.push({ tenant, start, end, parent, usage })
     }
     this.all = accounts
+    this.#byUsage = new Map(accounts.map((account) => [account.usage, account]))
+  }
+
+  /** The tenant that a usage belongs to. */
+  ofUsage(usage: TenantUsage): TenantAccount {
+    const account = this.#byUsage.get(usage)
+    invariant(account !== undefined, 'a usage belongs to a tenant')
+    return account
   }
 
   /**

@@ -9,8 +9,17 @@ import type { PutRequest } from '../../wire/rpc.js'
 import type { ProposalAdmission, ProposalDone } from '../admission/proposal-admission.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import { type Demand, type Demands, reserve } from './demand.js'
 import { type TenantAccount, TenantAccounts } from './tenant-accounts.js'
-import { type Demand, type Demands, demandsOf } from './tenant-demands.js'
+import {
+  type Branch,
+  branchOf,
+  netEffectOf,
+  putSizesOf,
+  type TenantKeys,
+  writesOf,
+} from './tenant-demands.js'
+import { TenantReservations } from './tenant-reservations.js'
 
 /**
  * Keys per event-loop iteration in the initial count of a tenant's usage; takes a few milliseconds.
@@ -33,6 +42,11 @@ export interface TenantMetrics {
   readonly refusals: number
 }
 
+interface Exceeded {
+  readonly account: TenantAccount
+  readonly limit: TenantLimit
+}
+
 export interface TenantsOptions extends Pick<MemberOptions, 'clock' | 'scheduler'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly admission: Pick<ProposalAdmission, 'propose'>
@@ -46,12 +60,26 @@ export interface TenantsOptions extends Pick<MemberOptions, 'clock' | 'scheduler
 export class Tenants {
   readonly #options: TenantsOptions
   readonly #accounts: TenantAccounts
+  readonly #keys: TenantKeys
+  readonly #reservations: TenantReservations
   #isRetired = false
 
+  /** Takes over the usage and the reservations of `before`. */
   constructor(options: TenantsOptions, tenants: readonly Tenant[], before?: Tenants) {
     this.#options = options
     this.#accounts = new TenantAccounts(tenants, before === undefined ? [] : before.#accounts.all)
-    for (const { usage } of this.#accounts.all) usage.watches = 0
+    this.#keys = { accounts: this.#accounts, liveBytes: options.current.state.store.liveBytes }
+    // Installing a snapshot replaces the MVCC store, whose keys must be counted again.
+    const isSameStore = before !== undefined && before.#keys.liveBytes === this.#keys.liveBytes
+    for (const { usage, start } of this.#accounts.all) {
+      usage.watches = 0
+      if (isSameStore) continue
+      usage.bytes = 0
+      usage.countedTo = start
+    }
+    this.#reservations =
+      before === undefined ? new TenantReservations(this.#keys) : before.#reservations
+    this.#reservations.rebase(this.#keys)
     if (this.#next() !== undefined) options.scheduler.soon(() => this.#countSome())
   }
 
@@ -78,19 +106,26 @@ export class Tenants {
     put?: PutRequest,
   ): void {
     const { admission } = this.#options
-    const demands = this.#demandsOf(operation, encoded)
-    if (demands === undefined || demands.size === 0) {
+    const isWrite = operation === 'put' || operation === 'txn' || operation === 'deleteRange'
+    const request = isWrite ? branchOf(openOperation(operation, encoded)) : undefined
+    const writes = request && writesOf(request, this.#accounts)
+    if (request === undefined || writes === undefined || writes.size === 0) {
       admission.propose(operation, encoded, done, caller, place, put)
       return
     }
-    const message = this.#refusalOf(demands)
-    if (message !== undefined) {
-      done({ kind: 'failed', code: 'TENANT_LIMIT', message })
+    const release = this.#exceededBy(writes) ?? this.#reserveSpace(request)
+    if (typeof release !== 'function') {
+      done({
+        kind: 'failed',
+        code: 'TENANT_LIMIT',
+        message: refusal(release.account, release.limit),
+      })
       return
     }
-    this.#reserve(demands, 1)
+    reserve(writes, 1)
     const settled: ProposalDone = (outcome) => {
-      this.#reserve(demands, -1)
+      reserve(writes, -1)
+      release()
       done(outcome)
     }
     admission.propose(operation, encoded, settled, caller, place, put)
@@ -104,6 +139,7 @@ export class Tenants {
     for (const event of events) {
       let account = this.#accounts.of(event.key)
       if (account === undefined) continue
+      this.#reservations.changed(event.key)
       const isPut = event.type === 'PUT'
       const grown = (isPut ? event.kv.length : 0) - state.store.liveBytes.before(event)
       for (; account !== undefined; account = account.parent) {
@@ -138,16 +174,21 @@ export class Tenants {
     }
   }
 
-  #demandsOf(operation: Operation, encoded: Uint8Array): Demands | undefined {
-    if (operation !== 'put' && operation !== 'txn' && operation !== 'deleteRange') return undefined
-    const { liveBytes } = this.#options.current.state.store
-    return demandsOf(openOperation(operation, encoded), { accounts: this.#accounts, liveBytes })
+  /** Returns the function that releases the reservation, or the limit that prevents it. */
+  #reserveSpace(request: Branch): (() => void) | Exceeded {
+    const reservations = this.#reservations
+    const sizes = putSizesOf(request, this.#keys)
+    const exceeded = this.#exceededBy(reservations.growthOf(sizes))
+    if (exceeded === undefined) return reservations.reservePuts(sizes)
+    const effect = netEffectOf(request, this.#keys, (key) => reservations.mayCredit(key))
+    return this.#exceededBy(effect.demands) ?? reservations.reserveNet(effect)
   }
 
-  #refusalOf(demands: Demands): string | undefined {
-    for (const [account, demand] of demands) {
+  #exceededBy(demands: Demands): Exceeded | undefined {
+    for (const [usage, demand] of demands) {
+      const account = this.#accounts.ofUsage(usage)
       const limit = this.#exceeded(account, demand)
-      if (limit !== undefined) return refusal(account, limit)
+      if (limit !== undefined) return { account, limit }
     }
     return undefined
   }
@@ -155,7 +196,7 @@ export class Tenants {
   /**
    * The limit that a demand would exceed. The size limits never block a request that adds nothing.
    */
-  #exceeded(account: TenantAccount, { bytes, keys }: Demand): TenantLimit | undefined {
+  #exceeded(account: TenantAccount, { bytes, keys, writes }: Demand): TenantLimit | undefined {
     const { maxBytes, maxKeys, writesPerSecond } = account.tenant.limits
     const { usage } = account
     const { inFlight } = usage
@@ -163,21 +204,9 @@ export class Tenants {
       return 'maxBytes'
     const isMoreKeys = maxKeys !== undefined && keys > 0
     if (isMoreKeys && this.#keysOf(account) + inFlight.keys + keys > maxKeys) return 'maxKeys'
-    if (writesPerSecond === undefined) return undefined
-    const writes = writesAt(account, this.#options.clock.monotonicMs()) + inFlight.writes
-    return writes >= writesPerSecond ? 'writesPerSecond' : undefined
-  }
-
-  /**
-   * Reserves (1) or releases (-1) a demand. Space that a request frees counts only once it is
-   * applied.
-   */
-  #reserve(demands: Demands, sign: 1 | -1): void {
-    for (const [{ usage }, { bytes, keys, writes }] of demands) {
-      usage.inFlight.bytes += sign * Math.max(bytes, 0)
-      usage.inFlight.keys += sign * Math.max(keys, 0)
-      usage.inFlight.writes += sign * writes
-    }
+    if (writesPerSecond === undefined || writes === 0) return undefined
+    const level = writesAt(account, this.#options.clock.monotonicMs()) + inFlight.writes
+    return level >= writesPerSecond ? 'writesPerSecond' : undefined
   }
 
   #keysOf({ start, end }: TenantAccount): number {

@@ -3,7 +3,7 @@
 import { beforeAll, expect, test } from 'vitest'
 import type { LiveBytes } from '../../../src/core/mvcc/live-bytes.js'
 import { TenantAccounts } from '../../../src/member/tenants/tenant-accounts.js'
-import { demandsOf } from '../../../src/member/tenants/tenant-demands.js'
+import { branchOf, netEffectOf, writesOf } from '../../../src/member/tenants/tenant-demands.js'
 import type { OperationRequest } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { bytes, openFixture, put } from '../../store/backend/store-fixture.js'
@@ -30,18 +30,23 @@ const txn = (success: Partial<rpc.RequestOp>[], failure: Partial<rpc.RequestOp>[
   })
 
 /** Bytes, keys and writes by tenant. */
-const demands = (asked: OperationRequest) =>
-  Object.fromEntries(
-    [...demandsOf(asked, { accounts, liveBytes })].map(([{ tenant }, demand]) => [
-      tenant.name,
-      [demand.bytes, demand.keys, demand.writes],
+function demands(asked: OperationRequest) {
+  const request = branchOf(asked) ?? []
+  const net = netEffectOf(request, { accounts, liveBytes }, () => true).demands
+  return Object.fromEntries(
+    [...writesOf(request, accounts)].map(([usage, { writes }]) => [
+      accounts.ofUsage(usage).tenant.name,
+      [net.get(usage)?.bytes ?? 0, net.get(usage)?.keys ?? 0, writes],
     ]),
   )
+}
 
 test.each([
   ['a new key', putting('a3', 8), { a: [60, 1, 1] }],
   ['a key of both tenants', putting('ab', 8), { a: [60, 1, 1], ab: [60, 1, 1] }],
-  ['a new value', putting('a1', 8), { a: [40, 0, 1] }],
+  ['a larger value', putting('a1', 9), { a: [41, 0, 1] }],
+  ['a value of the same size', putting('a1', 8), { a: [0, 0, 1] }],
+  ['an empty value', putting('a1'), { a: [-10, 0, 1] }],
   ['the value that is there', putting('a1', 0, true), { a: [0, 0, 1] }],
   ['a key of no tenant', putting('b'), {}],
 ])('a put of %s', (_, request, expected) => {
@@ -69,12 +74,23 @@ test('a transaction adds up each branch, and takes the most of either', () => {
     { requestDeleteRange: deleting('a9') },
   ]
   expect(demands({ operation: 'txn', request: txn(success, failure) })).toEqual({
-    a: [512, 2, 3],
+    a: [512, 2, 2],
     c: [52, 1, 1],
   })
   // A branch that frees something may not be the one that runs.
   const freeing = txn([{ requestDeleteRange: deleting('a1') }])
   expect(demands({ operation: 'txn', request: freeing })).toEqual({ a: [0, 0, 1] })
+})
+
+test('a key is credited once, however often it is deleted', () => {
+  const deletions = [deleting('a1'), deleting('a1'), deleting('a', 'a2')].map((one) => ({
+    requestDeleteRange: one,
+  }))
+  const nested = { requestTxn: txn(deletions, deletions) }
+  for (const branch of [deletions, [nested, nested], [nested, ...deletions]]) {
+    const { a } = demands({ operation: 'txn', request: txn(branch, branch) })
+    expect(a?.slice(0, 2)).toEqual([-20, -1])
+  }
 })
 
 test('other requests are charged nothing', () => {

@@ -216,3 +216,11 @@ test('without a tenant nothing is counted', async () => {
   expect(local.member.tenants).toEqual([])
   await write('/a/more', 4000)
 })
+
+test('a full tenant may overwrite a key, also many times at once', async () => {
+  await write('/f/key', 500)
+  await setTenant('f', '/f/', { maxBytes: counted('/f/').bytes, maxKeys: 1 })
+  await worksUntil('the key is counted', () => figures('f').bytes > 0)
+  await Promise.all(Array.from({ length: 20 }, () => write('/f/key', 500)))
+  await expect(write('/f/key', 501)).rejects.toMatchObject({ status: 8 })
+})
