@@ -125,6 +125,41 @@ describe('a request is refused', () => {
     expect([await put(most), await put(most + 1)]).toEqual(['applied', 'REQUEST_TOO_LARGE'])
   })
 
+  test('leases and roles count toward the quota, and the same after a restart', async () => {
+    const group = await MemberGroup.start(1, { settings: { quotaBytes: 5000 } })
+    const inUse = (): number => group.seat(0).member.backend.inUseBytes
+    const grant = (id: number) =>
+      group.propose(
+        0,
+        'leaseGrant',
+        rpc.LeaseGrantRequest.encode({ ID: leaseId(BigInt(id)), TTL: 600 }),
+      )
+    const empty = inUse()
+    await grant(1)
+    expect(inUse()).toBeGreaterThan(empty)
+    await group.advance(200)
+    await group.propose(0, 'leaseRevoke', rpc.LeaseRevokeRequest.encode({ ID: leaseId(1n) }))
+    expect(inUse()).toBe(empty)
+    await group.propose(0, 'authRoleAdd', rpc.AuthRoleAddRequest.encode({ name: 'r' }))
+    for (const letter of 'ab') {
+      const perm = {
+        permType: 'READ',
+        key: Buffer.alloc(2000, letter),
+        rangeEnd: Buffer.alloc(0),
+      } as const
+      await group.propose(
+        0,
+        'authRoleGrantPermission',
+        rpc.AuthRoleGrantPermissionRequest.encode({ name: 'r', perm }),
+      )
+    }
+    for (let id = 1; id <= 40; id++) await grant(id)
+    expect(group.seat(0).member.alarms.isActive('NOSPACE')).toBe(true)
+    const full = inUse()
+    await group.restart(0)
+    expect(inUse()).toBe(full)
+  })
+
   test('beyond the quota, which raises the alarm once', async () => {
     const group = await MemberGroup.start(1, { settings: { quotaBytes: 5000 } })
     const { member } = group.seat(0)

@@ -39,6 +39,17 @@ export class KeyRanges {
     }
   }
 
+  /** Adds a range that is not empty, and merges it with the ranges that it overlaps or touches. */
+  add({ start, end }: KeyRange): void {
+    let from = this.#countUpTo(start)
+    if (from > 0 && (this.#ends[from - 1] ?? '') >= start) from--
+    const to = this.#countUpTo(end)
+    const firstStart = from < to ? (this.#starts[from] ?? start) : start
+    const lastEnd = from < to ? (this.#ends[to - 1] ?? end) : end
+    this.#starts.splice(from, to - from, firstStart < start ? firstStart : start)
+    this.#ends.splice(from, to - from, lastEnd > end ? lastEnd : end)
+  }
+
   hasKey(key: string): boolean {
     const end = this.#endOfRangeAt(key)
     return end !== undefined && key < end
@@ -50,8 +61,8 @@ export class KeyRanges {
     return ownEnd !== undefined && start < ownEnd && end <= ownEnd
   }
 
-  /** The end of the last range that begins at `key` or before it. */
-  #endOfRangeAt(key: string): string | undefined {
+  /** The number of ranges that begin at `key` or before it. */
+  #countUpTo(key: string): number {
     let low = 0
     let high = this.#starts.length
     while (low < high) {
@@ -59,6 +70,12 @@ export class KeyRanges {
       if ((this.#starts[middle] ?? '') <= key) low = middle + 1
       else high = middle
     }
+    return low
+  }
+
+  /** The end of the last range that begins at `key` or before it. */
+  #endOfRangeAt(key: string): string | undefined {
+    const low = this.#countUpTo(key)
     if (low === 0) return undefined
     const start = this.#starts[low - 1] ?? ''
     const end = this.#ends[low - 1] ?? ''

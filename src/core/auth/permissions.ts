@@ -1,4 +1,4 @@
-/** The permissions of roles: how a list of them changes, and which keys they cover. */
+/** The permissions of roles, and the keys that they cover. */
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { Permission } from '../../wire/mvccpb.js'
 import { KeyRanges, keyRange } from './key-ranges.js'
@@ -19,7 +19,7 @@ export function allowedKeysOf(permissions: readonly Permission[]): AllowedKeys {
   return { read: rangesOf('WRITE'), write: rangesOf('READ') }
 }
 
-type RangeBytes = Pick<Permission, 'key' | 'rangeEnd'>
+export type RangeBytes = Pick<Permission, 'key' | 'rangeEnd'>
 
 export const isSameRange = (a: RangeBytes, b: RangeBytes): boolean =>
   latin1FromBytes(a.key) === latin1FromBytes(b.key) &&
@@ -32,18 +32,9 @@ export function isRange({ key, rangeEnd }: RangeBytes): boolean {
   return start < end
 }
 
-/**
- * Adds a permission, or changes the type of one with the same range. etcd compares only the first
- * permission with the same key, so another range that starts at that key is listed twice.
- */
-export function withPermission(
-  held: readonly Permission[],
-  perm: Permission,
-): readonly Permission[] {
-  const key = latin1FromBytes(perm.key)
-  const index = held.findIndex((other) => latin1FromBytes(other.key) >= key)
-  const first = held[index]
-  if (first !== undefined && isSameRange(first, perm)) return held.with(index, perm)
-  const after = held.findIndex((other) => latin1FromBytes(other.key) > key)
-  return held.toSpliced(after === -1 ? held.length : after, 0, perm)
+/** Extends the allowed keys by one more permission, whose range is not empty. */
+export function allowAlso(allowed: AllowedKeys, { key, rangeEnd, permType }: Permission): void {
+  const range = keyRange(latin1FromBytes(key), latin1FromBytes(rangeEnd))
+  if (permType !== 'WRITE') allowed.read.add(range)
+  if (permType !== 'READ') allowed.write.add(range)
 }

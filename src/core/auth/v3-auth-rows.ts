@@ -2,7 +2,9 @@
  * Users and roles of the v3 API as etcd keeps them: buckets `auth`, `authUsers` and `authRoles`.
  * The bytes are etcd's own, so that databases and hashes agree between members of both kinds.
  */
+
 import { bytesFromText, textFromBytes } from '../../base/bytes/byte-text.js'
+import type { DeferredBytes } from '../../base/bytes/deferred-bytes.js'
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { Role, User } from '../../wire/mvccpb.js'
 
@@ -10,7 +12,7 @@ export type AuthBucket = 'auth' | 'authUsers' | 'authRoles'
 
 /** Receives changes to the auth buckets. */
 export interface AuthRows {
-  putAuth(bucket: AuthBucket, key: Uint8Array, value: Uint8Array): void
+  putAuth(bucket: AuthBucket, key: Uint8Array, value: Uint8Array | DeferredBytes): void
   deleteAuth(bucket: AuthBucket, key: Uint8Array): void
 }
 
@@ -26,7 +28,6 @@ const ENABLED_KEY = bytesFromText('authEnabled')
 const REVISION_KEY = bytesFromText('authRevision')
 
 export const userRow = (user: User): AuthRow => ({ key: user.name, value: User.encode(user) })
-export const roleRow = (role: Role): AuthRow => ({ key: role.name, value: Role.encode(role) })
 
 export const enabledRow = (isEnabled: boolean): AuthRow => ({
   key: ENABLED_KEY,

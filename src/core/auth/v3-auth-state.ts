@@ -4,7 +4,7 @@ import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { compareGo } from '../../base/format/go-json.js'
 import { invariant } from '../../base/invariant.js'
-import type { Permission, Role, User } from '../../wire/mvccpb.js'
+import type { Permission, User } from '../../wire/mvccpb.js'
 import type {
   AuthRoleGrantPermissionRequest,
   AuthRoleRevokePermissionRequest,
@@ -15,11 +15,11 @@ import type { KeyRange } from './key-ranges.js'
 import {
   type AccessType,
   type AllowedKeys,
+  allowAlso,
   allowedKeysOf,
   isRange,
-  isSameRange,
-  withPermission,
 } from './permissions.js'
+import { StoredRole } from './stored-role.js'
 import {
   type AuthRow,
   type AuthRows,
@@ -30,7 +30,6 @@ import {
   readRole,
   readUser,
   revisionRow,
-  roleRow,
   type StoredAuth,
   userRow,
 } from './v3-auth-rows.js'
@@ -71,7 +70,7 @@ interface Account {
   readonly since: number
   readonly user: User
   readonly isAdmin: boolean
-  /** Computed on first use, and cached until a role changes. */
+  /** Computed on first use, and cached until one of its roles loses a permission. */
   allowedKeys: AllowedKeys | undefined
 }
 
@@ -85,7 +84,7 @@ const NO_PASSWORD = new Uint8Array(0)
 export class V3AuthState implements AuthView {
   readonly #rows: AuthRows
   readonly #accounts = new Map<string, Account>()
-  readonly #roles = new Map<string, Role>()
+  readonly #roles = new Map<string, StoredRole>()
   #accountsMade = 0
   /** The auth revision at which authentication was last disabled, as far as this member knows. */
   #disabledAt = 0
@@ -98,7 +97,7 @@ export class V3AuthState implements AuthView {
     for (const row of stored.authUsers) this.#cacheUser(readUser(row), this.#revision)
     for (const row of stored.authRoles) {
       const role = readRole(row)
-      this.#roles.set(nameOf(role), role)
+      this.#roles.set(nameOf(role), new StoredRole(role))
     }
     this.#isEnabled = readEnabled(stored.auth)
     // Like etcd, start at 1 and store it: etcd members read the revision from a snapshot.
@@ -152,7 +151,7 @@ export class V3AuthState implements AuthView {
 
   /** A role's permissions, sorted by key; undefined if there is no such role. */
   permissionsOf(name: string): readonly Permission[] | undefined {
-    return this.#roles.get(name)?.keyPermission
+    return this.#roles.get(name)?.permissions.slice()
   }
 
   userNames(): readonly string[] {
@@ -248,7 +247,9 @@ export class V3AuthState implements AuthView {
   addRole(name: string): ErrorCode | undefined {
     if (name === '') return 'ROLE_EMPTY'
     if (this.#roles.has(name)) return 'ROLE_EXISTS'
-    this.#putRole({ name: bytesFromText(name), keyPermission: [] })
+    const role = new StoredRole({ name: bytesFromText(name), keyPermission: [] })
+    this.#roles.set(name, role)
+    this.#putRole(role)
     this.#bumpRevision()
     return undefined
   }
@@ -277,7 +278,12 @@ export class V3AuthState implements AuthView {
     if (role === undefined) return 'ROLE_NOT_FOUND'
     // Copy the bytes. They are views of a Raft entry, and would keep it in memory.
     const kept = { ...perm, key: perm.key.slice(), rangeEnd: perm.rangeEnd.slice() }
-    this.#putRole({ ...role, keyPermission: withPermission(role.keyPermission, kept) })
+    const isAdded = role.grant(kept) === 'added'
+    for (const account of this.#accountsWith(name)) {
+      if (isAdded && account.allowedKeys !== undefined) allowAlso(account.allowedKeys, kept)
+      else account.allowedKeys = undefined
+    }
+    this.#putRole(role)
     this.#bumpRevision()
     return undefined
   }
@@ -285,9 +291,9 @@ export class V3AuthState implements AuthView {
   revokePermission(request: AuthRoleRevokePermissionRequest): ErrorCode | undefined {
     const role = this.#roles.get(request.role)
     if (role === undefined) return 'ROLE_NOT_FOUND'
-    const keyPermission = role.keyPermission.filter((held) => !isSameRange(held, request))
-    if (keyPermission.length === role.keyPermission.length) return 'PERMISSION_NOT_GRANTED'
-    this.#putRole({ ...role, keyPermission })
+    if (!role.revoke(request)) return 'PERMISSION_NOT_GRANTED'
+    for (const account of this.#accountsWith(request.role)) account.allowedKeys = undefined
+    this.#putRole(role)
     this.#bumpRevision()
     return undefined
   }
@@ -296,7 +302,7 @@ export class V3AuthState implements AuthView {
     const account = this.#accounts.get(name)
     if (account === undefined) return undefined
     account.allowedKeys ??= allowedKeysOf(
-      account.user.roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []),
+      account.user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []),
     )
     return account.allowedKeys
   }
@@ -325,13 +331,15 @@ export class V3AuthState implements AuthView {
     this.#put('authUsers', userRow(user))
   }
 
-  #putRole(role: Role): void {
-    this.#roles.set(nameOf(role), role)
-    this.#put('authRoles', roleRow(role))
-    for (const account of this.#accounts.values()) account.allowedKeys = undefined
+  #accountsWith(role: string): readonly Account[] {
+    return [...this.#accounts.values()].filter(({ user }) => user.roles.includes(role))
   }
 
-  #put(bucket: 'auth' | 'authUsers' | 'authRoles', { key, value }: AuthRow): void {
+  #putRole({ name, row }: StoredRole): void {
+    this.#rows.putAuth('authRoles', name, row)
+  }
+
+  #put(bucket: 'auth' | 'authUsers', { key, value }: AuthRow): void {
     this.#rows.putAuth(bucket, key, value)
   }
 

@@ -3,7 +3,7 @@ import { type ClusterId, type MemberId, memberId, parseHexId } from '../../base/
 import { API_VERSION } from '../../base/version.js'
 import { Alarms } from '../../core/apply/alarms.js'
 import { StateMachine } from '../../core/apply/state-machine.js'
-import type { StoredAuth } from '../../core/auth/v3-auth-rows.js'
+import type { AuthRows } from '../../core/auth/v3-auth-rows.js'
 import { V3AuthState } from '../../core/auth/v3-auth-state.js'
 import { parseLeaseRow } from '../../core/lease/lease-row.js'
 import { Lessor } from '../../core/lease/lessor.js'
@@ -89,10 +89,9 @@ function restoredV2(state: Uint8Array | undefined): V2Store {
 }
 
 async function restoredAuth(backend: Backend): Promise<V3AuthState> {
-  const rows = {
-    putAuth: (bucket: keyof StoredAuth, key: Uint8Array, value: Uint8Array) =>
-      backend.put(bucket, key, value),
-    deleteAuth: (bucket: keyof StoredAuth, key: Uint8Array) => backend.delete(bucket, key),
+  const rows: AuthRows = {
+    putAuth: (bucket, key, value) => backend.put(bucket, key, value),
+    deleteAuth: (bucket, key) => backend.delete(bucket, key),
   }
   const stored = {
     auth: await readBucket(backend, 'auth'),

@@ -1,3 +1,4 @@
+import type { DeferredBytes } from '../../base/bytes/deferred-bytes.js'
 import type { LogIndex, Term } from '../../base/ids.js'
 import type { RestoreTarget } from '../../core/mvcc/restore/restore-target.js'
 import type { Completion, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
@@ -73,7 +74,7 @@ export class Backend {
       ...options,
     }
     const { defer, onFailure, cacheBytesMax, recentBytesMax, unindexedRowsMax } = this.#options
-    const small = new SmallBuckets(engine)
+    const small = new SmallBuckets(engine, this.#totals)
     this.#small = small
     const reads = new ReadGate(defer)
     this.#reads = reads
@@ -155,9 +156,13 @@ export class Backend {
     return this.#writer.isOverloaded(this.#options.pendingBytesMax)
   }
 
-  /** Bytes used by the rows, plus the engine's overhead. */
+  /** Bytes used by all buckets, plus the engine's overhead. */
   get inUseBytes(): number {
-    return this.#totals.inUseBytes + this.#engine.overheadBytes
+    return this.#bucketBytes + this.#engine.overheadBytes
+  }
+
+  get #bucketBytes(): number {
+    return this.#totals.inUseBytes + this.#totals.otherBytes
   }
 
   /**
@@ -179,7 +184,7 @@ export class Backend {
   }
 
   /** Sets a key of a small bucket. The value must not change afterwards. */
-  put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void {
+  put(bucket: Bucket, key: Uint8Array, value: Uint8Array | DeferredBytes): void {
     this.#small.set(bucket, key, value)
   }
 
@@ -189,8 +194,9 @@ export class Backend {
 
   /**
    * Reads a whole small bucket as of now, in key order, including the write buffer. Keys are
-   * returned without the bucket prefix. Used at startup. A read error fails the backend, and
-   * `onFailure` is called instead of `done`.
+   * returned without the bucket prefix. Used at startup: a bucket counts toward the size
+   * once it has been read. A read error fails the backend, and `onFailure` is called instead of
+   * `done`.
    */
   readBucket(
     bucket: Bucket,
@@ -219,8 +225,7 @@ export class Backend {
         return
       }
       this.#engine.approximateSize(WHOLE_RANGE, (error, bytes) => {
-        const { inUseBytes } = this.#totals
-        this.#totals.peakBytes = Math.max(inUseBytes, error === undefined ? bytes : 0)
+        this.#totals.peakBytes = Math.max(this.#bucketBytes, error === undefined ? bytes : 0)
         done(undefined)
       })
     })
@@ -259,7 +264,7 @@ export class Backend {
         return
       }
       defragment(this.#engine, this.#reads, (error) => {
-        if (error === undefined) this.#totals.peakBytes = this.#totals.inUseBytes
+        if (error === undefined) this.#totals.peakBytes = this.#bucketBytes
         done(error)
       })
     })

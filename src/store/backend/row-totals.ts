@@ -5,7 +5,7 @@ import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import { tombstoneBytes } from '../../core/mvcc/stored-key-value.js'
 
 /** Approximate engine overhead per entry, in addition to key and value. */
-const ENTRY_OVERHEAD_BYTES = 12
+export const ENTRY_OVERHEAD_BYTES = 12
 
 /** Running totals over the rows of the store. */
 export class RowTotals {
@@ -14,7 +14,9 @@ export class RowTotals {
   addedCount = 0
   /** Bytes used by the rows. */
   inUseBytes = 0
-  /** Peak of `inUseBytes` since the last defragmentation. */
+  /** Bytes used by the other buckets. */
+  otherBytes = 0
+  /** Peak of `inUseBytes` plus `otherBytes` since the last defragmentation. */
   peakBytes = 0
   /** Main revision of the newest row. */
   lastMain = 0
@@ -51,8 +53,19 @@ export class RowTotals {
     this.addedCount++
     this.lastMain = main
     this.inUseBytes += bytes
-    if (this.inUseBytes > this.peakBytes) this.peakBytes = this.inUseBytes
+    this.#updatePeak()
     return bytes
+  }
+
+  /** Counts the growth of another bucket; negative if it shrinks. */
+  addOther(bytes: number): void {
+    this.otherBytes += bytes
+    this.#updatePeak()
+  }
+
+  #updatePeak(): void {
+    const bytes = this.inUseBytes + this.otherBytes
+    if (bytes > this.peakBytes) this.peakBytes = bytes
   }
 
   /** Counts the tombstones of many keys and returns their bytes. */

@@ -1,12 +1,20 @@
+import { type DeferredBytes, encodedNow } from '../../base/bytes/deferred-bytes.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import { invariant } from '../../base/invariant.js'
 import type { EngineBatch, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
-import { type Bucket, bucketByte, bucketRange, engineKey } from './buckets.js'
+import { BUCKETS, type Bucket, bucketByte, bucketRange, engineKey } from './buckets.js'
+import { ENTRY_OVERHEAD_BYTES, type RowTotals } from './row-totals.js'
 
 const ENTRIES_PER_READ = 1000
 
 /** The last change of each key, by engine key as a latin1 string; undefined = deleted. */
-type Changes = Map<string, Uint8Array | undefined>
+type Changes<Value = Uint8Array> = Map<string, Value | undefined>
+
+/** The buckets whose sizes are counted here. `meta` has a few keys of a fixed size. */
+const SIZED_BUCKETS = BUCKETS.filter((bucket) => bucket !== 'key' && bucket !== 'meta')
+
+const entryBytes = (key: Uint8Array, value: { readonly length: number } | undefined): number =>
+  value === undefined ? 0 : 1 + key.length + value.length + ENTRY_OVERHEAD_BYTES
 
 /**
  * All buckets except `key`, which holds the rows. They are small and change often, so a batch
@@ -14,13 +22,17 @@ type Changes = Map<string, Uint8Array | undefined>
  */
 export class SmallBuckets {
   readonly #engine: KeyValueEngine
-  #changes: Changes = new Map()
+  readonly #totals: Pick<RowTotals, 'addOther'>
+  /** The buckets that have not been read yet, each with its growth since the backend was opened. */
+  readonly #unmeasured = new Map<Bucket, number>(SIZED_BUCKETS.map((bucket) => [bucket, 0]))
+  #changes: Changes<Uint8Array | DeferredBytes> = new Map()
   #inFlight: Changes = new Map()
   #changedBytes = 0
   /** Whether there are changes that are in no batch yet. Read-only outside this class. */
   isChanged = false
 
-  constructor(engine: KeyValueEngine) {
+  constructor(engine: KeyValueEngine, totals: Pick<RowTotals, 'addOther'>) {
+    this.#totals = totals
     this.#engine = engine
   }
 
@@ -30,7 +42,11 @@ export class SmallBuckets {
   }
 
   get(bucket: Bucket, key: Uint8Array): Uint8Array | undefined {
-    const full = engineKey(bucket, key)
+    const value = this.#find(engineKey(bucket, key))
+    return value && encodedNow(value)
+  }
+
+  #find(full: Uint8Array): Uint8Array | DeferredBytes | undefined {
     const name = latin1FromBytes(full)
     for (const changes of [this.#changes, this.#inFlight]) {
       if (changes.has(name)) return changes.get(name)
@@ -43,34 +59,58 @@ export class SmallBuckets {
   }
 
   /** Sets a key, or deletes it with undefined. The value must not change afterwards. */
-  set(bucket: Bucket, key: Uint8Array, value: Uint8Array | undefined): void {
+  set(bucket: Bucket, key: Uint8Array, value: Uint8Array | DeferredBytes | undefined): void {
     invariant(bucket !== 'key', 'bucket key is written row by row')
-    this.#changes.set(latin1FromBytes(engineKey(bucket, key)), value)
+    const full = engineKey(bucket, key)
+    if (bucket !== 'meta')
+      this.#grow(bucket, entryBytes(key, value) - entryBytes(key, this.#find(full)))
+    const name = latin1FromBytes(full)
+    const replaced = this.#changes.get(name)
+    this.#changes.set(name, value)
     this.isChanged = true
-    this.#changedBytes += key.length + (value?.length ?? 0)
+    this.#changedBytes +=
+      (value?.length ?? 0) + (replaced === undefined ? key.length : -replaced.length)
+  }
+
+  #grow(bucket: Bucket, bytes: number): void {
+    const grown = this.#unmeasured.get(bucket)
+    if (grown === undefined) this.#totals.addOther(bytes)
+    else this.#unmeasured.set(bucket, grown + bytes)
   }
 
   setMeta(key: string, value: Uint8Array): void {
     this.set('meta', bytesFromLatin1(key), value)
   }
 
-  /** Reads a whole bucket as of now, in key order. Keys are returned without the bucket prefix. */
+  /**
+   * Reads a whole bucket as of now, in key order. Keys are returned without the bucket prefix. From
+   * its first read on, a bucket counts in the totals. Startup reads all of them.
+   */
   readAll(
     bucket: Bucket,
     done: (failure: Error | undefined, entries: readonly EngineEntry[]) => void,
   ): void {
     invariant(bucket !== 'key', 'bucket key is read through cursors')
     const found: Changes = new Map()
+    const first = String.fromCharCode(bucketByte(bucket))
     const changes = [...this.#inFlight, ...this.#changes]
+      .filter(([name]) => name.startsWith(first))
+      .map(([name, value]) => [name, value && encodedNow(value)] as const)
+    const grownBefore = this.#unmeasured.get(bucket) ?? 0
     const iterator = this.#engine.iterator(bucketRange(bucket))
     const finish = (): void => {
       iterator.close()
-      const first = String.fromCharCode(bucketByte(bucket))
-      for (const [name, value] of changes) if (name.startsWith(first)) found.set(name, value)
+      for (const [name, value] of changes) found.set(name, value)
       const entries: EngineEntry[] = []
       for (const name of [...found.keys()].sort()) {
         const value = found.get(name)
         if (value !== undefined) entries.push({ key: bytesFromLatin1(name.slice(1)), value })
+      }
+      const grown = this.#unmeasured.get(bucket)
+      if (grown !== undefined) {
+        this.#unmeasured.delete(bucket)
+        const bytes = entries.reduce((sum, { key, value }) => sum + entryBytes(key, value), 0)
+        this.#totals.addOther(bytes + grown - grownBefore)
       }
       done(undefined, entries)
     }
@@ -88,11 +128,13 @@ export class SmallBuckets {
 
   /** Moves the changes into a batch. Reads find them in memory until `onWritten` is called. */
   moveInto(batch: EngineBatch): void {
-    for (const [name, value] of this.#changes) {
+    this.#inFlight = new Map()
+    for (const [name, change] of this.#changes) {
+      const value = change && encodedNow(change)
       if (value === undefined) batch.delete(bytesFromLatin1(name))
       else batch.put(bytesFromLatin1(name), value)
+      this.#inFlight.set(name, value)
     }
-    this.#inFlight = this.#changes
     this.#changes = new Map()
     this.isChanged = false
     this.#changedBytes = 0

@@ -1,6 +1,8 @@
 // Goal: users, roles and permissions change, count and are refused as on etcd, with its rows byte for byte. Method:
 // operations on a state over a map of rows; the hexadecimal rows are from the database of an etcd 3.4.
+
 import { beforeEach, describe, expect, test } from 'vitest'
+import { type DeferredBytes, encodedNow } from '../../../src/base/bytes/deferred-bytes.js'
 import type { AuthBucket, AuthRow, StoredAuth } from '../../../src/core/auth/v3-auth-rows.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { Permission } from '../../../src/wire/mvccpb.js'
@@ -16,7 +18,8 @@ class Rows {
     authUsers: new Map(),
     authRoles: new Map(),
   }
-  putAuth(bucket: AuthBucket, key: Uint8Array, value: Uint8Array): void {
+  putAuth(bucket: AuthBucket, key: Uint8Array, given: Uint8Array | DeferredBytes): void {
+    const value = encodedNow(given)
     this.buckets[bucket].set(Buffer.from(key).toString(), { key, value })
   }
   deleteAuth(bucket: AuthBucket, key: Uint8Array): void {
