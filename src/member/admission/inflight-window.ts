@@ -6,8 +6,6 @@ import type { Clock } from '../../ports/clock.js'
  * capacity is idle. Group commit alone can double the latency without any queue.
  */
 const GAIN = 3
-/** A slow round lowers the delivery rate at most to this fraction, because it may be a single stall. */
-const SHRINK_FACTOR_MIN = 0.5
 /** The initial delivery rate is one largest window in this time: 512 MiB/s by default. */
 const INITIAL_DELIVERY_MS = 64
 /** The base latency is the lowest of this many measurements. */
@@ -42,8 +40,9 @@ export interface InflightWindowOptions {
  */
 export class InflightWindow {
   readonly #options: InflightWindowOptions
-  #windowBytes: number
   #bytesPerMs: number
+  /** The delivery rate of the most recent round under load. */
+  #loadedBytesPerMs = 0
   #sentOffset = 0
   #endedOffset = 0
   /** The size of the most recently submitted proposal. */
@@ -57,13 +56,14 @@ export class InflightWindow {
   #loadedRounds = 0
   readonly #baseSamplesMs = new Array<number>(BASE_SAMPLES).fill(Number.POSITIVE_INFINITY)
   #baseSampleAt = 0
+  /** The lowest of the samples. */
+  #baseLatencyMs = Number.POSITIVE_INFINITY
   /** `#endedOffset` at the last tick; -1 if nothing was in flight. */
   #tickOffset = -1
   #isLossProbeDue = false
 
   constructor(options: InflightWindowOptions) {
     this.#options = options
-    this.#windowBytes = options.bytesMax
     this.#bytesPerMs = options.bytesMax / INITIAL_DELIVERY_MS
   }
 
@@ -73,7 +73,10 @@ export class InflightWindow {
 
   /** The current limit. It is the smallest window while the base latency is being measured. */
   get limitBytes(): number {
-    return this.#loadedRounds < LOADED_ROUNDS_MAX ? this.#windowBytes : this.#options.bytesMin
+    const { bytesMax, bytesMin } = this.#options
+    if (this.#loadedRounds >= LOADED_ROUNDS_MAX) return bytesMin
+    const wantedBytes = Math.ceil(GAIN * this.#bytesPerMs * this.#baseLatencyMs)
+    return Math.min(bytesMax, Math.max(bytesMin, wantedBytes))
   }
 
   /** Bytes that may be submitted now. If it is positive, at least one proposal may be. */
@@ -103,15 +106,17 @@ export class InflightWindow {
     if (offset <= this.#endedOffset) return
     this.#endedOffset = offset
     if (this.#roundOffset === 0 || offset < this.#roundOffset) return
-    this.#roundOffset = 0
-    const latencyMs = (nowMs ?? this.#options.clock.monotonicMs()) - this.#roundStartedMs
-    this.#endRound(Math.max(latencyMs, LATENCY_MS_MIN))
+    const latencyMs = this.#endRound(nowMs ?? this.#options.clock.monotonicMs())
+    this.#measureBaseLatency(latencyMs)
+    this.#measureRate(latencyMs)
   }
 
-  /** The proposal at `offset` has timed out, which says nothing about the delivery rate. */
+  /** The proposal at `offset` has timed out. A round that it ends would have taken even longer. */
   onTimedOut(offset: number): void {
     this.#endedOffset = Math.max(this.#endedOffset, offset)
-    if (offset >= this.#roundOffset) this.#roundOffset = 0
+    if (this.#roundOffset === 0 || offset < this.#roundOffset) return
+    const latencyMs = this.#endRound(this.#options.clock.monotonicMs())
+    if (this.#hasQueued(latencyMs)) this.#measureRate(latencyMs)
   }
 
   /**
@@ -119,9 +124,11 @@ export class InflightWindow {
    * another distance. The delivery rate is kept, and the next round measures the base latency.
    */
   onLeaderChange(): void {
-    this.onTimedOut(this.#sentOffset)
+    this.#endedOffset = this.#sentOffset
+    this.#roundOffset = 0
     if (this.#baseLatencyMs === Number.POSITIVE_INFINITY) return
     this.#baseSamplesMs.fill(Number.POSITIVE_INFINITY)
+    this.#baseLatencyMs = Number.POSITIVE_INFINITY
     this.#loadedRounds = LOADED_ROUNDS_MAX
   }
 
@@ -136,26 +143,35 @@ export class InflightWindow {
     this.#tickOffset = inflightBytes > 0 ? this.#endedOffset : -1
   }
 
-  get #baseLatencyMs(): number {
-    let lowestMs = Number.POSITIVE_INFINITY
-    for (const sampleMs of this.#baseSamplesMs) lowestMs = Math.min(lowestMs, sampleMs)
-    return lowestMs
+  /** Closes the current round and returns its duration. */
+  #endRound(nowMs: number): number {
+    this.#roundOffset = 0
+    return Math.max(nowMs - this.#roundStartedMs, LATENCY_MS_MIN)
   }
 
-  #endRound(latencyMs: number): void {
-    const { bytesMax, bytesMin } = this.#options
-    const isLoaded = this.#isRoundLoaded
-    this.#loadedRounds = isLoaded ? this.#loadedRounds + 1 : 0
-    if (!isLoaded || latencyMs < this.#baseLatencyMs) {
-      this.#baseSampleAt = (this.#baseSampleAt + 1) % BASE_SAMPLES
-      this.#baseSamplesMs[this.#baseSampleAt] = latencyMs
+  /** Whether a round of this duration had more bytes in flight than the window should allow. */
+  #hasQueued(latencyMs: number): boolean {
+    return this.#isRoundLoaded && latencyMs > GAIN * this.#baseLatencyMs
+  }
+
+  #measureBaseLatency(latencyMs: number): void {
+    this.#loadedRounds = this.#isRoundLoaded ? this.#loadedRounds + 1 : 0
+    if (this.#isRoundLoaded && latencyMs >= this.#baseLatencyMs) return
+    this.#baseSampleAt = (this.#baseSampleAt + 1) % BASE_SAMPLES
+    this.#baseSamplesMs[this.#baseSampleAt] = latencyMs
+    let lowestMs = latencyMs
+    for (const sampleMs of this.#baseSamplesMs) lowestMs = Math.min(lowestMs, sampleMs)
+    this.#baseLatencyMs = lowestMs
+  }
+
+  #measureRate(latencyMs: number): void {
+    const bytesPerMs = this.#roundBytes / latencyMs
+    if (this.#hasQueued(latencyMs)) {
+      mark('member/window-shrinks')
+      // The higher of two measurements, because one slow round may be a single stall.
+      this.#bytesPerMs = this.#loadedBytesPerMs
     }
-    const targetMs = GAIN * this.#baseLatencyMs
-    const hasQueued = isLoaded && latencyMs > targetMs
-    if (hasQueued) mark('member/window-shrinks')
-    const lowestRate = this.#bytesPerMs * (hasQueued ? SHRINK_FACTOR_MIN : 1)
-    this.#bytesPerMs = Math.max(lowestRate, this.#roundBytes / latencyMs)
-    const wantedBytes = Math.ceil(this.#bytesPerMs * targetMs)
-    this.#windowBytes = Math.min(bytesMax, Math.max(bytesMin, wantedBytes))
+    this.#bytesPerMs = Math.max(this.#bytesPerMs, bytesPerMs)
+    if (this.#isRoundLoaded) this.#loadedBytesPerMs = bytesPerMs
   }
 }

@@ -165,6 +165,17 @@ describe('recovery', () => {
     expect(cluster.admission.metrics.inflightLimitBytes).toBeLessThan(5000)
   })
 
+  test('on a link so slow that the first window times out, the next window fits the link', () => {
+    const cluster = start({ bytesPerMs: 3, delayMs: 80 })
+    cluster.burst('heavy', 64, 512)
+    cluster.run(12_000)
+    cluster.client('heavy', 20, 512)
+    const quiet = cluster.client('quiet', 1, 1, 10)
+    cluster.run(10_000)
+    expect(quiet.failures).toEqual([])
+    expect(quiet.worstMs).toBeLessThan(2500)
+  })
+
   test('a dead disk gets a bounded number of bytes, and every write times out', () => {
     const cluster = start(DISTANT)
     cluster.stall(60_000)
