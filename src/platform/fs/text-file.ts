@@ -3,6 +3,7 @@
  * UTF-16 as PowerShell's `>` writes it, CRLF, and trailing whitespace.
  */
 import { createReadStream, readFileSync } from 'node:fs'
+import { TextDecoder } from 'node:util'
 
 /** The length of a UTF-16 byte order mark. */
 const MARK_BYTES = 2
@@ -45,7 +46,7 @@ export function readPasswordFile(path: string): string {
 
 /** The decoded chunks of a file or a pipe. */
 async function* readChunks(path: string): AsyncGenerator<string> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let decoder: TextDecoder | undefined
   let start = Buffer.alloc(0)
   for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
     if (decoder !== undefined) {

@@ -118,9 +118,9 @@ export function parseMigrateOptions(argv: readonly string[]): MigrateOptions {
     throw new UsageExit('--cert and --key must be given together', USAGE_EXIT_CODE)
   }
   const tls = {
-    ...(cacert === undefined ? {} : { ca: readPem(cacert) }),
-    ...(cert === undefined ? {} : { cert: readPem(cert) }),
-    ...(key === undefined ? {} : { key: readPem(key) }),
+    ...(cacert === undefined ? {} : { ca: Buffer.from(readPem(cacert)) }),
+    ...(cert === undefined ? {} : { cert: Buffer.from(readPem(cert)) }),
+    ...(key === undefined ? {} : { key: Buffer.from(readPem(key)) }),
   }
   return {
     from: urlsOf('from', from),
