@@ -19,6 +19,7 @@ import { LeasingProtocol } from './leasing/leasing-protocol.js'
 import { passRangeStream, passThroughMethods } from './pass-through.js'
 import { ProxyMetrics } from './proxy-metrics.js'
 import { Registration } from './registration.js'
+import { AnonymousAccess } from './upstream/anonymous-access.js'
 import { KeyNamespace } from './upstream/key-namespace.js'
 import { LeaderWatch } from './upstream/leader-watch.js'
 import { Upstream } from './upstream/upstream.js'
@@ -78,6 +79,7 @@ export class GrpcProxy {
     this.#upstream = upstream
     const members = new MemberKv({ upstream, namespace, isOrdered })
     this.#members = members
+    const anonymous = new AnonymousAccess(upstream.client)
     const protocol = new LeasingProtocol(options.leasingPrefix)
     this.#holder =
       options.leasingPrefix.length === 0
@@ -86,15 +88,15 @@ export class GrpcProxy {
     const calls =
       this.#holder === undefined
         ? members
-        : new LeasedKv({ members, protocol, holder: this.#holder })
-    this.#kv = new KvProxy({ upstream, calls, metrics, isOrdered })
+        : new LeasedKv({ members, protocol, holder: this.#holder, anonymous })
+    this.#kv = new KvProxy({ upstream, calls, anonymous, metrics, isOrdered })
     this.#broadcasts = new WatchBroadcasts({ client: upstream.client, namespace, metrics })
     this.#leader = new LeaderWatch(upstream.client)
     this.#registration = this.#createRegistration(namespace)
     const { hostname, advertiseUrl } = options
     this.methods = [
       ...this.#kv.methods,
-      watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader, log }),
+      watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader }),
       ...leaseProxyMethods({ upstream, namespace, leader: this.#leader }),
       ...clusterProxyMethods({
         upstream,
@@ -103,7 +105,7 @@ export class GrpcProxy {
         hostname,
         registration: this.#registration,
       }),
-      ...passThroughMethods(upstream),
+      ...passThroughMethods(upstream, () => anonymous.onAuthEnabled()),
       passRangeStream(upstream, namespace),
     ]
     this.http = new HttpEndpoints({

@@ -13,7 +13,7 @@ const UNARY: readonly string[] = [
     (name) => `/etcdserverpb.Maintenance/${name}`,
   ),
   ...[
-    ...['AuthEnable', 'AuthDisable', 'AuthStatus', 'Authenticate'],
+    ...['AuthDisable', 'AuthStatus', 'Authenticate'],
     ...['UserAdd', 'UserGet', 'UserList', 'UserDelete', 'UserChangePassword'],
     ...['UserGrantRole', 'UserRevokeRole', 'RoleAdd', 'RoleGet', 'RoleList', 'RoleDelete'],
     ...['RoleGrantPermission', 'RoleRevokePermission'],
@@ -26,14 +26,17 @@ const SERVER_STREAMS = ['/etcdserverpb.Maintenance/Snapshot', '/v3electionpb.Ele
 /**
  * Forwards a unary method to the members and passes on their errors, including "unknown method".
  */
-export function passUnary(upstream: Upstream, path: string): RpcMethod {
+export function passUnary(upstream: Upstream, path: string, onSuccess?: () => void): RpcMethod {
   return unaryMethod<Uint8Array, Uint8Array>({
     path,
     request: rawMessage,
     response: rawMessage,
     handle: (request, call) => {
       upstream.unary(path, Uint8Array.from(request), call).then(
-        (response) => call.reply(response),
+        (response) => {
+          onSuccess?.()
+          call.reply(response)
+        },
         (error) => call.fail(ClientError.from(error)),
       )
     },
@@ -110,8 +113,9 @@ async function forwardResponses(
 }
 
 /** All methods that are forwarded unchanged. */
-export function passThroughMethods(upstream: Upstream): RpcMethod[] {
+export function passThroughMethods(upstream: Upstream, onAuthEnabled: () => void): RpcMethod[] {
   return [
+    passUnary(upstream, '/etcdserverpb.Auth/AuthEnable', onAuthEnabled),
     ...UNARY.map((path) => passUnary(upstream, path)),
     ...SERVER_STREAMS.map((path) => passServerStream(upstream, path)),
   ]

@@ -8,6 +8,7 @@ import { connect, type SimpleClient } from '../../../src/client/simple-client.js
 import type { Changes } from '../../../src/client/watch/changes.js'
 import { GrpcServer } from '../../../src/net/grpc/server.js'
 import { GrpcProxy, type GrpcProxyOptions } from '../../../src/proxy/grpc/grpc-proxy.js'
+import { WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
 
@@ -174,4 +175,61 @@ test('a range comes in parts too, from the namespace of the proxy', async () => 
   }
   expect(await keysFrom('k')).toEqual(expected)
   await expect(keysFrom('')).rejects.toThrow('key is not provided')
+})
+
+test('a progress request gets the revision that all watches of the stream have reached', async () => {
+  const { client, stop } = await startProxy()
+  ends.push(stop)
+  const startRevision = revision((await direct.put('elsewhere', '1')) + 1)
+  const stream = client.rpc.stream(METHODS.watch)
+  const responses = stream.responses[Symbol.asyncIterator]()
+  for (const createRequest of [
+    { key: Buffer.from('p') },
+    { key: Buffer.from('q'), startRevision },
+  ]) {
+    await stream.send({ createRequest: WatchCreateRequest.create(createRequest) })
+    await responses.next()
+  }
+  const progress = async (): Promise<unknown> => {
+    await stream.send({ progressRequest: {} })
+    return (await responses.next()).value
+  }
+  expect(await progress()).toMatchObject({ watchId: -1, header: { revision: startRevision - 1 } })
+  await direct.put('q', '1')
+  expect((await responses.next()).value).toMatchObject({ watchId: 1, events: [{}] })
+  const last = await direct.put('elsewhere', '2')
+  expect(await progress()).toMatchObject({ watchId: -1, header: { revision: last }, events: [] })
+  stream.cancel()
+})
+
+test('cached reads and shared watches follow changes of permission', async () => {
+  const own = await startMember({ bcryptCost: 4 })
+  ends.push(() => own.stop())
+  const cluster = { endpoints: [own.url] }
+  const [one, other] = [await startProxy({ cluster }), await startProxy({ cluster })]
+  const root = connect({ ...cluster, user: 'root', password: 'p' })
+  const app = connect({ endpoints: one.endpoints, user: 'app', password: 'p' })
+  ends.push(one.stop, other.stop, root.close.bind(root), app.close.bind(app))
+  const key = Buffer.from('k')
+  const read = ({ rpc }: SimpleClient): Promise<string> =>
+    rpc.call(METHODS.range, { key, serializable: true }).then(({ kvs }) => `${kvs.length}`, String)
+  const { rpc } = one.client
+  await one.client.put('k', 'secret')
+  for (const name of ['root', 'app']) {
+    await rpc.call(METHODS.userAdd, { name, password: 'p' })
+    await rpc.call(METHODS.userGrantRole, { user: name, role: 'root' })
+  }
+  for (const { client } of [one, one, other, other]) expect(await read(client)).toBe('1')
+  await rpc.call(METHODS.authEnable, {})
+  expect(await read(one.client)).toContain('user name is empty')
+  await expect.poll(() => read(other.client), { timeout: 20_000 }).toContain('user name is empty')
+
+  const watches = [app.watch('k'), app.watch('k')]
+  await Promise.all(watches.map((watch) => watch.ready()))
+  const outcomes = watches.map((watch) => valuesOf(watch, 1).catch(String))
+  expect([await read(app), await read(app)]).toEqual(['1', '1'])
+  await root.rpc.call(METHODS.userRevokeRole, { name: 'app', role: 'root' })
+  expect(await read(app)).toContain('permission denied')
+  await root.put('k', 'newer')
+  for (const outcome of await Promise.all(outcomes)) expect(outcome).toContain('permission denied')
 })

@@ -41,11 +41,14 @@ export class MemberKv implements KvCalls {
     return rpc.RangeResponse.encode(namespace.innerRange(rpc.RangeResponse.decode(response)))
   }
 
-  /** Resolves if the caller has permission to read the range. Not subject to ordering. */
-  async mayRead(request: rpc.RangeRequest, caller: Caller): Promise<void> {
+  /** Resolves to the response header if the caller may read the range. Not subject to ordering. */
+  async mayRead(
+    request: rpc.RangeRequest,
+    caller: Caller,
+  ): Promise<rpc.ResponseHeader | undefined> {
     const { upstream, namespace } = this.#options
     const outer = rpc.RangeRequest.encode(namespace.outerRange(request))
-    await upstream.unary(service('Range'), outer, caller)
+    return rpc.RangeResponse.decode(await upstream.unary(service('Range'), outer, caller)).header
   }
 
   /** Performs a linearizable read, whose revision becomes the minimum for later responses. */

@@ -7,8 +7,9 @@ import { ClientTxnRequest, TOO_DEEP_TXN } from '../../../wire/client-txn.js'
 import type { Codec } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { ProxyMetrics } from '../proxy-metrics.js'
+import type { AnonymousAccess } from '../upstream/anonymous-access.js'
 import { rawMessage } from '../upstream/raw-message.js'
-import { type Caller, callFailure, type Upstream } from '../upstream/upstream.js'
+import { type Caller, callFailure, isAuthenticated, type Upstream } from '../upstream/upstream.js'
 import type { KvCalls } from './kv-calls.js'
 import { type KeyRange, RangeCache } from './range-cache.js'
 
@@ -28,14 +29,15 @@ export interface KvProxyOptions {
   readonly upstream: Upstream
   /** Serves what the cache cannot: from the members, or from the keys that this proxy leases. */
   readonly calls: KvCalls
+  readonly anonymous: Pick<AnonymousAccess, 'isAllowed'>
   readonly metrics: ProxyMetrics
   /** `--experimental-serializable-ordering`: response revisions never decrease. */
   readonly isOrdered: boolean
 }
 
 /**
- * The KV service with a cache: serializable ranges are served from cached responses, and everything
- * else goes to the members.
+ * The KV service with a cache: while authentication is disabled, serializable ranges are served
+ * from cached responses. Everything else goes to the members.
  */
 export class KvProxy {
   readonly #options: KvProxyOptions
@@ -88,14 +90,17 @@ export class KvProxy {
   /** Returns the encoded response; keys have no namespace prefix. Rejects with a ClientError. */
   async range(request: rpc.RangeRequest, caller: Caller): Promise<Uint8Array> {
     this.#rejectEmptyKey(request.key)
-    const { metrics, calls, isOrdered } = this.#options
+    const { anonymous, metrics, calls, isOrdered } = this.#options
+    if (isAuthenticated(caller)) return calls.range(request, caller)
     const serializable = rpc.RangeRequest.encode({ ...request, serializable: true })
-    // Only the members know the permissions, so responses are cached per auth token.
-    const user = caller?.metadata('token') ?? ''
-    const name = `${user}\0${latin1FromBytes(serializable)}`
+    const name = latin1FromBytes(serializable)
     // A cached response may be older than the last response, which would violate ordering.
     if (request.serializable && !(isOrdered && request.revision === 0)) {
       const cached = this.#cache.get(name, request.revision)
+      if (cached.kind === 'hit' && !(await anonymous.isAllowed())) {
+        // The bytes of `request` are no longer valid.
+        return calls.range(rpc.RangeRequest.decode(serializable), caller)
+      }
       metrics.cacheUsed(cached.kind === 'miss' ? 'miss' : 'hit')
       if (cached.kind === 'hit') return cached.response
       if (cached.kind === 'compacted') throw rejection('COMPACTED')

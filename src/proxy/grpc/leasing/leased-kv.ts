@@ -4,7 +4,8 @@ import type { Codec } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { KvCalls } from '../kv/kv-calls.js'
 import type { KeyRange } from '../kv/range-cache.js'
-import { type Caller, callFailure } from '../upstream/upstream.js'
+import type { AnonymousAccess } from '../upstream/anonymous-access.js'
+import { type Caller, callFailure, isAuthenticated } from '../upstream/upstream.js'
 import {
   type Change,
   cachedRangeResponse,
@@ -35,6 +36,7 @@ export interface LeasedKvOptions {
   readonly members: KvCalls
   readonly protocol: LeasingProtocol
   readonly holder: LeaseHolder
+  readonly anonymous: Pick<AnonymousAccess, 'isAllowed'>
 }
 
 /**
@@ -55,7 +57,8 @@ export class LeasedKv implements KvCalls {
   async range(request: rpc.RangeRequest, caller: Caller): Promise<Uint8Array> {
     const { members, holder } = this.#options
     const own = copied(rpc.RangeRequest as Codec<rpc.RangeRequest, never>, request)
-    if (!isSingleKeyRead(own) || isAuthenticated(caller)) return members.range(own, caller)
+    if (!isSingleKeyRead(own) || !(await this.#mayUseMemory(caller)))
+      return members.range(own, caller)
     const name = latin1FromBytes(own.key)
     const known = await this.#knownOf(name)
     if (known !== undefined) return rpc.RangeResponse.encode(cachedRangeResponse(known, own))
@@ -71,6 +74,10 @@ export class LeasedKv implements KvCalls {
     } finally {
       this.#acquiring.delete(name)
     }
+  }
+
+  async #mayUseMemory(caller: Caller): Promise<boolean> {
+    return !isAuthenticated(caller) && this.#options.anonymous.isAllowed()
   }
 
   /** The value of a leased key, after the writes in flight have completed. */
@@ -126,7 +133,7 @@ export class LeasedKv implements KvCalls {
 
   async txn(request: rpc.TxnRequest, caller: Caller): Promise<Uint8Array> {
     const own = copied(rpc.TxnRequest as Codec<rpc.TxnRequest, never>, request)
-    const known = isAuthenticated(caller) ? undefined : await this.#knownTxn(own)
+    const known = (await this.#mayUseMemory(caller)) ? await this.#knownTxn(own) : undefined
     return rpc.TxnResponse.encode(known ?? (await this.#writeGuarded(own, caller)))
   }
 
@@ -296,8 +303,6 @@ export class LeasedKv implements KvCalls {
 }
 
 const decodeTxn = (bytes: Uint8Array): rpc.TxnResponse => rpc.TxnResponse.decode(bytes)
-
-const isAuthenticated = (caller: Caller): boolean => caller?.metadata('token') !== undefined
 
 function rangeOf(keys: Keys): KeyRange {
   return { key: latin1FromBytes(keys.key), end: latin1FromBytes(keys.rangeEnd) }

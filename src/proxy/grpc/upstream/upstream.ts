@@ -36,6 +36,9 @@ export const proxyCaller = (timeoutMs: number): NonNullable<Caller> => ({
   isCancelled: false,
 })
 
+/** Whether the caller sent an auth token. Only the members can check its permissions. */
+export const isAuthenticated = (caller: Caller): boolean => caller?.metadata('token') !== undefined
+
 /** Only the caller's auth token, for upstream streams that all calls of this user share. */
 export function userOf(caller: Caller): Pick<CallOptions, 'metadata'> {
   const token = caller?.metadata('token')

@@ -7,11 +7,16 @@ import * as rpc from '../../../wire/rpc.js'
 import type { KeyNamespace } from '../upstream/key-namespace.js'
 import { type Caller, userOf } from '../upstream/upstream.js'
 
+/** The watch id of the response to a progress request. */
+const ALL_WATCHES = -1
+
 /** One watch of a client. */
 export interface Receiver {
   /** The minimum revision of the next event; 0 = events after the watch is created. */
   readonly nextRevision: number
   receive(response: rpc.WatchResponse): void
+  /** A member responded to a progress request: all events up to this revision were received. */
+  onProgress(revision: number): void
 }
 
 export interface BroadcastOptions {
@@ -39,6 +44,7 @@ export class WatchBroadcast {
   #created: rpc.WatchResponse | undefined
   #watch: Watch | undefined
   #isStopped = false
+  #isAskingProgress = false
 
   constructor(options: BroadcastOptions) {
     this.#options = options
@@ -76,6 +82,17 @@ export class WatchBroadcast {
     void this.#follow(this.#watch)
   }
 
+  /** Asks the member for a progress notification, once for concurrent callers. */
+  requestProgress(): void {
+    if (this.#isAskingProgress) return
+    this.#isAskingProgress = true
+    const reset = (): void => {
+      this.#isAskingProgress = false
+    }
+    // If the watch fails, its receivers are cancelled.
+    this.#watch?.requestProgress().then(reset, reset)
+  }
+
   /** Ends the watch; receivers get nothing more. */
   stop(): void {
     this.#isStopped = true
@@ -95,6 +112,11 @@ export class WatchBroadcast {
 
   #receive(outer: rpc.WatchResponse): void {
     if (this.#isStopped) return
+    // The watch does not advance: older servers respond before all events are sent.
+    if (outer.watchId === ALL_WATCHES && !outer.created && !outer.canceled) {
+      for (const receiver of this.receivers) receiver.onProgress(outer.header?.revision ?? 0)
+      return
+    }
     const { namespace, onResponse, onEnd } = this.#options
     const events: readonly Event[] = namespace.isEmpty
       ? outer.events

@@ -84,6 +84,11 @@ export class WatchBroadcasts {
     }
   }
 
+  /** Asks the member for the progress of the receiver's upstream watch. */
+  requestProgress(receiver: Receiver): void {
+    this.#subscriptions.get(receiver)?.broadcast.requestProgress()
+  }
+
   stop(): void {
     for (const group of this.#groups.values()) for (const broadcast of group) broadcast.stop()
     this.#groups.clear()

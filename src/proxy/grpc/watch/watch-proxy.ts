@@ -4,7 +4,6 @@ import { failureText } from '../../../base/failure-text.js'
 import { revision } from '../../../base/ids.js'
 import { ClientError } from '../../../client/client-error.js'
 import { bidiStreamMethod } from '../../../net/grpc/typed-methods.js'
-import type { Log } from '../../../ports/log.js'
 import type { GrpcStatus, RequestListener, RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Codec, Encodable } from '../../../wire/codec.js'
 import type { Event } from '../../../wire/mvccpb.js'
@@ -12,6 +11,7 @@ import * as rpc from '../../../wire/rpc.js'
 import type { MemberKv } from '../kv/kv-calls.js'
 import type { LeaderWatch } from '../upstream/leader-watch.js'
 import { type Caller, callerOfStream } from '../upstream/upstream.js'
+import { ProgressRequest, type WatchProgress } from './progress-request.js'
 import type { Receiver } from './watch-broadcast.js'
 import type { WatchBroadcasts } from './watch-broadcasts.js'
 
@@ -33,7 +33,6 @@ export interface WatchProxyOptions {
   /** Used to check that a client may read the range it wants to watch. */
   readonly members: MemberKv
   readonly leader: LeaderWatch
-  readonly log: Log
 }
 
 const isFiltered = (filters: readonly string[], event: Event): boolean =>
@@ -43,21 +42,26 @@ const isFiltered = (filters: readonly string[], event: Event): boolean =>
  * One client watch. Filters the shared responses for the events that it asked for and has not
  * received yet.
  */
-class ProxiedWatch implements Receiver {
+class ProxiedWatch implements Receiver, WatchProgress {
   readonly id: number
   readonly #request: rpc.WatchCreateRequest
   readonly #send: (response: rpc.WatchResponse) => void
+  readonly #onSynced: () => void
   #nextRevision: number
+  #syncedRevision = 0
+  #eventRevision = 0
   #header: rpc.ResponseHeader | undefined
 
   constructor(
     id: number,
     request: rpc.WatchCreateRequest,
     send: (response: rpc.WatchResponse) => void,
+    onSynced: () => void,
   ) {
     this.id = id
     this.#request = request
     this.#send = send
+    this.#onSynced = onSynced
     this.#nextRevision = request.startRevision
   }
 
@@ -65,11 +69,39 @@ class ProxiedWatch implements Receiver {
     return this.#nextRevision
   }
 
+  get key(): Uint8Array {
+    return this.#request.key
+  }
+
+  get startRevision(): number {
+    return this.#request.startRevision
+  }
+
+  get syncedRevision(): number {
+    return this.#syncedRevision
+  }
+
+  get eventRevision(): number {
+    return this.#eventRevision
+  }
+
   get lastHeader(): rpc.ResponseHeader | undefined {
     return this.#header
   }
 
+  onProgress(at: number): void {
+    if (at <= this.#syncedRevision) return
+    this.#syncedRevision = at
+    this.#onSynced()
+  }
+
   receive(response: rpc.WatchResponse): void {
+    this.#forward(response)
+    // The header of a response with events may be ahead of them, while the watch is catching up.
+    this.onProgress(response.events.at(-1)?.kv?.modRevision ?? 0)
+  }
+
+  #forward(response: rpc.WatchResponse): void {
     const at = response.header?.revision ?? 0
     const { created, canceled } = response
     const isProgress = !created && !canceled && response.events.length === 0
@@ -90,6 +122,7 @@ class ProxiedWatch implements Receiver {
     if (last >= this.#nextRevision) this.#nextRevision = last + 1
     if (events.length === 0 && !isProgress && !created && !canceled) return
     this.#header = response.header
+    this.#eventRevision = events.at(-1)?.kv?.modRevision ?? this.#eventRevision
     this.#send({ ...response, events, watchId: this.id, fragment: false })
   }
 }
@@ -101,6 +134,11 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   readonly #watches = new Map<number, ProxiedWatch>()
   readonly #caller: NonNullable<Caller>
   readonly #release: () => void
+  readonly #progress = new ProgressRequest({
+    watches: () => this.#watches.values(),
+    ask: (watch) => this.#options.broadcasts.requestProgress(watch),
+    send: (response) => this.#send(response),
+  })
   #nextId = 0
   #waiting = 0
   /** Requests are handled in order, though each may have to wait for a member. */
@@ -144,8 +182,19 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     if (this.#isClosed) return
     if (request.createRequest !== undefined) await this.#create(request.createRequest)
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId)
-    else
-      this.#options.log.error('not supported request type by gRPC proxy', { request: 'progress' })
+    else if (request.progressRequest !== undefined) await this.#requestProgress()
+  }
+
+  /** Reads a member's current revision first, so that the response is at least as new. */
+  async #requestProgress(): Promise<void> {
+    const [watch] = this.#watches.values()
+    if (watch === undefined) return
+    const range = rpc.RangeRequest.create({ key: watch.key, serializable: true, countOnly: true })
+    // A watch outlives its token. Without the current revision, the last known one must do.
+    const header = await this.#options.members
+      .mayRead(range, this.#caller)
+      .catch(() => watch.lastHeader)
+    if (header !== undefined && !this.#isClosed) this.#progress.start(header)
   }
 
   async #create(given: rpc.WatchCreateRequest): Promise<void> {
@@ -169,10 +218,11 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       this.#send(rejected(`etcdserver: a stream holds at most ${WATCHES_PER_STREAM_MAX} watches`))
       return
     }
-    const watch = new ProxiedWatch(this.#nextId, request, (response) => {
+    const send = (response: rpc.WatchResponse): void => {
       this.#send(response)
       if (response.canceled) this.#watches.delete(watch.id)
-    })
+    }
+    const watch = new ProxiedWatch(this.#nextId, request, send, () => this.#progress.check())
     this.#nextId += 1
     this.#watches.set(watch.id, watch)
     const { key: from, rangeEnd } = request
@@ -214,6 +264,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#release()
+    this.#progress.cancel()
     for (const watch of this.#watches.values()) this.#options.broadcasts.remove(watch)
     this.#watches.clear()
   }
