@@ -114,7 +114,6 @@ function innerHeaders(request: IncomingMessage, maySendCookies: boolean): Record
     host: headers.host ?? '',
     ...(consoleToken !== undefined && { [CONSOLE_PROTOCOL]: consoleToken }),
     ...(authorization !== undefined && { authorization }),
-    ...(headers.origin !== undefined && { origin: headers.origin }),
   }
 }
 

@@ -5,6 +5,7 @@ import type { ServerConfig, TlsConfig } from '../../config/server-config.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 import { parseMembers } from '../../core/membership/cluster-member.js'
 import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
+import { originRulesOf } from '../../net/http1/request/page-origin.js'
 import { fetchMembers } from '../../net/peer/calls/cluster-discovery.js'
 import type { DialOptions } from '../../net/peer/http/dial.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
@@ -161,7 +162,7 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     findUrls: () => list.clientUrls(),
     // Without a client certificate, the peer certificate is used for both.
     dial: dialOptions(config, isClientTlsEmpty ? peerTls : clientTls, clientTls.isAuto),
-    corsOrigins: config.corsOrigins,
+    ...originRulesOf(config),
     entropy: systemEntropy,
     log,
   })

@@ -49,12 +49,14 @@ function* headersOf(message: IncomingMessage): Generator<Header> {
     yield [rawHeaders[at] ?? '', rawHeaders[at + 1] ?? '']
 }
 
-/** The request headers to forward to a member. */
-function requestHeaders(request: IncomingMessage, body: Buffer): string[] {
+/** The request headers to forward to a member. `access` is empty if the origin is not allowed. */
+function requestHeaders(request: IncomingMessage, body: Buffer, access: HeaderList): string[] {
   const headers: string[] = []
   const forwardedFor: string[] = []
   for (const [name, value] of headersOf(request)) {
     const known = name.toLowerCase()
+    // The member would mistake the proxy's client certificate for the browser's.
+    if (known === 'origin' && access.length > 0) continue
     if (known === FORWARDED_FOR) forwardedFor.push(value)
     else if (!CONNECTION_HEADERS.has(known) && !REQUEST_FRAMING.has(known))
       headers.push(name, value)
@@ -124,7 +126,7 @@ export class V2Forwarder {
       sendMessageResponse(response, 503, passed.access, `httpproxy: ${text}`)
       return
     }
-    const headers = requestHeaders(request, passed.body)
+    const headers = requestHeaders(request, passed.body, passed.access)
     const exchange: Exchange = {
       request,
       response,

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
 import { createHttpAccess, type HttpAccess } from '../../base/net/http-access.js'
 import { formatTarget, parseTarget } from '../../net/http1/request/go-path.js'
+import { borrowsCertificate, ORIGIN_REJECTED } from '../../net/http1/request/page-origin.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/request/read-body.js'
 import { redirectToClean, sendRedirectResponse } from '../../net/http1/response/redirect.js'
 import {
@@ -38,6 +39,8 @@ export interface V2ProxyOptions {
   readonly dial: DialOptions
   /** Origins that browsers may call from; ['*'] = all. */
   readonly corsOrigins: readonly string[]
+  /** Whether TLS clients must present a certificate. Default false. */
+  readonly requiresCertificates?: boolean
   readonly entropy: Entropy
   readonly log: Log
 }
@@ -86,6 +89,11 @@ export class V2Proxy {
   }
 
   #handle(request: IncomingMessage, response: ServerResponse): void {
+    const { corsOrigins, requiresCertificates = false } = this.#options
+    if (borrowsCertificate(request, { corsOrigins, requiresCertificates })) {
+      sendResponse(response, 403, ['Content-Type', TEXT_TYPE], `${ORIGIN_REJECTED}\n`)
+      return
+    }
     const { url = '/' } = request
     const isServer = url === '*'
     const target = isServer && request.method !== 'OPTIONS' ? undefined : parseTarget(url)

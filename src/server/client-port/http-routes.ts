@@ -14,7 +14,13 @@ import { createHttpAccess } from '../../base/net/http-access.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { isEncrypted, requestedHost } from '../../net/http1/access-control.js'
 import { createFastPath } from '../../net/http1/fast-path/connection.js'
+import {
+  borrowsCertificate,
+  ORIGIN_REJECTED,
+  originRulesOf,
+} from '../../net/http1/request/page-origin.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
+import { sendTextResponse } from '../../net/http1/response/send.js'
 import { MemorySocket } from '../../net/http2/memory-socket.js'
 import type { Log } from '../../ports/log.js'
 import { createHttpApp } from './http-app.js'
@@ -23,7 +29,7 @@ import { webSocketDispatcher } from './websocket-upgrade.js'
 export interface ClientHttpOptions {
   readonly config: Pick<
     ServerConfig,
-    'corsOrigins' | 'hostWhitelist' | 'enableConsole' | 'enablePprof'
+    'clientTls' | 'corsOrigins' | 'hostWhitelist' | 'enableConsole' | 'enablePprof'
   >
   readonly source: OpsSource
   /** Undefined if the v2 API is disabled. */
@@ -53,6 +59,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
   const rules = { corsOrigins: config.corsOrigins, hostWhitelist: config.hostWhitelist }
   const plainAccess = createHttpAccess({ ...rules, isSecure: false })
   const secureAccess = createHttpAccess({ ...rules, isSecure: true })
+  const originRules = originRulesOf(config)
   const app = await createHttpApp({
     source,
     access: rules,
@@ -71,6 +78,10 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
       if (v2 !== undefined) registerV2Routes(instance, v2)
     },
     maybeHandleFirst: (request, response) => {
+      if (borrowsCertificate(request, originRules)) {
+        sendTextResponse(response, 403, [], ORIGIN_REJECTED)
+        return true
+      }
       const access = isEncrypted(request) ? secureAccess : plainAccess
       return v2?.maybeHandleFirst(request, response, access) === true
     },
@@ -83,6 +94,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
           server: app.server,
           openAnswers,
           messageBytesMax: gateway.bodyBytesMax,
+          originRules,
           accessOf: (request) => {
             const access = isEncrypted(request) ? secureAccess : plainAccess
             return access(requestedHost(request), request.headers.origin)
@@ -97,7 +109,14 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
     createSocketPair: MemorySocket.createPair,
   }
   const plainLane = createFastPath({ ...shared, access: plainAccess })
-  const secureLane = createFastPath({ ...shared, access: secureAccess })
+  const secureLane = createFastPath({
+    ...shared,
+    // The fast path does not check origins, so it passes these requests on.
+    access: (host, origin) =>
+      origin !== undefined && originRules.requiresCertificates
+        ? undefined
+        : secureAccess(host, origin),
+  })
   const http1 = (socket: Socket): void =>
     'encrypted' in socket ? secureLane(socket) : plainLane(socket)
   return { app, http1 }

@@ -2,8 +2,14 @@ import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isGatewayPath, serveWebSocket } from '../../api/gateway/web-sockets.js'
 import { createGoHttpServer } from '../../net/http1/go-http-server.js'
+import {
+  borrowsCertificate,
+  ORIGIN_REJECTED,
+  type OriginRules,
+  pageOriginOf,
+} from '../../net/http1/request/page-origin.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
-import type { HeaderList } from '../../net/http1/response/send.js'
+import { type HeaderList, sendTextResponse } from '../../net/http1/response/send.js'
 import { setTimeout } from '../../platform/timers.js'
 
 const ASKS_FOR_WEB_SOCKET = /\r\nupgrade: *websocket *\r\n/i
@@ -19,6 +25,7 @@ export interface WebSocketDispatcherOptions {
   readonly server: Server
   readonly openAnswers: OpenResponses
   readonly messageBytesMax: number
+  readonly originRules: OriginRules
   /** The CORS headers for a request; undefined if its host is not allowed. */
   readonly accessOf: (request: IncomingMessage) => HeaderList | undefined
 }
@@ -29,21 +36,16 @@ export interface WebSocketDispatcherOptions {
  * merely offers one, as every request of Java's HTTP client does.
  */
 export function webSocketDispatcher(options: WebSocketDispatcherOptions): (socket: Duplex) => void {
-  const { server, openAnswers, messageBytesMax, accessOf } = options
+  const { server, openAnswers, messageBytesMax, originRules, accessOf } = options
   const serve = (socket: Duplex): boolean => server.emit('connection', socket)
   const upgrading = createGoHttpServer((request, response) => {
     server.emit('request', request, response)
   })
   upgrading.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const access = isGatewayPath(request.url ?? '') ? accessOf(request) : undefined
-    if (access !== undefined && hasBorrowedCredentials(request, access)) {
-      socket.end('HTTP/1.1 403 Forbidden\r\nConnection: close\r\nContent-Length: 0\r\n\r\n')
-      return
-    }
-    if (access !== undefined) {
+    if (access !== undefined && isOriginAllowed(request, originRules)) {
       openAnswers.add(socket)
-      // A web page that may not read responses must not act with its user's cookies either.
-      const maySendCookies = access.length > 0 || isSameOrigin(request)
+      const maySendCookies = pageOriginOf(request, originRules.corsOrigins) === 'trusted'
       serveWebSocket({ request, socket, head, messageBytesMax, maySendCookies, serve })
       return
     }
@@ -51,7 +53,10 @@ export function webSocketDispatcher(options: WebSocketDispatcherOptions): (socke
     response.assignSocket(socket as never)
     response.shouldKeepAlive = false
     response.once('finish', () => socket.end())
-    server.emit('request', request, response)
+    // Node.js stops handling the errors of a socket when it emits `upgrade`.
+    socket.on('error', () => socket.destroy())
+    if (access === undefined) server.emit('request', request, response)
+    else sendTextResponse(response, 403, [], ORIGIN_REJECTED)
   })
   return (socket) =>
     peekHead(socket, (head) => {
@@ -60,24 +65,18 @@ export function webSocketDispatcher(options: WebSocketDispatcherOptions): (socke
     })
 }
 
-/** Whether the request is same-origin, or does not come from a web page. */
-function isSameOrigin({ headers }: IncomingMessage): boolean {
-  const { origin, host, 'x-forwarded-host': forwarded = '' } = headers
-  const asking = origin?.replace(/^[a-z]+:\/\//, '')
-  // A page cannot set either header, and a proxy may put the public host name into the second.
-  return asking === undefined || asking === host || asking === String(forwarded).split(',')[0]
-}
-
 /** Authorization schemes that browsers add automatically, whichever page opens the WebSocket. */
 const ADDED_BY_BROWSERS = /^(?:basic|digest|negotiate|ntlm) /i
 
 /**
- * Whether a cross-origin page sends credentials that its user gave to a proxy in front of this
- * member. Browsers enforce CORS on such HTTP requests, but not on WebSockets.
+ * Browsers do not apply CORS to WebSockets, so the server must. A page that only `*` allows may not
+ * use the browser's client certificate, or the credentials that its user gave to a reverse proxy.
  */
-function hasBorrowedCredentials(request: IncomingMessage, access: HeaderList): boolean {
-  const { origin = '', authorization = '' } = request.headers
-  return ADDED_BY_BROWSERS.test(authorization) && !isSameOrigin(request) && !access.includes(origin)
+function isOriginAllowed(request: IncomingMessage, rules: OriginRules): boolean {
+  const origin = pageOriginOf(request, rules.corsOrigins)
+  if (origin !== 'public') return origin === 'trusted'
+  const { authorization = '' } = request.headers
+  return !ADDED_BY_BROWSERS.test(authorization) && !borrowsCertificate(request, rules)
 }
 
 /** Peeks at the header of the first request without consuming it. */

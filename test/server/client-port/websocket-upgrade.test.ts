@@ -14,7 +14,7 @@ let server: Server
 let host = ''
 
 beforeAll(async () => {
-  const rules = { corsOrigins: [FRIEND], hostWhitelist: [], isSecure: false }
+  const rules = { corsOrigins: [FRIEND, '*'], hostWhitelist: [], isSecure: false }
   const access = createHttpAccess(rules)
   const door = webSocketDispatcher({
     server: createGoHttpServer((request, response) => {
@@ -23,6 +23,7 @@ beforeAll(async () => {
     }),
     openAnswers: new OpenResponses(),
     messageBytesMax: 1000,
+    originRules: { corsOrigins: rules.corsOrigins, requiresCertificates: false },
     accessOf: ({ headers }) => access(headers.host, headers.origin),
   })
   // The daemon's listener has read the beginning and put it back by then.
@@ -56,7 +57,12 @@ test.each([
     'Bearer abc.1',
     undefined,
   ],
-  ['a cookie, from any other page', { ...COOKIE, Origin: 'https://x.example' }, 'none', undefined],
+  [
+    'a cookie, from a page that only * allows',
+    { ...COOKIE, Origin: 'https://x.example' },
+    'none',
+    undefined,
+  ],
 ])('%s', async (_what, headers, authorization, protocol) => {
   const client = await WebSocketClient.open(`http://${host}/v3/watch`, { ...headers })
   client.send('{}')
@@ -80,7 +86,7 @@ test('a page of another site may not use what its reader gave to a proxy', async
       return 'open'
     }, String)
   const basic = { Authorization: 'Basic YTpi', Origin: 'https://x.example' }
-  expect(await open(basic)).toBe('Error: 403 ')
+  expect(await open(basic)).toContain('Error: 403')
   expect(await open({ ...basic, Authorization: 'abc' })).toBe('open')
   expect(await open({ ...basic, Origin: FRIEND })).toBe('open')
   expect(await open({ ...basic, 'X-Forwarded-Host': 'x.example' })).toBe('open')
