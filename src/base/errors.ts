@@ -44,6 +44,11 @@ export const errors = {
   LEASE_TTL_TOO_LARGE: permanent('etcdserver: too large lease TTL', 11),
   WATCH_CANCELED: permanent('etcdserver: watch canceled', 1),
   MEMBER_EXISTS: permanent('etcdserver: member ID already exist', 9),
+  /** Not an etcd error. */
+  INVITE_MEMBER_ALIVE: transient(
+    'etcdserver: an invite can only remove a lost member, and this member is still connected',
+    9,
+  ),
   PEER_URL_EXISTS: permanent('etcdserver: Peer URLs already exists', 9),
   /**
    * Sent as Unknown: etcd's own table maps it to the client-side type.

@@ -30,9 +30,9 @@ const CREDENTIAL_OPTIONS =
 const UNAUTHORIZED_MESSAGES: Readonly<Record<CredentialKind, string>> = {
   none: `authentication is enabled, so joining needs credentials. Give ${CREDENTIAL_OPTIONS}`,
   invite:
-    'the members in --join do not accept the invite: it is for another member, or they ' +
-    'run the etcd written in Go, which knows no invites. Name a member of this project in ' +
-    '--join, or give --join-user with a user of the role root',
+    'the members in --join do not accept the invite: it is for another member, has already ' +
+    'replaced one, or they run the etcd written in Go, which knows no invites. Name a member of ' +
+    'this project in --join, or give --join-user with a user of the role root',
   user: 'the user of --join-user may not change the cluster: it needs the role root',
 }
 

@@ -157,6 +157,8 @@ export interface ServedMember {
     refusalToAdd(member: ClusterMember): ErrorCode | undefined
     add(member: ClusterMember, done: MembershipDone, client?: WaitingCaller): void
     remove(id: MemberId, done: MembershipDone, client?: WaitingCaller): void
+    /** Succeeds if no member is connected to this one. */
+    checkLost(id: MemberId, done: Done): void
     update(
       id: MemberId,
       peerUrls: readonly string[],

@@ -22,9 +22,26 @@ export const inviteUser = ({ id, expiresAtSeconds, memberName }: Invite): string
 
 /** The invite that a user represents; undefined for an ordinary user. */
 export function inviteOf(username: string): Invite | undefined {
+  // This runs for every authenticated request.
+  if (!username.startsWith('member-invite/')) return undefined
   const [, id, seconds, memberName] = INVITE_USER.exec(username) ?? []
   if (id === undefined || memberName === undefined) return undefined
   return { id, expiresAtSeconds: Number(seconds), memberName }
+}
+
+const REMOVAL_USER = /^member-invite-removal\/[0-9a-z]+\/(\d{1,12})\//
+
+/**
+ * The name prefix of the users that record which members an invite has removed. These users have
+ * neither a password nor roles.
+ */
+export const removalUserPrefix = ({ id, expiresAtSeconds }: Invite): string =>
+  `member-invite-removal/${id}/${expiresAtSeconds}/`
+
+/** Whether a user represents an expired invite, or records a removal by one. */
+export function isOfExpiredInvite(username: string, unixSeconds: number): boolean {
+  const seconds = inviteOf(username)?.expiresAtSeconds ?? REMOVAL_USER.exec(username)?.[1]
+  return seconds !== undefined && unixSeconds >= Number(seconds)
 }
 
 export const isExpired = ({ expiresAtSeconds }: Invite, unixSeconds: number): boolean =>

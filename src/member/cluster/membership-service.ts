@@ -26,6 +26,7 @@ import type { Leadership } from '../raft/leadership.js'
 import type { MembershipDone, ProposedChange } from '../raft/membership-changes.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { DeadMembers } from './dead-member-removal.js'
+import { checkLost } from './lost-member-check.js'
 
 export type { MembershipDone, MembershipOutcome } from '../raft/membership-changes.js'
 
@@ -134,6 +135,11 @@ export class MembershipService {
 
   remove(id: MemberId, done: MembershipDone, client?: WaitingCaller): void {
     this.removeUnless(() => false, id, done, client)
+  }
+
+  /** Calls `done` without an error if no member is connected to the member `id`. */
+  checkLost(id: MemberId, done: (failure: ErrorCode | undefined) => void): void {
+    checkLost(this.#options, id, done)
   }
 
   /** Removes a member, unless `isBack` returns true when the change is proposed. */

@@ -83,3 +83,17 @@ test('a member counts as dead after its time, and one that finds no place counts
   group.nowMs += 30_000
   expect(waiting()).toEqual([false, false])
 })
+
+test('a member is lost only if no member is connected to it', async () => {
+  const group = await MemberGroup.start(3)
+  const [asked, target] = [group.seat(1).member, group.seat(2)]
+  const verdict = () => new Promise((done) => asked.members.checkLost(target.member.id, done))
+  expect(await verdict()).toBe('INVITE_MEMBER_ALIVE')
+  target.isCutOff = true
+  expect(await verdict()).toBe('UNHEALTHY_CLUSTER')
+  group.nowMs = 5001
+  expect(await verdict()).toBeUndefined()
+  const silences = new Map([[target.member.id, { silentMs: 0, wasHeard: true, voterCount: 3 }]])
+  group.seat(0).member.silenceReport = () => ({ silences, isJoinWaiting: false })
+  expect(await verdict()).toBe('INVITE_MEMBER_ALIVE')
+})

@@ -13,10 +13,10 @@ export function accessByMemberRules(member: AuthorizingMember): Access {
     isTokenAhead: () => false,
     authorise: (caller, path, request) => {
       if (!member.auth.isEnabled) return undefined
-      const needed = requiredPermission(path, request)
-      if (needed === undefined) return undefined
       const invite = inviteOfCaller(member, caller)
-      return invite ? checkInvite(invite, path) : member.authorise(caller, needed)
+      if (invite !== undefined) return checkInvite(invite, path)
+      const needed = requiredPermission(path, request)
+      return needed === undefined ? undefined : member.authorise(caller, needed)
     },
   }
 }

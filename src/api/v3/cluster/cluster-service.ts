@@ -4,7 +4,7 @@ import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { tokenOf } from '../auth/identity.js'
-import { addInvited, checkInvitedRemoval, inviteOfCaller } from '../auth/invites.js'
+import { addInvited, inviteOfCaller, removeInvited } from '../auth/invites.js'
 import { failureOf, type ServiceContext, unary } from '../method.js'
 import { arePeerUrls } from '../peer-urls.js'
 import type { MembershipOutcome, ServedMember } from '../served-member.js'
@@ -67,10 +67,8 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
         const done = replyWith<Encodable<typeof rpc.MemberRemoveResponse>>(call, () =>
           memberList(member),
         )
-        const invite = inviteOfCaller(member, caller)
-        const refusal = invite && checkInvitedRemoval(member, invite, id)
-        if (refusal === undefined) member.members.remove(id, done, call)
-        else done({ kind: 'failed', code: refusal })
+        if (inviteOfCaller(member, caller) === undefined) member.members.remove(id, done, call)
+        else removeInvited(context, caller, id, done, call)
       },
     ),
     unary(

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { inviteUser } from '../../../../src/core/auth/invite.js'
 import * as rpc from '../../../../src/wire/rpc.js'
 import { until } from '../../../interop/support/until.js'
-import { called, type LocalMember, startLocalMember } from '../local-member.js'
+import { called, type LocalMember, startLocalMember, worksUntil } from '../local-member.js'
 
 const invite = (memberName: string, expiresAtSeconds = 4_000_000_000): string =>
   inviteUser({ id: 'a1', expiresAtSeconds, memberName })
@@ -21,6 +21,7 @@ const calls = {
   promote: called('Cluster/MemberPromote', rpc.MemberPromoteRequest, rpc.MemberPromoteResponse),
   list: called('Cluster/MemberList', rpc.MemberListRequest, rpc.MemberListResponse),
   range: called('KV/Range', rpc.RangeRequest, rpc.RangeResponse),
+  txn: called('KV/Txn', rpc.TxnRequest, rpc.TxnResponse),
   lease: called('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse),
 } as const
 
@@ -75,6 +76,7 @@ test('it opens nothing else', async () => {
     ['lease', { TTL: 60 }],
     ['promote', { ID: 5n }],
     ['userList', {}],
+    ['txn', {}],
     ['userAdd', { name: 'mine', password: 'p' }],
   ] as const)
     expect(`${name}: ${await ask(name, request, INVITE)}`).toBe(`${name}: ${DENIED}`)
@@ -94,5 +96,19 @@ test('it removes a place that no one took, and no member that lives', async () =
   expect(await ask('remove', { ID: unused?.id }, INVITE)).toBe('done')
   const own = invite('m0')
   await ask('userAdd', { name: own, password: 'p' })
-  expect(await ask('remove', { ID: local.member.id }, own)).toBe(DENIED)
+  expect(await ask('remove', { ID: local.member.id }, own)).toContain('still connected')
+  expect(await ask('remove', { ID: local.member.id }, INVITE)).toBe(DENIED)
+})
+
+test('it removes one unstarted learner only, and leaves no user behind', async () => {
+  const removeNew = async (url: string, user: string): Promise<string> => {
+    await add(url, 'root')
+    return ask('remove', { ID: local.member.membership.learners()[0]?.id }, user)
+  }
+  expect(await removeNew('http://m2:2380', INVITE)).toBe('done')
+  expect(await removeNew('http://m3:2380', INVITE)).toBe(DENIED)
+  expect(await removeNew('http://m3:2380', 'root')).toBe('done')
+  expect(await ask('remove', { ID: 5n }, INVITE)).toBe('etcdserver: member not found')
+  expect(await add('http://m4:2380')).toBe('done')
+  await worksUntil('only root is left', () => local.member.auth.userNames().length === 1)
 })

@@ -5,7 +5,7 @@ import { badArguments, CommandFailure } from '../../../../cli/command-failure.js
 import { durationFlag } from '../../../../cli/flag.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
-import { inviteOf, inviteToken, inviteUser, isExpired } from '../../../../core/auth/invite.js'
+import { inviteToken, inviteUser, isOfExpiredInvite } from '../../../../core/auth/invite.js'
 import { STATUS } from '../../../../net/grpc/status.js'
 import { AuthUserAddRequest } from '../../../../wire/rpc.js'
 import type { Run, Session } from '../../session/session.js'
@@ -49,9 +49,7 @@ async function removeExpired(session: Session): Promise<void> {
   const { users } = await session.call(METHODS.userList, {})
   const nowSeconds = Date.now() / 1000
   for (const name of users) {
-    const invite = inviteOf(name)
-    if (invite !== undefined && isExpired(invite, nowSeconds))
-      await session.call(METHODS.userDelete, { name })
+    if (isOfExpiredInvite(name, nowSeconds)) await session.call(METHODS.userDelete, { name })
   }
 }
 
