@@ -181,6 +181,8 @@ function consensus(settings: Settings) {
       ? memberLocalAddress(settings.get('initial-advertise-peer-urls'))
       : undefined,
     downgradeCheckMs: settings.get('downgrade-check-time'),
+    autoPromoteLearners: settings.get('auto-promote-learners'),
+    permanentLearners: settings.get('permanent-learners').map((name) => name.trim()),
     replaceDeadMembersAfterMs: settings.get('replace-dead-members-after'),
     learnersMax: settings.get('max-learners'),
     leaseCheckpoint: isGateOn(gates, 'LeaseCheckpoint'),

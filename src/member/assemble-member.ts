@@ -9,6 +9,7 @@ import { ClusterSupervisor } from './cluster/cluster-supervisor.js'
 import { DeadMembers } from './cluster/dead-member-removal.js'
 import { DowngradeService } from './cluster/downgrade-service.js'
 import { LeadershipTransfer } from './cluster/leadership-transfer.js'
+import { LearnerPromoter } from './cluster/learner-promoter.js'
 import { MembershipService } from './cluster/membership-service.js'
 import { CurrentState } from './current-state.js'
 import { LeaseForwarder } from './lease/lease-forwarder.js'
@@ -278,6 +279,9 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leases,
     deadMembers,
   })
+  const promoter = settings.autoPromoteLearners
+    ? new LearnerPromoter({ log, network, node, settings, current, leadership, members })
+    : undefined
   const downgrades = new DowngradeService({
     clock,
     id,
@@ -393,6 +397,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     tenants,
     leases,
     deadMembers,
+    promoter,
     downgrades,
     supervisor,
     transfer,

@@ -6,6 +6,7 @@ import type { ClusterSupervisor } from './cluster/cluster-supervisor.js'
 import type { DeadMembers } from './cluster/dead-member-removal.js'
 import type { DowngradeService } from './cluster/downgrade-service.js'
 import type { LeadershipTransfer } from './cluster/leadership-transfer.js'
+import type { LearnerPromoter } from './cluster/learner-promoter.js'
 import type { CurrentState } from './current-state.js'
 import type { LeaseKeeper } from './lease/lease-keeper.js'
 import type { LinearizableReads } from './linearizable-reads.js'
@@ -46,6 +47,7 @@ export interface MemberLifecycleOptions
   readonly tenants: Pick<TenantRegistry, 'reload'>
   readonly leases: Pick<LeaseKeeper, 'onDemoted' | 'tick'>
   readonly deadMembers: Pick<DeadMembers, 'tick'> | undefined
+  readonly promoter?: Pick<LearnerPromoter, 'tick'> | undefined
   readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
   readonly supervisor: Pick<ClusterSupervisor, 'tick'>
   readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
@@ -99,6 +101,7 @@ export class MemberLifecycle {
     if (leadership.isLeader) supervisor.tick(nowMs)
     if (nowMs >= downgrades.nextCheckMs) downgrades.tick(nowMs)
     if (deadMembers !== undefined) deadMembers.tick(nowMs)
+    this.#options.promoter?.tick(nowMs)
     if (loop.hasInput) loop.poke()
     else if (hasTicked) loop.follow()
   }

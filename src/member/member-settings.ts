@@ -49,6 +49,10 @@ export interface MemberSettings {
    * (`--replace-dead-members-after`). The default, 0, disables this.
    */
   readonly replaceDeadAfterMs?: number
+  /** Promote learners that have caught up (`--auto-promote-learners`). Default false. */
+  readonly autoPromoteLearners?: boolean
+  /** Names of learners that are not promoted automatically (`--permanent-learners`). */
+  readonly permanentLearners?: readonly string[]
   /** Write remaining lease TTLs to the Raft log (`--experimental-enable-lease-checkpoint`). */
   readonly leaseCheckpoints: boolean
   /**

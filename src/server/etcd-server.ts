@@ -345,7 +345,7 @@ export class EtcdServer {
       isEnding: () => this.#isShuttingDown,
     }
     await publishMember(publication)
-    if (config.join !== undefined) {
+    if (config.join !== undefined && !config.permanentLearners.includes(publication.name)) {
       void promoteWhenCaughtUp({
         member,
         log: this.#log,

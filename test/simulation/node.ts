@@ -368,6 +368,7 @@ export class SimulatedNode implements Host {
       leaseCheckpointsPersist: drawn.leaseCheckpoints,
       learnersMax: 1,
       replaceDeadAfterMs: drawn.replaceDeadAfterMs ?? 0,
+      autoPromoteLearners: drawn.autoPromoteLearners ?? false,
       preVote: drawn.preVote,
       backendBatchChangesMax: drawn.backendBatchChangesMax,
       walFilesMax: drawn.walFilesMax,

@@ -37,6 +37,7 @@ export interface SimulationOptions {
     readonly leaseCheckpoints: boolean
     /** Default: dead members stay. */
     readonly replaceDeadAfterMs?: number
+    readonly autoPromoteLearners?: boolean
   }
   readonly world: WorldOptions
   /** Between two faults, mean. */

@@ -70,6 +70,18 @@ export const featuresFlags = [
       'A new member replays earlier changes: give it the highest value that the cluster has had.',
   },
   {
+    name: 'auto-promote-learners',
+    kind: 'boolean',
+    own: '0.9.0',
+    help: 'While this member is the leader, promote learners to voters once they have caught up.',
+  },
+  {
+    name: 'permanent-learners',
+    kind: 'list',
+    own: '0.9.0',
+    help: 'Names of learners that neither --auto-promote-learners nor --join promotes.',
+  },
+  {
     name: 'replace-dead-members-after',
     kind: 'duration',
     own: '0.5.0',

@@ -27,6 +27,8 @@ export function memberSettingsOf(
     warningApplyMs: config.warningApplyDurationMs,
     downgradeCheckMs: config.downgradeCheckMs,
     replaceDeadAfterMs: config.replaceDeadMembersAfterMs,
+    autoPromoteLearners: config.autoPromoteLearners,
+    permanentLearners: config.permanentLearners,
     leaseCheckpoints: config.leaseCheckpoint,
     leaseCheckpointsPersist: config.leaseCheckpointPersist,
     renewsAfterApply: !config.fastLeaseKeepAlive,

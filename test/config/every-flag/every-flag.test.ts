@@ -81,6 +81,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'interop/storage/wire-entries': 'name initial-advertise-peer-urls advertise-client-urls',
   'member/cluster/downgrade-service': 'downgrade-check-time',
   'member/request-completion': 'experimental-enable-lease-checkpoint',
+  'member/cluster/learner-promoter': 'auto-promote-learners permanent-learners',
   'net/peer/http/dial': 'experimental-set-member-localaddr',
   'net/peer/peer-transport': 'raft-read-timeout raft-write-timeout',
   'platform/tls/secure-server': 'certificate-recheck-interval',

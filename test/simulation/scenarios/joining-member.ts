@@ -59,11 +59,14 @@ function callsOf({ cluster }: Scenario, own: SimulatedNode): ClusterCalls {
   }
 }
 
-/** The steps of `--join` on a machine without data, until its member votes; returns its new id. */
-export async function joinAsVoter(scenario: Scenario, node: SimulatedNode): Promise<MemberId> {
-  const { queue } = scenario.world
-  const sleep = (ms: number): Promise<void> =>
-    new Promise((resolve) => queue.after(ms * 1000, resolve))
+const sleepIn =
+  ({ world }: Scenario) =>
+  (ms: number): Promise<void> =>
+    new Promise((resolve) => world.queue.after(ms * 1000, resolve))
+
+/** Adds a machine without data as a learner, and waits until its name is published; returns its id. */
+export async function startLearner(scenario: Scenario, node: SimulatedNode): Promise<MemberId> {
+  const sleep = sleepIn(scenario)
   const log = new KeptLog()
   const place = await scenario.settle(
     'a place',
@@ -77,14 +80,20 @@ export async function joinAsVoter(scenario: Scenario, node: SimulatedNode): Prom
     }),
   )
   node.boot({ kind: 'join', ...place })
-  // As the daemon, which asks for the vote once its name is published.
   const isPublished = (): boolean => node.member?.membership.member(place.id)?.name === node.name
   await scenario.until('its name is published', isPublished)
+  return place.id
+}
+
+/** The steps of `--join` on a machine without data, until its member votes; returns its new id. */
+export async function joinAsVoter(scenario: Scenario, node: SimulatedNode): Promise<MemberId> {
+  const id = await startLearner(scenario, node)
+  const [log, sleep] = [new KeptLog(), sleepIn(scenario)]
   const { member } = node
   if (member === undefined) throw new Error('it runs')
   await scenario.settle(
     'its vote',
     promoteWhenCaughtUp({ member, log, sleep, isEnding: () => false }),
   )
-  return place.id
+  return id
 }
