@@ -341,6 +341,13 @@ export interface EtcdSettings {
    */
   readonly maxLearners?: number | undefined
   /**
+   * While this member is the leader, promote learners to voters once they have caught up.
+   * Default `false`.
+   */
+  readonly autoPromoteLearners?: boolean | undefined
+  /** Names of learners that neither --auto-promote-learners nor --join promotes. */
+  readonly permanentLearners?: readonly string[] | undefined
+  /**
    * Remove a member that has been unreachable for this long, once a replacement has joined
    * (0s: disabled).
    * Default `0s`.

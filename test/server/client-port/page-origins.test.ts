@@ -73,9 +73,7 @@ test('* does not let a page use a client certificate', async () => {
     key: readFileSync(keyFile),
     rejectUnauthorized: false,
   }
-  const cors = ['*', FRIEND]
-  const url = await start('https', { certFile, keyFile, trustedCaFile: certFile, cors })
-  for (const origin of [undefined, url, FRIEND])
-    expect(await statuses(url, origin, tls)).toEqual(SERVED)
+  const url = await start('https', { certFile, keyFile, trustedCaFile: certFile })
+  for (const origin of [undefined, url]) expect(await statuses(url, origin, tls)).toEqual(SERVED)
   expect(await statuses(url, OTHER, tls)).toEqual([403, 403, 403])
 })

@@ -97,6 +97,8 @@ class ProxiedWatch implements Receiver, WatchProgress {
 
   receive(response: rpc.WatchResponse): void {
     this.#forward(response)
+    const isFromNow = response.created && !response.canceled && this.startRevision === 0
+    if (isFromNow) this.onProgress(response.header?.revision ?? 0)
     // The header of a response with events may be ahead of them, while the watch is catching up.
     this.onProgress(response.events.at(-1)?.kv?.modRevision ?? 0)
   }
